@@ -5,7 +5,7 @@
 
 use alloc::vec::Vec;
 
-use super::Length;
+use super::effect::Length;
 use crate::pair::Rw;
 
 /// An argument behind a format.

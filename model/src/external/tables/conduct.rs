@@ -3,7 +3,8 @@
 //!
 //! A function that is not known may do any of these, but for throwing and ending the process.
 
-use super::{lookup, plain, row};
+use super::effects::lookup;
+use crate::external::symbol::{plain, row};
 
 /// What is known of a function outside the table of `external`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -85,13 +86,13 @@ fn conduct(name: &str) -> Conduct {
 }
 
 /// Whether a function is known as one of the C library's.
-pub(super) fn is_of_c(name: &str) -> bool {
+pub(crate) fn is_of_c(name: &str) -> bool {
     const OTHERS: &str = "event_";
     (conduct(name) != UNKNOWN || lookup(name).is_some()) && !name.starts_with(OTHERS) && !LOOPS.contains(&name)
 }
 
 /// Whether a function is one of C's for threads, by its name.
-pub(super) fn is_of_threads(name: &str) -> bool {
+pub(crate) fn is_of_threads(name: &str) -> bool {
     ["pthread_", "sem_", "mtx_", "cnd_", "thrd_", "tss_"].iter().any(|prefix| name.starts_with(prefix))
 }
 

@@ -5,8 +5,12 @@
 
 use core::ffi::CStr;
 
-use super::plain;
+use crate::external::symbol::plain;
 use crate::pair::Rw::{self, Read, Update};
+use Kept::{
+    Break, Characters, Cipher, Endings, Entries, Environment, Errors, Handlers, Heap, Libraries, Locale, Log, Messages, Options, Random,
+    Random48, Resource, Sign, Streams, Table, Texts, Threads, Times, Tokens, Zone,
+};
 
 /// One thing that is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,11 +67,6 @@ pub enum Kept {
     /// What streams of C++ have in common.
     Streams = 24,
 }
-
-use Kept::{
-    Break, Characters, Cipher, Endings, Entries, Environment, Errors, Handlers, Heap, Libraries, Locale, Log, Messages, Options, Random,
-    Random48, Resource, Sign, Streams, Table, Texts, Threads, Times, Tokens, Zone,
-};
 
 impl Kept {
     const ALL: [Self; 25] = [

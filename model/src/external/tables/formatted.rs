@@ -2,8 +2,8 @@
 //!
 //! Not meant: formats of times (`strftime`) and amounts, which tell of no memory.
 
-use super::handed::Object;
-use super::plain;
+use crate::external::argument::Object;
+use crate::external::symbol::plain;
 use crate::pair::Rw;
 
 /// A function's format, which tells of arguments.

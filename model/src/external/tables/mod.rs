@@ -1,0 +1,7 @@
+//! What is known about the functions of the C and C++ libraries, by name.
+
+pub(super) mod conduct;
+pub(super) mod effects;
+pub mod formatted;
+pub mod handed;
+pub mod kept;

@@ -2,70 +2,48 @@
 //!
 //! The phases follow seed 002, sections 6 to 9, in the order of the modules below; `pipeline::infer` runs them.
 //! Each takes `&` of what it reads and returns what it makes, so a reader can stop between any two.
+//! A module imports only those declared before it; `check` imports none of them.
 
-mod by_node;
-pub mod flow;
-pub mod sets;
+mod base;
 
-mod origin;
-mod together;
-pub mod wrapper;
+mod config;
 
-pub mod points_to;
+mod pointers;
 
-pub mod indirect;
+mod variables;
 
-mod blocks;
-pub mod explain;
-mod name;
-mod site_table;
-mod union;
-pub mod variable;
+mod calls;
 
-pub mod access;
-pub mod ends;
-pub mod program_lock;
-pub mod reach;
-pub mod summary;
+mod evidence;
 
-pub mod early;
-pub mod exposure;
-pub mod meeting;
-pub mod weaken;
+mod facts;
 
-pub mod correlate;
+mod admission;
 
-pub mod admit;
-
-pub mod budget;
-
-mod spin;
-
-pub mod joint;
-
-pub mod constraint;
-
-pub mod operation;
-pub mod optimize;
 pub mod placement;
 
 pub mod order;
 
-pub mod hoist;
-pub mod lift;
-pub mod program_cycle;
-pub mod resolve;
-mod sequence;
+pub mod optimize;
 
-pub mod emit;
-pub mod statistics;
+pub mod resolve;
+
+mod output;
 
 pub mod check;
 
 pub mod pipeline;
 
-pub use budget::Budget;
-pub use correlate::Thresholds;
-pub use optimize::{Optimization, Optimizations};
-pub use pipeline::{Config, Inferred, Reads, check_plan, infer};
-pub use statistics::Statistics;
+pub use admission::{admit, budget, joint, weaken};
+pub use base::{flow, sets};
+pub use calls::{early, ends, program_lock, reach, summary};
+pub use config::{Budget, Config, Optimization, Optimizations, Reads, Thresholds};
+pub use evidence::{correlate, exposure, meeting};
+pub use optimize::lift;
+pub use order::{hoist, program_cycle};
+pub use output::emit;
+pub use output::statistics::{self, Statistics};
+pub use pipeline::{Inferred, check_plan, infer};
+pub use placement::{constraint, operation};
+pub use pointers::{indirect, points_to, wrapper};
+pub use variables::{access, explain, variable};

@@ -8,73 +8,33 @@ use model::plan::Plan;
 use model::profile::Evidence;
 use model::program::{Place, Program};
 
-use crate::access::Accesses;
-use crate::admit::{Admission, Facts, admit};
-use crate::budget::{self, Budget};
+use crate::admission::admit::admit;
+use crate::admission::pair::Admission;
+use crate::admission::{budget, joint};
+use crate::base::flow::Flow;
+use crate::base::sets::Set;
+use crate::calls::early::Early;
+use crate::calls::ends::{endings, is_ending, returning};
+use crate::calls::graph::Calls;
+use crate::calls::program_lock::ProgramLocks;
+use crate::calls::summary::summaries;
 use crate::check::{check, judge};
-use crate::correlate::{self, Thresholds};
-use crate::early::Early;
-use crate::emit;
-use crate::ends::{endings, is_ending, returning};
-use crate::explain::explain;
-use crate::exposure::Exposure;
-use crate::flow::Flow;
-use crate::indirect::resolved;
-use crate::joint;
-use crate::optimize::Optimizations;
+use crate::evidence::exposure::Exposure;
+use crate::evidence::{correlate, observed};
+use crate::facts::Facts;
 use crate::order::OrderFacts;
+use crate::output::emit;
+use crate::output::statistics::Statistics;
 use crate::placement::Placements;
-use crate::points_to::PointsTo;
-use crate::program_lock::ProgramLocks;
+use crate::pointers::indirect::resolved;
+use crate::pointers::points_to::PointsTo;
+use crate::pointers::wrapper::unwrapped;
 use crate::resolve::resolve;
-use crate::sets::Set;
-use crate::statistics::Statistics;
-use crate::summary::{Calls, summaries};
-use crate::variable::Variables;
-use crate::wrapper::unwrapped;
+use crate::variables::access::Accesses;
+use crate::variables::explain::explain;
+use crate::variables::variable::Variables;
 
-/// What a user may choose.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Config {
-    /// Pairs that were seen less often are refused.
-    pub support: u64,
-    /// Pairs that are less sure than this, in per cent, are refused.
-    pub confidence: u64,
-    /// What to keep of pairs that write nothing before their second end.
-    pub reads: Reads,
-    /// A lock that would need more extra acquisitions than this to be free of deadlock loses its longest pairs instead.
-    pub hoists: usize,
-    /// What the lock of one variable may cost.
-    pub budget: Budget,
-    /// When variables count as correlated.
-    pub correlation: Thresholds,
-    /// What placing may save.
-    pub optimizations: Optimizations,
-}
-
-/// What to keep of an EXCLUSIVE pair over which the variable is only read, up to its second end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reads {
-    /// What was seen: no remote access at all between the ends.
-    AsSeen,
-    /// No remote write. A remote read that comes before anything is written changes nothing that either thread can observe, and readers
-    /// that need not exclude each other are much cheaper.
-    Shared,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        Self {
-            support: 1,
-            confidence: 0,
-            reads: Reads::Shared,
-            hoists: 64,
-            budget: Budget::default(),
-            correlation: Thresholds::default(),
-            optimizations: Optimizations::default(),
-        }
-    }
-}
+pub use crate::config::{Config, Reads};
 
 /// What inference made.
 #[derive(Clone, Debug)]
@@ -122,7 +82,7 @@ pub fn infer(program: &Program, evidence: &Evidence, build: &str, config: &Confi
     let early = Early::of(program, &calls);
     let exposure = Exposure::of(program, evidence, &accesses, &variables, &early);
     let sites = program.sites();
-    let joint = joint::observed(evidence, &variables, &correlated.sets);
+    let joint = observed::observed(evidence, &variables, &correlated.sets);
     let facts = Facts {
         program,
         sites: &sites,

@@ -19,18 +19,19 @@ use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 use model::plan::Saving;
 
-use crate::admit::{AdmittedPair, Facts};
-use crate::constraint::Constraints;
-use crate::hoist::{Stuck, hoists, stuck_at, takes_part, too_dear, violates};
-use crate::lift::{Lift, lifts};
-use crate::operation::EdgeAction;
-use crate::optimize::{Counts, Optimization, savings};
+use crate::admission::pair::AdmittedPair;
+use crate::config::{Config, Optimization};
+use crate::facts::Facts;
+use crate::optimize::lift::{Lift, lifts};
+use crate::optimize::sequence::sequences;
+use crate::optimize::{Counts, savings};
+use crate::order::hoist::{Stuck, hoists, stuck_at, takes_part, too_dear, violates};
+use crate::order::program_cycle::ProgramCycle;
 use crate::order::{Detail, Heat, LockKey, Order, OrderFacts, OrderGraph, Rank, Spans, Tangle, rank};
-use crate::pipeline::Config;
+use crate::placement::constraint::Constraints;
+use crate::placement::held_loops::held_around;
+use crate::placement::operation::EdgeAction;
 use crate::placement::{Placements, Spot, constraints, place_all, remove};
-use crate::program_cycle::ProgramCycle;
-use crate::sequence::sequences;
-use crate::spin::held_around;
 
 /// Deadlock-free placements, and what it took.
 #[derive(Clone, Debug, Default)]

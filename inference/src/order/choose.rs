@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{FunctionId, NodeId, SiteKey, VariableId};
 use model::profile::Evidence;
 
-use super::{LockKey, OrderGraph, Rank, Tangle};
-use crate::admit::Facts;
+use super::Tangle;
+use super::graph::{LockKey, OrderGraph, Rank};
+use crate::facts::Facts;
 
 /// How often sites ran in a profiled run, as far as accesses and the ends of pairs tell.
 #[derive(Clone, Debug, Default)]

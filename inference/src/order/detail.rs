@@ -9,11 +9,13 @@ use std::ops::Range;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 
+use super::Tangle;
+use super::graph::{Edge, LockKey, OrderFacts, OrderGraph, Origin, Rank, Witness};
 use super::local::{Known, Local, Moment};
-use super::{Edge, LockKey, Order, OrderFacts, OrderGraph, Origin, Rank, Tangle, Witness};
+use super::state::Order;
+use crate::calls::graph::Calls;
+use crate::calls::reach::{Reach, Slot, pieces};
 use crate::placement::{Placements, Spot};
-use crate::reach::{Reach, Slot, pieces};
-use crate::summary::Calls;
 
 /// Edges that are made at most; beyond, pairs are given up until there are fewer.
 const MOST_EDGES: usize = 400_000;
@@ -220,7 +222,7 @@ fn spans(calls: &[Vec<HeldCall<'_>>]) -> Spans {
 }
 
 /// The edges between locks that one node acquires, which it takes in the order of `rank`.
-fn ranked_edges(function: FunctionId, takes: &super::Takes, rank: &Rank) -> Vec<(Edge, Witness)> {
+fn ranked_edges(function: FunctionId, takes: &crate::order::local::Takes, rank: &Rank) -> Vec<(Edge, Witness)> {
     let mut found = Vec::new();
     for (at, several) in &takes.together {
         for &(variable, acquired_mode, _) in several {

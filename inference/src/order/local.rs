@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 
-use super::{Edge, LockKey, OrderFacts, Origin, Witness};
-use crate::operation::{Holds, Placement, follow_along};
-use crate::program_lock::LockStep;
-use crate::sets::Set;
+use super::graph::{Edge, LockKey, OrderFacts, Origin, Witness};
+use crate::base::sets::Set;
+use crate::calls::program_lock::LockStep;
+use crate::placement::operation::{Holds, Placement, follow_along};
 
 /// What the lock order needs to know of one function.
 #[derive(Clone, Debug, Default)]

@@ -12,9 +12,10 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, EdgeReference, NodeIndex};
 use petgraph::visit::EdgeRef;
 
-use super::{LockKey, Order, Rank};
+use super::graph::{LockKey, Rank};
+use super::state::Order;
+use crate::calls::program_lock::ProgramLockId;
 use crate::placement::Placements;
-use crate::program_lock::ProgramLockId;
 
 /// Locks that are on common cycles of the skeleton, sorted: one alone, if it is on none.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,0 +1,149 @@
+//! Phase 2: what a call may do, transitively, over the strongly connected components of the call graph.
+//!
+//! An indirect call may reach what points-to analysis found (`indirect`), else every function of the type that it names whose address is
+//! taken. Not handled: calls back into the program by libraries that `points_to` knows nothing of; they are taken to do nothing.
+
+use std::collections::VecDeque;
+
+use model::external::{Blocking, SyncOp};
+use model::ids::{FunctionId, NodeId, VariableId};
+use model::pair::Rw;
+use model::program::{Call, Callee, NodeKind, Program};
+
+use super::reach::{Reach, Slot};
+use crate::base::sets::Set;
+use crate::variables::access::{Accesses, NodeAccess};
+
+pub use super::graph::{Calls, ComponentId};
+
+/// What one call of a function may do.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Summary {
+    /// Why it may wait for another thread or a peer and then return, if it may.
+    pub blocks: Option<String>,
+}
+
+/// The summary of every function, indexed by `FunctionId`, as `returning` is (`ends`).
+#[must_use]
+pub fn summaries(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Summary> {
+    let mut all = vec![Summary::default(); program.functions.len()];
+    let mut callers: Vec<Vec<FunctionId>> = vec![Vec::new(); all.len()];
+    let mut work = VecDeque::new();
+    for (f, function) in program.functions.iter().enumerate() {
+        let id = FunctionId::new(f);
+        // What waits elsewhere, or calls what waits, does not come back.
+        for node in returning[f].iter() {
+            calls.from_node(id, node).iter().for_each(|callee| callers[callee.index()].push(id));
+            if let (NodeKind::Call(call), None) = (&function.node(node).kind, &all[f].blocks) {
+                all[f].blocks = waits(call).map(|what| format!("{what} in {}", function.name));
+            }
+        }
+        work.extend(all[f].blocks.as_ref().map(|_| id));
+    }
+    while let Some(function) = work.pop_front() {
+        let why = all[function.index()].blocks.clone();
+        for caller in &callers[function.index()] {
+            if all[caller.index()].blocks.is_none() {
+                all[caller.index()].blocks.clone_from(&why);
+                work.push_back(*caller);
+            }
+        }
+    }
+    all
+}
+
+/// How memory is touched.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Touch {
+    /// It is read, updates included.
+    Reads,
+    /// It is written, updates included.
+    Writes,
+}
+
+impl Touch {
+    /// Whether an access is such. To give an object back is neither: nobody finds another value in it.
+    #[must_use]
+    pub fn is(self, access: &NodeAccess) -> bool {
+        let kind = match self {
+            Self::Reads => access.rw != Rw::Write,
+            Self::Writes => access.rw.writes(),
+        };
+        kind && !access.ends
+    }
+}
+
+/// Which functions may read, or write, some variables, themselves or through calls; asked in the order of variables, it is computed piece by
+/// piece (`reach`).
+#[derive(Clone, Debug)]
+pub struct Touching<'a> {
+    how: Touch,
+    calls: &'a Calls,
+    /// The variables, sorted.
+    about: Vec<VariableId>,
+    /// Places in `about` with the functions that do so themselves, sorted.
+    direct: Vec<(usize, FunctionId)>,
+    piece: Option<(usize, Reach<'a>)>,
+}
+
+impl<'a> Touching<'a> {
+    /// Collects who does so itself to one of the variables `about`.
+    #[must_use]
+    pub fn of(calls: &'a Calls, accesses: &Accesses, how: Touch, about: &Set<VariableId>) -> Self {
+        let about: Vec<VariableId> = about.iter().collect();
+        let mut direct = Vec::new();
+        for function in calls.functions() {
+            let touched = accesses.of_function(function).filter(|(_, access)| how.is(access));
+            direct.extend(touched.filter_map(|(_, access)| Some((about.binary_search(&access.variable).ok()?, function))));
+        }
+        direct.sort_unstable();
+        direct.dedup();
+        Self { how, calls, about, direct, piece: None }
+    }
+
+    /// Which way of touching.
+    #[must_use]
+    pub fn how(&self) -> Touch {
+        self.how
+    }
+
+    /// Whether a call of any of `callees` may touch `variable`, one of those that were asked about, so.
+    pub fn any_may(&mut self, callees: &[FunctionId], variable: VariableId) -> bool {
+        if callees.is_empty() {
+            return false;
+        }
+        let Ok(index) = self.about.binary_search(&variable) else {
+            debug_assert!(false, "{variable} was not asked about");
+            return true;
+        };
+        let piece = index / Slot::COUNT;
+        let reach = match self.piece.take() {
+            Some((known, reach)) if known == piece => reach,
+            _ => self.reach(piece),
+        };
+        let may = callees.iter().any(|&callee| reach.has(callee, Slot::of(index)));
+        self.piece = Some((piece, reach));
+        may
+    }
+
+    fn reach(&self, piece: usize) -> Reach<'a> {
+        let mut reach = Reach::new(self.calls);
+        let before = |end: usize| self.direct.partition_point(|&(index, _)| index < end);
+        for &(index, function) in &self.direct[before(piece * Slot::COUNT)..before((piece + 1) * Slot::COUNT)] {
+            reach.add(function, Slot::of(index));
+        }
+        reach.close();
+        reach
+    }
+}
+
+/// What a call itself waits for, if it waits for another thread or a peer.
+#[must_use]
+pub fn waits(call: &Call) -> Option<String> {
+    let waiting = matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)));
+    (waiting || call.blocking == Some(Blocking::Peer)).then(|| match &call.callee {
+        Callee::Direct(name) => name.clone(),
+        Callee::Indirect(_) | Callee::OneOf(_) => "an indirect call".to_owned(),
+        Callee::Assembly => "inline assembly".to_owned(),
+    })
+}

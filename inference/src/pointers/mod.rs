@@ -1,0 +1,7 @@
+//! Pointer analysis: what a pointer may point to, which function an indirect call reaches, and which lock a wrapper takes.
+
+pub mod indirect;
+mod origin;
+pub mod points_to;
+mod together;
+pub mod wrapper;

@@ -1,0 +1,8 @@
+//! Groups access sites into variables, the units that get a lock.
+
+pub mod access;
+mod blocks;
+pub mod explain;
+mod site_table;
+mod union;
+pub mod variable;

@@ -109,6 +109,18 @@ pub const LOCK_UNWIND: Hook = hook("__atomfix_unwind", Void, &[Pointer], &[Archi
 /// `give_up()`: the thread is about to call a function that the plan lists as one that may wait: every hold of it ends.
 pub const LOCK_GIVE_UP: Hook = hook("__atomfix_give_up", Void, &[], &[Archive::Lock, Archive::Gate]);
 
+/// `scope_open(lock, mode, label, frame)`: as `LOCK_ACQUIRE` for a lock that is keyed by object or by mutex, but locks nothing and never waits.
+pub const SCOPE_OPEN: Hook = hook("__atomfix_scope_open", Void, &[Pointer, U32, U32, Pointer], &[Archive::Lock, Archive::Gate]);
+/// `scope_close(lock, label, frame)`: as `LOCK_RELEASE`. The thread's last scope of `lock` releases what was locked or reserved in it.
+pub const SCOPE_CLOSE: Hook = hook("__atomfix_scope_close", Void, &[Pointer, U32, Pointer], &[Archive::Lock, Archive::Gate]);
+/// `scope_lock(lock, address, mode)`: locks the object at `address`, shared if `mode` and all open scopes of `lock` are R, else exclusively.
+pub const SCOPE_LOCK: Hook = hook("__atomfix_scope_lock", Void, &[Pointer, Pointer, U32], &[Archive::Lock, Archive::Gate]);
+/// `scope_pin(lock)`: program mutexes that the thread holds now stay reserved for it if it unlocks them while a scope of `lock` is open.
+pub const SCOPE_PIN: Hook = hook("__atomfix_scope_pin", Void, &[Pointer], &[Archive::Lock, Archive::Gate]);
+
+/// A bit of `LOCK_ACQUIRE`'s `mode`: if a condition wait ends the hold, it is taken again, before the mutex, when the wait ends.
+pub const MODE_RESUMES: u32 = 1 << 8;
+
 /// Every hook.
 pub const HOOKS: &[Hook] = &[
     RECORD_ENTER,

@@ -28,6 +28,8 @@ pub mod wanted;
 
 pub mod certificate;
 pub mod plan;
+#[cfg(feature = "serde")]
+pub mod repair;
 
 pub mod event;
 pub mod report;

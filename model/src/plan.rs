@@ -13,7 +13,7 @@ use crate::pair::{Atomicity, Mode};
 
 /// Locks to inject into one build of one program.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(deny_unknown_fields))]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(from = "crate::repair::Repair"))]
 pub struct Plan {
     /// The version of this form.
     pub schema: u32,

@@ -7,8 +7,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::{ExitCode, ExitStatus};
 
 use capture::Language;
-
-use crate::exit::Failure;
+use driver::Failure;
 
 /// For the help text only: everything goes to the compiler.
 #[derive(clap::Args)]

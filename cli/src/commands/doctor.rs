@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use capture::toolchain::{self, Tool};
+use driver::Failure;
 
-use crate::exit::{Exit, Failure};
-use crate::units;
+use crate::terminal::exit::Exit;
 
 /// The command line of `doctor`.
 #[derive(clap::Args)]
@@ -37,7 +37,7 @@ const CXX_PROGRAM: (&str, &str, &str) = ("program.cpp", "#include <mutex>\nint m
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let mut findings: Vec<(String, Finding)> =
         TOOLS.iter().map(|&tool| (format!("{}-{}", tool.name(), toolchain::VERSION), version(tool))).collect();
-    findings.push((units::PASSES.to_owned(), has_passes()));
+    findings.push((driver::PASSES.to_owned(), has_passes()));
     findings.push(("C programs".to_owned(), makes_programs(Tool::Clang, C_PROGRAM)));
     findings.push(("C++ programs".to_owned(), makes_programs(Tool::ClangCxx, CXX_PROGRAM)));
     findings.push(("make".to_owned(), runs("make", "make")));
@@ -109,7 +109,7 @@ fn version(tool: Tool) -> Finding {
 
 /// Whether the part of atomfix that has LLVM is where it is looked for, and starts.
 fn has_passes() -> Finding {
-    let path = units::passes();
+    let path = driver::passes();
     let bad = |why: String| Finding::Bad { why: format!("{}: {why}", path.display()), mend: "make install".to_owned() };
     match Command::new(&path).arg("--version").output() {
         Ok(output) if output.status.success() => Finding::Good(path.display().to_string()),

@@ -6,7 +6,7 @@ mod cc;
 mod check;
 mod doctor;
 mod harden;
-pub(crate) mod infer;
+mod infer;
 mod profile;
 mod replay;
 
@@ -14,13 +14,17 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-use crate::exit::Exit;
+use crate::render::Detail;
+use crate::terminal::exit::Exit;
 
 #[derive(Parser)]
 #[command(name = "atomfix", version, about, long_about = LONG, after_help = EXIT_CODES, disable_help_subcommand = true)]
 struct CommandLine {
     #[command(subcommand)]
     command: Command,
+    /// Print all details
+    #[arg(short, long, global = true, display_order = 100)]
+    verbose: bool,
 }
 
 const LONG: &str = "Makes multithreaded C and C++ programs resistant to Heisenbugs: learns from passing runs which accesses to shared state are never \
@@ -70,12 +74,15 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
             return Ok(if error.use_stderr() { Exit::Usage } else { Exit::Clean }.into());
         }
     };
-    match &line.command {
-        Command::Doctor(arguments) => doctor::run(arguments),
-        Command::Cc(_) | Command::Cxx(_) => unreachable!("recognized before parsing"),
-        Command::Profile(arguments) => profile::run(arguments),
-        Command::Infer(arguments) => infer::run(arguments),
-        Command::Harden(arguments) => harden::run(arguments),
+    let detail = if line.verbose { Detail::Full } else { Detail::Brief };
+    match line.command {
+        Command::Doctor(arguments) => doctor::run(&arguments),
+        Command::Cc(_) | Command::Cxx(_) => {
+            Err(driver::Failure::usage("`cc` and `c++` must be the first argument", "put compiler options after them").into())
+        }
+        Command::Profile(arguments) => profile::run(arguments, detail),
+        Command::Infer(arguments) => infer::run(arguments, detail),
+        Command::Harden(arguments) => harden::run(arguments, detail),
         Command::Check(arguments) => check::run(arguments),
         Command::Replay(arguments) => replay::run(arguments),
     }

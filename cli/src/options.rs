@@ -1,0 +1,107 @@
+//! Options that several commands share, and the parsers of option values.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use explorer::parts::campaign::Shard;
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::setup::Driver;
+use inference::{Budget, Config, Optimization, Optimizations, Thresholds};
+
+/// What a user may choose about the plan, in `infer` and `harden`.
+#[derive(clap::Args)]
+#[command(next_help_heading = "Inference")]
+pub(crate) struct Choices {
+    /// Skip pairs that were observed fewer than N times
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    support: u64,
+    /// Skip pairs with a lower confidence score (50: no interleaving opportunity was observed)
+    #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=99))]
+    confidence: u64,
+    /// Skip a lock whose operations would exceed this share of all memory accesses
+    #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = percent)]
+    budget: f64,
+    /// Disable a lock optimization: releases, acquisitions, loops or sequences
+    #[arg(long = "no-opt", value_name = "NAME")]
+    no_opt: Vec<Optimization>,
+    /// Treat this function (by linkage name) as blocking, and release locks before calling it; repeatable
+    #[arg(long, value_name = "FUNCTION")]
+    blocking: Vec<String>,
+    #[command(flatten)]
+    correlation: SetChoices,
+}
+
+impl Choices {
+    /// The same, for inference.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "from 0 to 10000, as the parser makes sure")]
+    pub(crate) fn options(self, program: PathBuf) -> driver::infer::Options {
+        let budget = Budget { per_mille: (self.budget * 10.0).round() as u64, ..Budget::default() };
+        let optimizations = Optimizations::default().without(self.no_opt.iter().copied());
+        let (support, confidence, correlation) = (self.support, self.confidence, self.correlation.thresholds());
+        let config = Config { support, confidence, budget, correlation, optimizations, ..Config::default() };
+        driver::infer::Options { program, config, blocking: self.blocking }
+    }
+}
+
+/// When variables count as correlated.
+#[derive(clap::Args)]
+#[command(next_help_heading = "Correlated variables")]
+pub(crate) struct SetChoices {
+    /// Require that the variables were accessed together at least N times
+    #[arg(long, value_name = "N", default_value_t = Thresholds::default().support)]
+    set_support: u64,
+    /// Require that this share of the accesses to each variable is close to an access to the other
+    #[arg(long, value_name = "PERCENT", default_value_t = Thresholds::default().confidence, value_parser = clap::value_parser!(u64).range(..=100))]
+    set_confidence: u64,
+}
+
+impl SetChoices {
+    /// The same, for inference.
+    pub(crate) fn thresholds(&self) -> Thresholds {
+        Thresholds { support: self.set_support, confidence: self.set_confidence, ..Thresholds::default() }
+    }
+}
+
+fn percent(text: &str) -> Result<f64, String> {
+    text.parse().ok().filter(|share| (0.0..=1000.0).contains(share)).ok_or_else(|| "not a number of per cent from 0 to 1000".to_owned())
+}
+
+/// Reads a number of seconds.
+pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
+    let seconds = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    seconds.filter(|seconds| !seconds.is_zero()).ok_or_else(|| "not a number of seconds above 0".to_owned())
+}
+
+/// Reads `I/N`.
+pub(crate) fn shard(text: &str) -> Result<Shard, String> {
+    let numbers = text.split_once('/').and_then(|(index, of)| Some((index.parse::<u32>().ok()?, of.parse::<u32>().ok()?)));
+    let (index, of) = numbers.ok_or("not of the form I/N")?;
+    if of == 0 || of > 10_000 {
+        return Err("there can be 1 to 10000 shards".to_owned());
+    }
+    if (1..=of).contains(&index) { Ok(Shard { index, of }) } else { Err(format!("there are shards 1 to {of}")) }
+}
+
+pub(crate) fn preemptions(text: &str) -> Result<Preemptions, String> {
+    if text == "none" {
+        return Ok(Preemptions::Unlimited);
+    }
+    text.parse().map(Preemptions::AtMost).map_err(|_| "neither a number nor `none`".to_owned())
+}
+
+pub(crate) fn driver(text: &str) -> Result<Driver, String> {
+    Driver::from_word(text).ok_or_else(|| "no such driver; there are auto, restore, fork, exec".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_times_that_can_pass_are_read() {
+        assert_eq!(seconds("1.5"), Ok(Duration::from_millis(1500)));
+        for wrong in ["0", "-1", "nan", "inf", "1e300", "soon", ""] {
+            assert!(seconds(wrong).is_err(), "{wrong}");
+        }
+    }
+}

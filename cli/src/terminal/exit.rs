@@ -1,0 +1,41 @@
+//! Exit codes, documented in `--help` and in `docs/exit-codes.md`.
+
+use std::process::ExitCode;
+
+use driver::Cause;
+
+/// How `atomfix` ends. `cc` and `c++` are the exception: they return the compiler's own status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum Exit {
+    /// Done; nothing found.
+    Clean = 0,
+    /// A failure was found in the build that was named.
+    Found = 1,
+    /// Wrong usage or input, all profiling runs failed included.
+    Usage = 2,
+    /// The toolchain is missing or failed.
+    Toolchain = 3,
+    /// Nothing found, but the budget ran out and `--require-complete` was given.
+    Incomplete = 4,
+    /// Nothing found until the user wanted it to end: what a shell says of Ctrl-C.
+    Interrupted = 130,
+    /// A bug in atomfix.
+    Internal = 70,
+}
+
+impl From<Exit> for ExitCode {
+    fn from(exit: Exit) -> Self {
+        Self::from(exit as u8)
+    }
+}
+
+impl From<Cause> for Exit {
+    fn from(cause: Cause) -> Self {
+        match cause {
+            Cause::Usage => Self::Usage,
+            Cause::Toolchain => Self::Toolchain,
+            Cause::Internal => Self::Internal,
+        }
+    }
+}

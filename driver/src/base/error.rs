@@ -1,0 +1,83 @@
+//! The error of every stage.
+
+use std::fmt;
+
+use capture::CaptureError;
+use model::pass::PassError;
+
+/// Where the fault lies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// Wrong options or input.
+    Usage,
+    /// A tool is missing or failed.
+    Toolchain,
+    /// A bug in atomfix.
+    Internal,
+}
+
+/// Why a stage stopped: what and where, why, and what to do next.
+#[derive(Clone, Debug)]
+pub struct Failure {
+    /// Where the fault lies.
+    pub cause: Cause,
+    /// What went wrong, and where.
+    pub what: String,
+    /// What the user can do about it.
+    pub next: String,
+}
+
+impl Failure {
+    /// Wrong usage or input.
+    pub fn usage(what: impl Into<String>, next: impl Into<String>) -> Self {
+        Self { cause: Cause::Usage, what: what.into(), next: next.into() }
+    }
+
+    /// A bug in atomfix.
+    pub fn internal(what: impl Into<String>) -> Self {
+        Self { cause: Cause::Internal, what: what.into(), next: String::new() }
+    }
+
+    /// A missing or failing tool.
+    pub fn toolchain(what: impl Into<String>, next: impl Into<String>) -> Self {
+        Self { cause: Cause::Toolchain, what: what.into(), next: next.into() }
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.what)?;
+        if !self.next.is_empty() {
+            write!(f, "\n  help: {}", self.next)?;
+        }
+        Ok(())
+    }
+}
+
+impl std::error::Error for Failure {}
+
+impl From<CaptureError> for Failure {
+    fn from(error: CaptureError) -> Self {
+        let (what, next) = (error.to_string(), error.help());
+        if error.is_toolchain() { Self::toolchain(what, next) } else { Self::usage(what, next) }
+    }
+}
+
+impl From<PassError> for Failure {
+    fn from(error: PassError) -> Self {
+        let cause = match &error {
+            PassError::Unreadable { .. } => Cause::Toolchain,
+            PassError::UnknownNode { .. } | PassError::UnknownEdge { .. } | PassError::Unplaceable { .. } | PassError::Refused { .. } => {
+                Cause::Usage
+            }
+            PassError::Invalid { .. } | PassError::Internal { .. } => Cause::Internal,
+        };
+        let next = match cause {
+            Cause::Usage => "undo the edit of the plan, or write it anew with `atomfix infer`",
+            Cause::Toolchain => "`atomfix doctor` checks the toolchain",
+            // The caller says what to do about a bug.
+            _ => "",
+        };
+        Self { cause, what: error.to_string(), next: next.to_owned() }
+    }
+}

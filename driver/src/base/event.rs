@@ -1,0 +1,32 @@
+//! What a stage tells its caller while it runs.
+
+use explorer::target::watch::Progress;
+
+/// Receives the events of a stage, on the calling thread. `&|_| ()` ignores them.
+pub type Observer<'a> = &'a dyn Fn(Event<'_>);
+
+/// Progress, or a warning.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Event<'a> {
+    /// Something that the user should know, and that does not stop the stage.
+    Warning(&'a str),
+    /// An instrumented or hardened program is being built.
+    Building,
+    /// A profiling run is about to start.
+    Profiling {
+        /// Runs planned.
+        runs: u32,
+        /// Runs that passed so far.
+        passed: u32,
+        /// Runs that failed so far.
+        failed: u32,
+    },
+    /// Schedules are being explored. Sent several times a second.
+    Exploring {
+        /// The name of the program.
+        program: &'a str,
+        /// The counts so far.
+        progress: Progress,
+    },
+}

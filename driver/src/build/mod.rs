@@ -1,0 +1,9 @@
+//! What is made from a program's bitcode: its extract, and its recording, hardened and gated builds.
+
+pub(crate) mod extracted;
+pub(crate) mod gated;
+pub(crate) mod recorded;
+pub(crate) mod runtime;
+pub(crate) mod sources;
+pub(crate) mod units;
+pub(crate) mod variant;

@@ -1,0 +1,92 @@
+//! What a caller may choose about exploration.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use explorer::parts::campaign::Shard;
+use explorer::strategy::config::Name;
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::setup::Driver;
+
+/// The options of [`check`](super::check).
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The program, built with `atomfix cc` or hardened.
+    pub program: PathBuf,
+    /// Its arguments.
+    pub arguments: Vec<OsString>,
+    /// The build to compare with, instead of a hardened program's original.
+    pub against: Option<PathBuf>,
+    /// How schedules are chosen.
+    pub strategy: Name,
+    /// The preemption bound.
+    pub preemptions: Preemptions,
+    /// The seed of randomized strategies.
+    pub seed: u64,
+    /// How the program is reset between executions.
+    pub driver: Driver,
+    /// The most executions of each build.
+    pub max_schedules: Option<u64>,
+    /// The time limit for each build.
+    pub timeout: Option<Duration>,
+    /// Whether to stop at the first failure.
+    pub until_failure: bool,
+    /// How long an execution may go without a step before it counts as hung.
+    pub step_timeout: Duration,
+    /// The step limit of an execution; by default it adapts to the program.
+    pub max_steps: Option<u64>,
+    /// Whether condition waits may wake spuriously.
+    pub spurious: bool,
+    /// Whether data races are failures.
+    pub races: bool,
+    /// Whether to collect the distinct outputs of passing executions.
+    pub outcomes: bool,
+    /// Whether to count reads-from equivalence classes.
+    pub reads_from: bool,
+    /// Whether to look for interleavings of the pairs that the plan enforces.
+    pub kept: bool,
+    /// The number of worker processes.
+    pub jobs: Option<u32>,
+    /// A file to save progress in and to resume from.
+    pub checkpoint: Option<PathBuf>,
+    /// The shard to explore; needs `checkpoint`.
+    pub shard: Option<Shard>,
+    /// Checkpoints of all shards, to merge instead of exploring.
+    pub merge: Vec<PathBuf>,
+    /// A file to write the JSON report to, after each build.
+    pub json: Option<PathBuf>,
+    /// Polled during exploration; `true` ends it and keeps what was found.
+    pub stop: fn() -> bool,
+}
+
+impl Options {
+    /// The defaults of `atomfix check PROGRAM`.
+    pub fn new(program: impl Into<PathBuf>) -> Self {
+        Self {
+            program: program.into(),
+            arguments: Vec::new(),
+            against: None,
+            strategy: Name::Portfolio,
+            preemptions: Preemptions::Unlimited,
+            seed: 0,
+            driver: Driver::Auto,
+            max_schedules: None,
+            timeout: None,
+            until_failure: false,
+            step_timeout: Duration::from_secs(10),
+            max_steps: None,
+            spurious: false,
+            races: false,
+            outcomes: false,
+            reads_from: false,
+            kept: false,
+            jobs: None,
+            checkpoint: None,
+            shard: None,
+            merge: Vec::new(),
+            json: None,
+            stop: || false,
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! Checking from start to end: choose the builds, explore each, write the report.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use explorer::parts::campaign::{Shard, WHOLE};
+use explorer::strategy::config::Config;
+use explorer::target::pool::Workers;
+use explorer::target::setup::{End, MostSteps, Setup};
+use explorer::target::watch::{Explored, Limits};
+use explorer::violation::Pairs;
+use model::report::{Build, CheckResult, Report};
+use model::wire;
+
+use super::diagnosis::{Diagnosis, diagnose};
+use super::exploration::{self, Concluded, Task};
+use super::kept;
+use super::options::Options;
+use super::parts::{self, Joined, Parts};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::input;
+use crate::build::extracted::extracted;
+use crate::build::gated::Subject;
+use crate::build::sources::Sources;
+use crate::project::captured::refuse_unwritable;
+
+/// The result of [`check`].
+#[derive(Clone, Debug)]
+pub struct Checked {
+    /// The build to compare with, if there is one, and then the named build. A stop or an error may leave builds out.
+    pub builds: Vec<CheckedBuild>,
+    /// An error that came after the first result, which it must not cost: a file that could not be written, or a second build that did not run.
+    pub finished: Result<(), Failure>,
+}
+
+/// The exploration of one build.
+#[derive(Clone, Debug)]
+pub struct CheckedBuild {
+    /// Its entry in the JSON report.
+    pub result: CheckResult,
+    /// One for each of `result.failures`.
+    pub diagnoses: Vec<Diagnosis>,
+    /// The engine's own counts and findings.
+    pub explored: Explored,
+}
+
+/// Explores a program's schedules and stores one for each failure.
+pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
+    let subject = Subject::open(&options.program, observer)?;
+    [&options.json, &options.checkpoint].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))?;
+    let other = options.against.as_deref().map(|other| Subject::open(other, observer)).transpose()?;
+    let mut builds = Vec::new();
+    match &other {
+        _ if !options.merge.is_empty() => {}
+        Some(other) => builds.push((other, other.named())),
+        None if subject.named() == Build::Hardened => builds.push((&subject, Build::Original)),
+        None => {}
+    }
+    builds.push((&subject, subject.named()));
+    let company = if builds.len() > 1 { Company::Another } else { Company::Alone };
+    let mut checked = Checked { builds: Vec::new(), finished: Ok(()) };
+    for (subject, build) in builds.into_iter().take_while(|_| !(options.stop)()) {
+        let sources = Sources::of(&subject.capture, observer);
+        let explored = if options.merge.is_empty() {
+            explore(options, subject, build, &sources, company, observer)
+        } else {
+            join(options, subject, build, &sources, observer)
+        };
+        let (concluded, explored) = match explored {
+            Ok(explored) => explored,
+            // The signal that asks us to stop also ends the compiler.
+            Err(_) if (options.stop)() => break,
+            Err(failure) if checked.builds.is_empty() => return Err(failure),
+            Err(failure) => return Ok(Checked { finished: Err(failure), ..checked }),
+        };
+        let diagnoses = explored.found.failures.iter().map(|found| diagnose(found, &sources)).collect();
+        checked.builds.push(CheckedBuild { result: concluded.result, diagnoses, explored });
+        let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());
+        checked.finished = checked.finished.and(concluded.stored).and(write(options, &report));
+    }
+    Ok(checked)
+}
+
+/// Writes what was found so far as JSON, if that is asked for.
+fn write(options: &Options, report: &Report) -> Result<(), Failure> {
+    let Some(path) = &options.json else { return Ok(()) };
+    let text = serde_json::to_vec_pretty(report).map_err(|error| Failure::internal(error.to_string()))?;
+    wire::write_atomically(path, &text)
+        .map_err(|error| Failure::usage(format!("{}: cannot write: {error}", path.display()), input::help_to_write(&error)))
+}
+
+/// Whether a build is explored to be compared with another.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Company {
+    Alone,
+    Another,
+}
+
+fn explore(
+    options: &Options,
+    subject: &Subject,
+    build: Build,
+    sources: &Sources<'_>,
+    company: Company,
+    observer: Observer<'_>,
+) -> Result<(Concluded, Explored), Failure> {
+    let gated = subject.gated(build, observer)?;
+    let strategy = Config {
+        name: options.strategy,
+        preemptions: options.preemptions,
+        executions: options.max_schedules.or_else(|| (!options.strategy.ends() && options.timeout.is_none()).then_some(10_000)),
+        seed: options.seed,
+    };
+    let end = if options.until_failure { End::FirstFailure } else { End::Strategy };
+    let setup = Setup {
+        steps: options.max_steps.map_or(MostSteps::AsMeasured, MostSteps::Number),
+        driver: options.driver,
+        end,
+        races: options.races,
+        outcomes: options.outcomes || company == Company::Another,
+        reads_from: options.reads_from,
+        spurious: options.spurious,
+        debug: None,
+        kept: if options.kept { kept_pairs(subject, observer)? } else { Pairs::new() },
+        ..Setup::exploring(strategy)
+    };
+    let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
+    let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, observer };
+    // Better to hear of a folder that cannot be written before an hour of exploration.
+    exploration::schedules(&task)?;
+    let Joined { explored, saved } = match in_parts(options, subject, build) {
+        Some(parts) => parts::run(&task, &parts)?,
+        None => Joined { explored: exploration::run(&task)?, saved: Ok(()) },
+    };
+    let mut concluded = exploration::conclude(&task, &explored, sources)?;
+    concluded.stored = concluded.stored.and(saved);
+    if options.jobs.is_some() && parts::is_whole(options.strategy) {
+        concluded.result.notes.push(format!("{} is not divided: one process explores", options.strategy));
+    }
+    if let Some(Shard { index, of }) = options.shard.filter(|shard| shard.of > 1) {
+        concluded.result.notes.push(format!("shard {index} of {of}: `atomfix check PROGRAM --merge FILE...` says what all of them cover"));
+    }
+    Ok((concluded, explored))
+}
+
+/// How the exploration is divided, if it is.
+fn in_parts(options: &Options, subject: &Subject, build: Build) -> Option<Parts> {
+    let divided = options.jobs.is_some() || options.shard.is_some() || options.checkpoint.is_some();
+    let checkpoint = options.checkpoint.as_ref().map(|path| {
+        // The build that is not the one to be judged has a file of its own.
+        let other = build != subject.named() || subject.program != options.program;
+        let suffix = if other { ".other" } else { "" };
+        PathBuf::from(format!("{}{suffix}", path.display()))
+    });
+    let workers = Workers(options.jobs.unwrap_or(1));
+    divided.then(|| Parts { workers, shard: options.shard.unwrap_or(WHOLE), checkpoint })
+}
+
+/// What shards of an exploration say together.
+fn join(
+    options: &Options,
+    subject: &Subject,
+    build: Build,
+    sources: &Sources<'_>,
+    observer: Observer<'_>,
+) -> Result<(Concluded, Explored), Failure> {
+    let gated = subject.gated(build, observer)?;
+    let campaign = parts::merge(&options.merge, &gated)?;
+    let explores = campaign.subject().clone();
+    if options.outcomes && !explores.setup.outcomes {
+        let what = "--outcomes: the shards were explored without it, so nobody knows what executions printed".to_owned();
+        return Err(Failure::usage(what, "explore them with --outcomes, or leave it out"));
+    }
+    let program_arguments: Vec<OsString> = explores.arguments.iter().map(OsString::from).collect();
+    let anew = parts::explored_besides(&campaign);
+    if let Some(why) = anew {
+        observer(Event::Warning(why));
+    }
+    let parts = Parts { workers: Workers(options.jobs.unwrap_or(1)), shard: WHOLE, checkpoint: None };
+    let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
+    let task = Task { subject, gated: &gated, arguments: &program_arguments, setup: &explores.setup, limits, observer };
+    let explored = parts::finish(&task, campaign, &parts)?.explored;
+    let mut concluded = exploration::conclude(&task, &explored, sources)?;
+    concluded.result.notes.extend(anew.map(str::to_owned));
+    Ok((concluded, explored))
+}
+
+/// What the plan of a hardened program keeps, of its original as well, for comparison.
+fn kept_pairs(subject: &Subject, observer: Observer<'_>) -> Result<Pairs, Failure> {
+    let Some(plan) = &subject.plan else {
+        let what = format!("{}: it has no plan whose pairs could be looked for", subject.program.display());
+        return Err(Failure::usage(what, "name a program that 'atomfix harden' made, or leave out --kept"));
+    };
+    Ok(kept::kept(&extracted(&subject.project, &subject.capture, observer)?, &subject.project.profile()?.evidence(), plan))
+}

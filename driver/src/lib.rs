@@ -1,0 +1,40 @@
+//! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`check()`] and [`replay()`].
+//!
+//! Each function takes options, reports progress to an [`Observer`] and returns data. None prints or installs a signal handler. They work on
+//! programs built with `atomfix cc` and keep their files in `PROGRAM.atomfix/`, as the commands of the same names do.
+//!
+//! LLVM runs in a separate process, `atomfix-passes`. Install it beside your executable, or set `ATOMFIX_PASSES_BIN` to its path.
+//!
+//! # Example
+//!
+//! ```no_run
+#![doc = include_str!("../examples/repair.rs")]
+//! ```
+#![forbid(unsafe_code)]
+
+// The layers, from the bottom up. Each imports only those listed before it.
+mod base;
+
+mod project;
+
+mod build;
+
+pub mod profile;
+
+pub mod infer;
+
+pub mod harden;
+
+pub mod check;
+
+pub mod replay;
+
+pub use base::error::{Cause, Failure};
+pub use base::event::{Event, Observer};
+pub use base::wording;
+pub use build::units::{PASSES, passes};
+pub use check::check;
+pub use harden::harden;
+pub use infer::infer;
+pub use profile::profile;
+pub use replay::replay;

@@ -1,0 +1,15 @@
+//! Runs the recording build of a program and merges what passing runs taught into the project's profile.
+//!
+//! Either the program itself is run `--runs` times, each run judged by its own ending; or, with `--swap`, a command is run with the
+//! recording build in the program's place, and the command's exit status judges all processes that it ran.
+
+mod correlation;
+mod options;
+mod runs;
+mod stage;
+mod tally;
+
+pub use correlation::Steps;
+pub use options::Options;
+pub use stage::{Profiled, profile};
+pub use tally::Tally;

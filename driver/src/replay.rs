@@ -1,0 +1,193 @@
+//! Runs one stored schedule again, and says whether it ends as it did.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::found::TakenStep;
+use explorer::target::process::Program as Process;
+use explorer::target::setup::{Debug, MostSteps, Sequel, Setup};
+use explorer::target::watch::{Explored, Limits};
+use explorer::timeline::timeline;
+use model::event::EventKind;
+use model::report::FailureKind;
+use model::schedule::{self, Schedule};
+
+use crate::base::error::Failure;
+use crate::base::event::Observer;
+use crate::base::input;
+use crate::base::wording::pasted;
+use crate::build::gated::Subject;
+use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+
+/// The options of [`replay`].
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// A schedule file that `check` wrote.
+    pub schedule: PathBuf,
+    /// The program, if it is no longer where the schedule says.
+    pub program: Option<PathBuf>,
+    /// How long the execution may go without a step before it counts as hung.
+    pub step_timeout: Duration,
+}
+
+impl Options {
+    /// The defaults of `atomfix replay SCHEDULE`.
+    pub fn new(schedule: impl Into<PathBuf>) -> Self {
+        Self { schedule: schedule.into(), program: None, step_timeout: Duration::from_secs(10) }
+    }
+}
+
+/// The result of [`replay`].
+#[derive(Clone, Debug)]
+pub struct Replayed {
+    /// How the execution ended.
+    pub verdict: Verdict,
+    /// Whether the program was rebuilt since the schedule was found.
+    pub age: Age,
+    /// The steps with their source positions, one column for each thread.
+    pub timeline: String,
+    /// The instrumented program that ran.
+    pub process: Process,
+    /// The setup that repeats the execution under a debugger (`explorer::target::process::debug`) and stops at the critical step.
+    pub debug: Setup,
+}
+
+/// How a replay ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// With the recorded failure.
+    Reproduced(Observed),
+    /// With another failure.
+    Different(Observed),
+    /// Without a failure, as recorded.
+    Passed,
+    /// Without the recorded failure, in a rebuilt program.
+    Fixed,
+    /// Without the recorded failure, in the same program: it is not deterministic.
+    NotReproduced,
+    /// The program left the schedule, at the step described.
+    Diverged(String),
+}
+
+/// The failure that a replay ended with.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Observed {
+    /// Its kind.
+    pub kind: FailureKind,
+    /// The program's message, or the engine's.
+    pub message: String,
+    /// Its source position, or `?`.
+    pub location: String,
+    /// Further lines, such as what each thread waits for.
+    pub details: Vec<String>,
+}
+
+/// Whether the program is as it was when the schedule was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Age {
+    /// It is.
+    Current,
+    /// It was built anew since. A schedule outlives that where its own steps are as they were, so it is followed as far as it goes.
+    OfAnotherBuild,
+}
+
+/// Runs a program along a stored schedule.
+pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
+    let schedule = read(&options.schedule)?;
+    let program = options.program.clone().unwrap_or_else(|| PathBuf::from(&schedule.program));
+    let subject = Subject::open(&program, observer)?;
+    if subject.named() != schedule.variant {
+        return Err(stale(options, &program, ""));
+    }
+    let age = if subject.identity(schedule.variant) == schedule.build { Age::Current } else { Age::OfAnotherBuild };
+    let sources = Sources::of(&subject.capture, observer);
+    let gated = subject.gated(schedule.variant, observer)?;
+    let program_arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
+    let setup = setup(&schedule, &options.schedule)?;
+    let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
+    let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, observer };
+    let explored = exploration::run(&task)?;
+    if let (Age::OfAnotherBuild, Some(divergence)) = (age, &explored.found.divergence) {
+        let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));
+        return Err(stale(options, &program, &where_to));
+    }
+    let stop = schedule.failure.as_ref().and_then(|failure| failure.critical).unwrap_or(schedule.len()).max(1);
+    Ok(Replayed {
+        verdict: judge(&schedule, &explored, &sources, age),
+        age,
+        timeline: timeline(&schedule, &sources),
+        process: subject.process(&gated, &program_arguments),
+        debug: Setup { debug: Some(Debug { stop, habits: explored.habits, threads: explored.threads }), ..setup },
+    })
+}
+
+fn stale(options: &Options, program: &Path, how: &str) -> Failure {
+    let what = format!("{}: this is a schedule of another build of {}{how}", options.schedule.display(), program.display());
+    Failure::usage(what, format!("find schedules of this build with `atomfix check {}`", pasted(program)))
+}
+
+fn read(path: &Path) -> Result<Schedule, Failure> {
+    let bytes = input::read(path)
+        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix check` stores schedules of failures"))?;
+    let text = String::from_utf8(bytes).map_err(|_| damaged(path, "not a schedule of atomfix: it is no text"))?;
+    schedule::parse(&text).map_err(|error| damaged(path, &error.to_string()))
+}
+
+fn damaged(path: &Path, why: &str) -> Failure {
+    Failure::usage(format!("{}: {why}", path.display()), "find the failure again with `atomfix check`")
+}
+
+fn setup(schedule: &Schedule, path: &Path) -> Result<Setup, Failure> {
+    let steps: Option<Vec<TakenStep>> = schedule.steps().map(exploration::from_schedule).collect();
+    let steps = steps.ok_or_else(|| damaged(path, "a step names an object that is none of an access"))?;
+    let strategy = Config { name: Name::DepthFirst, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
+    // Of a wait with a time limit, it is chosen whether it ends by that or without a cause.
+    let is_for_nothing = |step: &TakenStep| {
+        step.kind == EventKind::WaitSpurious { by: None }.code()
+            || step.kind == EventKind::WaitTimeout { by: None }.code() && !step.picks.is_empty()
+    };
+    let spurious = steps.iter().any(is_for_nothing);
+    let is = |kind| schedule.failure.as_ref().is_some_and(|failure| failure.kind == kind);
+    let races = is(FailureKind::DataRace);
+    // What follows the schedule's last step is bounded too; one that was cut goes no further.
+    let limit = steps.len() as u64 + if is(FailureKind::StepLimit) { 0 } else { 20_000 };
+    Ok(Setup {
+        steps: MostSteps::Number(limit),
+        races,
+        spurious,
+        habits: schedule.habits,
+        sequel: Sequel::Nothing,
+        replay: Some(steps),
+        ..Setup::exploring(strategy)
+    })
+}
+
+/// Compares the end with what the schedule says.
+fn judge(schedule: &Schedule, explored: &Explored, sources: &Sources<'_>, age: Age) -> Verdict {
+    if let Some(divergence) = &explored.found.divergence {
+        return Verdict::Diverged(sources.resolve(divergence));
+    }
+    let Some(found) = explored.found.failures.first() else {
+        return match (&schedule.failure, age) {
+            (None, _) => Verdict::Passed,
+            (Some(_), Age::OfAnotherBuild) => Verdict::Fixed,
+            (Some(_), Age::Current) => Verdict::NotReproduced,
+        };
+    };
+    let location = exploration::location(found, sources);
+    // Lines move as a program is built anew.
+    let same_place = |of: &str| if age == Age::Current { of == location } else { file_of(of) == file_of(&location) };
+    let same = schedule.failure.as_ref().is_some_and(|failure| failure.kind == found.kind && same_place(&failure.location));
+    let details = found.details.iter().map(|detail| sources.resolve(detail)).collect();
+    let observed = Observed { kind: found.kind, message: sources.resolve(&found.message), location, details };
+    if same { Verdict::Reproduced(observed) } else { Verdict::Different(observed) }
+}
+
+/// The file that a location (`FILE:LINE` or `FILE:LINE:COLUMN`) is in.
+fn file_of(location: &str) -> &str {
+    location.split(':').next().unwrap_or_default()
+}

@@ -63,7 +63,7 @@ fn no_file_is_long_without_a_reason() {
 
 #[test]
 fn unsafe_code_stays_where_it_is_allowed() {
-    let allowed = ["passes/src/llvm/", "runtime-rt/", "explorer/src/target/process.rs"];
+    let allowed = ["passes/src/llvm/", "runtime-rt/", "explorer/src/runner/process.rs"];
     let is_unsafe = |line: &str| {
         let code = line.split("//").next().unwrap_or_default();
         ["unsafe {", "unsafe fn", "unsafe impl", "unsafe extern"].iter().any(|word| code.contains(word))

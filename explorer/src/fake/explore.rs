@@ -9,10 +9,11 @@ use model::ids::{ObjectId, ThreadId};
 use super::machine::{Machine, Outcome};
 use super::pipes::End;
 use super::program::Program;
-use crate::minimize::Traced;
-use crate::strategy::around::{Around, Change};
-use crate::strategy::replay::{Expected, What};
-use crate::strategy::{Choice, Ending, Outcome as Verdict, Pick, Point, Step, Strategy, Supply};
+use crate::analysis::minimize::Traced;
+use crate::base::step::What;
+use crate::interface::around::{Around, Change};
+use crate::interface::replay::Expected;
+use crate::interface::strategy::{Choice, Ending, Outcome as Verdict, Pick, Point, Step, Strategy, Supply};
 
 /// What an exploration saw.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -1,12 +1,11 @@
 //! Random programs: small enough for brute force, varied enough to hold every kind of operation.
 
-use std::vec;
 use std::vec::Vec;
 
 use model::pair::Mode;
 
 use super::program::{Op, Program, Sizes, Value};
-use crate::random::Random;
+use crate::base::random::Random;
 
 /// Which operations a random program may have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,6 @@
 //! The rules are those that an engine for real programs must follow; `Event`'s docs state them. Not modelled: unlocking
 //! what one does not hold (a program's mistake: it frees the mutex).
 
-use std::vec;
 use std::vec::Vec;
 
 use model::event::{Comparison, Event, EventKind, Range};
@@ -16,7 +15,7 @@ use super::pipes::{End, Pipes};
 use super::program::{Op, Program, REGISTERS};
 use super::thread::{Attention, Phase, Stand, Thread};
 use super::waiting::Waiting;
-use crate::threads::ThreadSet;
+use crate::base::threads::ThreadSet;
 
 /// A program in the middle of its run.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -9,7 +9,7 @@ use model::ids::ThreadId;
 
 use super::machine::{Machine, Outcome};
 use super::program::Program;
-use crate::dependence::dependent;
+use crate::base::dependence::dependent;
 
 /// Which schedules are meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

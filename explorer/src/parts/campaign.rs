@@ -25,13 +25,13 @@ use super::estimate;
 use super::id::PartId;
 use super::task::{BLOCK, Division, Rest, Task, division, first, seed, with_samples};
 use super::total::{Class, class, total};
-use crate::strategy::Counts;
-use crate::strategy::config::{Config, Name};
-use crate::strategy::dpor::Trunk;
-use crate::strategy::part::{Part, Work};
-use crate::target::found::TakenStep;
-use crate::target::setup::{End, MostSteps, Sequel, Setup};
-use crate::target::watch::{Explored, Progress};
+use crate::base::step::TakenStep;
+use crate::interface::strategy::Counts;
+use crate::protocol::setup::{End, MostSteps, Sequel, Setup};
+use crate::runner::watch::{Explored, Progress};
+use crate::select::config::{Config, Name};
+use crate::select::part::{Part, Work};
+use crate::systematic::dpor::Trunk;
 
 /// The generation in which parts of searches are dealt out to shards.
 const DEALT: usize = 3;

@@ -5,11 +5,11 @@ use model::report::Coverage;
 use super::campaign::{Campaign, Ended, WHOLE, What};
 use super::id::PartId;
 use super::task::{Division, Rest, Task, division, first};
-use crate::strategy::config::Name;
-use crate::strategy::depth_first::Extent;
-use crate::strategy::iterative::Preemptions;
-use crate::strategy::part::{Part, Work};
-use crate::target::watch::Explored;
+use crate::runner::watch::Explored;
+use crate::select::config::Name;
+use crate::select::part::{Part, Work};
+use crate::systematic::depth_first::Extent;
+use crate::systematic::iterative::Preemptions;
 
 impl Campaign {
     /// What all parts that are done cover together; `total` is their result.

@@ -10,8 +10,8 @@ use model::report::Estimate;
 use super::campaign::{Done, Todo, What};
 use super::id::PartId;
 use super::task::{BLOCK, Task};
-use crate::strategy::part::{Part, Work};
-use crate::strategy::sketch;
+use crate::select::part::{Part, Work};
+use crate::tree::sketch;
 
 /// About how many schedules there are; `None` where no part of a generation is done yet, or one that is left has yet to be divided.
 pub(super) fn of_search<'a>(done: &BTreeMap<PartId, Done>, left: impl Iterator<Item = (&'a PartId, &'a Todo)>) -> Option<Estimate> {

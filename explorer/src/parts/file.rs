@@ -6,23 +6,23 @@
 //! argument -n
 //! shard 2 4
 //! strategy dfs
-//! …                                   the rest of what was asked for, as in `target::setup`
+//! …                                   the rest of what was asked for, as in `protocol::setup`
 //! parts
 //! shared 7ffff7d0+4
 //! blocks 3
 //! end no
-//! todo 0.3 - search split             then the part, as in `target::setup`
+//! todo 0.3 - search split             then the part, as in `protocol::setup`
 //! part sleep 65536
 //! end
 //! todo 7 1000 block 7
 //! todo 1 1000 member pos 0            of a portfolio
-//! trunk 0.1 49                        how many parts it has left; then the steps, as in `strategy::subtree`
+//! trunk 0.1 49                        how many parts it has left; then the steps, as in `tree::subtree`
 //! end
 //! done 0.1 counted
 //! numbers 120 0 0 7 0 2400 127 0 3 0 0 1200000
 //! early 8000000000000101 3
 //! failure 0 assert t1 s00112233445566aa
-//! …                                   the rest of what was found, as in `target::found`
+//! …                                   the rest of what was found, as in `protocol::found`
 //! done-end
 //! ```
 //!
@@ -41,13 +41,14 @@ use super::campaign::{Campaign, Done, Ended, Shard, Subject, Todo, WHOLE, What};
 use super::id::PartId;
 use super::task::{Rest, Task};
 use super::total::{class, nothing};
-use crate::strategy::Counts;
-use crate::strategy::dpor::Trunk;
-use crate::strategy::part::Part;
-use crate::target::found::{Found, escape, range_text, read_range, unescape};
-use crate::target::page::EarlyEnd;
-use crate::target::setup::Setup;
-use crate::target::watch::Explored;
+use crate::base::step::{range_text, read_range};
+use crate::interface::strategy::Counts;
+use crate::protocol::found::{Found, escape, unescape};
+use crate::protocol::page::EarlyEnd;
+use crate::protocol::setup::Setup;
+use crate::runner::watch::Explored;
+use crate::select::part::Part;
+use crate::systematic::dpor::Trunk;
 
 /// An exploration in parts.
 pub const EXPLORATION: Kind = Kind { tag: *b"expl", version: 3 };

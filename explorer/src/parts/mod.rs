@@ -7,12 +7,13 @@
 //! from how many processes there are or which was faster. The first part is done alone, since it learns which memory is shared.
 //! What is not a part of any other (`--timeout`) is not said to be the same.
 //!
-//! Not here: the processes (`target::pool`).
+//! `pool` runs the parts in worker processes.
 
 pub mod campaign;
 mod covered;
 mod estimate;
 pub mod file;
 pub mod id;
+pub mod pool;
 pub mod task;
 pub mod total;

@@ -6,13 +6,13 @@
 
 use std::vec::Vec;
 
-use crate::random::Random;
-use crate::strategy::config::{Config, Name};
-use crate::strategy::depth_first::Extent;
-use crate::strategy::dpor::Trunk;
-use crate::strategy::iterative::Preemptions;
-use crate::strategy::part::{Part, Work};
-use crate::strategy::subtree::Subtree;
+use crate::base::random::Random;
+use crate::select::config::{Config, Name};
+use crate::select::part::{Part, Work};
+use crate::systematic::depth_first::Extent;
+use crate::systematic::dpor::Trunk;
+use crate::systematic::iterative::Preemptions;
+use crate::tree::subtree::Subtree;
 
 /// How many executions a block of samples has. Each block learns anew.
 pub const BLOCK: u64 = 1000;

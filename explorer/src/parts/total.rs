@@ -7,15 +7,15 @@ use std::vec::Vec;
 
 use model::report::FailureKind;
 
-use crate::target::found::{Found, FoundFailure};
-use crate::target::watch::{Ending, Explored};
+use crate::protocol::found::{Found, FoundFailure};
+use crate::runner::watch::{Ending, Explored};
 
 /// An exploration in which nothing happened.
 #[must_use]
 pub fn nothing() -> Explored {
     Explored {
         ending: Ending::Ended,
-        counts: crate::strategy::Counts::default(),
+        counts: crate::interface::strategy::Counts::default(),
         steps: 0,
         executions: 0,
         restarts: 0,

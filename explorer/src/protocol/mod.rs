@@ -1,0 +1,6 @@
+//! The shared memory between `atomfix` and the engine in the program under test: its layout (`page`), the request (`setup`)
+//! and the results (`found`).
+
+pub mod found;
+pub mod page;
+pub mod setup;

@@ -1,0 +1,4 @@
+//! Starts the program under test and supervises it.
+
+pub mod process;
+pub mod watch;

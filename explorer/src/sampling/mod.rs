@@ -1,0 +1,10 @@
+//! Randomized strategies. They find bugs but never prove that there are none.
+
+mod classes;
+pub mod coverage;
+pub mod pct;
+pub mod pos;
+pub mod random;
+pub mod sampler;
+pub mod selective;
+pub mod weighted;

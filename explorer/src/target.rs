@@ -1,0 +1,7 @@
+//! Everything about the process under test under one public path. Re-exports only.
+
+#[cfg(feature = "host")]
+pub use crate::parts::pool;
+pub use crate::protocol::{found, page, setup};
+#[cfg(feature = "host")]
+pub use crate::runner::{process, watch};

@@ -9,6 +9,8 @@ use super::injected::Hold;
 use super::lock::LockKind;
 use super::readiness::{Fed, Readiness};
 
+pub(crate) use crate::sys::poll::Nanoseconds;
+
 /// Whether a wait has an end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Until {
@@ -17,10 +19,6 @@ pub(crate) enum Until {
     /// It may give up at this virtual time.
     Deadline(Nanoseconds),
 }
-
-/// A point of virtual time, or a span of it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Nanoseconds(pub(crate) u64);
 
 /// What a thread wants to do next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

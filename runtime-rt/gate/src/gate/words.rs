@@ -1,6 +1,6 @@
 //! What threads wait for without an object of the program's: futex words, and signals.
 //!
-//! Not here: the steps themselves (`perform`), and what a signal does (`engine::interrupts`).
+//! Not here: the steps themselves (`perform`), and what a signal does (`engine::points::interrupts`).
 
 use alloc::vec::Vec;
 

@@ -4,12 +4,13 @@ use alloc::vec::Vec;
 use core::ffi::{c_int, c_uint};
 
 use super::{export, storage};
-use crate::engine::destroyed;
-use crate::engine::fiber::running;
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::runtime::instance::running;
 use crate::gate::ask::Ask;
 use crate::gate::objects::State;
 use crate::gate::waiting::Barrier as Model;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 type Barrier = libc::pthread_barrier_t;
 type Attributes = libc::pthread_barrierattr_t;

@@ -6,15 +6,16 @@ use model::ids::SiteKey;
 
 use super::mutex::kind;
 use super::{deadline, export, storage};
-use crate::engine::destroyed;
-use crate::engine::fiber::{Engine, running};
-use crate::engine::interrupts::{self, CANCELLED};
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::points::interrupts::{self, CANCELLED};
+use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
 use crate::gate::objects::State;
 use crate::gate::perform::FOR_NOTHING;
 use crate::gate::thread::Cancellation;
 use crate::gate::waiting::Condition as Model;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 type Condition = libc::pthread_cond_t;
 type Mutex = libc::pthread_mutex_t;

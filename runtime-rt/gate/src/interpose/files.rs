@@ -5,7 +5,7 @@
 use core::ffi::{c_char, c_int};
 
 use super::{export, fail};
-use crate::engine::seen::ASKED;
+use crate::engine::syscalls::seen::ASKED;
 use crate::sys::call::{Errno, system_call, word};
 
 const NOTHING: &core::ffi::CStr = c"";

@@ -4,9 +4,9 @@ use core::ffi::{c_int, c_void};
 use core::ptr::null_mut;
 
 use super::{export, set_errno};
-use crate::engine::fiber::running;
-use crate::engine::heap::{self, Standing};
-use crate::engine::lifetime;
+use crate::engine::points::lifetime;
+use crate::engine::runtime::heap::{self, Standing};
+use crate::engine::runtime::instance::running;
 
 fn found(block: *mut u8) -> *mut c_void {
     if block.is_null() {
@@ -101,7 +101,7 @@ export! {
         if block.is_null() {
             return libc::ENOMEM;
         }
-        super::store(place, block.cast());
+        crate::interpose::store(place, block.cast());
         0
     }
 

@@ -10,12 +10,12 @@ use model::ids::{Label, SiteKey};
 use model::pair::{Mode, Rw};
 
 use super::export;
-use crate::engine::circle;
-use crate::engine::fiber::{Engine, Fiber, running};
-use crate::engine::handed::{self, Touch};
-use crate::engine::interrupts;
-use crate::engine::lifetime;
-use crate::engine::signals;
+use crate::engine::libraries::handed::{self, Touch};
+use crate::engine::liveness::circle;
+use crate::engine::points::{interrupts, lifetime};
+use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::state::fiber::Fiber;
+use crate::engine::traps::signals;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::compare::{WORD, word};
 use crate::gate::injected::Hold;

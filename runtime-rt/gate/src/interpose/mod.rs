@@ -28,9 +28,11 @@ use core::ffi::c_int;
 use model::event::Range;
 use model::pair::Rw;
 
-use crate::engine::fiber::Engine;
-use crate::engine::{clocks, destroyed, lifetime};
-use crate::gate::ask::{Ask, Nanoseconds, Until};
+use crate::engine::points::{destroyed, lifetime};
+use crate::engine::runtime::instance::Engine;
+use crate::engine::syscalls::arguments::{deadline, peek, storage};
+use crate::engine::time::clocks;
+use crate::gate::ask::{Ask, Nanoseconds};
 use crate::sys::stream;
 
 /// Defines exported functions. In tests they keep to themselves, so that the test runner is not interposed.
@@ -43,35 +45,11 @@ macro_rules! export {
 }
 use export;
 
-/// The storage of an object that the program points to.
-fn storage<T>(object: *const T) -> Range {
-    Range { address: object.expose_provenance() as u64, length: u32::try_from(size_of::<T>()).unwrap_or(u32::MAX) }
-}
-
-/// In a fiber: an absolute time as the C library's timed functions take it; `None` for what is no time.
-fn deadline(engine: &Engine, at: *const libc::timespec) -> Option<Until> {
-    if at.is_null() {
-        return Some(Until::Forever);
-    }
-    lifetime::meet_out_of_sight(engine, storage(at), Rw::Read);
-    // SAFETY: the C library demands a valid time.
-    let libc::timespec { tv_sec, tv_nsec } = unsafe { at.read() };
-    // What lies before the beginning is over.
-    clocks::span(tv_sec.max(0), tv_nsec).map(Until::Deadline)
-}
-
 /// A span of time; `None` for what is none.
 fn time(span: *const libc::timespec) -> Option<Nanoseconds> {
     // SAFETY: the program passes a valid time.
     let libc::timespec { tv_sec, tv_nsec } = *unsafe { span.as_ref() }?;
     clocks::span(tv_sec, tv_nsec)
-}
-
-/// Reads a word of an object's own storage, where the C library keeps what initialization said.
-fn peek<T>(object: *const T, offset: usize) -> c_int {
-    let word = object.cast::<c_int>().wrapping_byte_add(offset);
-    // SAFETY: callers name words within the object, and the program passes a valid one.
-    unsafe { word.read() }
 }
 
 /// In a fiber: a step that looks at an object without changing it.

@@ -5,13 +5,14 @@ use core::ffi::c_int;
 use explorer::target::page::Note;
 
 use super::{deadline, export, peek, storage};
-use crate::engine::control;
-use crate::engine::destroyed;
-use crate::engine::fiber::{Engine, running};
+use crate::engine::host::control;
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
 use crate::gate::lock::{Lock, LockKind, Relock, Robustness};
 use crate::gate::objects::State;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 type Mutex = libc::pthread_mutex_t;
 type Attributes = libc::pthread_mutexattr_t;

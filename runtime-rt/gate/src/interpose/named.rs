@@ -12,13 +12,15 @@ use model::cause::Cause;
 
 use super::semaphore::Semaphore;
 use super::{export, fail, set_errno, storage};
-use crate::engine::control;
-use crate::engine::fiber::{Engine, running};
-use crate::engine::heap;
+use crate::engine::host::control;
+use crate::engine::host::real::real;
+use crate::engine::runtime::heap;
+use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::state::named::Named;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::objects::State;
 use crate::gate::readiness::Readiness;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 static OPEN: Real = Real::new(c"sem_open");
 static CLOSE: Real = Real::new(c"sem_close");
@@ -26,28 +28,6 @@ static UNLINK: Real = Real::new(c"sem_unlink");
 
 /// All of them.
 pub(super) static REALS: &[&Real] = &[&OPEN, &CLOSE, &UNLINK];
-
-/// The named semaphores of an execution.
-#[derive(Default)]
-pub(crate) struct Names(Vec<Named>);
-
-struct Named {
-    /// `None` once it is unlinked.
-    name: Option<Vec<u8>>,
-    place: *mut Semaphore,
-    opened: u32,
-}
-
-impl Names {
-    /// A new execution begins.
-    pub(crate) fn clear(&mut self) {
-        self.0.clear();
-    }
-
-    fn find(&mut self, name: &[u8]) -> Option<&mut Named> {
-        self.0.iter_mut().find(|one| one.name.as_deref() == Some(name))
-    }
-}
 
 fn point(engine: &Engine) {
     engine.point(Ask::Call { ready: Readiness::Always, until: Until::Forever, why: Cause::Meet });

@@ -6,16 +6,17 @@ use core::ffi::{CStr, c_char, c_int, c_uint, c_void};
 use explorer::target::page::Note;
 use model::report::FailureKind;
 
-use super::{at_exit, export};
-use crate::engine::child;
-use crate::engine::clock;
-use crate::engine::control;
-use crate::engine::endings::{end_process, end_process_at_once, fail};
-use crate::engine::failure::Failed;
-use crate::engine::fiber::{Engine, running};
-use crate::engine::interrupts;
-use crate::sys::real::{Real, real};
-use crate::sys::stream;
+use super::export;
+use crate::engine::host::control;
+use crate::engine::host::failure::Failed;
+use crate::engine::host::real::real;
+use crate::engine::points::endings::{end_process, end_process_at_once, fail};
+use crate::engine::points::exit_handlers::{self, FINALIZE, FLUSH};
+use crate::engine::points::interrupts;
+use crate::engine::runtime::instance::running;
+use crate::engine::time::clock;
+use crate::engine::traps::child;
+use crate::sys::real::Real;
 
 static EXIT: Real = Real::new(c"exit");
 static QUICK_EXIT: Real = Real::new(c"_exit");
@@ -28,26 +29,10 @@ static SYSTEM: Real = Real::new(c"system");
 static POPEN: Real = Real::new(c"popen");
 static SPAWN: Real = Real::new(c"posix_spawn");
 static SPAWN_BY_NAME: Real = Real::new(c"posix_spawnp");
-static FINALIZE: Real = Real::new(c"__cxa_finalize");
-static FLUSH: Real = Real::new(c"fflush");
 
 /// All of them.
 pub(super) static REALS: &[&Real] =
     &[&EXIT, &QUICK_EXIT, &ABORT, &RAISE, &ASSERT, &FORK, &VFORK, &SYSTEM, &POPEN, &SPAWN, &SPAWN_BY_NAME, &FINALIZE, &FLUSH];
-
-/// In a fiber that ends the process: runs what `exit` runs, as far as it is registered with the C library.
-pub(crate) fn run_exit_handlers(engine: &Engine, status: i32) {
-    at_exit::set_status(status);
-    // Where memory is put back nothing is loaded, and asking would write to a page more.
-    if at_exit::has_own() || (!engine.restorer.is_protecting() && at_exit::has_loaded()) {
-        real!(FINALIZE, fn(*mut c_void), core::ptr::null_mut());
-    }
-    stream::empty(|descriptor, address, length| engine.printed.take(descriptor, address, length));
-    // Flushing writes to two pages, even where there is nothing to flush.
-    if stream::any_waits() {
-        real!(FLUSH, fn(*mut c_void) -> c_int, core::ptr::null_mut());
-    }
-}
 
 fn text(pointer: *const c_char) -> String {
     if pointer.is_null() {
@@ -83,7 +68,7 @@ export! {
         if let Some(engine) = running() {
             end_process(engine, status);
         }
-        at_exit::set_status(status);
+        exit_handlers::set_status(status);
         real!(EXIT, fn(c_int), status);
         control::missing_symbol()
     }

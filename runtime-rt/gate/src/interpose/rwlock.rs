@@ -3,12 +3,13 @@
 use core::ffi::c_int;
 
 use super::{deadline, export, peek, storage};
-use crate::engine::destroyed;
-use crate::engine::fiber::{Engine, running};
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
 use crate::gate::lock::{Lock, LockKind};
 use crate::gate::objects::State;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 type RwLock = libc::pthread_rwlock_t;
 type Attributes = libc::pthread_rwlockattr_t;

@@ -5,12 +5,13 @@ use core::ffi::{c_int, c_uint};
 use explorer::target::page::Note;
 
 use super::{deadline, export, fail, look, peek, storage, store};
-use crate::engine::control;
-use crate::engine::destroyed;
-use crate::engine::fiber::{Engine, running};
+use crate::engine::host::control;
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
 use crate::gate::objects::State;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 pub(super) type Semaphore = libc::sem_t;
 

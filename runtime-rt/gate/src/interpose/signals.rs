@@ -5,10 +5,11 @@
 use core::ffi::{c_int, c_void};
 
 use super::{deadline, export, fail, store};
-use crate::engine::fiber::{Engine, running};
-use crate::engine::interrupts;
+use crate::engine::host::real::real;
+use crate::engine::points::interrupts;
+use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Nanoseconds, Until};
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 static WAIT: Real = Real::new(c"sigwait");
 static WAIT_INFO: Real = Real::new(c"sigwaitinfo");

@@ -3,12 +3,13 @@
 use core::ffi::c_int;
 
 use super::{export, storage};
-use crate::engine::destroyed;
-use crate::engine::fiber::running;
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::runtime::instance::running;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::lock::{Lock, LockKind};
 use crate::gate::objects::State;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 type Spin = libc::pthread_spinlock_t;
 

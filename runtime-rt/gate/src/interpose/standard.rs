@@ -7,14 +7,17 @@ use core::ffi::{c_int, c_void};
 use super::condition::{wait_on, wait_until};
 use super::mutex::{destroy, kind, lock_until};
 use super::{export, storage, store};
-use crate::engine::destroyed;
-use crate::engine::fiber::{Routine, running};
-use crate::engine::shapes::descriptor;
+use crate::engine::host::real::real;
+use crate::engine::points::destroyed;
+use crate::engine::points::keys;
+use crate::engine::runtime::instance::running;
+use crate::engine::state::fiber::Routine;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::lock::Lock;
 use crate::gate::objects::State;
 use crate::gate::waiting::Condition as ConditionModel;
-use crate::sys::real::{Real, real};
+use crate::sys::call::descriptor;
+use crate::sys::real::Real;
 
 type Mutex = libc::pthread_mutex_t;
 type Condition = libc::pthread_cond_t;
@@ -94,14 +97,14 @@ fn as_number(result: *mut c_void) -> c_int {
 export! {
     fn thrd_create(place: *mut libc::pthread_t, function: Function, argument: *mut c_void) -> c_int {
         match running() {
-            Some(engine) => result(super::threads::start(engine, place, core::ptr::null(), as_routine(function, argument))),
+            Some(engine) => result(crate::interpose::threads::start(engine, place, core::ptr::null(), as_routine(function, argument))),
             None => real!(CREATE, fn(*mut libc::pthread_t, Function, *mut c_void) -> c_int, place, function, argument),
         }
     }
 
     fn thrd_join(identity: libc::pthread_t, place: *mut c_int) -> c_int {
         match running() {
-            Some(engine) => match super::threads::join(engine, identity) {
+            Some(engine) => match crate::interpose::threads::join(engine, identity) {
                 Ok(value) => {
                     store(place, as_number(value));
                     0
@@ -114,7 +117,7 @@ export! {
 
     fn thrd_detach(identity: libc::pthread_t) -> c_int {
         match running() {
-            Some(engine) => result(super::threads::detach(engine, identity)),
+            Some(engine) => result(crate::interpose::threads::detach(engine, identity)),
             None => real!(DETACH, fn(libc::pthread_t) -> c_int, identity),
         }
     }
@@ -122,7 +125,7 @@ export! {
     fn thrd_sleep(time: *const libc::timespec, rest: *mut libc::timespec) -> c_int {
         match running() {
             Some(engine) => {
-                match super::time::sleep_by(engine, libc::CLOCK_REALTIME, 0, time, rest) {
+                match crate::interpose::time::sleep_by(engine, libc::CLOCK_REALTIME, 0, time, rest) {
                     0 => 0,
                     libc::EINTR => -1,
                     _ => -2,
@@ -228,23 +231,23 @@ export! {
         }
     }
 
-    fn tss_create(key: *mut libc::pthread_key_t, destructor: Option<super::keys::Function>) -> c_int {
-        let done = real!(KEY_CREATE, fn(*mut libc::pthread_key_t, Option<super::keys::Function>) -> c_int, key, destructor);
+    fn tss_create(key: *mut libc::pthread_key_t, destructor: Option<keys::Function>) -> c_int {
+        let done = real!(KEY_CREATE, fn(*mut libc::pthread_key_t, Option<keys::Function>) -> c_int, key, destructor);
         if done == 0 {
-            super::keys::note_created(key, destructor);
+            keys::note_created(key, destructor);
         }
         done
     }
 
     fn tss_delete(key: libc::pthread_key_t) {
-        super::keys::note_deleted(key);
+        keys::note_deleted(key);
         real!(KEY_DELETE, fn(libc::pthread_key_t), key);
     }
 
-    fn call_once(once: *mut libc::pthread_once_t, routine: super::once::Routine) {
+    fn call_once(once: *mut libc::pthread_once_t, routine: crate::interpose::once::Routine) {
         match running() {
-            Some(engine) => super::once::enter(engine, once, routine),
-            None => real!(ONCE, fn(*mut libc::pthread_once_t, super::once::Routine), once, routine),
+            Some(engine) => crate::interpose::once::enter(engine, once, routine),
+            None => real!(ONCE, fn(*mut libc::pthread_once_t, crate::interpose::once::Routine), once, routine),
         }
     }
 }

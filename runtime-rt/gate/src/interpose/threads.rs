@@ -3,7 +3,8 @@
 //! Attributes other than the detached state are not looked at: every fiber has a stack of the default size.
 
 use core::ffi::{CStr, c_char, c_int, c_void};
-use core::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use core::sync::atomic::AtomicBool;
+use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::races::Party;
 use explorer::target::page::Note;
@@ -12,24 +13,26 @@ use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::{deadline, export, storage, store};
-use crate::engine::control;
-use crate::engine::execution::{equip, make_room};
-use crate::engine::fiber::{Engine, Fiber, Routine, Stop, installed, running};
-use crate::engine::habits::{self, Habit};
-use crate::engine::interrupts;
-use crate::engine::lenders::CREATE;
-use crate::engine::lifetime;
-use crate::engine::thread_names;
+use crate::engine::execution::lenders::CREATE;
+use crate::engine::execution::run::{equip, make_room};
+use crate::engine::host::control;
+use crate::engine::host::real::real;
+use crate::engine::points::interrupts::{self, EXIT};
+use crate::engine::points::lifetime;
+use crate::engine::runtime::habits;
+use crate::engine::runtime::instance::{Engine, Stop, installed, running};
+use crate::engine::state::fiber::{Fiber, Routine};
+use crate::engine::state::habit_set::Habit;
+use crate::engine::syscalls::thread_names;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::thread::{Cancellation, Life};
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 static JOIN: Real = Real::new(c"pthread_join");
 static TRY_JOIN: Real = Real::new(c"pthread_tryjoin_np");
 static TIMED_JOIN: Real = Real::new(c"pthread_timedjoin_np");
 static CLOCK_JOIN: Real = Real::new(c"pthread_clockjoin_np");
 static DETACH: Real = Real::new(c"pthread_detach");
-pub(crate) static EXIT: Real = Real::new(c"pthread_exit");
 static CANCEL: Real = Real::new(c"pthread_cancel");
 static TEST_CANCEL: Real = Real::new(c"pthread_testcancel");
 static CANCEL_STATE: Real = Real::new(c"pthread_setcancelstate");

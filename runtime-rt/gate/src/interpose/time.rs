@@ -3,12 +3,13 @@
 use core::ffi::{c_int, c_uint, c_void};
 
 use super::{export, fail, set_errno, store};
-use crate::engine::clocks::{self, Rest};
-use crate::engine::fiber::{Engine, running};
+use crate::engine::host::real::real;
+use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::time::clocks::{self, Rest};
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
 use crate::sys::call::process;
-use crate::sys::real::{Real, real};
+use crate::sys::real::Real;
 
 static GET_TIME: Real = Real::new(c"clock_gettime");
 static CLOCK_OF_THREAD: Real = Real::new(c"pthread_getcpuclockid");
@@ -52,7 +53,7 @@ pub(super) fn sleep_by(
     wanted: *const libc::timespec,
     rest: *mut libc::timespec,
 ) -> c_int {
-    let Some(wanted) = super::time(wanted).filter(|_| clocks::can_sleep_by(engine, clock)) else { return libc::EINVAL };
+    let Some(wanted) = crate::interpose::time(wanted).filter(|_| clocks::can_sleep_by(engine, clock)) else { return libc::EINVAL };
     let Err(Rest(left)) = clocks::sleep_by(engine, clock, flags, wanted) else { return 0 };
     if flags & libc::TIMER_ABSTIME == 0 {
         store(rest, as_time(left));
@@ -76,7 +77,7 @@ export! {
 
     fn pthread_getcpuclockid(identity: libc::pthread_t, place: *mut libc::clockid_t) -> c_int {
         match running() {
-            Some(engine) => match super::threads::owner(engine, identity) {
+            Some(engine) => match crate::interpose::threads::owner(engine, identity) {
                 Some(thread) => {
                     store(place, clocks::of_thread(process() + thread.index()));
                     0

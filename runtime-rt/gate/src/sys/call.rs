@@ -194,3 +194,9 @@ pub(crate) fn pause_for(microseconds: u64) {
     // SAFETY: the kernel only reads the time.
     let _ = unsafe { system_call(libc::SYS_nanosleep, [(&raw const time).expose_provenance(), 0, 0, 0, 0, 0]) };
 }
+
+/// A C `int` from a register.
+pub(crate) fn descriptor(value: usize) -> i32 {
+    let [a, b, c, d, ..] = value.to_le_bytes();
+    i32::from_le_bytes([a, b, c, d])
+}

@@ -1,7 +1,7 @@
 //! Reading memory that may not be there: another thread may have unmapped it since its address was known.
 //!
 //! One instruction does it. When it faults, the handler of the signal lets the code go on as if it had returned that there is nothing.
-//! Needs the engine's handlers (`engine::signals`).
+//! Needs the engine's handlers (`engine::traps::signals`).
 
 use core::arch::naked_asm;
 use core::ffi::c_void;

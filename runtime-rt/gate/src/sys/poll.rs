@@ -5,7 +5,6 @@
 use alloc::vec::Vec;
 
 use super::call::{Errno, system_call, word};
-use crate::gate::ask::Nanoseconds;
 
 /// A moment that has come.
 static NOW: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 0 };
@@ -233,3 +232,7 @@ pub(crate) enum Waiting {
     /// They do.
     Allowed,
 }
+
+/// A point of virtual time, or a span of it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Nanoseconds(pub(crate) u64);

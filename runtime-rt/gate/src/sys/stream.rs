@@ -43,14 +43,14 @@ fn standard_output() -> *mut Stream {
 
 /// Before the program begins: standard output gets the buffer that it would get when it is first written to, were it a file. Otherwise each
 /// execution would ask the kernel what it is.
-pub(crate) fn prepare() {
+pub(crate) fn prepare(allocate: fn(usize, usize) -> *mut u8) {
     const SIZE: usize = 4096;
     let stream = standard_output();
     // SAFETY: a stream of the C library's.
     if stream.is_null() || unsafe { __fbufsize(stream) } != 0 {
         return;
     }
-    let buffer = crate::engine::heap::allocate(SIZE, 16);
+    let buffer = allocate(SIZE, 16);
     if !buffer.is_null() {
         // SAFETY: the buffer is as long, and is never given back.
         unsafe { setvbuf(stream, buffer.cast(), libc::_IOFBF, SIZE) };

@@ -1,0 +1,5 @@
+//! Runs one execution, on stacks and TLS blocks borrowed from parked threads.
+
+pub(crate) mod lenders;
+mod repeat;
+pub(crate) mod run;

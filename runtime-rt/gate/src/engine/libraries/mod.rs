@@ -1,0 +1,10 @@
+//! Turns calls of uninstrumented libraries into the memory accesses that they stand for.
+
+mod formats;
+pub(crate) mod handed;
+pub(crate) mod output;
+mod outsiders;
+mod own_variables;
+mod reading;
+mod streams;
+pub(crate) mod variables;

@@ -1,0 +1,73 @@
+//! What the program prints: kept for the execution that printed it, in a file that every execution begins empty.
+//!
+//! Under the restore driver, where nobody else writes to the file and descriptors stay as they are, small writes are kept in the engine's
+//! memory instead (`take`), which costs no system call; the file gets them when somebody asks about the file (`spill`).
+
+use alloc::collections::BTreeMap;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::sync::atomic::Ordering::Relaxed;
+
+use model::ids::fnv1a;
+
+use crate::engine::host::control;
+use crate::engine::runtime::heap;
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::printed::{FILE, Printed};
+use crate::sys::{call, stream};
+
+/// Lines of it that a failure shows.
+const SHOWN: usize = 10;
+const SHOWN_BYTES: usize = 2048;
+
+/// Keeps the file, whatever the program does to its descriptors. What the program prints goes there, so it need not ask.
+pub(crate) fn keep() {
+    stream::prepare(heap::allocate);
+    if let Ok(descriptor) = call::duplicate(1) {
+        FILE.store(descriptor, Relaxed);
+    }
+}
+
+/// How executions ended that did not fail: what they printed, with how many printed it.
+#[derive(Default)]
+pub(crate) struct Endings {
+    seen: BTreeMap<u64, (u64, String)>,
+    /// Executions that are not among them.
+    more: u64,
+}
+
+/// The most that are told apart.
+const ENDINGS: usize = 10_000;
+
+impl Endings {
+    /// Counts the execution that has just ended.
+    pub(crate) fn add(&mut self, printed: &Printed) {
+        let bytes = printed.end_of(usize::MAX);
+        let identity = fnv1a(&bytes);
+        if self.seen.len() >= ENDINGS && !self.seen.contains_key(&identity) {
+            self.more += 1;
+            return;
+        }
+        let shown = || String::from_utf8_lossy(&bytes[..bytes.len().min(60)]).into_owned();
+        self.seen.entry(identity).or_insert_with(|| (0, shown())).0 += 1;
+    }
+
+    /// Reports them.
+    pub(crate) fn report(&self) {
+        let mut text = String::new();
+        for (identity, (count, shown)) in &self.seen {
+            text.push_str(&alloc::format!("outcome {identity:x} {count} {}\n", explorer::target::found::escape(shown)));
+        }
+        control::report(&text);
+        if self.more > 0 {
+            control::remark(&alloc::format!("{} executions ended in more ways than are told apart", self.more));
+        }
+    }
+}
+
+/// The last lines.
+pub(crate) fn tail(engine: &Engine) -> Vec<String> {
+    let text = String::from_utf8_lossy(&engine.printed.end_of(SHOWN_BYTES)).into_owned();
+    let lines: Vec<&str> = text.lines().collect();
+    lines[lines.len().saturating_sub(SHOWN)..].iter().map(|line| alloc::format!("output: {line}")).collect()
+}

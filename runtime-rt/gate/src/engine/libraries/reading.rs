@@ -1,0 +1,26 @@
+//! Reads the program's memory without faulting, and finds how far an object extends.
+
+use super::own_variables;
+use crate::engine::runtime::heap;
+use crate::engine::runtime::instance::running;
+use crate::sys::guarded;
+
+/// What an object of unknown size counts as.
+pub(crate) const SOME: u32 = 64;
+
+/// More is not looked through.
+pub(crate) const MOST: u32 = 1 << 16;
+
+/// A stream of C with all that its macros look at (`putc_unlocked`).
+pub(crate) const GUARDED: u32 = 216;
+
+/// How many bytes there are from here to the end of the block or variable, or some where nobody knows.
+pub(crate) fn rest(address: u64) -> u32 {
+    let block = heap::rest_of_block(address).map(|range| range.length);
+    block.or_else(|| own_variables::rest_of(running()?, address)).unwrap_or(SOME)
+}
+
+/// The word at an address, if there is one.
+pub(crate) fn read(address: u64) -> Option<u64> {
+    address.is_multiple_of(8).then(|| usize::try_from(address).ok().and_then(guarded::word)).flatten()
+}

@@ -1,0 +1,72 @@
+//! Spin loops: a thread that comes back to a place with nothing changed goes round in a circle.
+//!
+//! *Nothing changed* is meant exactly: no other thread has changed anything, the thread itself has written nothing off its stack that a
+//! hook sees (to memory that others see, nothing else than what was there, as who tries to set a flag that is set), and its stack and the registers that calls preserve are the same, byte for byte. Then its future is the same
+//! too, until another thread changes something; so until then it is not enabled, and no schedule is lost. A loop that
+//! counts its turns is no circle.
+//!
+//! To keep straight code fast, a place is only counted at the first pass; the state is taken at the second and compared
+//! from the third on, the newest frame first; of many passes only some are looked at. A thread that is alone is not looked
+//! at until it has gone on for long, or for a while where each of its steps counts, as others have ended and were not joined. Who
+//! changed nothing at all on the way round holds the locks that it holds all the time; others are let go on to where they hold none. Not
+//! handled here: threads that go round together (`rounds`), and circles on stacks that the program made (`makecontext`).
+
+use model::ids::SiteKey;
+
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::fiber::Fiber;
+use crate::engine::state::spinning::{Changes, Circle, hash, stack_words, state};
+use crate::sys::text;
+
+/// Where the address is behind them that the hook returns to.
+const CALLER: usize = 48;
+/// Passes before a thread that is alone is looked at.
+const ALONE: u32 = 1000;
+/// The same where others could have come later.
+const LEFT_ALONE: u32 = 4;
+
+/// In a fiber: it passes a place. `frame` is where its stack begins, saved registers included.
+#[inline]
+pub(crate) fn pass(engine: &Engine, fiber: &Fiber, circle: &mut Circle, site: SiteKey, frame: usize) {
+    let me = engine.current();
+    let (alone, changes) = {
+        let model = engine.model.borrow();
+        let most = if model.is_last() { ALONE } else { LEFT_ALONE };
+        (model.is_alone().then_some(most), Changes { others: model.changes_by_others(me), own: model.own_changes(me) })
+    };
+    circle.settle();
+    if !fiber.has(frame) {
+        circle.progress();
+        return;
+    }
+    if alone.is_some_and(|most| circle.alone < most) {
+        circle.alone += 1;
+        return;
+    }
+    // A call of a hook, of which a site may have several.
+    let place = stack_words(frame, frame + CALLER + 8).last().copied().unwrap_or(0) ^ site.0;
+    circle.pass(SiteKey(place), changes, |last| state(frame, fiber.base, last));
+}
+
+/// In a fiber: others may go on while it stands at this place, so `rounds` wants to know its state. To take it at every access would cost more than all else.
+#[inline]
+pub(crate) fn stand(engine: &Engine, fiber: &Fiber, site: SiteKey, frame: usize) {
+    if !engine.rounds.looks_at_states() {
+        return;
+    }
+    if fiber.has(frame) {
+        fiber.stood.set(hash(frame, fiber.base) ^ site.0);
+    } else {
+        fiber.leave_place();
+    }
+}
+
+/// A hash of the addresses of code from here on to where the running fiber's stack began: of its callers, mostly. On a stack that the program
+/// made, of where that is.
+pub(crate) fn callers(fiber: &Fiber, from: usize) -> u64 {
+    if !fiber.has(from) {
+        return from as u64;
+    }
+    let calls = stack_words((from + 7) & !7, fiber.base).iter().filter(|word| text::is_code(**word));
+    calls.fold(0, |hash: u64, word| (hash.rotate_left(5) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15))
+}

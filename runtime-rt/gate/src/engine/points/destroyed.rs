@@ -1,0 +1,105 @@
+//! How long locks, conditions, semaphores and barriers live: using one that was destroyed is a failure, and so is destroying one that was
+//! destroyed already, or that threads have or wait for. POSIX leaves all of this undefined; the C library mostly goes on.
+//!
+//! Which addresses were destroyed is kept here, and their storage is filled with a mark. An object lives again when it is initialized by a call, or
+//! when its storage is like that of one to which an initializer was assigned: nothing but zeros and small numbers. Code without hooks may do
+//! that, such as the constructors of the C++ library. What else comes to stand there brings nothing back to life: often the object was
+//! on a stack whose frame is gone, and any code may run over it.
+//!
+//! invariant: while an execution is explored nobody locks or waits in earnest, so the storage of an object that lives stays as it was initialized.
+//! Not handled: objects that were destroyed before `main`, and those of a dead frame over which just zeros and small numbers were written. A mutex
+//! that somebody holds is not destroyed, and the caller is told so.
+
+use alloc::format;
+use alloc::string::String;
+
+use model::event::{Event, EventKind, Range};
+use model::ids::SiteKey;
+use model::pair::Rw;
+use model::report::FailureKind;
+
+use super::lifetime;
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::destroyed_objects::{By, MARK, words};
+use crate::gate::ask::Ask;
+use crate::gate::model::Model;
+use crate::gate::objects::State;
+
+/// In a fiber: an object is initialized.
+pub(crate) fn initialize(engine: &Engine, object: Range, state: State) {
+    engine.take_site();
+    engine.model.borrow_mut().objects.replace(object, state);
+    if engine.lifetimes.destroyed.any() {
+        engine.lifetimes.destroyed.list.borrow_mut().remove(&object.address);
+    }
+}
+
+/// In a fiber, right after an object was used: the execution fails if it was destroyed.
+#[inline]
+pub(crate) fn look(engine: &Engine, object: Range, site: Option<SiteKey>) {
+    if let Some(by) = engine.lifetimes.destroyed.has(object) {
+        fail(engine, by, site, "a synchronization object is used that was destroyed");
+    }
+}
+
+/// In a fiber: the step in which an object is destroyed that others may use.
+pub(crate) fn begin(engine: &Engine, object: Range) -> Option<SiteKey> {
+    let site = engine.take_site();
+    lifetime::note(engine, engine.current(), object);
+    engine.point_at(site, Ask::Access { range: object, rw: Rw::Write, atomic: true });
+    lifetime::look(engine, object.address, site, "a synchronization object is destroyed");
+    if let Some(by) = engine.lifetimes.destroyed.has(object) {
+        fail(engine, by, site, "a synchronization object is destroyed that was destroyed already");
+    }
+    site
+}
+
+/// In the same step: it is destroyed, which fails if threads have it or wait for it.
+pub(crate) fn finish(engine: &Engine, object: Range, site: Option<SiteKey>) {
+    if is_in_use(&engine.model.borrow(), object) {
+        lifetime::fail(engine, site, FailureKind::Misuse, "a synchronization object is destroyed that threads have or wait for", None);
+    }
+    engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
+    engine.rounds.disturb();
+    let is_semaphore = matches!(engine.model.borrow().objects.find(object), Some(State::Semaphore(_)));
+    if is_semaphore {
+        // Who waits, or comes to wait, gets as far as to find out.
+        engine.model.borrow_mut().objects.replace(object, State::Semaphore(1));
+    }
+    let destroyed = &engine.lifetimes.destroyed;
+    destroyed.any.set(true);
+    destroyed.list.borrow_mut().insert(object.address, By { thread: engine.current(), site });
+    for word in words(object) {
+        // SAFETY: the program passes a valid object, and these are words of it.
+        unsafe { word.write_volatile(MARK) };
+    }
+}
+
+/// In the same step: it is not destroyed after all, and nothing has changed.
+pub(crate) fn keep(engine: &Engine, object: Range) {
+    let event = Event { kind: EventKind::Access { rw: Rw::Write, atomic: true }, range: Some(object), object: None, site: None };
+    engine.model.borrow_mut().changed_nothing(engine.current(), &event);
+}
+
+/// In a fiber: an object is destroyed.
+pub(crate) fn destroy(engine: &Engine, object: Range) {
+    let site = begin(engine, object);
+    finish(engine, object, site);
+}
+
+/// Whether threads have the object, or wait for it. Who waits for a semaphore finds out by itself, as before.
+fn is_in_use(model: &Model, object: Range) -> bool {
+    match model.objects.find(object) {
+        Some(State::Lock(lock)) => lock.holders().next().is_some(),
+        Some(State::Condition(condition)) => !condition.waiters.is_empty(),
+        Some(State::Barrier(barrier)) => !barrier.arrived.is_empty(),
+        _ => false,
+    }
+}
+
+#[cold]
+fn fail(engine: &Engine, By { thread, site: place }: By, site: Option<SiteKey>, message: &str) -> ! {
+    let place = place.map_or_else(String::new, |place| format!(" at {place}"));
+    // The site stands for its source position, which `atomfix` knows.
+    lifetime::fail(engine, site, FailureKind::Misuse, message, Some(format!("{thread} destroyed it{place}")))
+}

@@ -1,0 +1,12 @@
+//! Scheduling points, and what can happen at one: a signal, a cancellation, a failure, the end of a thread or of the process.
+//!
+//! These files call each other, because a request may fail or be interrupted, and both are requests in turn.
+
+pub(crate) mod destroyed;
+pub(crate) mod endings;
+pub(crate) mod exit_handlers;
+pub(crate) mod handlers;
+pub(crate) mod interrupts;
+pub(crate) mod keys;
+pub(crate) mod lifetime;
+pub(crate) mod request;

@@ -1,0 +1,8 @@
+//! `Engine` itself, and the services that every layer above uses: the program's heap, race detection, debugger stops.
+
+pub(crate) mod debugger;
+pub(crate) mod habits;
+pub(crate) mod heap;
+pub(crate) mod instance;
+mod orders;
+mod rest;

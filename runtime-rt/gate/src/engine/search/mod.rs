@@ -1,0 +1,6 @@
+//! The outer loop: runs executions until the strategy or a limit ends the search.
+
+pub(crate) mod explore;
+mod limit;
+pub(crate) mod line;
+mod scouts;

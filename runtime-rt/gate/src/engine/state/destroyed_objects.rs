@@ -1,0 +1,109 @@
+//! The synchronization objects that an execution has destroyed (see `points::destroyed`).
+
+use alloc::collections::BTreeMap;
+use core::cell::{Cell, RefCell};
+
+use model::event::Range;
+use model::ids::{SiteKey, ThreadId};
+
+/// What fills an object that was destroyed: no small number, and the kind of an ordinary lock to who looks for that.
+pub(crate) const MARK: u32 = 0xde57_0b00;
+
+/// What the words of a living object are below: flags, and counts of what was initialized by no call. Any part of an address is mostly above.
+const SMALL: u32 = 1 << 12;
+
+/// The objects that the execution destroyed.
+#[derive(Default)]
+pub(crate) struct Destroyed {
+    /// Whether there are any.
+    pub(crate) any: Cell<bool>,
+    /// By address.
+    pub(crate) list: RefCell<BTreeMap<u64, By>>,
+}
+
+/// Who destroyed an object, and where.
+#[derive(Clone, Copy)]
+pub(crate) struct By {
+    pub(crate) thread: ThreadId,
+    pub(crate) site: Option<SiteKey>,
+}
+
+impl Destroyed {
+    /// An execution begins.
+    pub(crate) fn begin(&self) {
+        if self.any.replace(false) {
+            self.list.borrow_mut().clear();
+        }
+    }
+
+    /// Whether there are any.
+    #[inline]
+    pub(crate) fn any(&self) -> bool {
+        self.any.get()
+    }
+
+    /// Whether nobody is at work on it.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        self.list.try_borrow_mut().is_ok()
+    }
+
+    /// Who destroyed what is used as this object now, if it does not live again.
+    pub(crate) fn has(&self, object: Range) -> Option<By> {
+        if !self.any.get() || is_alive(object) {
+            return None;
+        }
+        self.list.borrow().get(&object.address).copied()
+    }
+}
+
+/// The words of an object that whatever initializes it writes to: not the last one, which may be no part of any field. Of semaphores and
+/// barriers, which are told apart by nothing here, three.
+pub(crate) fn words(Range { address, length }: Range) -> impl Iterator<Item = *mut u32> {
+    const SEMAPHORE: u32 = 32;
+    let count = if length == SEMAPHORE { 3 } else { (length / 4).saturating_sub(1).max(1) };
+    let first: *mut u32 = core::ptr::with_exposed_provenance_mut(usize::try_from(address).unwrap_or(0));
+    (0..count as usize).map(move |index| first.wrapping_add(index))
+}
+
+/// Whether an object is as one that was initialized and, for all that the storage says, not used.
+fn is_alive(object: Range) -> bool {
+    // SAFETY: as above: the program uses the object.
+    words(object).all(|word| unsafe { word.read_volatile() } < SMALL)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn storage<T>(object: &T) -> Range {
+        Range { address: (&raw const *object).expose_provenance() as u64, length: u32::try_from(size_of::<T>()).expect("small") }
+    }
+
+    /// An object lives as it was initialized, and does not when it is marked, or when all but one word of it is as it was.
+    fn check<T>(mut object: T) {
+        let range = storage(&object);
+        assert!(is_alive(range));
+        let place = (&raw mut object).cast::<u32>();
+        for index in 0..words(range).count() {
+            let word = place.wrapping_add(index);
+            // SAFETY: a word of the object.
+            let before = unsafe { word.read() };
+            // SAFETY: as above.
+            unsafe { word.write(MARK) };
+            assert!(!is_alive(range), "{index}");
+            // SAFETY: as above.
+            unsafe { word.write(before) };
+        }
+    }
+
+    #[test]
+    fn an_object_lives_that_was_initialized_by_no_call() {
+        check(libc::PTHREAD_MUTEX_INITIALIZER);
+        check(libc::PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP);
+        check(libc::PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP);
+        check(libc::PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP);
+        check(libc::PTHREAD_COND_INITIALIZER);
+        check(libc::PTHREAD_RWLOCK_INITIALIZER);
+        check(1_u32);
+    }
+}

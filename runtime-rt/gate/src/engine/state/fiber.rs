@@ -1,0 +1,178 @@
+//! A thread of the program, run as a fiber on the stack and TLS block of a parked thread.
+
+use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
+use core::ffi::c_void;
+
+use model::event::Range;
+use model::ids::SiteKey;
+
+use super::kept::Kept;
+use super::multi_lock::TakesSeveral;
+use super::once::Running;
+use super::spinning::Circle;
+use super::thread_name::Told;
+use crate::sys::switch::{StackPointer, TlsBase};
+
+/// A thread's routine and its argument.
+#[derive(Clone, Copy)]
+pub(crate) struct Routine {
+    /// What it runs.
+    pub(crate) function: extern "C" fn(*mut c_void) -> *mut c_void,
+    /// With what.
+    pub(crate) argument: *mut c_void,
+}
+
+/// A destructor of a thread-local variable.
+#[derive(Clone, Copy)]
+pub(crate) struct Destructor {
+    /// What it runs.
+    pub(crate) function: extern "C" fn(*mut c_void),
+    /// On what.
+    pub(crate) object: *mut c_void,
+}
+
+/// A program thread.
+pub(crate) struct Fiber {
+    /// Where it stands while it does not run.
+    pub(crate) stack: Cell<StackPointer>,
+    /// Its TLS block.
+    pub(crate) tls: TlsBase,
+    /// Its identity for the C library.
+    pub(crate) identity: libc::pthread_t,
+    /// What it runs; `None` for the initial thread.
+    pub(crate) routine: Option<Routine>,
+    /// What it returned.
+    pub(crate) result: Cell<*mut c_void>,
+    /// Whether it was joined or detached, so that its identity means nothing any more.
+    pub(crate) forgotten: Cell<bool>,
+    /// How many accesses it has made.
+    pub(crate) accesses: Cell<u64>,
+    /// The number of the access that it asks for, if that is what it asks for.
+    pub(crate) asks_for: Cell<Option<u64>>,
+    /// Where its next modelled call stands.
+    pub(crate) call_site: Cell<Option<SiteKey>>,
+    /// The last site it passed.
+    pub(crate) last_site: Cell<Option<SiteKey>>,
+    /// The end of its stack: where it began.
+    pub(crate) base: usize,
+    /// As in [`Lender`].
+    floor: usize,
+    /// What the kernel would keep of it by its word.
+    pub(crate) told: Told,
+    /// Whether it goes round in a circle.
+    pub(crate) circle: RefCell<Circle>,
+    /// A hash of its stack at the last place that it passed, when states are looked at.
+    pub(crate) stood: Cell<u64>,
+    /// Routines of `once` that it runs, the newest last.
+    pub(crate) once: RefCell<Vec<Running>>,
+    /// Destructors of its thread-local variables, in order of registration.
+    pub(crate) destructors: RefCell<Vec<Destructor>>,
+    /// What its calls have read.
+    pub(crate) kept: Kept,
+    /// Whether it takes several locks at once, and since when.
+    pub(crate) takes_several: TakesSeveral,
+}
+
+impl Fiber {
+    /// A fiber that begins with `routine`, on what a parked thread lends.
+    pub(crate) fn new(stack: StackPointer, lender: Lender, routine: Option<Routine>) -> Self {
+        Self {
+            stack: Cell::new(stack),
+            tls: lender.tls,
+            identity: lender.identity,
+            routine,
+            result: Cell::new(core::ptr::null_mut()),
+            forgotten: Cell::new(false),
+            accesses: Cell::new(0),
+            asks_for: Cell::new(None),
+            call_site: Cell::new(None),
+            last_site: Cell::new(None),
+            base: lender.stack,
+            floor: lender.floor,
+            told: Told::default(),
+            circle: RefCell::default(),
+            stood: Cell::new(0),
+            once: RefCell::default(),
+            destructors: RefCell::default(),
+            kept: Kept::default(),
+            takes_several: TakesSeveral::default(),
+        }
+    }
+
+    /// As `new`, in the memory of a fiber of an earlier execution.
+    pub(crate) fn renew(&mut self, stack: StackPointer, lender: Lender, routine: Option<Routine>) {
+        let Self { circle, once, destructors, kept, takes_several, .. } = self;
+        circle.get_mut().begin();
+        kept.begin();
+        *takes_several = TakesSeveral::default();
+        once.get_mut().clear();
+        destructors.get_mut().clear();
+        self.stack.set(stack);
+        (self.tls, self.identity, self.base, self.floor) = (lender.tls, lender.identity, lender.stack, lender.floor);
+        self.routine = routine;
+        self.result.set(core::ptr::null_mut());
+        self.forgotten.set(false);
+        self.accesses.set(0);
+        self.asks_for.set(None);
+        self.call_site.set(None);
+        self.last_site.set(None);
+        self.stood.set(0);
+        self.told = Told::default();
+    }
+
+    /// It comes to an access: the number.
+    #[inline]
+    pub(crate) fn count_access(&self) -> u64 {
+        let ordinal = self.accesses.get() + 1;
+        self.accesses.set(ordinal);
+        ordinal
+    }
+
+    /// Asks for the access with this number. Handlers of signals may come before, and ask for their own.
+    #[inline(always)]
+    pub(crate) fn ask_for(&self, ordinal: u64, ask: impl FnOnce()) {
+        let before = self.asks_for.replace(Some(ordinal));
+        ask();
+        self.asks_for.set(before);
+    }
+
+    /// Whether its stack has no room left at this frame. One that is far from it is of a stack that the program made.
+    #[inline]
+    pub(crate) fn is_full(&self, frame: usize) -> bool {
+        self.floor.wrapping_sub(frame) < EXTRA
+    }
+
+    /// Whether this frame is on its stack, and not on one that the program made.
+    #[inline]
+    pub(crate) fn has(&self, frame: usize) -> bool {
+        (self.floor..self.base).contains(&frame)
+    }
+
+    /// Whether memory lies on its stack, which begins with this frame.
+    #[inline]
+    pub(crate) fn is_on_stack(&self, frame: usize, range: Range) -> bool {
+        (frame as u64..self.base as u64).contains(&range.address) && self.has(frame)
+    }
+
+    /// It has taken a step, within a call perhaps that takes several: without passing another place it does not stand where it stood.
+    pub(crate) fn leave_place(&self) {
+        self.stood.set(self.stood.get().wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(1));
+    }
+}
+
+/// What a parked thread lends.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Lender {
+    /// Its TLS block.
+    pub(crate) tls: TlsBase,
+    /// The end of its free stack.
+    pub(crate) stack: usize,
+    /// Below this a thread counts as one whose stack has no room left; 0: nowhere. There are [`EXTRA`] bytes more, so that hooks can say so.
+    pub(crate) floor: usize,
+    /// Its identity for the C library.
+    pub(crate) identity: libc::pthread_t,
+}
+
+/// How much larger stacks are than the program's own.
+pub(crate) const EXTRA: usize = 1 << 18;

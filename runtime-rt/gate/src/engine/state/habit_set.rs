@@ -1,0 +1,58 @@
+//! The behaviors seen so far that need extra scheduling points (see `runtime::habits`).
+
+use core::cell::Cell;
+
+use model::event::Range;
+
+/// Something that few programs do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum Habit {
+    /// It looks whether threads have ended without waiting for that: the end of a thread shows in a word.
+    LooksForEnds = 0,
+    /// Threads interrupt each other, by signals or cancellation: each point of a thread is preceded by a look whether it was.
+    Interrupts = 1,
+    /// Signals are sent to the process, which any thread may take: those who look for one have to do with each other.
+    SignalsForAll = 2,
+    /// A thread asks for a name that another one gives: each name shows in a word.
+    AsksForNames = 3,
+}
+
+impl Habit {
+    /// Habits are told to other processes together with the memory that is shared, as a byte of it at which there is none.
+    pub(crate) fn range(self) -> Range {
+        const NOWHERE: u64 = 0xffff_ff00_0000_0000;
+        Range { address: NOWHERE + 16 * self as u64, length: 1 }
+    }
+}
+
+/// The habits of a program.
+#[derive(Default)]
+pub(crate) struct Habits(pub(crate) Cell<u8>);
+
+impl Habits {
+    /// Takes over what is known with the memory that is shared.
+    pub(crate) fn know(&self, shared: &[Range]) {
+        for habit in [Habit::LooksForEnds, Habit::Interrupts, Habit::SignalsForAll, Habit::AsksForNames] {
+            if shared.contains(&habit.range()) {
+                self.0.set(self.0.get() | 1 << habit as u8);
+            }
+        }
+    }
+
+    /// Takes over what is known from another run.
+    pub(crate) fn adopt(&self, habits: u64) {
+        self.0.set(self.0.get() | u8::try_from(habits).unwrap_or(0));
+    }
+
+    /// All of them, as others are told.
+    pub(crate) fn all(&self) -> u64 {
+        u64::from(self.0.get())
+    }
+
+    /// Whether it is one of the program's.
+    #[inline]
+    pub(crate) fn has(&self, habit: Habit) -> bool {
+        self.0.get() & (1 << habit as u8) != 0
+    }
+}

@@ -1,0 +1,25 @@
+//! The data that the engine and its fibers hold. Nothing here knows `Engine`.
+
+pub(crate) mod callees;
+pub(crate) mod destroyed_objects;
+pub(crate) mod extents;
+pub(crate) mod fault;
+pub(crate) mod fiber;
+pub(crate) mod freed;
+pub(crate) mod habit_set;
+mod kept;
+pub(crate) mod known_streams;
+pub(crate) mod leftovers;
+mod multi_lock;
+pub(crate) mod named;
+pub(crate) mod once;
+pub(crate) mod pieces;
+pub(crate) mod printed;
+pub(crate) mod recorder;
+pub(crate) mod restorer;
+pub(crate) mod rounds;
+pub(crate) mod spinning;
+pub(crate) mod supplies;
+pub(crate) mod thread_name;
+pub(crate) mod timer_table;
+pub(crate) mod unmodeled_use;

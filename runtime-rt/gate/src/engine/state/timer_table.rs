@@ -1,0 +1,62 @@
+//! The alarm and the timer descriptors of an execution (see `time::timers`).
+
+use alloc::vec::Vec;
+
+use crate::gate::ask::Nanoseconds;
+use crate::sys::call::Errno;
+
+/// The timers of an execution.
+#[derive(Default)]
+pub(crate) struct Timers {
+    pub(crate) descriptors: Vec<Timer>,
+    pub(crate) alarm: Alarm,
+    /// Whether others are set (`timer_settime`), which never go off.
+    pub(crate) others: bool,
+    /// Whether a socket was given a time limit.
+    sockets: bool,
+}
+
+/// The process's timer that sends it `SIGALRM`. It goes off when nobody can go on: that it may do so earlier is noted.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Alarm {
+    pub(crate) due: Option<Nanoseconds>,
+    pub(crate) interval: Nanoseconds,
+    /// How often it went off.
+    pub(crate) rung: u32,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Timer {
+    pub(crate) descriptor: i32,
+    pub(crate) due: Option<Nanoseconds>,
+    pub(crate) interval: Nanoseconds,
+}
+
+impl Timers {
+    /// A new execution begins.
+    pub(crate) fn clear(&mut self) {
+        self.descriptors.clear();
+        self.alarm = Alarm::default();
+        self.others = false;
+        self.sockets = false;
+    }
+
+    /// A descriptor was closed.
+    pub(crate) fn close(&mut self, descriptor: i32) {
+        self.descriptors.retain(|timer| timer.descriptor != descriptor);
+    }
+
+    /// A socket is given a time limit.
+    pub(crate) fn limit_sockets(&mut self) {
+        self.sockets = true;
+    }
+
+    /// Whether any has one, so that others are asked for theirs.
+    pub(crate) fn limits_sockets(&self) -> bool {
+        self.sockets
+    }
+
+    pub(crate) fn find(&mut self, descriptor: i32) -> Result<&mut Timer, Errno> {
+        self.descriptors.iter_mut().find(|timer| timer.descriptor == descriptor).ok_or(Errno(libc::EINVAL))
+    }
+}

@@ -1,0 +1,99 @@
+//! Futex waits and wakes as scheduling points. Other futex operations are noted in the result.
+
+use core::ffi::c_int;
+
+use explorer::target::page::Note;
+use model::event::Range;
+use model::pair::Rw;
+
+use super::arguments::{deadline, peek};
+use crate::engine::host::control;
+use crate::engine::runtime::instance::Engine;
+use crate::gate::ask::{Ask, Nanoseconds, Until};
+use crate::sys::call::{self, Errno};
+use crate::sys::{guarded, text};
+
+const WAIT: usize = 0;
+
+const WAKE: usize = 1;
+
+const UNLOCK_PI: usize = 7;
+
+const WAIT_BITSET: usize = 9;
+
+const WAKE_BITSET: usize = 10;
+
+fn number(value: usize) -> u32 {
+    call::descriptor(value).cast_unsigned()
+}
+
+/// The time limit; `None` for what is no time.
+fn until(engine: &Engine, operation: usize, time: usize) -> Option<Until> {
+    let until = deadline(engine, core::ptr::with_exposed_provenance(time))?;
+    Some(match until {
+        Until::Deadline(span) if operation == WAIT => Until::Deadline(Nanoseconds(engine.model.borrow().now().0.saturating_add(span.0))),
+        _ => until,
+    })
+}
+
+fn word(address: usize) -> Range {
+    Range { address: address as u64, length: 4 }
+}
+
+/// What is at the word; `None` where nothing can be read.
+fn look(address: usize) -> Option<u32> {
+    let place: *const u32 = core::ptr::with_exposed_provenance(address);
+    (address.is_multiple_of(4) && guarded::byte(address).is_some()).then(|| peek(place, 0).cast_unsigned())
+}
+
+fn wait(engine: &Engine, address: usize, expected: u32, until: Until, bits: u32) -> c_int {
+    let (site, word) = (engine.take_site(), word(address));
+    loop {
+        // The call reads the word: who writes there without an atomic instruction has to stop before that.
+        engine.shadow.borrow_mut().touch(engine.current(), word, Rw::Read);
+        engine.point_at(site, Ask::FutexWait { word });
+        match look(address) {
+            Some(found) if found == expected => {}
+            Some(_) => return libc::EAGAIN,
+            None => return if address.is_multiple_of(4) { libc::EFAULT } else { libc::EINVAL },
+        }
+        engine.model.borrow_mut().wait_at(engine.current(), word, until);
+        let result = engine.point_at(site, Ask::FutexReturn { word, until, bits });
+        // A call that is made again looks at the word again, which a handler may have written to.
+        if result != libc::ERESTART {
+            return result;
+        }
+    }
+}
+
+/// A futex operation of a controlled thread, by the arguments of the call; `None` for what is not modelled.
+pub(crate) fn perform(engine: &Engine, [address, operation, value, time, _, bits]: [usize; 6]) -> Option<Result<usize, Errno>> {
+    let operation = operation & 0x7f;
+    let bits = if matches!(operation, WAIT_BITSET | WAKE_BITSET) { number(bits) } else { u32::MAX };
+    match operation {
+        WAIT_BITSET | WAKE_BITSET if bits == 0 => Some(Err(Errno(libc::EINVAL))),
+        WAIT | WAIT_BITSET => {
+            match until(engine, operation, time).map_or(libc::EINVAL, |until| wait(engine, address, number(value), until, bits)) {
+                0 => Some(Ok(0)),
+                error => Some(Err(Errno(error))),
+            }
+        }
+        WAKE | WAKE_BITSET => {
+            let woken = engine.point(Ask::FutexWake { word: word(address), count: number(value), bits });
+            Some(Ok(usize::try_from(woken).unwrap_or(0)))
+        }
+        // So the C library asks whether the kernel knows such locks.
+        UNLOCK_PI if look(address) == Some(0) => Some(Err(Errno(libc::EPERM))),
+        _ => {
+            control::note(Note::OtherFutexes);
+            None
+        }
+    }
+}
+
+/// Code that waits by futexes, or wakes those who do, has them meet over words in memory. In a library without hooks nobody sees these.
+pub(crate) fn note_caller(address: u64) {
+    if text::is_foreign(address) {
+        control::note(Note::UnseenAtomics);
+    }
+}

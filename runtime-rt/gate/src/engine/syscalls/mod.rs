@@ -1,0 +1,10 @@
+//! The program's system calls: which are answered here, which are scheduling points, and what they wait for.
+
+pub(crate) mod answers;
+pub(crate) mod arguments;
+pub(crate) mod calls;
+pub(crate) mod futexes;
+pub(crate) mod outside;
+pub(crate) mod seen;
+mod shapes;
+pub(crate) mod thread_names;

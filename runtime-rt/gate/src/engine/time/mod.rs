@@ -1,0 +1,5 @@
+//! Virtual time: the time-stamp counter, clocks, sleeps and timers.
+
+pub(crate) mod clock;
+pub(crate) mod clocks;
+pub(crate) mod timers;

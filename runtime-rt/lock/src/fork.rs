@@ -5,7 +5,8 @@
 use crate::process::{self, DOMAIN};
 use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
-use crate::protocol::word::{BIASED, OFF, READERS, Word};
+use crate::protocol::word::{BIASED, OFF, READERS, RESUMES, Word};
+use crate::scopes::held::OBJECTS;
 use crate::sys;
 use crate::table;
 
@@ -25,8 +26,10 @@ unsafe extern "C" fn in_child() {
             thread.clear();
             thread.tid.store(0, Ordering::Relaxed);
         }
+        thread.stall.inspectors.store(0, Ordering::Relaxed);
         DOMAIN.waiting(slot).store(0, Ordering::Relaxed);
     }
+    OBJECTS.fences.after_fork();
     for lock in table::locks() {
         lock.reset(without_others(lock, me));
     }
@@ -35,7 +38,7 @@ unsafe extern "C" fn in_child() {
 /// The word as it is for the only thread left.
 fn without_others(lock: &Lock, me: Option<Me>) -> Word {
     let word = lock.word();
-    let kept = Word((word.0 & OFF) | READERS);
+    let kept = Word((word.0 & (OFF | RESUMES)) | READERS);
     let mine = word.owner().filter(|owner| me.is_some_and(|me| me.slot() == *owner));
     match (mine, word.exclusive()) {
         (Some(slot), Some(exclusive)) => kept.owned(exclusive, slot, word.ticket()),

@@ -10,7 +10,6 @@ use core::sync::atomic::{Ordering, compiler_fence};
 use model::pair::Mode;
 
 use crate::block;
-use crate::process;
 use crate::protocol::enter::{attempt, enter, join, reader_may_stay, take_open, upgrade_alone};
 use crate::protocol::glance::{Glance, glance};
 use crate::protocol::hold::{Bits, Frame, Origin, Place, Ticket};
@@ -18,6 +17,9 @@ use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave
 use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
+use crate::protocol::word::RESUMES;
+use crate::scopes::held;
+use crate::{deadlock, options, process};
 
 /// `model::abi::LOCK_ACQUIRE`.
 ///
@@ -25,9 +27,13 @@ use crate::protocol::wait::Turn;
 /// change nothing but the thread's record, in an order in which a signal handler finds it whole, and so do not mark it busy.
 ///
 /// # Safety
-/// `lock` is an entry of the table of locks, `mode` is 1 to 3, and `frame` is an address in a frame of the caller's thread.
+/// `lock` is an entry of the table of locks, `mode` is 1 to 3 (plus `MODE_RESUMES`), and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    if mode & model::abi::MODE_RESUMES != 0 && !lock.word().has(RESUMES) {
+        core::hint::cold_path();
+        lock.set(RESUMES);
+    }
     let Some(me) = process::me() else { return acquire(lock, mode, label, frame) };
     let bits = Bits::passed(mode);
     if !me.thread.is_idle() {
@@ -275,13 +281,14 @@ pub extern "C" fn __atomfix_unwind(frame: usize) {
 /// `model::abi::LOCK_GIVE_UP`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_give_up() {
-    if let Some(me) = process::me().filter(|me| !me.thread.holds_nothing()) {
+    if let Some(me) = process::me().filter(|me| me.thread.can_block_others()) {
         give_up(me, Cause::Poll);
     }
 }
 
 /// Ends every hold of the frames that are chosen.
 pub fn leave_frames(me: Me, chosen: impl Fn(Frame) -> bool) {
+    held::close_frames(me, &chosen);
     if me.thread.holds_nothing() || me.thread.busy.load(Ordering::Relaxed) != 0 {
         return;
     }
@@ -294,6 +301,7 @@ pub fn leave_frames(me: Me, chosen: impl Fn(Frame) -> bool) {
 /// Ends every hold of this thread, because it is about to block.
 #[cold]
 pub fn give_up(me: Me, cause: Cause) {
+    held::give_up(me, cause);
     if me.thread.busy.load(Ordering::Relaxed) != 0 {
         return;
     }
@@ -301,7 +309,9 @@ pub fn give_up(me: Me, cause: Cause) {
         let lock = Lock::at(view.lock);
         if view.in_force {
             lock.count(cause);
-            crate::events::note(lock, Some(view.origin.label), cause);
+            if options::statistics() {
+                crate::events::note(lock, Some(view.origin.label), cause);
+            }
         }
         at_work(me, lock, || drop_tenure(me, lock));
     }
@@ -311,6 +321,12 @@ pub fn give_up(me: Me, cause: Cause) {
 /// has of the lock that the hook was at work on only what its entries say.
 pub fn repair(me: Me) {
     me.thread.recount();
+    me.thread.stall.blocker.store(0, Ordering::Release);
+    deadlock::unblock(me);
+    if me.thread.scopes.state().depth() == 0 {
+        // Also while a scope hook is at work.
+        me.thread.scopes.clear();
+    }
     let address = me.thread.busy.load(Ordering::Relaxed);
     if address == 0 {
         return;
@@ -340,7 +356,7 @@ fn sweep(me: Me) {
 
 /// Where frames are dead, seen from a function of this file.
 #[inline(always)]
-fn dead_frames() -> Range<usize> {
+pub(crate) fn dead_frames() -> Range<usize> {
     let marker = 0_u8;
     let here = core::ptr::from_ref(&marker).addr();
     here - STACK..here
@@ -356,7 +372,7 @@ fn sweep_between(me: Me, dead: Range<usize>) {
     }
 }
 
-fn at_work(me: Me, lock: &Lock, work: impl FnOnce()) {
+pub(crate) fn at_work(me: Me, lock: &Lock, work: impl FnOnce()) {
     begin_work(me.thread, lock);
     work();
     end_work(me.thread);

@@ -28,6 +28,10 @@ pub mod text;
 #[cfg(not(feature = "loom"))]
 pub mod block;
 #[cfg(not(feature = "loom"))]
+mod deadlock;
+#[cfg(not(feature = "loom"))]
+mod inspect;
+#[cfg(not(feature = "loom"))]
 pub mod process;
 #[cfg(not(feature = "loom"))]
 pub mod revoke;
@@ -43,6 +47,10 @@ pub mod statistics;
 pub mod hooks;
 #[cfg(not(feature = "loom"))]
 pub mod interpose;
+#[cfg(not(feature = "loom"))]
+mod resume;
+#[cfg(not(feature = "loom"))]
+pub mod scopes;
 
 #[cfg(panic = "abort")]
 #[panic_handler]

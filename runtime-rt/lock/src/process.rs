@@ -112,6 +112,8 @@ unsafe extern "C" fn on_thread_end(_: *mut c_void) {
 
 /// Ends everything that a thread has and waits for.
 pub fn end(me: Me) {
+    crate::deadlock::unblock(me);
+    crate::scopes::held::close_frames(me, &|_| true);
     for view in me.thread.entries() {
         drop_tenure(me, Lock::at(view.lock));
     }

@@ -6,9 +6,11 @@
 
 use crate::events;
 use crate::protocol::domain::Domain;
+use crate::protocol::keyed::entry::{Blocker, Entry};
 use crate::protocol::lock::{Cause, Lock, Obstructor};
 use crate::protocol::wait;
 use crate::protocol::word::{READERS, Word};
+use crate::sys;
 
 /// Ends this tenure.
 #[cold]
@@ -26,7 +28,8 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
             break;
         }
         if lock.swap(word, Word(word.freed().0 | READERS)) {
-            ended = true;
+            // With an entry, the thread that marked it counts.
+            ended |= label.is_none();
             break;
         }
     }
@@ -35,4 +38,17 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
         events::note(lock, label, cause);
     }
     wait::wake(domain, lock);
+}
+
+/// Ends another thread's object lock or reservation. Its next access to the object takes the lock afresh.
+#[cold]
+pub fn revoke_entry(domain: &'static Domain, blocker: Blocker, cause: Cause) {
+    let scopes = &domain.thread(blocker.slot).scopes;
+    let lock = scopes.lock_of(blocker.index);
+    let label = scopes.label(lock);
+    if blocker.replace(domain, Entry(0)).is_some() {
+        lock.count(cause);
+        events::note(lock, label, cause);
+        sys::futex::wake_all(blocker.cell(domain));
+    }
 }

@@ -1,9 +1,18 @@
-//! Waiting for a condition: holds are given up, and the region counts as broken, since the thread that signals may need them.
+//! Waiting for a condition. Holds are given up, since the thread that signals may need them.
+//!
+//! When the wait returns, holds that resume are taken again and other threads' reservations of the mutex are awaited. Both happen
+//! with the mutex unlocked, which the program cannot tell from a later wake-up.
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose_blocking};
+use super::mutex::{C11, Family, POSIX};
+use super::next::{Next, interpose};
+use super::{begin_blocking, end_blocking};
+use crate::process;
 use crate::protocol::graph::Blocked;
+use crate::protocol::lock::Me;
+use crate::resume::Suspended;
+use crate::sys::mutex::Mutex;
 
 /// The version of the interface with today's condition variables; aarch64 never had another one than its first.
 #[cfg(target_arch = "x86_64")]
@@ -11,23 +20,59 @@ const VERSION: &core::ffi::CStr = c"GLIBC_2.3.2";
 #[cfg(not(target_arch = "x86_64"))]
 const VERSION: &core::ffi::CStr = c"GLIBC_2.17";
 
-interpose_blocking! {
-    /// Waits for a condition.
-    fn pthread_cond_wait(condition: usize, mutex: usize) -> c_int,
-    Next::versioned(c"pthread_cond_wait", VERSION),
-    Some(Blocked::Condition)
+#[inline(never)]
+fn wait(family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
+    let result = match process::me().filter(|me| !me.thread.holds_nothing() && !me.thread.is_busy()) {
+        Some(me) => wait_and_resume(me, family, mutex, original),
+        None => block(original),
+    };
+    if may_unlock(family, result) { unless_failed(family.await_reservations(mutex, &|| family.lock(mutex)), result) } else { result }
 }
 
-interpose_blocking! {
-    /// Waits for a condition until a time.
-    fn pthread_cond_timedwait(condition: usize, mutex: usize, until: usize) -> c_int,
-    Next::versioned(c"pthread_cond_timedwait", VERSION),
-    Some(Blocked::Condition)
+#[inline(never)]
+fn wait_and_resume(me: Me, family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
+    let suspended = Suspended::release(me);
+    let result = block(original);
+    let mut unlocked = false;
+    suspended.take(me, &mut || unlocked = unlocked || may_unlock(family, result) && family.unlock(mutex) == 0);
+    if unlocked { unless_failed(family.lock(mutex), result) } else { result }
 }
 
-interpose_blocking! {
-    /// Waits for a condition until a time on a clock.
-    fn pthread_cond_clockwait(condition: usize, mutex: usize, clock: c_int, until: usize) -> c_int,
-    Next::new(c"pthread_cond_clockwait"),
-    Some(Blocked::Condition)
+fn block(original: &dyn Fn() -> c_int) -> c_int {
+    let blocking = begin_blocking(Some(Blocked::Condition));
+    let result = original();
+    end_blocking(blocking);
+    result
 }
+
+/// After an error the mutex was never released, is not held, or would become unrecoverable.
+fn may_unlock(family: &Family, result: c_int) -> bool {
+    result == 0 || result == family.timed_out
+}
+
+fn unless_failed(locked: c_int, waited: c_int) -> c_int {
+    if locked == 0 { waited } else { locked }
+}
+
+/// Defines a function that waits for a condition.
+macro_rules! interpose_wait {
+    ($family:ident: fn $name:ident($($argument:ident: $type:ty),*), $next:expr) => {
+        interpose! {
+            /// Waits for a condition.
+            fn $name(condition: usize, address: usize $(, $argument: $type)*) -> c_int,
+            $next,
+            |original| {
+                // SAFETY: the caller's mutex.
+                let mutex = unsafe { Mutex::at(address) };
+                // SAFETY: the caller's arguments.
+                wait(&$family, mutex, &|| unsafe { original(condition, address $(, $argument)*) })
+            }
+        }
+    };
+}
+
+interpose_wait!(POSIX: fn pthread_cond_wait(), Next::versioned(c"pthread_cond_wait", VERSION));
+interpose_wait!(POSIX: fn pthread_cond_timedwait(until: usize), Next::versioned(c"pthread_cond_timedwait", VERSION));
+interpose_wait!(POSIX: fn pthread_cond_clockwait(clock: c_int, until: usize), Next::new(c"pthread_cond_clockwait"));
+interpose_wait!(C11: fn cnd_wait(), Next::new(c"cnd_wait"));
+interpose_wait!(C11: fn cnd_timedwait(until: usize), Next::new(c"cnd_timedwait"));

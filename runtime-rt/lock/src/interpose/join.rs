@@ -2,16 +2,15 @@
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose};
-use super::{begin_blocking, end_blocking, holds_something};
-use crate::protocol::graph::Blocked;
+use super::next::{Next, interpose, original};
+use super::{holds_something, joining};
 
 /// The result of the call, if it does not have to wait and this thread holds something; otherwise nothing was done.
 ///
 /// # Safety
 /// As `pthread_tryjoin_np`.
 unsafe fn ended(thread: usize, result: usize) -> Option<c_int> {
-    static TRY: Next = Next::new(c"pthread_tryjoin_np");
+    static TRY: &Next = original!(Next::new(c"pthread_tryjoin_np"));
     if !holds_something() {
         return None;
     }
@@ -35,11 +34,8 @@ macro_rules! interpose_join {
                 if let Some(ended) = unsafe { ended(thread, result) } {
                     return ended;
                 }
-                let blocking = begin_blocking(Some(Blocked::Join(thread)));
                 // SAFETY: the caller's duty, passed on.
-                let joined = unsafe { original(thread, result $(, $argument)*) };
-                end_blocking(blocking);
-                joined
+                joining(thread, || unsafe { original(thread, result $(, $argument)*) })
             }
         }
     };

@@ -47,9 +47,6 @@ unsafe fn target(_: *const usize) -> usize {
 unsafe fn before_jump(buffer: *const usize) {
     let Some(me) = process::me() else { return };
     hooks::repair(me);
-    if me.thread.holds_nothing() {
-        return;
-    }
     // SAFETY: the caller's duty.
     let target = unsafe { target(buffer) };
     let marker = 0_u8;

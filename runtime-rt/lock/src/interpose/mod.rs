@@ -19,20 +19,22 @@ pub mod raw;
 pub mod sleep;
 pub mod stdio;
 pub mod stream;
+pub mod yielding;
 // Its stubs are assembly with the names of libc's functions, which tests must keep.
 #[cfg(panic = "abort")]
 pub mod variadic;
 
+pub mod mutex;
 pub mod owner;
 pub mod program_lock;
 
 pub mod leave;
 
-use crate::hooks;
 use crate::process;
 use crate::protocol::atomic::Ordering;
-use crate::protocol::graph::{Blocked, Fate, fate};
+use crate::protocol::graph::{Blocked, Link};
 use crate::protocol::lock::{Cause, Me};
+use crate::{deadlock, hooks};
 
 /// Why holds are given up before a thread blocks in this.
 fn cause(blocked: Blocked) -> Cause {
@@ -52,7 +54,7 @@ fn cause(blocked: Blocked) -> Cause {
 fn begin_blocking(blocked: Option<Blocked>) -> Option<Me> {
     let me = process::me()?;
     let blocked = blocked?;
-    if !me.thread.holds_nothing() {
+    if me.thread.can_block_others() {
         hooks::give_up(me, cause(blocked));
     }
     me.thread.blocked.store(blocked.pack(), Ordering::Release);
@@ -75,21 +77,46 @@ fn end_blocking(blocking: Option<Me>) {
     }
 }
 
-/// Before a call that waits for a lock of the program.
-#[cold]
+/// Before a call that waits for a lock of the program or for a thread. The result goes to `end_lock`.
+#[inline(never)]
 fn begin_lock(blocked: Blocked) -> Option<Me> {
     let me = process::me_or_register()?;
-    me.thread.blocked.store(blocked.pack(), Ordering::SeqCst);
-    if !me.thread.holds_nothing() && fate(me.domain, me.slot(), me.slot()) == Fate::Cycle {
+    me.thread.blocked.store(blocked.pack(), Ordering::Release);
+    me.thread.stall.begin();
+    if deadlock::find(me).is_some_and(|cycle| cycle.closing.link != Link::Program) {
+        me.thread.stall.end();
         hooks::give_up(me, Cause::ProgramLock);
+        me.thread.stall.begin();
+    }
+    while let Some(cycle) = deadlock::find(me) {
+        deadlock::resolve(me, cycle);
     }
     Some(me)
+}
+
+/// After it.
+#[inline(never)]
+fn end_lock(shown: Option<Me>) {
+    if let Some(me) = shown {
+        deadlock::unblock(me);
+    }
+}
+
+/// Makes a call that waits for the end of `thread`.
+fn joining<T>(thread: usize, call: impl FnOnce() -> T) -> T {
+    if let Some(me) = process::me() {
+        hooks::give_up(me, Cause::Join);
+    }
+    let shown = begin_lock(Blocked::Join(thread));
+    let result = call();
+    end_lock(shown);
+    result
 }
 
 /// Whether this thread has any injected lock.
 #[inline(never)]
 fn holds_something() -> bool {
-    process::me().is_some_and(|me| !me.thread.holds_nothing())
+    process::me().is_some_and(|me| me.thread.can_block_others())
 }
 
 /// Makes a call of libc without its trace in `errno`.

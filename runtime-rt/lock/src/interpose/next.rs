@@ -1,6 +1,6 @@
 //! The functions that ours stand in front of, looked up when first needed.
 
-use core::ffi::CStr;
+use core::ffi::{CStr, c_int};
 use core::sync::atomic::{AtomicUsize, Ordering};
 
 /// Where a function's original is.
@@ -33,6 +33,19 @@ impl Next {
         }
     }
 
+    /// Calls it.
+    ///
+    /// # Safety
+    /// It takes one pointer and returns an `int`, and `object` is valid for it.
+    #[inline(always)]
+    pub(super) unsafe fn call(&self, object: usize) -> c_int {
+        let address = core::ptr::with_exposed_provenance::<()>(self.address());
+        // SAFETY: the caller vouches for the type.
+        let function = unsafe { core::mem::transmute::<*const (), unsafe extern "C" fn(usize) -> c_int>(address) };
+        // SAFETY: the caller vouches for the argument.
+        unsafe { function(object) }
+    }
+
     #[cold]
     fn look_up(&self) -> usize {
         let versioned = self.version.map(|version| {
@@ -52,12 +65,32 @@ impl Next {
     }
 }
 
+/// A static `Next`.
+macro_rules! original {
+    ($next:expr) => {{
+        static NEXT: $crate::interpose::next::Next = $next;
+        &NEXT
+    }};
+}
+pub(crate) use original;
+
 /// Defines a function that stands in front of libc's: `$original` in the body is the function that it hides.
 ///
 /// A cancellation unwinds through these functions. The compiler does not know: under `panic = abort` it would make any function
 /// that says it can unwind abort instead. They have unwind tables and nothing to clean up, so the unwinder just passes.
 macro_rules! interpose {
     ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),* $(,)?) -> $result:ty, $next:expr, |$original:ident| $body:expr) => {
+        $crate::interpose::next::interpose! {
+            $(#[$doc])*
+            fn $name($($argument: $type),*) -> $result {
+                let address = core::ptr::with_exposed_provenance::<()>($crate::interpose::next::original!($next).address());
+                // SAFETY: the address is that of the function of this name, which has this type.
+                let $original = unsafe { core::mem::transmute::<*const (), unsafe extern "C" fn($($type),*) -> $result>(address) };
+                $body
+            }
+        }
+    };
+    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty $body:block) => {
         // Weak, so that a program with a function of its own of this name links, and keeps it.
         #[cfg(panic = "abort")]
         core::arch::global_asm!(
@@ -71,13 +104,7 @@ macro_rules! interpose {
         /// # Safety
         /// As the function of libc with this name.
         #[cfg_attr(panic = "abort", unsafe(export_name = concat!("__atomfix_instead_of_", stringify!($name))))]
-        pub unsafe extern "C" fn $name($($argument: $type),*) -> $result {
-            static NEXT: $crate::interpose::next::Next = $next;
-            let address = core::ptr::with_exposed_provenance::<()>(NEXT.address());
-            // SAFETY: the address is that of the function of this name, which has this type.
-            let $original = unsafe { core::mem::transmute::<*const (), unsafe extern "C" fn($($type),*) -> $result>(address) };
-            $body
-        }
+        pub unsafe extern "C" fn $name($($argument: $type),*) -> $result $body
     };
 }
 pub(crate) use interpose;

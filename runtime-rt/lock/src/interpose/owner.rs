@@ -1,34 +1,42 @@
 //! Who must act before a blocked thread goes on: owners of glibc's locks are read from the locks themselves, their readers from
 //! the threads' records.
 
-use core::sync::atomic::Ordering;
+use core::sync::atomic::{AtomicU32, Ordering};
 
 use crate::protocol::domain::Domain;
-use crate::protocol::graph::{Blocked, Needed};
+use crate::protocol::graph::{Blocked, Needed, TO_READ};
 use crate::protocol::hold::Slot;
-use crate::sys;
 
 /// Where `pthread_mutex_t` keeps its owner's number (`__data.__owner`): fixed by glibc's binary interface.
 const MUTEX_OWNER: usize = 8;
 /// Where `pthread_rwlock_t` keeps its writer's (`__data.__cur_writer`).
 const RWLOCK_WRITER: usize = 24;
+/// Where it keeps its kind (`__data.__flags`), and the kind whose readers queue behind waiting writers.
+const RWLOCK_KIND: usize = 48;
+const PREFERS_WRITERS: u32 = 2;
 
-/// As `Domain::needed`.
+/// As `Domain::needed`. A lock that `blocked` names must be alive: `graph::edges` keeps its waiter from going on meanwhile.
 pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot)) -> Needed {
     match blocked {
         Blocked::Condition | Blocked::Meet | Blocked::Sleep | Blocked::Poll | Blocked::Stream => return Needed::Unknown,
         Blocked::Join(handle) => every(domain, |slot| domain.thread(slot).handle.load(Ordering::Relaxed) == handle, go),
         Blocked::Mutex(address) => owner(domain, address + MUTEX_OWNER, go),
-        Blocked::Rwlock(address) => {
+        Blocked::Rwlock(wanted) => {
+            let address = wanted & !TO_READ;
             owner(domain, address + RWLOCK_WRITER, go);
-            every(domain, |slot| domain.thread(slot).is_reading(address), go);
+            if wanted == address {
+                every(domain, |slot| domain.thread(slot).is_reading(address), go);
+            } else if field(address + RWLOCK_KIND) == PREFERS_WRITERS {
+                every(domain, |slot| domain.thread(slot).blocked.load(Ordering::Acquire) == Blocked::Rwlock(address).pack(), go);
+            }
         }
     }
     Needed::Threads
 }
 
 fn owner(domain: &'static Domain, address: usize, go: &mut dyn FnMut(Slot)) {
-    if let Some(tid) = sys::memory::read(address).filter(|&tid| tid != 0) {
+    let tid = field(address);
+    if tid != 0 {
         every(domain, |slot| domain.thread(slot).tid.load(Ordering::Relaxed) == tid, go);
     }
 }
@@ -36,4 +44,9 @@ fn owner(domain: &'static Domain, address: usize, go: &mut dyn FnMut(Slot)) {
 fn every(domain: &'static Domain, is: impl Fn(Slot) -> bool, go: &mut dyn FnMut(Slot)) {
     let in_use = |slot: &Slot| domain.thread(*slot).tid.load(Ordering::Relaxed) != 0;
     domain.slots().filter(|slot| in_use(slot) && is(*slot)).for_each(go);
+}
+
+fn field(address: usize) -> u32 {
+    // SAFETY: an aligned field of a lock that a thread is blocked in, and so alive (see `needed`).
+    unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(address) }.load(Ordering::Acquire)
 }

@@ -1,14 +1,20 @@
-//! Locks of the program. A thread keeps its injected locks while it waits for one (regions span critical sections), unless the
+//! Reader-writer locks of the program. A thread keeps its injected locks while it waits for one (regions span critical sections), unless the
 //! owner waits, directly or not, for this very thread. While it waits it shows the lock, so that waiters can see further.
 //!
 //! An uncontended lock costs one call more: it is tried first.
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose};
-use super::{begin_lock, end_blocking};
+use super::next::{Next, interpose, original};
+use super::{begin_lock, end_lock};
 use crate::process;
-use crate::protocol::graph::Blocked;
+use crate::protocol::graph::{Blocked, TO_READ};
+
+pub use super::mutex::{pthread_mutex_clocklock, pthread_mutex_lock, pthread_mutex_timedlock};
+
+fn to_read(lock: usize) -> Blocked {
+    Blocked::Rwlock(lock | TO_READ)
+}
 
 /// A lock that says itself who owns it.
 #[inline(always)]
@@ -33,19 +39,15 @@ macro_rules! interpose_lock {
             fn $name($lock: usize $(, $argument: $type)*) -> c_int,
             Next::new($symbol),
             |original| {
-                static TRY: Next = Next::new($try);
-                let attempt = core::ptr::with_exposed_provenance::<()>(TRY.address());
-                // SAFETY: the address is that of the function of this name, which has this type.
-                let attempt = unsafe { core::mem::transmute::<*const (), unsafe extern "C" fn(usize) -> c_int>(attempt) };
-                // SAFETY: the caller's lock.
-                let tried = unsafe { attempt($lock) };
+                // SAFETY: the function takes the caller's lock and nothing else.
+                let tried = unsafe { original!(Next::new($try)).call($lock) };
                 if tried != libc::EBUSY {
                     return $taken(tried, $lock);
                 }
                 let blocking = begin_lock($blocked($lock));
                 // SAFETY: the caller's duty, passed on.
                 let result = unsafe { original($lock $(, $argument)*) };
-                end_blocking(blocking);
+                end_lock(blocking);
                 $taken(result, $lock)
             }
         }
@@ -53,23 +55,8 @@ macro_rules! interpose_lock {
 }
 
 interpose_lock! {
-    /// Takes a mutex.
-    fn pthread_mutex_lock(mutex: usize), c"pthread_mutex_lock", c"pthread_mutex_trylock", Blocked::Mutex, owning
-}
-
-interpose_lock! {
-    /// Takes a mutex, or gives up at a time.
-    fn pthread_mutex_timedlock(mutex: usize, until: usize), c"pthread_mutex_timedlock", c"pthread_mutex_trylock", Blocked::Mutex, owning
-}
-
-interpose_lock! {
-    /// Takes a mutex, or gives up at a time on a clock.
-    fn pthread_mutex_clocklock(mutex: usize, clock: c_int, until: usize), c"pthread_mutex_clocklock", c"pthread_mutex_trylock", Blocked::Mutex, owning
-}
-
-interpose_lock! {
     /// Takes a reader-writer lock for reading.
-    fn pthread_rwlock_rdlock(lock: usize), c"pthread_rwlock_rdlock", c"pthread_rwlock_tryrdlock", Blocked::Rwlock, reading
+    fn pthread_rwlock_rdlock(lock: usize), c"pthread_rwlock_rdlock", c"pthread_rwlock_tryrdlock", to_read, reading
 }
 
 interpose_lock! {
@@ -80,7 +67,7 @@ interpose_lock! {
 interpose_lock! {
     /// Takes a reader-writer lock for reading, or gives up at a time.
     fn pthread_rwlock_timedrdlock(lock: usize, until: usize),
-    c"pthread_rwlock_timedrdlock", c"pthread_rwlock_tryrdlock", Blocked::Rwlock, reading
+    c"pthread_rwlock_timedrdlock", c"pthread_rwlock_tryrdlock", to_read, reading
 }
 
 interpose_lock! {
@@ -92,7 +79,7 @@ interpose_lock! {
 interpose_lock! {
     /// Takes a reader-writer lock for reading, or gives up at a time on a clock.
     fn pthread_rwlock_clockrdlock(lock: usize, clock: c_int, until: usize),
-    c"pthread_rwlock_clockrdlock", c"pthread_rwlock_tryrdlock", Blocked::Rwlock, reading
+    c"pthread_rwlock_clockrdlock", c"pthread_rwlock_tryrdlock", to_read, reading
 }
 
 interpose_lock! {

@@ -50,6 +50,11 @@ impl Domain {
         &self.waiting[slot.0 as usize % MAX_THREADS]
     }
 
+    /// Every slot whose thread may hold something.
+    pub fn active(&self) -> impl Iterator<Item = Slot> {
+        self.slots()
+    }
+
     /// Every slot that was ever in use.
     pub fn slots(&self) -> impl Iterator<Item = Slot> {
         let high = self.high.load(Ordering::Acquire);

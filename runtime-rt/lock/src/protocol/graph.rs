@@ -10,14 +10,15 @@
 //! | only threads that run, after some that wait | `Waits` |
 //! | the holder itself runs | `Runs` |
 //!
-//! The graph is read while threads change it: an answer may be out of date. Acting on a wrong one costs a hold, never more.
+//! The graph is read while threads change it: an answer may be out of date. Only `cycle` proves a cycle.
 //!
 //! Not here: owners of locks that are not pthread's; they look like running threads.
 
 use super::atomic::Ordering;
 use super::domain::Domain;
 use super::hold::Slot;
-use super::lock::Lock;
+use super::keyed::entry::Blocker;
+use super::lock::{Lock, Obstructor, obstructors};
 use super::wait::Waiting;
 
 /// What a thread is blocked in, other than an injected lock.
@@ -37,8 +38,31 @@ pub enum Blocked {
     Join(usize),
     /// The mutex at this address.
     Mutex(usize),
-    /// The reader-writer lock at this address.
+    /// The reader-writer lock at this address, plus `TO_READ` if the thread only wants to read.
     Rwlock(usize),
+}
+
+/// See `Blocked::Rwlock`.
+pub const TO_READ: usize = 1;
+
+/// That a thread waits for another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Edge {
+    /// The other thread.
+    pub to: Slot,
+    /// What that thread has.
+    pub link: Link,
+}
+
+/// What an edge stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Link {
+    /// A hold of the type-wide lock at this address.
+    Lock(usize, Obstructor),
+    /// An object lock or a reservation.
+    Keyed(Blocker),
+    /// A lock of the program or a join, which cannot be revoked.
+    Program,
 }
 
 impl Blocked {
@@ -111,7 +135,7 @@ pub fn fate(domain: &'static Domain, holder: Slot, asking: Slot) -> Fate {
     let mut slot = holder;
     loop {
         let mut cycle = false;
-        let found = follow(domain, slot, &mut |to: Slot| {
+        let found = edges(domain, slot, &mut |Edge { to, .. }| {
             cycle |= to == asking || to == holder;
             if !reached.contains(&Some(to))
                 && let Some(place) = reached.get_mut(count)
@@ -133,19 +157,32 @@ pub fn fate(domain: &'static Domain, holder: Slot, asking: Slot) -> Fate {
 }
 
 /// Calls `go` for each thread that this one waits for, and says whether it waits.
-fn follow(domain: &'static Domain, slot: Slot, go: &mut dyn FnMut(Slot)) -> Fate {
+pub fn edges(domain: &'static Domain, slot: Slot, go: &mut dyn FnMut(Edge)) -> Fate {
+    let thread = domain.thread(slot);
     if let Some(waiting) = Waiting::unpack(domain.waiting(slot).load(Ordering::Acquire)) {
-        let lock = Lock::at(waiting.lock);
-        for other in super::lock::obstructors(domain, lock, slot, waiting.mode) {
-            go(other.slot);
+        for other in obstructors(domain, Lock::at(waiting.lock), slot, waiting.mode) {
+            go(Edge { to: other.slot, link: Link::Lock(waiting.lock, other) });
         }
         return Fate::Waits;
     }
-    let Some(blocked) = Blocked::unpack(domain.thread(slot).blocked.load(Ordering::Acquire)) else {
-        return Fate::Runs;
+    if let Some(blocker) = Blocker::unpack(thread.stall.blocker.load(Ordering::Acquire)) {
+        if let Some(blocker) = blocker.current(domain) {
+            go(Edge { to: blocker.slot, link: Link::Keyed(blocker) });
+        }
+        return Fate::Waits;
+    }
+    // A thread that has just got its mutex still shows the wait, and is the owner: it does not wait for itself.
+    let mut to_others = |to| {
+        if to != slot {
+            go(Edge { to, link: Link::Program });
+        }
     };
-    match (domain.needed)(domain, blocked, go) {
-        Needed::Threads => Fate::Waits,
-        Needed::Unknown => Fate::Blocked,
+    thread.stall.inspectors.fetch_add(1, Ordering::SeqCst);
+    let needed = Blocked::unpack(thread.blocked.load(Ordering::SeqCst)).map(|blocked| (domain.needed)(domain, blocked, &mut to_others));
+    let _ = thread.stall.inspectors.fetch_update(Ordering::Release, Ordering::Relaxed, |count| count.checked_sub(1));
+    match needed {
+        None => Fate::Runs,
+        Some(Needed::Threads) => Fate::Waits,
+        Some(Needed::Unknown) => Fate::Blocked,
     }
 }

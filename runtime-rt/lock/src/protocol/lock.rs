@@ -151,8 +151,7 @@ impl Lock {
     /// Counts an event.
     pub fn count(&self, cause: Cause) {
         let count = &self.counts[cause as usize];
-        let now = count.load(Ordering::Relaxed);
-        count.store(now.saturating_add(1), Ordering::Relaxed);
+        let _ = count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |count| count.checked_add(1));
     }
 
     /// How often each cause was counted.

@@ -17,6 +17,9 @@ pub mod last;
 pub mod leave;
 pub mod lock;
 
+pub mod keyed;
+
+pub mod cycle;
 pub mod graph;
 
 #[cfg(all(test, not(feature = "loom")))]

@@ -10,7 +10,9 @@
 //! doing without one is always safe.
 
 use super::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering, array, compiler_fence, constructor};
+use super::cycle::Stall;
 use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, QUICK, Share, Slot, Ticket, View, bit};
+use super::keyed::scope::Scopes;
 use super::lock::Lock;
 use super::word::Word;
 
@@ -51,6 +53,12 @@ pub struct Thread {
     pub blocked: AtomicU64,
     /// Reader-writer locks of the program that it has for reading, as far as there is room; 0: none.
     reading: [AtomicUsize; 4],
+    /// Its wait, for cycle detection.
+    pub stall: Stall,
+    /// Upper half: a hold that others waited for when the thread last yielded. Lower half: its yields during that hold.
+    pub yields: AtomicU64,
+    /// Its object locks and reservations.
+    pub scopes: Scopes,
 }
 
 const _: () = assert!(cfg!(feature = "loom") || core::mem::offset_of!(Thread, holds) + size_of::<Hold>() == 64);
@@ -73,6 +81,9 @@ impl Thread {
                 handle: AtomicUsize::new(0),
                 blocked: AtomicU64::new(0),
                 reading: array![AtomicUsize::new(0); 4],
+                stall: Stall::new(),
+                yields: AtomicU64::new(0),
+                scopes: Scopes::new(),
             }
         }
     }
@@ -82,6 +93,13 @@ impl Thread {
     #[must_use]
     pub fn holds_nothing(&self) -> bool {
         self.used.load(Ordering::Relaxed) == 0
+    }
+
+    /// Own thread: whether it has a hold of any kind, or a reservation.
+    #[inline(always)]
+    #[must_use]
+    pub fn can_block_others(&self) -> bool {
+        !self.holds_nothing() || self.scopes.state().used().next().is_some()
     }
 
     /// Gives the record to a thread: its index, by which words name it.
@@ -394,8 +412,7 @@ impl Thread {
         let mut any = false;
         for hold in &self.holds {
             if hold.key().is_some_and(|(held, _)| held == lock) && hold.ticket.load(Ordering::Relaxed) == ticket.0 {
-                any |= hold.in_force();
-                hold.revoked.store(ticket.0, Ordering::SeqCst);
+                any |= hold.revoked.swap(ticket.0, Ordering::SeqCst) != ticket.0;
             }
         }
         any
@@ -409,6 +426,9 @@ impl Thread {
         self.used.store(0, Ordering::Release);
         self.busy.store(0, Ordering::Relaxed);
         self.blocked.store(0, Ordering::Relaxed);
+        self.scopes.clear();
+        self.stall.blocker.store(0, Ordering::Relaxed);
+        self.stall.end();
         for place in &self.reading {
             place.store(0, Ordering::Relaxed);
         }

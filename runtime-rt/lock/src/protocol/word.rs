@@ -14,6 +14,7 @@
 //! | 6 | `LIGHT` | readers need no fence; who claims the word must do a process-wide barrier first |
 //! | 7 | `BIASED` | only the owner may enter, by publishing an entry alone; kind is 0 |
 //! | 8 | `OFF` | switched off: hooks do nothing |
+//! | 9 | `RESUMES` | holds are taken again after a condition wait |
 //! | 16-31 | owner | slot of the thread that owns kind or bias, plus one |
 //! | 32-63 | ticket | of the owner's hold; 0 with `BIASED` |
 //!
@@ -56,6 +57,8 @@ pub const LIGHT: u64 = 1 << 6;
 pub const BIASED: u64 = 1 << 7;
 /// See the module's table.
 pub const OFF: u64 = 1 << 8;
+/// See the module's table.
+pub const RESUMES: u64 = 1 << 9;
 const OWNER_SHIFT: u32 = 16;
 const TICKET_SHIFT: u32 = 32;
 /// Everything that says who owns the lock.

@@ -23,8 +23,23 @@ pub fn wait(word: &AtomicU32, value: u32, longest: Nanoseconds) {
 
 /// Wakes the one thread that sleeps on the word.
 pub fn wake(word: &AtomicU32) {
+    wake_up_to(word, 1);
+}
+
+/// Wakes all threads that sleep on the word.
+pub fn wake_all(word: &AtomicU32) {
+    wake_up_to(word, i32::MAX as usize);
+}
+
+/// Sleeps for this long, or until a signal.
+pub fn nap(length: Nanoseconds) {
+    wait(&AtomicU32::new(0), 0, length);
+}
+
+/// Wakes so many of the threads that sleep on the word.
+pub fn wake_up_to(word: &AtomicU32, threads: usize) {
     let operation = libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG;
-    let arguments = [core::ptr::from_ref(word).addr(), usize::try_from(operation).unwrap_or(0), 1, 0, 0, 0];
+    let arguments = [core::ptr::from_ref(word).addr(), usize::try_from(operation).unwrap_or(0), threads, 0, 0, 0];
     // SAFETY: the word is alive; the kernel does not write it.
     let _ = unsafe { call(libc::SYS_futex, arguments) };
 }

@@ -5,4 +5,5 @@ pub mod clock;
 pub mod futex;
 pub mod membarrier;
 pub mod memory;
+pub(crate) mod mutex;
 pub mod thread;

@@ -5,7 +5,7 @@
 // options: inspect_ms=3
 #include <poll.h>
 #include <semaphore.h>
-#include "hooks.h"
+#include "scopes.h"
 enum { WORKERS = 4, STEPS = 150, ITEMS = WORKERS * STEPS };
 static pthread_mutex_t mutexes[2] = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER};
 static pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
@@ -14,6 +14,7 @@ static pthread_rwlock_t rwlock = PTHREAD_RWLOCK_INITIALIZER;
 static sem_t semaphore;
 static int ends[2], given, received;
 static long sums[2], shared_sum;
+static object objects[20];
 
 static unsigned next(unsigned *random) {
   *random = *random * 1103515245u + 12345u;
@@ -23,6 +24,14 @@ static void plan(unsigned *random, void *frame) {
   unsigned r = next(random);
   int n = (int)(r % 4);
   uint32_t label = r / 4 % 8;
+  switch (next(random) % 12) {
+    case 0: case 1: OPEN(n, 1 + r / 32 % 3, label); break;
+    case 2: case 3: case 4: TOUCH(n, &objects[r / 32 % 3], r & 1024 ? R : X); break;
+    case 5: for (int i = 0; i < 20; i++) TOUCH(n, &objects[i], R); break;
+    case 6: case 7: case 8: PIN(n); break;
+    case 9: CLOSE(n, label); break;
+    case 10: ACQUIRE(3, X | RESUMES, label); break;
+  }
   switch (r / 32 % 8) {
     case 0: case 1: ACQUIRE(n, R, label); break;
     case 2: ACQUIRE(n, U, label); break;

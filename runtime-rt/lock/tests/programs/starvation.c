@@ -11,7 +11,7 @@ static void *reader(void *unused) {
     // Leaves only when another one has entered, or none has for long: without an order some reader is always inside.
     int before = __atomic_add_fetch(&turn, 1, __ATOMIC_ACQ_REL);
     double longest = now() + 0.03;
-    while (__atomic_load_n(&turn, __ATOMIC_ACQUIRE) == before && !stop && now() < longest) sched_yield();
+    while (__atomic_load_n(&turn, __ATOMIC_ACQUIRE) == before && !stop && now() < longest) doze(0);
     RELEASE(0, 1);
   }
   return unused;

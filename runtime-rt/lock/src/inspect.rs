@@ -1,0 +1,97 @@
+//! Judging a holder that keeps others waiting, once per inspection interval (`inspect_ms`, 100).
+//!
+//! | the holder | verdict |
+//! |---|---|
+//! | its thread is dead | `dead-thread` |
+//! | waits for something unknown, directly or not | `blocked` |
+//! | used the processor for an interval since it was first watched | `spinning` |
+//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown |
+//!
+//! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
+//! Inspections are counted, not seconds, so stopping the whole process revokes nothing. Cycles are found earlier, in `deadlock`.
+
+use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use core::sync::atomic::{AtomicU32, AtomicU64};
+
+use crate::options;
+use crate::protocol::domain::MAX_THREADS;
+use crate::protocol::graph::{Fate, fate};
+use crate::protocol::hold::{Place, Slot};
+use crate::protocol::keyed::entry::Blocker;
+use crate::protocol::keyed::scope::MAX_ENTRIES;
+use crate::protocol::lock::{Cause, Lock, Me, Obstructor};
+use crate::protocol::thread::MAX_HOLDS;
+use crate::sys;
+use crate::sys::clock::{Nanoseconds, cpu_of, now};
+
+const PATIENCE: u32 = 50;
+const PATIENCE_WITHOUT_CLOCK: u32 = 5;
+
+/// What is known about one hold.
+struct Watch {
+    /// Its ticket or its entry; 0: none.
+    hold: AtomicU32,
+    inspections: AtomicU32,
+    inspected: AtomicU64,
+    /// The holder's processor time when the watch began.
+    cpu: AtomicU64,
+}
+
+/// Per thread: its keyed entries, its other holds, and a lock word that it owns without an entry.
+const PER_THREAD: usize = MAX_ENTRIES + MAX_HOLDS + 1;
+
+static WATCHES: [Watch; MAX_THREADS * PER_THREAD] =
+    [const { Watch { hold: AtomicU32::new(0), inspections: AtomicU32::new(0), inspected: AtomicU64::new(0), cpu: AtomicU64::new(0) } };
+        MAX_THREADS * PER_THREAD];
+
+/// Why this hold of a type-wide lock has to end now, if it has to.
+pub(crate) fn holder(me: Me, lock: &Lock, of: Obstructor) -> Option<Cause> {
+    // The outermost frame's entry stays in place while nested ones come and go.
+    let entries = me.domain.thread(of.slot).entries_of(lock.address()).filter(|view| view.ticket == of.ticket);
+    let index = match entries.max_by_key(|view| view.origin.frame).map(|view| view.place) {
+        Some(Place::Among(index)) => index.0 as usize,
+        Some(Place::Only) => 0,
+        None => MAX_HOLDS,
+    };
+    verdict(me, of.slot, watch(of.slot, MAX_ENTRIES + index), of.ticket.0)
+}
+
+/// The same for an entry that has a waiter's mark.
+pub(crate) fn blocker(me: Me, of: Blocker) -> Option<Cause> {
+    verdict(me, of.slot, watch(of.slot, of.index.0 as usize), of.entry.overdue().0)
+}
+
+/// Before an entry gets its first waiter: marks repeat, so an earlier hold's watch must go.
+pub(crate) fn forget(of: Blocker) {
+    watch(of.slot, of.index.0 as usize).hold.store(0, Relaxed);
+}
+
+fn watch(slot: Slot, index: usize) -> &'static Watch {
+    &WATCHES[(usize::from(slot.0) * PER_THREAD + index) % WATCHES.len()]
+}
+
+fn verdict(me: Me, holder: Slot, watch: &Watch, hold: u32) -> Option<Cause> {
+    let tid = me.domain.thread(holder).tid.load(Relaxed);
+    if watch.hold.load(Acquire) != hold {
+        watch.inspections.store(0, Relaxed);
+        watch.cpu.store(cpu_of(tid).map_or(0, |cpu| cpu.0), Relaxed);
+        watch.inspected.store(now().0, Relaxed);
+        watch.hold.store(hold, Release);
+        return None;
+    }
+    let (last, time) = (watch.inspected.load(Relaxed), now());
+    if time.since(Nanoseconds(last)) < options::inspection() || watch.inspected.compare_exchange(last, time.0, Relaxed, Relaxed).is_err() {
+        return None;
+    }
+    let inspections = watch.inspections.fetch_add(1, Relaxed) + 1;
+    if tid == 0 || !sys::thread::lives(tid) {
+        return Some(Cause::DeadThread);
+    }
+    let ran = cpu_of(tid).map(|cpu| cpu.since(Nanoseconds(watch.cpu.load(Relaxed))));
+    match (fate(me.domain, holder, me.slot()), ran) {
+        (Fate::Blocked, _) => Some(Cause::Blocked),
+        (Fate::Runs, Some(ran)) if ran >= options::inspection() => Some(Cause::Spinning),
+        (Fate::Runs, None) if inspections >= PATIENCE_WITHOUT_CLOCK => Some(Cause::Timeout),
+        _ => (inspections >= PATIENCE).then_some(Cause::Timeout),
+    }
+}

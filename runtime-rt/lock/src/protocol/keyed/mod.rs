@@ -1,0 +1,13 @@
+//! Locks that are keyed by an address: object locks, and reservations of the program's mutexes.
+//!
+//! A hold is an `entry` in its thread's record, and lasts until the thread's last `scope` of the plan's lock closes. For objects, a
+//! `permit` per 64-byte line says who may add an entry, `objects` transfers permits, and `fences` bounds what that costs. For mutexes,
+//! `pins` decides which ones are reserved.
+
+pub mod entry;
+pub mod pins;
+pub mod scope;
+
+pub mod fences;
+pub mod objects;
+pub mod permit;

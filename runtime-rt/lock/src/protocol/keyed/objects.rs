@@ -1,0 +1,154 @@
+//! Taking and releasing object locks. Invariant: no two threads have conflicting holds of one key.
+//!
+//! A thread writes its entry and then reads the permit. If the permit does not admit it, it withdraws the entry, closes the permit,
+//! reads the entries of the previous owner, and opens the permit for itself once none conflicts. With a fence between the write and the
+//! read on both sides, one of the two sees the other.
+//!
+//! A closed permit belongs to nobody: any thread may close it again, which makes the earlier closer start over. So a thread that stops
+//! or dies halfway blocks nobody, and releasing or revoking a hold only clears its entry. Nothing here waits.
+
+use super::entry::{Blocker, Entry, KEYS};
+use super::fences::Fences;
+use super::permit::Permit;
+use crate::protocol::atomic::{AtomicU32, Ordering, compiler_fence, fence, fence_after_swap};
+use crate::protocol::hold::{Index, Slot};
+use crate::protocol::lock::Me;
+
+/// One in so many fenced acquisitions counts towards a bias.
+const SAMPLE: u32 = if cfg!(feature = "loom") { 1 } else { 64 };
+
+/// All object locks of a process.
+#[derive(Clone, Copy, Debug)]
+pub struct Objects {
+    /// The permits, by key.
+    pub permits: &'static [AtomicU32; KEYS],
+    /// The budget for barriers.
+    pub fences: &'static Fences,
+    /// Wakes the threads that wait for a released entry, given its last value.
+    pub wake: fn(&AtomicU32, Entry),
+}
+
+/// The result of one attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The thread has the hold.
+    Taken,
+    /// Another thread changed the permit meanwhile.
+    Raced,
+    /// Another thread has a conflicting hold.
+    Blocked(Blocker),
+}
+
+impl Objects {
+    /// The permit for this hold.
+    #[inline(always)]
+    #[must_use]
+    pub fn permit(&self, wanted: Entry) -> Permit {
+        Permit(self.permits[wanted.key()].load(Ordering::Acquire))
+    }
+
+    /// Writes the entry, and returns whether a bias makes it a hold. If not, `confirm` must follow.
+    #[inline(always)]
+    #[must_use]
+    pub fn enter(&self, me: Me, index: Index, wanted: Entry) -> bool {
+        me.thread.scopes.cell(index).store(wanted.0, Ordering::Release);
+        compiler_fence(Ordering::SeqCst);
+        self.fences.are_asymmetric() && self.permit(wanted).favors(me.slot(), wanted)
+    }
+
+    /// Returns whether a fence makes the entry a hold. If not, it is withdrawn.
+    #[inline(always)]
+    #[must_use]
+    pub fn confirm(&self, me: Me, index: Index, wanted: Entry) -> bool {
+        fence(Ordering::SeqCst);
+        let permit = self.permit(wanted);
+        if !permit.admits(me.slot(), wanted) {
+            self.release(me, index);
+            return false;
+        }
+        // Random, since a counter would always pick the same objects of a loop.
+        let random = me.thread.scopes.random.load(Ordering::Relaxed).wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+        me.thread.scopes.random.store(random, Ordering::Relaxed);
+        if random.checked_mul(SAMPLE).is_some() {
+            self.sample(me, wanted, permit);
+        }
+        true
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn sample(&self, me: Me, wanted: Entry, permit: Permit) {
+        if !(me.domain.asymmetric)() {
+            return;
+        }
+        if permit.is_biased() {
+            self.fences.recover(me.domain);
+        } else {
+            self.swap(wanted, permit, permit.sampled());
+        }
+    }
+
+    /// Tries to take a hold into a vacant entry, whoever has the permit.
+    #[must_use]
+    pub fn attempt(&self, me: Me, index: Index, wanted: Entry) -> Outcome {
+        let permit = self.permit(wanted);
+        if permit.admits(me.slot(), wanted) {
+            return if self.enter(me, index, wanted) || self.confirm(me, index, wanted) { Outcome::Taken } else { Outcome::Raced };
+        }
+        if permit == Permit::UNUSED {
+            let first = Permit::first(me.slot());
+            return self.open(me, index, wanted, permit, if (me.domain.asymmetric)() { first } else { first.unbiased() });
+        }
+        let mut closed = permit.closed(me.slot());
+        if !self.swap(wanted, permit, closed) {
+            return Outcome::Raced;
+        }
+        fence_after_swap();
+        if closed.is_biased() {
+            self.fences.synchronize(me.domain);
+            if !self.swap(wanted, closed, closed.unbiased()) {
+                return Outcome::Raced;
+            }
+            closed = closed.unbiased();
+        }
+        let blocker = match closed.owner() {
+            Some(owner) => blocker_in(me, owner, wanted),
+            None if wanted.is_shared() => None,
+            None => blockers(me, wanted).next(),
+        };
+        blocker.map_or_else(|| self.open(me, index, wanted, closed, closed.opened(me.slot(), wanted)), Outcome::Blocked)
+    }
+
+    fn open(&self, me: Me, index: Index, wanted: Entry, from: Permit, to: Permit) -> Outcome {
+        me.thread.scopes.cell(index).store(wanted.0, Ordering::Release);
+        if self.swap(wanted, from, to) {
+            return Outcome::Taken;
+        }
+        self.release(me, index);
+        Outcome::Raced
+    }
+
+    /// Ends a hold or a reservation of this thread.
+    #[inline(always)]
+    pub fn release(&self, me: Me, index: Index) {
+        let cell = me.thread.scopes.cell(index);
+        let entry = Entry(cell.load(Ordering::Relaxed));
+        cell.store(0, Ordering::Release);
+        if entry.is_awaited() {
+            (self.wake)(cell, entry);
+        }
+    }
+
+    fn swap(&self, wanted: Entry, from: Permit, to: Permit) -> bool {
+        self.permits[wanted.key()].compare_exchange(from.0, to.0, Ordering::SeqCst, Ordering::Relaxed).is_ok()
+    }
+}
+
+/// For each other thread, an entry that conflicts with `wanted`.
+pub fn blockers(me: Me, wanted: Entry) -> impl Iterator<Item = Blocker> {
+    me.domain.active().filter_map(move |slot| blocker_in(me, slot, wanted))
+}
+
+fn blocker_in(me: Me, slot: Slot, wanted: Entry) -> Option<Blocker> {
+    if slot == me.slot() { None } else { me.domain.thread(slot).scopes.blocker(slot, wanted) }
+}

@@ -1,0 +1,43 @@
+//! Holds that a condition wait suspends (`model::abi::MODE_RESUMES`). They are taken again in their original order, and not counted.
+
+use crate::block;
+use crate::hooks::at_work;
+use crate::protocol::enter::attempt;
+use crate::protocol::hold::View;
+use crate::protocol::leave::leave;
+use crate::protocol::lock::{Attempt, Lock, Me, Request};
+use crate::protocol::thread::MAX_HOLDS;
+use crate::protocol::wait::Turn;
+use crate::protocol::word::RESUMES;
+
+/// The suspended holds, newest first.
+pub(crate) struct Suspended([Option<View>; MAX_HOLDS]);
+
+impl Suspended {
+    /// Releases this thread's holds that resume.
+    pub(crate) fn release(me: Me) -> Self {
+        let mut holds = [None; MAX_HOLDS];
+        let now = me.thread.next_ticket();
+        for place in &mut holds {
+            let resuming = me.thread.entries().filter(|view| view.in_force && Lock::at(view.lock).word().has(RESUMES));
+            *place = resuming.min_by_key(|view| (now.0.wrapping_sub(view.ticket.0), view.mode));
+            let Some(view) = *place else { break };
+            let lock = Lock::at(view.lock);
+            at_work(me, lock, || leave(me, lock, view));
+        }
+        Self(holds)
+    }
+
+    /// Takes them again, each lock's strongest first. Calls `before_waiting` whenever one is not free.
+    pub(crate) fn take(&self, me: Me, before_waiting: &mut dyn FnMut()) {
+        for &View { lock, mode, origin, .. } in self.0.iter().rev().flatten() {
+            let lock = Lock::at(lock);
+            at_work(me, lock, || {
+                if attempt(me, lock, Request { mode, origin, turn: Turn::Passes }) != Attempt::Done {
+                    before_waiting();
+                    block::acquire(me, lock, mode, origin);
+                }
+            });
+        }
+    }
+}

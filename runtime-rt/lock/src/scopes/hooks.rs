@@ -1,0 +1,165 @@
+//! The `SCOPE_*` hooks of `model::abi`.
+//!
+//! Each handles the most common case itself, without a loop or a stack frame: the thread's only scope, with one entry. The other
+//! cases are `extern "C"` so that they are reached by a jump.
+
+use super::held::{self, OBJECTS};
+use super::wait;
+use crate::hooks::dead_frames;
+use crate::process;
+use crate::protocol::hold::{Bits, Frame, Index, Origin};
+use crate::protocol::keyed::entry::Entry;
+use crate::protocol::keyed::scope::State;
+use crate::protocol::lock::{Cause, Lock, Me};
+use crate::protocol::thread::Thread;
+use crate::protocol::word::OFF;
+
+const FIRST: Index = Index(0);
+
+/// `model::abi::SCOPE_OPEN`.
+///
+/// # Safety
+/// `lock` is an entry of the table of locks, `mode` is 1 to 3, and `frame` is an address in a frame of the caller's thread.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub unsafe extern "C" fn __atomfix_scope_open(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    if lock.word().has(OFF) {
+        return;
+    }
+    let Some(me) = process::me() else { return open_carefully(lock, mode, label, frame) };
+    let scopes = &me.thread.scopes;
+    if scopes.state() != State::IDLE {
+        return open_nested(lock, mode, label, frame, me.thread);
+    }
+    scopes.begin();
+    scopes.scope(0).set(lock, Bits::passed(mode), Origin { label, frame: Frame(frame) });
+    scopes.commit(State::ONE_SCOPE);
+}
+
+#[inline(never)]
+extern "C" fn open_nested(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+    let state = thread.scopes.state();
+    // Callers' frames lie higher, so only a scope with a lower frame can be dead.
+    if state.is_busy() || thread.scopes.scope(state.depth().wrapping_sub(1)).origin().frame < Frame(frame) {
+        return open_carefully(lock, mode, label, frame);
+    }
+    push(process::of(thread), lock, mode, Origin { label, frame: Frame(frame) });
+}
+
+#[inline(never)]
+extern "C" fn open_carefully(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    let Some(me) = process::me_or_register() else { return lock.count(Cause::Full) };
+    let scopes = &me.thread.scopes;
+    if scopes.state().is_busy() {
+        return lock.count(Cause::Nested);
+    }
+    let dead = dead_frames();
+    let is_dead = |frame: Frame| dead.contains(&frame.0);
+    if let Some(scope) = (0..scopes.state().depth()).map(|depth| scopes.scope(depth)).find(|scope| is_dead(scope.origin().frame)) {
+        scope.lock().count(Cause::DeadFrame);
+        held::close_frames(me, &is_dead);
+    }
+    push(me, lock, mode, Origin { label, frame: Frame(frame) });
+}
+
+#[inline(always)]
+fn push(me: Me, lock: &Lock, mode: u32, origin: Origin) {
+    let scopes = &me.thread.scopes;
+    let state = scopes.state();
+    scopes.begin();
+    let pushed = scopes.push(state, lock, Bits::passed(mode), origin);
+    scopes.commit(pushed.unwrap_or(state));
+    if pushed.is_none() {
+        lock.count(Cause::Full);
+    }
+}
+
+/// `model::abi::SCOPE_LOCK`.
+///
+/// # Safety
+/// `lock` is an entry of the table of locks, and `mode` is 1 to 3. `address` is not dereferenced.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usize, mode: u32) {
+    let Some(me) = process::me() else { return };
+    let scopes = &me.thread.scopes;
+    let state = scopes.state();
+    if state.without(FIRST) != State::ONE_SCOPE {
+        return lock_among_others(lock, address, mode, me.thread);
+    }
+    let Some(opened) = scopes.scope(0).mode_of(lock) else { return };
+    let wanted = Entry::object(address, opened.or(Bits::passed(mode)));
+    if state == State::ONE_SCOPE {
+        scopes.begin();
+        scopes.assign_first(lock);
+        enter(me, FIRST, wanted, State::ONE_ENTRY);
+    } else if !scopes.entry(FIRST).covers(wanted) {
+        lock_among_others(lock, address, mode, me.thread);
+    }
+}
+
+#[inline(never)]
+extern "C" fn lock_among_others(lock: &'static Lock, address: usize, mode: u32, thread: &'static Thread) {
+    let (me, state) = (process::of(thread), thread.scopes.state());
+    let opened = thread.scopes.mode(state, lock);
+    let wanted = Entry::object(address, opened.or(Bits::passed(mode)));
+    if opened == Bits::NONE || thread.scopes.has(state, lock, wanted) {
+        return;
+    }
+    thread.scopes.begin();
+    let (state, index) = held::allocate(me, state, lock);
+    enter(me, index, wanted, state);
+}
+
+#[inline(always)]
+fn enter(me: Me, index: Index, wanted: Entry, after: State) {
+    if OBJECTS.enter(me, index, wanted) { me.thread.scopes.commit(after) } else { enter_unbiased(me.thread, index, wanted, after) }
+}
+
+#[inline(never)]
+fn enter_unbiased(thread: &'static Thread, index: Index, wanted: Entry, after: State) {
+    let me = process::of(thread);
+    if !OBJECTS.confirm(me, index, wanted) {
+        wait::take(me, index, wanted);
+    }
+    thread.scopes.commit(after);
+}
+
+/// `model::abi::SCOPE_CLOSE`.
+///
+/// # Safety
+/// As `__atomfix_scope_open`.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, frame: usize) {
+    let Some(me) = process::me() else { return };
+    let scopes = &me.thread.scopes;
+    if scopes.state().unpinned().without(FIRST) != State::ONE_SCOPE {
+        return close_among_others(lock, label, frame, me.thread);
+    }
+    if scopes.scope(0).mode_of(lock).is_some() && scopes.scope(0).origin() == (Origin { label, frame: Frame(frame) }) {
+        // A signal handler in between may reuse the entry, which only releases it sooner.
+        scopes.commit(State::IDLE);
+        OBJECTS.release(me, FIRST);
+    }
+}
+
+#[inline(never)]
+extern "C" fn close_among_others(lock: &'static Lock, label: u32, frame: usize, thread: &'static Thread) {
+    let (scopes, state) = (&thread.scopes, thread.scopes.state());
+    if let Some(depth) = scopes.find(state, lock, Frame(frame)).filter(|&depth| scopes.scope(depth).origin().label == label) {
+        scopes.begin();
+        scopes.commit(held::close(process::of(thread), state, depth));
+    }
+}
+
+/// `model::abi::SCOPE_PIN`.
+///
+/// # Safety
+/// `lock` is an entry of the table of locks.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub unsafe extern "C" fn __atomfix_scope_pin(lock: &'static Lock) {
+    let Some(me) = process::me() else { return };
+    let (scopes, state) = (&me.thread.scopes, me.thread.scopes.state());
+    if state.depth() != 0 {
+        scopes.begin();
+        scopes.commit(scopes.pin(state, lock));
+    }
+}

@@ -1,0 +1,7 @@
+//! Object locks and reservations in this process: `protocol::keyed` with a table, futexes and counters.
+
+pub(crate) mod held;
+pub(crate) mod wait;
+
+pub mod hooks;
+pub(crate) mod reserve;

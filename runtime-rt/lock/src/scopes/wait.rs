@@ -1,0 +1,113 @@
+//! Waiting for an object lock or a reservation: spin a little, then park on the holder's entry.
+//!
+//! There is no queue. Once a waiter is overdue, the holder and newcomers stand back for it, for a bounded time.
+
+use core::sync::atomic::{AtomicU32, Ordering};
+
+use super::held::{HEAD_START, OBJECTS};
+use crate::block::MOMENT;
+use crate::protocol::hold::Index;
+use crate::protocol::keyed::entry::{Blocker, Entry};
+use crate::protocol::keyed::objects::{Outcome, blockers};
+use crate::protocol::lock::Me;
+use crate::revoke::revoke_entry;
+use crate::sys::clock::{Nanoseconds, now};
+use crate::{deadlock, inspect, options, sys};
+
+/// How often a spinning thread looks, with one more pause each time: some microseconds in all.
+const LOOKS: u32 = 24;
+/// A thread that lost the race so often stops spinning, so that it can become overdue.
+const SPINS: u32 = 16;
+
+/// Numbers the marks of waiters.
+static MARKS: AtomicU32 = AtomicU32::new(0);
+
+/// One acquisition, which may wait for several holders in turn.
+#[derive(Default)]
+pub(crate) struct Wait {
+    rounds: u32,
+    parked: Option<Nanoseconds>,
+}
+
+/// Takes an object lock into a vacant entry.
+#[inline(never)]
+pub(super) fn take(me: Me, index: Index, wanted: Entry) {
+    let mut wait = Wait::default();
+    loop {
+        defer(me, wanted, &wait);
+        match OBJECTS.attempt(me, index, wanted) {
+            Outcome::Taken => return,
+            Outcome::Raced => {}
+            Outcome::Blocked(blocker) => wait.until_released(me, blocker, wanted),
+        }
+    }
+}
+
+/// Gives another thread that has closed the permit some time to take it.
+fn defer(me: Me, wanted: Entry, wait: &Wait) {
+    let permit = OBJECTS.permit(wanted);
+    let Some(closer) = permit.closer().filter(|&closer| closer != me.slot()) else { return };
+    let has_changed = || OBJECTS.permit(wanted) != permit;
+    if spin(&has_changed) || wait.parked.is_some() || !wanted.is_shared() {
+        return;
+    }
+    // Overlapping readers would starve a writer.
+    let awaited = Blocker::unpack(me.domain.thread(closer).stall.blocker.load(Ordering::Acquire));
+    if awaited.is_some_and(|blocker| blocker.entry.is_overdue() && blocker.slot != me.slot()) {
+        let began = now();
+        while !has_changed() && now().since(began) < MOMENT {
+            sys::futex::nap(HEAD_START);
+        }
+    }
+}
+
+fn spin(is_done: &dyn Fn() -> bool) -> bool {
+    options::processors() > 1
+        && (1..=LOOKS).any(|pauses| {
+            (0..pauses).for_each(|_| core::hint::spin_loop());
+            is_done()
+        })
+}
+
+impl Wait {
+    /// Returns when the entry has changed, if need be by revoking it.
+    pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
+        self.rounds = self.rounds.saturating_add(1);
+        if self.rounds <= SPINS && !blocker.entry.is_awaited() && spin(&|| blocker.current(me.domain).is_none()) {
+            return;
+        }
+        let Some(marked) = mark(me, blocker) else { return };
+        let began = now();
+        let first = *self.parked.get_or_insert(began);
+        while let Some(mut blocker) = marked.current(me.domain) {
+            let time = now();
+            if time.since(first) >= MOMENT && !blocker.entry.is_overdue() {
+                blocker = blocker.replace(me.domain, blocker.entry.overdue()).unwrap_or(blocker);
+            }
+            if time.since(began) >= MOMENT {
+                judge(me, blocker);
+                if blocker.entry.is_shared() {
+                    blockers(me, wanted).filter_map(|other| mark(me, other)).for_each(|other| judge(me, other));
+                }
+            }
+            me.thread.stall.blocker.store(blocker.pack(), Ordering::Release);
+            deadlock::park(me, blocker.cell(me.domain), blocker.entry.0, time.since(began).min(options::inspection()).max(MOMENT));
+        }
+        me.thread.stall.blocker.store(0, Ordering::Release);
+    }
+}
+
+/// Tells the holder that it has a waiter. `None`: the entry has changed.
+fn mark(me: Me, blocker: Blocker) -> Option<Blocker> {
+    if blocker.entry.is_awaited() {
+        return Some(blocker);
+    }
+    inspect::forget(blocker);
+    blocker.replace(me.domain, blocker.entry.awaited(MARKS.fetch_add(1, Ordering::Relaxed)))
+}
+
+fn judge(me: Me, blocker: Blocker) {
+    if let Some(cause) = inspect::blocker(me, blocker) {
+        revoke_entry(me.domain, blocker, cause);
+    }
+}

@@ -13,4 +13,4 @@ mod transform;
 pub use llvm::{PluginInfo, atomfix_plugin_run, llvmGetPassPluginInfo};
 pub use model::pass::{Hooks, PassError, Skip, Transformed};
 pub use serve::serve;
-pub use transform::{Transform, transform};
+pub use transform::{Rewrite, Transform, rewrite, transform};

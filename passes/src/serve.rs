@@ -5,12 +5,12 @@
 use std::collections::BTreeSet;
 
 use model::pass::{Answer, Order, Work};
-use model::plan::Plan;
+use model::repair::Repair;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
 use crate::llvm::defined;
-use crate::{Hooks, PassError, Transform, extract, inject, transform};
+use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite};
 
 /// The names of all functions that these units define.
 fn own(units: &[&Bytes]) -> BTreeSet<String> {
@@ -25,12 +25,12 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     let answer = match work {
         Work::Extract => Answer::Extracted(units.par_iter().map(|unit| extract::extract(unit)).collect()),
         Work::Transform { plan, hooks } => {
-            let plan: Option<Plan> =
+            let plan: Option<Repair> =
                 plan.map(|text| toml::from_str(&text)).transpose().map_err(|error| bug(format!("no plan: {error}")))?;
             let own = if hooks == Some(Hooks::Gate) { own(&units) } else { BTreeSet::new() };
-            let what = Transform { plan: plan.as_ref(), hooks, own: &own };
-            let table = plan.as_ref().map(|plan| inject::lock_table(plan).map(ByteBuf::from));
-            Answer::Transformed(units.par_iter().map(|unit| transform(unit, &what)).collect(), table)
+            let what = Rewrite { plan: plan.as_ref(), hooks, own: &own };
+            let table = plan.as_ref().map(|plan| inject::lock_table(&plan.plan()).map(ByteBuf::from));
+            Answer::Transformed(units.par_iter().map(|unit| rewrite(unit, &what)).collect(), table)
         }
     };
     postcard::to_stdvec(&answer).map_err(|error| bug(format!("an answer that cannot be written: {error}")))

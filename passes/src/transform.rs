@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::plan::Plan;
+use model::repair::Repair;
 
 use crate::extract::{self, Body, Calls};
 use crate::inject::{Glances, PlannedBody, operations_of};
@@ -28,8 +29,25 @@ pub struct Transform<'a> {
     pub own: &'a BTreeSet<String>,
 }
 
-/// Transforms a module.
+/// As [`Transform`], with a plan of any schema.
+#[derive(Clone, Copy, Debug)]
+pub struct Rewrite<'a> {
+    /// Locks to inject.
+    pub plan: Option<&'a Repair>,
+    /// Hooks to add.
+    pub hooks: Option<Hooks>,
+    /// See [`Transform::own`].
+    pub own: &'a BTreeSet<String>,
+}
+
+/// Transforms a module by a plan whose locks are all keyed by type.
 pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, PassError> {
+    let plan = what.plan.cloned().map(Repair::from);
+    rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks: what.hooks, own: what.own })
+}
+
+/// Transforms a module.
+pub fn rewrite(bitcode: &[u8], what: &Rewrite<'_>) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
         let mut done = transform_module(module, what)?;
         done.bitcode = module.bitcode();
@@ -38,7 +56,7 @@ pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, Pa
 }
 
 /// Transforms a live module; the result's bitcode is left empty.
-pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>) -> Result<Transformed, PassError> {
+pub(crate) fn transform_module(module: Module<'_>, what: &Rewrite<'_>) -> Result<Transformed, PassError> {
     let hooks = what.hooks.map(|hooks| if hooks == Hooks::RecordInline { Hooks::Record } else { hooks });
     let bodies = extract::bodies(module)?;
     if hooks == Some(Hooks::Gate) {
@@ -52,6 +70,7 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>) -> Resu
     let private = private_addresses(&bodies);
     let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own };
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };
+    let mut locking = Vec::new();
     for (body, planned) in bodies.iter().zip(&planned) {
         let waits = what.plan.map_or_else(Vec::new, |plan| inject::listed_calls(module, plan, body));
         let open = is_open(body, hooks);
@@ -61,14 +80,22 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>) -> Resu
             done.refused.push((body.function.name(), why.to_owned()));
         }
         done.operations += waits.len() as u64;
+        if planned.len() + waits.len() > 0 {
+            locking.push(body.function);
+        }
         if open {
             change(module, (body, planned, &waits), hooks, &bare)?;
         } else {
             inject::give_up_before(module, body.function, &waits);
         }
     }
-    if what.hooks.is_some() || done.operations > 0 {
+    if what.hooks.is_some() {
         strip_promises(module);
+    } else {
+        inject::strip_promises_of_callers(module, locking);
+    }
+    if what.plan.is_some() {
+        inject::keep_frames_local(module);
     }
     let changed = |(body, planned): (&Body<'_>, &PlannedBody)| is_open(body, hooks) && (hooks.is_some() || planned.len() > 0);
     bodies.iter().zip(&planned).filter(|pair| changed(*pair)).for_each(|(body, _)| keep_body(body.function));
@@ -121,9 +148,9 @@ fn change<'m>(
     let glances = if hooks.is_none() { Glances::Yes } else { Glances::No };
     let hooks = hooks.filter(|_| !bare.quiet.contains(&body.function));
     let record = hooks == Some(Hooks::Record);
-    let locks = planned.len() > 0;
+    let locks = planned.needs_frame();
     let several = hooks == Some(Hooks::Gate) && takes_several(&body.function.name());
-    if hooks.is_none() && !locks {
+    if hooks.is_none() && planned.len() == 0 {
         inject::give_up_before(module, body.function, waits);
         return Ok(());
     }
@@ -140,12 +167,16 @@ fn change<'m>(
     if let Some(frame) = frame {
         inject::apply((body, &operations), glances, frame, &builder, declared);
     }
+    inject::guard_accesses(body, planned, &builder, declared)?;
     if let Some(hooks) = hooks {
         instrument_nodes(body, hooks, bare, frame, &builder, declared)?;
     }
     inject::give_up_before(module, body.function, waits);
     if let Some(frame) = frame {
-        cover_ways_out(body.function, WaysOut { leave: record, unwind: locks, locks: several }, frame, &builder, declared);
+        // Instrumentation may have replaced calls, and its own frames end on every way out.
+        let spared = if hooks.is_none() { inject::calls_outside_regions(body, planned) } else { Vec::new() };
+        let ways = WaysOut { leave: record, unwind: locks, locks: several };
+        module.sparing(spared, || cover_ways_out(body.function, ways, frame, &builder, declared));
     }
     Ok(())
 }

@@ -4,55 +4,84 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::abi::{LOCK_ACQUIRE, LOCK_BYTES, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_GIVE_UP, LOCK_RELEASE, LOCK_TABLE};
+use model::abi::{
+    LOCK_ACQUIRE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_GIVE_UP, LOCK_RELEASE, LOCK_UNWIND, MODE_RESUMES, SCOPE_CLOSE, SCOPE_OPEN,
+};
 use model::ids::{FunctionKey, LockId};
-use model::plan::{Action, At, Plan};
+use model::plan::{Action, At};
+use model::repair::{Key, Repair};
 
+use super::accesses::{Access, guard};
 use super::glance::{Operation, glance_at, single_reads};
 use super::place::{Rank, anchor, rank};
+use super::table::address_of;
 use crate::PassError;
 use crate::extract::{Body, Places, resolve};
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Value};
 
+/// What insertion needs to know of a lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Lock {
+    pub(super) id: LockId,
+    pub(super) by: Key,
+    resumes: bool,
+}
+
 /// The operations of one body, in the order of insertion.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PlannedBody {
-    operations: Vec<(At, LockId, Action)>,
+    pub(super) operations: Vec<(At, Lock, Action)>,
+    accesses: BTreeSet<Access>,
 }
 
 impl PlannedBody {
     /// How many there are.
     pub(crate) fn len(&self) -> usize {
-        self.operations.len()
+        self.operations.len() + self.accesses.len()
+    }
+
+    /// Whether any of them belongs to an activation.
+    pub(crate) fn needs_frame(&self) -> bool {
+        !self.operations.is_empty()
     }
 }
 
 /// The operations of the plan's enabled locks for each body. Checks every place of every known function, those of disabled
 /// locks included; functions that are not in this module are none of its business.
-pub(crate) fn operations_of(plan: &Plan, bodies: &[Body<'_>]) -> Result<Vec<PlannedBody>, PassError> {
-    let mut wanted: BTreeMap<FunctionKey, BTreeSet<(At, LockId, Action, bool)>> = BTreeMap::new();
-    for lock in &plan.locks {
-        for operation in &lock.operations {
-            wanted.entry(operation.function).or_default().insert((operation.at, lock.id, operation.action, lock.enabled));
+pub(crate) fn operations_of(plan: &Repair, bodies: &[Body<'_>]) -> Result<Vec<PlannedBody>, PassError> {
+    let mut wanted: BTreeMap<FunctionKey, BTreeSet<(At, Lock, Action, bool)>> = BTreeMap::new();
+    let mut listed: BTreeMap<FunctionKey, BTreeSet<Access>> = BTreeMap::new();
+    for planned in &plan.locks {
+        let lock = Lock { id: planned.id, by: planned.by, resumes: planned.resumes };
+        for operation in &planned.operations {
+            // Scopes do not degrade.
+            let applies = lock.by == Key::Type || matches!(operation.action, Action::Acquire(..) | Action::Release(_));
+            wanted.entry(operation.function).or_default().insert((operation.at, lock, operation.action, planned.enabled && applies));
+        }
+        for access in planned.accesses.iter().filter(|_| planned.enabled && lock.by != Key::Type) {
+            listed.entry(access.function).or_default().insert(Access { node: access.node, lock: lock.id, by: lock.by, rw: access.rw });
         }
     }
     bodies
         .iter()
         .map(|body| {
-            let Some(operations) = wanted.get(&body.key) else { return Ok(PlannedBody::default()) };
-            let mut ranked: Vec<(Rank, At, u8, LockId, Action)> = Vec::new();
-            for &(at, lock, action, enabled) in operations {
+            let accesses = listed.get(&body.key).cloned().unwrap_or_default();
+            for access in &accesses {
+                rank(body, At::Before(access.node))?;
+            }
+            let mut ranked: Vec<(Rank, At, u8, Lock, Action)> = Vec::new();
+            for &(at, lock, action, enabled) in wanted.get(&body.key).into_iter().flatten() {
                 let rank = rank(body, at)?;
                 if enabled {
                     ranked.push((rank, at, turn(action), lock, action));
                 }
             }
-            if let (Some(refusal), false) = (body.refused, ranked.is_empty()) {
+            if let (Some(refusal), false) = (body.refused, ranked.is_empty() && accesses.is_empty()) {
                 return Err(PassError::Refused { function: body.function.name(), key: body.key, why: refusal.why.to_owned() });
             }
             ranked.sort_unstable();
-            Ok(PlannedBody { operations: ranked.into_iter().map(|(_, at, _, lock, action)| (at, lock, action)).collect() })
+            Ok(PlannedBody { operations: ranked.into_iter().map(|(_, at, _, lock, action)| (at, lock, action)).collect(), accesses })
         })
         .collect()
 }
@@ -86,7 +115,7 @@ pub(crate) fn anchored<'m>(body: &Body<'m>, planned: &PlannedBody) -> Result<Anc
 }
 
 /// Calls of functions that the plan lists as ones that may wait, or that never come back.
-pub(crate) fn listed_calls<'m>(module: Module<'m>, plan: &Plan, body: &Body<'m>) -> Vec<Instruction<'m>> {
+pub(crate) fn listed_calls<'m>(module: Module<'m>, plan: &Repair, body: &Body<'m>) -> Vec<Instruction<'m>> {
     if plan.blocking.is_empty() && plan.endings.is_empty() {
         return Vec::new();
     }
@@ -131,20 +160,39 @@ pub(crate) fn apply<'m>(
     glance_at(&reads, &calls, builder, declared);
 }
 
+/// Inserts the hooks of a body's listed accesses. Comes after [`apply`].
+pub(crate) fn guard_accesses<'m>(
+    body: &Body<'m>,
+    planned: &PlannedBody,
+    builder: &Builder<'m>,
+    declared: Declared<'m>,
+) -> Result<(), PassError> {
+    planned.accesses.iter().try_for_each(|&access| guard(body, access, builder, declared))
+}
+
 fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Instruction<'m> {
     let Operation { before, lock, action, .. } = operation;
-    let module = declared.module();
-    builder.before(before);
-    let table = module.global(LOCK_TABLE, module.array(module.integer(8), 0));
-    let operand = module.constant_address(table, u64::from(lock.0) * LOCK_BYTES as u64);
-    let call = match action {
-        Action::Acquire(mode, label) => {
-            let arguments = [operand, declared.u32(mode as u32), declared.u32(label.0), frame];
-            builder.call(declared.hook(&LOCK_ACQUIRE), &arguments)
-        }
-        Action::Release(label) => builder.call(declared.hook(&LOCK_RELEASE), &[operand, declared.u32(label.0), frame]),
-        Action::Degrade(label) => builder.call(declared.hook(&LOCK_DEGRADE), &[operand, declared.u32(label.0), frame]),
-        Action::DegradeToUpdate(label) => builder.call(declared.hook(&LOCK_DEGRADE_TO_UPDATE), &[operand, declared.u32(label.0), frame]),
+    let (hook, mode, label) = match (action, lock.by) {
+        (Action::Acquire(mode, label), Key::Type) if lock.resumes => (LOCK_ACQUIRE, Some(mode as u32 | MODE_RESUMES), label),
+        (Action::Acquire(mode, label), Key::Type) => (LOCK_ACQUIRE, Some(mode as u32), label),
+        (Action::Acquire(mode, label), Key::Object | Key::Mutex) => (SCOPE_OPEN, Some(mode as u32), label),
+        (Action::Release(label), Key::Type) => (LOCK_RELEASE, None, label),
+        (Action::Release(label), Key::Object | Key::Mutex) => (SCOPE_CLOSE, None, label),
+        (Action::Degrade(label), _) => (LOCK_DEGRADE, None, label),
+        (Action::DegradeToUpdate(label), _) => (LOCK_DEGRADE_TO_UPDATE, None, label),
     };
-    call.as_instruction().expect("a call is an instruction")
+    let mut arguments = vec![address_of(declared.module(), lock.id)];
+    arguments.extend(mode.map(|mode| declared.u32(mode)));
+    arguments.extend([declared.u32(label.0), frame]);
+    builder.before(before);
+    builder.call(declared.hook(&hook), &arguments).as_instruction().expect("a call is an instruction")
+}
+
+/// Tells LLVM that the hooks, which use a frame's address only as a name, do not capture it: a captured local forbids tail calls.
+pub(crate) fn keep_frames_local(module: Module<'_>) {
+    for hook in [LOCK_ACQUIRE, LOCK_RELEASE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_UNWIND, SCOPE_OPEN, SCOPE_CLOSE] {
+        if let Some(function) = module.function(hook.name) {
+            function.mark_last_parameter_uncaptured(module);
+        }
+    }
 }

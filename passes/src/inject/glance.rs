@@ -5,10 +5,11 @@
 use std::collections::{HashMap, HashSet};
 
 use model::abi::{LOCK_GLANCE, LOCK_LAST};
-use model::ids::LockId;
 use model::pair::Mode;
 use model::plan::{Action, At};
+use model::repair::Key;
 
+use super::apply::Lock;
 use crate::extract::Body;
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Instruction, Opcode};
@@ -18,7 +19,7 @@ use crate::llvm::{Builder, Instruction, Opcode};
 pub(super) struct Operation<'m> {
     pub(super) at: At,
     pub(super) before: Instruction<'m>,
-    pub(super) lock: LockId,
+    pub(super) lock: Lock,
     pub(super) action: Action,
 }
 
@@ -32,22 +33,22 @@ pub(super) struct SingleRead<'m> {
 /// The regions that are one load: nothing else is acquired for it, and every edge out of its node releases.
 pub(super) fn single_reads<'m>(body: &Body<'m>, operations: &[Operation<'m>]) -> Vec<SingleRead<'m>> {
     let mut acquires: HashMap<Instruction<'m>, usize> = HashMap::new();
-    let mut released: HashMap<(LockId, Action, At), usize> = HashMap::new();
+    let mut released: HashMap<_, usize> = HashMap::new();
     for (index, operation) in (0..).zip(operations) {
         match operation.action {
             Action::Acquire(..) => *acquires.entry(operation.before).or_default() += 1,
-            Action::Release(_) => drop(released.insert((operation.lock, operation.action, operation.at), index)),
+            Action::Release(_) => drop(released.insert((operation.lock.id, operation.action, operation.at), index)),
             Action::Degrade(_) | Action::DegradeToUpdate(_) => {}
         }
     }
     let single = |(acquire, &Operation { at, before: load, lock, action }): (usize, &Operation<'m>)| {
         let (Action::Acquire(Mode::R, label), At::Before(node)) = (action, at) else { return None };
-        if load.opcode() != Opcode::LLVMLoad || load.is_volatile() || acquires.get(&load) != Some(&1) {
+        if lock.by != Key::Type || load.opcode() != Opcode::LLVMLoad || load.is_volatile() || acquires.get(&load) != Some(&1) {
             return None;
         }
         let ends: HashSet<At> = body.points[node.index()].successors.iter().map(|&next| At::Edge(node, next)).collect();
         let releases: Option<Vec<usize>> =
-            ends.into_iter().map(|end| released.get(&(lock, Action::Release(label), end)).copied()).collect();
+            ends.into_iter().map(|end| released.get(&(lock.id, Action::Release(label), end)).copied()).collect();
         releases.filter(|releases| !releases.is_empty()).map(|releases| SingleRead { load, acquire, releases })
     };
     (0..).zip(operations).filter_map(single).collect()

@@ -1,10 +1,11 @@
 //! The module that defines a plan's locks: the table, their number, and their names for statistics.
 
 use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE};
+use model::ids::LockId;
 use model::plan::Plan;
 
 use crate::PassError;
-use crate::llvm::{Value, with_new_module};
+use crate::llvm::{Module, Value, with_new_module};
 
 /// Bitcode that defines `__atomfix_locks`, `__atomfix_lock_count` and `__atomfix_lock_names`. An empty plan has a table of
 /// one slot and a count of zero, so that the runtime's references link.
@@ -35,4 +36,10 @@ pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
         module.verify()?;
         Ok(module.bitcode())
     })
+}
+
+/// The address of a lock in the table.
+pub(super) fn address_of(module: Module<'_>, lock: LockId) -> Value<'_> {
+    let table = module.global(LOCK_TABLE, module.array(module.integer(8), 0));
+    module.constant_address(table, u64::from(lock.0) * LOCK_BYTES as u64)
 }

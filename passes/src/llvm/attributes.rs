@@ -25,6 +25,16 @@ impl Function<'_> {
         llvm!(core::LLVMAddAttributeAtIndex(self.raw, LLVMAttributeFunctionIndex, made));
     }
 
+    /// Adds `captures(none)` to its last parameter, if that is a pointer.
+    pub(crate) fn mark_last_parameter_uncaptured(self, module: Module<'_>) {
+        if self.parameters().last().is_some_and(|last| last.ty().is_plain_pointer()) {
+            let made = llvm!(core::LLVMCreateEnumAttribute(module.context, kind("captures"), 0));
+            // Attributes of parameters are counted from 1.
+            let last = llvm!(core::LLVMCountParams(self.raw));
+            llvm!(core::LLVMAddAttributeAtIndex(self.raw, last, made));
+        }
+    }
+
     /// Removes an attribute.
     pub(crate) fn remove(self, attribute: &str) {
         llvm!(core::LLVMRemoveEnumAttributeAtIndex(self.raw, LLVMAttributeFunctionIndex, kind(attribute)));
@@ -34,6 +44,22 @@ impl Function<'_> {
     pub(crate) fn strip_promises(self) {
         for promise in PROMISES {
             self.remove(promise);
+        }
+    }
+}
+
+impl<'m> Module<'m> {
+    /// Runs `work` while these calls are marked `nounwind`, so that `Function::ways_out` leaves them alone.
+    pub(crate) fn sparing(self, mut calls: Vec<Instruction<'m>>, work: impl FnOnce()) {
+        let nounwind = kind("nounwind");
+        calls.retain(|call| llvm!(core::LLVMGetCallSiteEnumAttribute(call.raw, LLVMAttributeFunctionIndex, nounwind)).is_null());
+        let made = llvm!(core::LLVMCreateEnumAttribute(self.context, nounwind, 0));
+        for call in &calls {
+            llvm!(core::LLVMAddCallSiteAttribute(call.raw, LLVMAttributeFunctionIndex, made));
+        }
+        work();
+        for call in &calls {
+            llvm!(core::LLVMRemoveCallSiteEnumAttribute(call.raw, LLVMAttributeFunctionIndex, nounwind));
         }
     }
 }

@@ -17,11 +17,12 @@ use std::ffi::{c_char, c_void};
 use std::path::PathBuf;
 
 use inkwell::llvm_sys::prelude::LLVMModuleRef;
-use model::plan::{PLAN_SCHEMA, Plan};
+use model::plan::PLAN_SCHEMA;
+use model::repair::{REPAIR_SCHEMA, Repair};
 
 use super::Module;
 use crate::Hooks;
-use crate::transform::{Transform, transform_module};
+use crate::transform::{Rewrite, transform_module};
 
 /// `llvm::PassPluginLibraryInfo` of API version 2.
 #[repr(C)]
@@ -80,11 +81,11 @@ static OWN: BTreeSet<String> = BTreeSet::new();
 fn run(module: Module<'_>, name: &str) -> Result<(), String> {
     let plan;
     let what = match name {
-        "atomfix-instrument" | "atomfix-instrument<record>" => Transform { plan: None, hooks: Some(Hooks::Record), own: &OWN },
-        "atomfix-instrument<gate>" => Transform { plan: None, hooks: Some(Hooks::Gate), own: &OWN },
+        "atomfix-instrument" | "atomfix-instrument<record>" => Rewrite { plan: None, hooks: Some(Hooks::Record), own: &OWN },
+        "atomfix-instrument<gate>" => Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &OWN },
         "atomfix-inject" => {
             plan = read_plan(&module.identifier())?;
-            Transform { plan: Some(&plan), hooks: None, own: &OWN }
+            Rewrite { plan: Some(&plan), hooks: None, own: &OWN }
         }
         other => {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
@@ -94,10 +95,14 @@ fn run(module: Module<'_>, name: &str) -> Result<(), String> {
 }
 
 /// The plan for a module of this name.
-fn read_plan(module: &str) -> Result<Plan, String> {
+fn read_plan(module: &str) -> Result<Repair, String> {
     let path = std::env::var_os("ATOMFIX_PLAN").map_or_else(|| PathBuf::from(format!("{module}.plan.toml")), PathBuf::from);
     let text = std::fs::read_to_string(&path)
         .map_err(|error| format!("{}: {error}; name the plan by the environment variable ATOMFIX_PLAN", path.display()))?;
-    let plan: Plan = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
-    if plan.schema == PLAN_SCHEMA { Ok(plan) } else { Err(format!("{}: schema {} is not known", path.display(), plan.schema)) }
+    let plan: Repair = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
+    if matches!(plan.schema, PLAN_SCHEMA | REPAIR_SCHEMA) {
+        Ok(plan)
+    } else {
+        Err(format!("{}: schema {} is not known", path.display(), plan.schema))
+    }
 }

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::{FunctionKey, LockId};
+use model::ids::{FunctionKey, LockId, NodeId};
+use model::pair::Rw;
 use model::plan::{Lock, Operation, PLAN_SCHEMA, Plan};
+use model::repair::{Key, LockedAccess, REPAIR_SCHEMA, Repair};
 use passes::extract::extract;
 
 /// The rest of each line that begins with a word.
@@ -11,22 +13,40 @@ pub(crate) fn directives<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item
     text.lines().filter_map(move |line| line.trim_start_matches(['/', ';', ' ']).strip_prefix(word)).map(str::trim)
 }
 
-/// The plan that a file's `PLAN:` and `ENDINGS:` lines say.
-pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Plan {
+/// The plan that a file's `PLAN:`, `LOCK:`, `ACCESS:` and `ENDINGS:` lines say.
+pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Repair {
     let module = extract(bitcode).expect("extracts");
+    let key = |name: &str| module.functions.iter().find(|function| function.name == name).expect("the function").key;
     let mut locks: BTreeMap<u32, Vec<Operation>> = BTreeMap::new();
     for line in directives(text, "PLAN:") {
         let (head, action) = line.split_once(": ").expect("PLAN: lockN FUNCTION PLACE: ACTION");
         let mut words = head.splitn(3, ' ');
         let mut word = || words.next().expect("PLAN: lockN FUNCTION PLACE: ACTION");
         let lock: u32 = word().trim_start_matches("lock").parse().expect("a lock's number");
-        let name = word();
-        let function: FunctionKey = module.functions.iter().find(|function| function.name == name).expect("the function").key;
+        let function: FunctionKey = key(word());
         let at = word().parse().expect("a place");
         let action = action.parse().expect("an action");
         locks.entry(lock).or_default().push(Operation { function, at, action, source: String::new() });
     }
     let lock = |(id, operations)| Lock { id: LockId(id), enabled: true, variable: format!("v{id}"), cost: 0, pairs: vec![], operations };
     let endings = directives(text, "ENDINGS:").flat_map(str::split_whitespace).map(str::to_owned).collect();
-    Plan { schema: PLAN_SCHEMA, build: String::new(), endings, locks: locks.into_iter().map(lock).collect(), ..Plan::default() }
+    let locks = locks.into_iter().map(lock).collect();
+    let mut plan = Repair::from(Plan { schema: PLAN_SCHEMA, endings, locks, ..Plan::default() });
+    for line in directives(text, "LOCK:").chain(directives(text, "ACCESS:")) {
+        plan.schema = REPAIR_SCHEMA;
+        let words: Vec<&str> = line.split(' ').collect();
+        let lock = plan.locks.iter_mut().find(|lock| lock.id.to_string() == words[0]).expect("a lock with operations");
+        match words[1..] {
+            ["object"] => lock.by = Key::Object,
+            ["mutex"] => lock.by = Key::Mutex,
+            ["resumes"] => lock.resumes = true,
+            [function, node, rw] => lock.accesses.push(LockedAccess {
+                function: key(function),
+                node: NodeId(node.trim_start_matches('n').parse().expect("a node")),
+                rw: if rw == "read" { Rw::Read } else { Rw::Write },
+            }),
+            _ => panic!("unknown directive: {line}"),
+        }
+    }
+    plan
 }

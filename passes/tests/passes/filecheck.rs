@@ -3,15 +3,16 @@
 //! A file of `tests/passes/rules` names its runs in comments (`//` or `;`):
 //!
 //! - `COMPILE: FLAGS`: compiler flags (once, optional);
-//! - `RUN: WHAT PREFIX`: `extract`, `record`, `inline`, `gate`, `plan`, `plan+gate`, `plan+record`, and the prefix of its checks;
+//! - `RUN: WHAT PREFIX`: `extract`, `record`, `inline`, `gate`, `plan`, `plan+gate`, `plan+record`, `plan+O2`, and the prefix of its checks;
 //! - `PLAN: lock0 FUNCTION PLACE: ACTION`, in the plan's own words;
+//! - `LOCK: lock0 object`, `mutex` or `resumes`, and `ACCESS: lock0 FUNCTION NODE read` or `write`;
 //! - `ENDINGS: NAME ..`: functions that never come back, as calls name them.
 //!
 //! An `extract` run checks the listing of the model, any other the textual IR.
 
 use std::path::Path;
 
-use passes::{Hooks, Transform, extract::extract, transform};
+use passes::{Hooks, Rewrite, extract::extract, rewrite};
 
 use crate::directives::{directives, plan};
 use crate::support;
@@ -51,12 +52,13 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
             "record" | "plan+record" => Some(Hooks::Record),
             "inline" => Some(Hooks::RecordInline),
             "gate" | "plan+gate" => Some(Hooks::Gate),
-            "plan" => None,
+            "plan" | "plan+O2" => None,
             other => panic!("RUN: {other}?"),
         };
-        let done = transform(bitcode, &Transform { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() })
+        let done = rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() })
             .map_err(|error| error.to_string())?;
-        support::run("llvm-dis-22", &["-", "-o", "-"], folder, &done.bitcode)
+        let bitcode = if what == "plan+O2" { support::run("opt-22", &["-O2"], folder, &done.bitcode) } else { done.bitcode };
+        support::run("llvm-dis-22", &["-", "-o", "-"], folder, &bitcode)
     };
     let result = support::try_run("FileCheck-22", &[file, "--check-prefix", prefix, "--dump-input-context=12"], folder, &output);
     if result.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&result.stderr).into_owned()) }

@@ -1,10 +1,10 @@
-// A call of such a function in one that has locks, too, becomes an invoke so that the way out by exception ends its holds: the thread still
+// A call of such a function inside a region becomes an invoke so that the way out by exception ends its holds: the thread still
 // gives up right before it.
 // RUN: plan CHECK
 // RUN: plan+gate GATE
 // ENDINGS: _Z4quiti
 // PLAN: lock0 _Z1fi before n1: acquire X l0
-// PLAN: lock0 _Z1fi edge n1 n2: release l0
+// PLAN: lock0 _Z1fi before n4: release l0
 int x;
 void quit(int code);
 void f(int n) {

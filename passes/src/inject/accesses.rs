@@ -1,0 +1,55 @@
+//! The listed accesses of locks that are keyed by object or by mutex: `scope_lock` or `scope_pin` goes before each.
+//!
+//! These hooks take no frame. They follow the plan's operations before the same node, so a scope that opens there covers them.
+
+use model::abi::{SCOPE_LOCK, SCOPE_PIN};
+use model::ids::{LockId, NodeId};
+use model::pair::{Mode, Rw};
+use model::repair::Key;
+
+use super::table::address_of;
+use crate::PassError;
+use crate::extract::{Act, Body};
+use crate::instrument::Declared;
+use crate::llvm::{Builder, Instruction, Value};
+
+/// A listed access of one body.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Access {
+    // invariant: the body has this node.
+    pub(super) node: NodeId,
+    pub(super) lock: LockId,
+    pub(super) by: Key,
+    pub(super) rw: Rw,
+}
+
+/// Inserts the hook of one access.
+pub(super) fn guard<'m>(body: &Body<'m>, access: Access, builder: &Builder<'m>, declared: Declared<'m>) -> Result<(), PassError> {
+    let Access { node, lock, by, rw } = access;
+    let refuse = |fault: &str| PassError::Refused {
+        function: body.function.name(),
+        key: body.key,
+        why: format!("{lock} lists {node} as an access, but {fault}"),
+    };
+    let (instruction, object) = match &body.points[node.index()].act {
+        Act::Access(touch) => (touch.instruction, Some(touch.address)),
+        Act::Call(call) => (call.instruction, object_of(call.instruction)),
+        Act::Block | Act::Return(_) | Act::Stop(_) => return Err(refuse("it is neither a memory access nor a call")),
+    };
+    builder.before(instruction);
+    let lock = address_of(declared.module(), lock);
+    if by == Key::Mutex {
+        builder.call(declared.hook(&SCOPE_PIN), &[lock]);
+    } else {
+        let object = object.ok_or_else(|| refuse("the call has no pointer argument"))?;
+        let mode = if rw.writes() { Mode::X } else { Mode::R };
+        builder.call(declared.hook(&SCOPE_LOCK), &[lock, object, declared.u32(mode as u32)]);
+    }
+    Ok(())
+}
+
+/// The first pointer argument that is not the slot for the result.
+fn object_of(call: Instruction<'_>) -> Option<Value<'_>> {
+    let mut arguments = (0..).zip(call.arguments());
+    arguments.find(|&(index, argument)| argument.ty().is_plain_pointer() && !call.is_result(index)).map(|(_, argument)| argument)
+}

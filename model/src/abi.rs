@@ -145,6 +145,10 @@ pub const HOOKS: &[Hook] = &[
     LOCK_GLANCE,
     LOCK_UNWIND,
     LOCK_GIVE_UP,
+    SCOPE_OPEN,
+    SCOPE_CLOSE,
+    SCOPE_LOCK,
+    SCOPE_PIN,
 ];
 
 /// The bit of `kind` that marks an atomic instruction.

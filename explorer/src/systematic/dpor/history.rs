@@ -98,13 +98,16 @@ impl History {
     }
 
     /// Says that the last step gave up, or weakened to what is left, an injected lock on its way.
-    pub(super) fn add_released(&mut self, lock: u64, left: Option<Mode>) {
+    ///
+    /// Returns whether it was revoked from another thread. Which steps led to that is not known, so neither is their order.
+    pub(super) fn add_released(&mut self, holder: ThreadId, lock: u64, left: Option<Mode>) -> bool {
         let at = self.steps.len().saturating_sub(1);
-        let Some(step) = self.steps.last_mut() else { return };
+        let Some(step) = self.steps.last_mut() else { return false };
         step.released.push(lock);
         let object = self.objects.at(lock_key(lock));
-        let change = object.holds.weaken(step.thread, left);
+        let change = object.holds.weaken(holder, left);
         object.entries.push(Entry { step: at, change, aside: true });
+        holder != step.thread
     }
 
     /// Says what was in the memory that the last step wrote to.

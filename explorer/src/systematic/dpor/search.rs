@@ -379,9 +379,9 @@ impl Strategy for Dpor {
         }
     }
 
-    fn released(&mut self, _thread: ThreadId, lock: u64, left: Option<Mode>) {
+    fn released(&mut self, thread: ThreadId, lock: u64, left: Option<Mode>) {
         if self.history.len() == self.path.at() {
-            self.history.add_released(lock, left);
+            self.uncertain |= self.history.add_released(thread, lock, left);
         }
     }
 

@@ -80,7 +80,8 @@ impl Locks {
 
     /// Performs a step; whether a lock was released for good.
     pub(super) fn perform(&mut self, thread: ThreadId, event: &Event, step: usize) -> Option<Lock> {
-        if let Some(lock) = taken(event) {
+        // An injected acquisition of what the thread holds is an upgrade, which no release of its own undoes.
+        if let Some(lock) = taken(event).filter(|&lock| !(matches!(event.kind, EventKind::Acquire { .. }) && self.holds(thread, lock))) {
             self.take(thread, lock, step);
         }
         match event.kind {

@@ -171,7 +171,7 @@ pub fn unseen(name: &str) -> Unseen {
     let quiet = match lookup(name) {
         Some(known) => known.blocking.is_none() || !(LOOPS.contains(&name) || INPUT.contains(&plain(name))),
         None if is_cpp => is_quick(name) && !STREAMS.iter().any(|stream| name.contains(stream)),
-        None => is_quick(name) || is_of_threads(name) || conduct(name).plain,
+        None => is_quick(name) || is_of_threads(name) || conduct(name).plain || name.starts_with("__atomfix_"),
     };
     if quiet { Unseen::Nothing } else { Unseen::State }
 }

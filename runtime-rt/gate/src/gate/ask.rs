@@ -101,6 +101,8 @@ pub(crate) enum Ask {
     Call { ready: Readiness, until: Until, why: Cause },
     /// Take an injected lock.
     Acquire { hold: Hold },
+    /// Wait until no other thread has this mutex reserved.
+    Unreserved { mutex: Range },
     /// Let others run.
     Yield,
     /// Sleep. Who may be interrupted is so by this word of its own.

@@ -10,7 +10,6 @@ use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
 
 use explorer::threads::ThreadSet;
-use model::cause::Cause;
 use model::event::{Event, EventKind, Range};
 use model::ids::{ObjectId, SiteKey, ThreadId};
 use model::pair::Rw;
@@ -21,7 +20,7 @@ use super::injected::Holds;
 use super::lock::{Lock, LockKind};
 use super::objects::{Objects, State};
 use super::readiness::Readiness;
-use super::thread::{Cancellation, Hope, Life, Thread, Way};
+use super::thread::{Cancellation, Hope, Life, Thread};
 use super::waiting::{Barrier, Condition, Once};
 
 /// Where virtual time begins, so that the wall clock shows a plausible date.
@@ -137,6 +136,9 @@ impl Model {
             worked: Nanoseconds(0),
             ending: false,
             joined: false,
+            keeps_mutex: false,
+            suspended: Vec::new(),
+            lap: None,
         });
         self.pending.push(Some(event(EventKind::Start, None, None)));
         self.ready.insert(thread);
@@ -216,19 +218,6 @@ impl Model {
         self.threads[thread.index()].own_changes + self.threads[thread.index()].waits
     }
 
-    /// The thread goes round in a circle: it is not enabled until another one changes something. A thread that holds a
-    /// lock of the program, and may not hold it all the way round, goes on to a place where it does not; injected locks are taken from it.
-    pub(crate) fn goes_in_circle(&mut self, thread: ThreadId, hope: Hope, way: Way) {
-        if way == Way::Idle || !self.objects.holds_any(thread) {
-            self.revoked += u64::from(self.holds.give_up(thread, Cause::Spinning));
-            self.threads[thread.index()].spinning_at = Some(self.changes_by_others(thread));
-            self.threads[thread.index()].hope = hope;
-            self.ready.remove(thread);
-            self.dependent.insert(thread);
-            self.changed = true;
-        }
-    }
-
     /// When nobody is enabled: lets threads go on that go round until time has passed or a number is drawn; whether there was one. Time is
     /// out when 2^50 microseconds have passed, luck never.
     pub(crate) fn let_hope(&mut self) -> bool {
@@ -248,21 +237,6 @@ impl Model {
             self.leaps += 1;
         }
         any
-    }
-
-    /// Ends or weakens injected holds of a thread, which others may see.
-    pub(crate) fn let_go(&mut self, thread: ThreadId, how: impl FnOnce(&mut Holds, ThreadId) -> bool) {
-        if how(&mut self.holds, thread) {
-            self.note_change(thread);
-        }
-    }
-
-    /// The thread wants a lock more strongly than it has it, and others are in the way: it starts afresh without.
-    pub(crate) fn give_up_weaker(&mut self, thread: ThreadId, lock: u64) {
-        let update = self.holds.covers(thread, lock, model::pair::Mode::U);
-        if !update {
-            self.let_go(thread, |holds, me| holds.end_tenure(me, lock));
-        }
     }
 
     /// When nobody is enabled: lets threads time out once more; whether that was anything.
@@ -285,75 +259,13 @@ impl Model {
         self.threads[thread.index()].spinning_at == Some(self.changes_by_others(thread))
     }
 
-    /// When nobody is enabled: threads that injected locks keep waiting, any of which can be let in by taking the lock from others.
-    pub(crate) fn kept_waiting(&self) -> Vec<ThreadId> {
-        let is_kept = |thread: &ThreadId| match self.threads[thread.index()] {
-            Thread { life: Life::Alive, request: Request { ask: Ask::Acquire { hold }, .. }, .. } => {
-                !self.holds.can_acquire(*thread, hold.lock, hold.mode)
-            }
-            _ => false,
-        };
-        (0..self.threads.len()).map(ThreadId::new).filter(is_kept).collect()
-    }
-
-    /// Takes the lock that a thread waits for from everyone in its way.
-    pub(crate) fn revoke_for(&mut self, thread: ThreadId) {
-        let Ask::Acquire { hold } = self.threads[thread.index()].request.ask else { return };
-        let in_the_way: Vec<ThreadId> = self.holds.in_the_way(thread, hold.lock, hold.mode).collect();
-        let verdicts: Vec<(ThreadId, Cause)> = in_the_way.into_iter().map(|holder| (holder, self.verdict(holder, thread))).collect();
-        for (holder, why) in verdicts {
-            self.holds.revoke(holder, hold.lock, why);
-        }
-        self.revoked += 1;
-    }
-
-    /// Why a holder that cannot go on loses its lock to this thread, as `runtime-rt/lock` finds it out: it waits, directly or not, for
-    /// the thread or for itself; for something unknown; or for threads of which none does.
-    fn verdict(&self, holder: ThreadId, asking: ThreadId) -> Cause {
-        let mut reached = alloc::vec![holder];
-        let mut next = 0;
-        let mut why = Cause::Timeout;
-        while let Some(&from) = reached.get(next) {
-            next += 1;
-            let Some(needed) = self.needed(from) else {
-                why = Cause::Blocked;
-                continue;
-            };
-            if needed.iter().any(|&to| to == asking || to == holder) {
-                return Cause::Cycle;
-            }
-            for to in needed {
-                if !reached.contains(&to) {
-                    reached.push(to);
-                }
-            }
-        }
-        why
-    }
-
-    /// Why a thread gives its injected locks up when it asks for what it asks for now, as `runtime-rt/lock` does: before calls that may
-    /// wait for anybody, unless they turn out not to wait; and for a lock of the program whose owner waits for this very thread.
-    fn gives_up(&self, thread: ThreadId) -> Option<Cause> {
-        let (why, may_turn_out_free) = match self.threads[thread.index()].request.ask {
-            Ask::WaitRelease { .. } => (Cause::Condition, false),
-            Ask::BarrierArrive { .. } => (Cause::Meet, false),
-            Ask::Sleep { .. } | Ask::AwaitSignal { .. } => (Cause::Sleep, false),
-            Ask::Join { .. } | Ask::TimedJoin { .. } => (Cause::Join, true),
-            Ask::SemWait { .. } | Ask::FutexReturn { .. } | Ask::OnceEnter { .. } => (Cause::Meet, true),
-            Ask::Call { why, .. } => (why, true),
-            Ask::Lock { .. } | Ask::ReadLock { .. } if self.verdict(thread, thread) == Cause::Cycle => (Cause::ProgramLock, true),
-            _ => return None,
-        };
-        (!may_turn_out_free || !self.is_free(thread)).then_some(why)
-    }
-
     /// Whom a thread waits for, where that is certain threads.
     pub(crate) fn waits_for(&self, thread: ThreadId) -> Vec<ThreadId> {
         self.needed(thread).unwrap_or_default()
     }
 
     /// Whom a thread waits for: holders of a lock, a thread to join. `None`: anybody, or nobody.
-    fn needed(&self, thread: ThreadId) -> Option<Vec<ThreadId>> {
+    pub(super) fn needed(&self, thread: ThreadId) -> Option<Vec<ThreadId>> {
         let entry = &self.threads[thread.index()];
         if entry.life != Life::Alive || self.is_free(thread) {
             return Some(Vec::new());
@@ -363,6 +275,7 @@ impl Model {
             _ => Vec::new(),
         };
         Some(match entry.request.ask {
+            _ if self.blockers(thread).next().is_some() => self.blockers(thread).map(|(holder, _)| holder).collect(),
             Ask::Lock { .. } => holders(entry.object),
             Ask::ReadLock { .. } => match entry.object.map(|id| &self.objects.get(id).state) {
                 Some(State::Lock(lock)) => lock.in_the_way_of_readers().collect(),
@@ -371,7 +284,6 @@ impl Model {
             Ask::Waiting { .. } if entry.woken => holders(entry.mutex),
             Ask::Reacquire { .. } => holders(entry.mutex),
             Ask::Join { child } | Ask::TimedJoin { child, .. } => [child].into(),
-            Ask::Acquire { hold } => self.holds.in_the_way(thread, hold.lock, hold.mode).collect(),
             Ask::OnceEnter { .. } => match entry.object.map(|id| &self.objects.get(id).state) {
                 Some(State::Once(Once::Running(by))) => [*by].into(),
                 _ => Vec::new(),
@@ -389,7 +301,7 @@ impl Model {
                 .hash(digest);
             let ends = [&entry.time_outs, &entry.wake_ups];
             ends.into_iter().flat_map(|ends| ends.standing(self.changes_by_others(id))).for_each(|end| end.hash(digest));
-            (since(entry.spinning_at), entry.hope).hash(digest);
+            (since(entry.spinning_at), entry.hope, entry.lap.is_some()).hash(digest);
             let event = self.pending.get(thread).copied().flatten();
             event.map(|event| (event.kind.code().number(), event.range.map(|range| range.address), event.site)).hash(digest);
         }
@@ -451,7 +363,9 @@ impl Model {
             Ask::OnceLeave { once } | Ask::OnceAbandon { once } => (Some(objects.at(once, || State::Once(Once::New))), None),
             _ => (None, None),
         };
+        let keeps_mutex = self.holds.has_scopes() && self.keeps_mutex(thread);
         let entry = &mut self.threads[thread.index()];
+        entry.keeps_mutex = keeps_mutex;
         entry.object = object;
         entry.mutex = mutex;
         if entry.request.ask.is_steady() {
@@ -474,8 +388,8 @@ impl Model {
             (Ask::Exit, _) => put(EventKind::Exit, None, None),
             (Ask::Create { place: None }, _) => put(EventKind::Create { child: next }, None, None),
             (&Ask::Join { child }, _) if is_free => put(EventKind::Join { child }, None, None),
-            (Ask::Unlock { .. }, Some(id)) => put(EventKind::Unlock, Some(self.objects.get(id).range), object),
-            (Ask::Lock { until: Until::Forever, .. }, Some(id)) if is_free => {
+            (Ask::Unlock { .. }, Some(id)) if !keeps_mutex => put(EventKind::Unlock, Some(self.objects.get(id).range), object),
+            (Ask::Lock { until: Until::Forever, .. }, Some(id)) if is_free && !keeps_mutex => {
                 put(EventKind::Lock, Some(self.objects.get(id).range), object);
             }
             _ => self.pending[thread.index()] = Some(self.event_of(thread)),
@@ -486,7 +400,7 @@ impl Model {
         if self.holds.is_any()
             && let Some(why) = self.gives_up(thread)
         {
-            self.let_go(thread, |holds, me| holds.give_up(me, why));
+            self.holds.give_up(thread, why);
         }
     }
 }

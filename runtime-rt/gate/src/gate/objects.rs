@@ -141,6 +141,12 @@ impl Objects {
         self.list.iter().any(|object| matches!(&object.state, State::Lock(lock) if lock.holders().any(|holder| holder == thread)))
     }
 
+    /// The mutexes that the thread owns; spin locks and reader-writer locks have other sizes.
+    pub(crate) fn mutexes_of(&self, thread: ThreadId) -> impl Iterator<Item = Range> {
+        let owned = self.list.iter().filter(move |object| matches!(&object.state, State::Lock(lock) if lock.owner == Some(thread)));
+        owned.map(|object| object.range).filter(|range| range.length as usize == size_of::<libc::pthread_mutex_t>())
+    }
+
     /// The robust locks that a thread leaves behind when it ends.
     pub(crate) fn left_by(&self, thread: ThreadId) -> Vec<Range> {
         let left = |object: &&Object| matches!(&object.state, State::Lock(lock) if lock.is_left_by(thread));

@@ -3,9 +3,9 @@
 //! Not here: what happens when one is performed (`perform`).
 
 use explorer::threads::ThreadSet;
-use model::event::{Event, EventKind, Range};
+use model::event::{Event, EventKind};
 use model::ids::{ObjectId, ThreadId};
-use model::pair::Rw;
+use model::pair::{Mode, Rw};
 
 use super::ask::{Ask, Until};
 use super::compare::compare;
@@ -14,9 +14,6 @@ use super::objects::State;
 use super::readiness::Readiness;
 use super::thread::{Life, Thread};
 use super::waiting::Once;
-
-/// Bytes of an injected lock.
-const INJECTED_BYTES: u32 = 64;
 
 impl Model {
     /// Brings waits up to date and says who is enabled.
@@ -102,7 +99,7 @@ impl Model {
         }
         match entry.request.ask {
             Ask::Join { child } => Some(self.threads.get(child.index())?.life == Life::Ended),
-            Ask::Lock { until: Until::Forever, .. } => match &self.objects.get(entry.object?).state {
+            Ask::Lock { until: Until::Forever, .. } if !self.holds.has_scopes() => match &self.objects.get(entry.object?).state {
                 State::Lock(lock) => Some(lock.can_lock(thread)),
                 _ => None,
             },
@@ -174,12 +171,17 @@ impl Model {
             Ask::CompareAndSwap { range, expected } => {
                 (EventKind::CompareAndSwap { expected, finds: compare(range, expected) }, Some(range), None)
             }
+            Ask::Lock { .. } if entry.keeps_mutex => on(EventKind::Acquire { mode: Mode::X }),
+            Ask::Unlock { .. } if entry.keeps_mutex => on(EventKind::Degrade),
+            Ask::Lock { lock, until: Until::Deadline(_), .. } if self.holds.is_reserved(lock.address) => on(EventKind::TryLock),
+            Ask::Unreserved { mutex } => (EventKind::Access { rw: Rw::Read, atomic: true }, Some(mutex), None),
             Ask::Lock { until, .. } => on(timed(until, EventKind::Lock, EventKind::TimedLock)),
             Ask::TryLock { .. } | Ask::WriteArrive { .. } => on(EventKind::TryLock),
             Ask::ReadLock { until, .. } => on(timed(until, EventKind::ReadLock, EventKind::TryReadLock)),
             Ask::TryReadLock { .. } => on(EventKind::TryReadLock),
             Ask::Unlock { .. } | Ask::Orphan { .. } => on(EventKind::Unlock),
             Ask::WaitRelease { mutex, .. } => on(EventKind::WaitRelease { mutex }),
+            Ask::Waiting { .. } if entry.woken && entry.resumes() => on(EventKind::FutexReturn),
             Ask::Waiting { .. } if entry.woken => on_mutex(EventKind::WaitReacquire),
             Ask::Waiting { until: Until::Deadline(_), .. } => on(EventKind::WaitTimeout { by }),
             Ask::Waiting { .. } if self.may_wake_for_nothing(thread) => on(EventKind::WaitSpurious { by }),
@@ -220,10 +222,7 @@ impl Model {
             Ask::AwaitSignal { .. } => (EventKind::Waiting, None, None),
             Ask::Call { until: Until::Deadline(_), .. } if !self.is_free(thread) => (EventKind::WaitTimeout { by }, None, None),
             Ask::Call { .. } => (EventKind::External, None, None),
-            Ask::Acquire { hold } => {
-                let range = Range { address: hold.lock, length: INJECTED_BYTES };
-                (EventKind::Acquire { mode: hold.mode }, Some(range), None)
-            }
+            Ask::Acquire { hold } => return hold.event(),
             Ask::Yield => (EventKind::Yield, None, None),
             Ask::Sleep { word, .. } => (EventKind::Sleep, word, None),
         };
@@ -235,6 +234,8 @@ impl Model {
         let entry = &self.threads[thread.index()];
         let state = |object: Option<ObjectId>| object.map(|id| &self.objects.get(id).state);
         match entry.request.ask {
+            _ if self.holds.is_any() && self.blockers(thread).next().is_some() => false,
+            Ask::Waiting { .. } if entry.resumes() => entry.woken,
             Ask::Lock { .. } => matches!(state(entry.object), Some(State::Lock(lock)) if lock.can_lock(thread)),
             Ask::ReadLock { .. } => matches!(state(entry.object), Some(State::Lock(lock)) if lock.can_read(thread)),
             Ask::Waiting { .. } | Ask::Reacquire { .. } => match state(entry.mutex) {
@@ -247,7 +248,6 @@ impl Model {
             Ask::OnceEnter { .. } => !matches!(state(entry.object), Some(State::Once(Once::Running(_)))),
             Ask::Join { child } => self.threads.get(child.index()).is_none_or(|child| child.life == Life::Ended),
             Ask::TimedJoin { child, .. } => self.threads.get(child.index()).is_none_or(|child| child.ending),
-            Ask::Acquire { hold } => self.holds.can_acquire(thread, hold.lock, hold.mode),
             Ask::Call { ready, .. } => self.is_ready(ready),
             _ => true,
         }

@@ -6,6 +6,7 @@ use model::ids::{ObjectId, ThreadId};
 use model::pair::Rw;
 
 use super::ask::{Ask, Nanoseconds, Until};
+use super::injected::RESERVED;
 use super::model::{EPOCH, Model};
 use super::thread::{Life, Thread};
 use super::waiting::Once;
@@ -52,6 +53,9 @@ impl Model {
         if let EventKind::Interrupted { .. } = event.kind {
             return INTERRUPTED;
         }
+        if self.holds.has_scopes() && !self.pass_reservation(thread) {
+            return RESERVED;
+        }
         let Thread { request, object, mutex, .. } = self.threads[thread.index()];
         let result = match (request.ask, object, event.kind) {
             (_, _, EventKind::WaitTimeout { .. }) => {
@@ -92,6 +96,7 @@ impl Model {
                 self.threads[thread.index()].waits += 1;
                 mutex.map_or(0, |mutex| self.objects.lock(mutex).unlock(thread))
             }
+            (Ask::Waiting { .. }, _, _) if self.threads[thread.index()].resumes() => 0,
             (Ask::Waiting { .. } | Ask::Reacquire { .. }, _, _) => mutex.map_or(0, |mutex| self.objects.lock(mutex).lock(thread)),
             (Ask::Signal { .. }, Some(condition), _) => self.signal(condition, pick),
             (Ask::Broadcast { .. }, Some(condition), _) => self.broadcast(condition),
@@ -171,7 +176,7 @@ impl Model {
                 0
             }
             (Ask::Acquire { hold }, _, _) => {
-                self.holds.acquire(hold);
+                self.holds.grant(hold);
                 0
             }
             (Ask::Call { .. }, _, _) => {

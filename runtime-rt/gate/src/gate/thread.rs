@@ -2,11 +2,14 @@
 //!
 //! Not here: what it may do next (`model`).
 
+use alloc::vec::Vec;
+
 use model::event::Range;
 use model::ids::ObjectId;
 
 use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
+use super::injected::{Hold, Lap};
 
 /// How far a thread has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +46,11 @@ impl Thread {
     /// Whether it may be woken there without a cause.
     pub(super) fn may_wake(&self, others: u64) -> bool {
         self.wake_ups.may_end(self.place, others, Free::SinceChange, self.repeats)
+    }
+
+    /// Whether its condition wait ends without the mutex, as injected locks come first.
+    pub(super) fn resumes(&self) -> bool {
+        !self.suspended.is_empty()
     }
 
     /// Signals that it has to take now.
@@ -124,6 +132,12 @@ pub(crate) struct Thread {
     pub(crate) ending: bool,
     /// Whether another thread has waited for its end.
     pub(super) joined: bool,
+    /// Whether its request turns a pinned mutex into a reservation, or back.
+    pub(super) keeps_mutex: bool,
+    /// Holds to take again after its condition wait, the first one last.
+    pub(crate) suspended: Vec<Hold>,
+    /// How far it has come since it was found to spin inside a region.
+    pub(super) lap: Option<Lap>,
 }
 
 /// How a thread goes round in a circle.

@@ -2,10 +2,8 @@
 
 use core::ffi::c_int;
 
-use model::ids::SiteKey;
-
 use super::mutex::kind;
-use super::{deadline, export, storage};
+use super::{deadline, export, locks, storage};
 use crate::engine::host::real::real;
 use crate::engine::points::destroyed;
 use crate::engine::points::interrupts::{self, CANCELLED};
@@ -32,50 +30,46 @@ static BROADCAST: Real = Real::versioned(c"pthread_cond_broadcast", c"GLIBC_2.3.
 /// All of them.
 pub(super) static REALS: &[&Real] = &[&INIT, &DESTROY, &WAIT, &TIMED_WAIT, &CLOCK_WAIT, &SIGNAL, &BROADCAST];
 
-/// Releases the mutex and joins the waiters; waits to be woken or timed out; takes the mutex again.
+/// Releases the mutex and joins the waiters; waits to be woken or timed out; takes the injected locks that resume, then the mutex.
 pub(super) fn wait_on(engine: &Engine, condition: *mut Condition, mutex: *mut Mutex, until: Until) -> c_int {
     let site = engine.take_site();
     let kind = kind(mutex);
     let (condition, mutex) = (storage(condition), storage(mutex));
+    let me = engine.current();
+    let resumes = engine.model.borrow_mut().suspend_holds(me);
+    let next = || engine.model.borrow_mut().threads[me.index()].suspended.pop();
+    let resume = || core::iter::from_fn(next).for_each(|hold| locks::take(engine, hold, None));
     let released = engine.point_at(site, Ask::WaitRelease { condition, mutex, kind });
     if released != 0 {
+        resume();
         return released;
     }
-    let waiting = Ask::Waiting { condition, mutex, kind, until };
-    let ended = engine.point_at(site, waiting);
-    if ended == CANCELLED {
-        return end_wait(engine, site, waiting);
+    let wait = |until| engine.point_at(site, Ask::Waiting { condition, mutex, kind, until });
+    let mut ended = wait(until);
+    let cancelled = ended == CANCELLED;
+    if cancelled {
+        // It leaves the waiters as if its time were over, unless it is woken before. Its cleanup handlers expect to have the mutex.
+        let now = engine.model.borrow().now();
+        engine.model.borrow_mut().threads[me.index()].cancellation = Cancellation::Disabled;
+        ended = wait(Until::Deadline(now));
+        engine.model.borrow_mut().threads[me.index()].cancellation = Cancellation::Enabled;
     }
-    let result = if ended == FOR_NOTHING { 0 } else { ended };
-    if ended != libc::ETIMEDOUT && ended != FOR_NOTHING {
-        return result;
+    let woken = ended != libc::ETIMEDOUT && ended != FOR_NOTHING;
+    if woken && !resumes {
+        return ended;
     }
+    resume();
     match engine.point_at(site, Ask::Reacquire { mutex, kind }) {
-        0 => result,
+        _ if cancelled && !woken => interrupts::end(engine),
+        0 if ended == libc::ETIMEDOUT => ended,
         // That the owner of the mutex has ended is more than that time has.
-        error => error,
+        result => result,
     }
 }
 
 /// As `wait_on`, with a time limit.
 pub(super) fn wait_until(engine: &Engine, condition: *mut Condition, mutex: *mut Mutex, time: *const libc::timespec) -> c_int {
     deadline(engine, time).map_or(libc::EINVAL, |until| wait_on(engine, condition, mutex, until))
-}
-
-/// A thread that waits was cancelled: it leaves the waiters as if its time were over, unless it is woken before, and takes the mutex,
-/// which its cleanup handlers expect to have.
-fn end_wait(engine: &Engine, site: Option<SiteKey>, waiting: Ask) -> c_int {
-    let Ask::Waiting { condition, mutex, kind, .. } = waiting else { return 0 };
-    let me = engine.current().index();
-    let now = engine.model.borrow().now();
-    let held = core::mem::replace(&mut engine.model.borrow_mut().threads[me].cancellation, Cancellation::Disabled);
-    let ended = engine.point_at(site, Ask::Waiting { condition, mutex, kind, until: Until::Deadline(now) });
-    if ended == libc::ETIMEDOUT || ended == FOR_NOTHING {
-        engine.point_at(site, Ask::Reacquire { mutex, kind });
-        interrupts::end(engine);
-    }
-    engine.model.borrow_mut().threads[me].cancellation = held;
-    ended
 }
 
 export! {

@@ -1,7 +1,7 @@
 //! The hooks that instrumented and hardened code calls. Their signatures are those of `model::abi`.
 
 use explorer::races::Party;
-use model::abi::{KIND_ATOMIC, LENGTH_STRING};
+use model::abi::{KIND_ATOMIC, LENGTH_STRING, MODE_RESUMES};
 use model::cause::Cause;
 use model::event::Range;
 use model::external::Unseen;
@@ -9,7 +9,7 @@ use model::external::handed::Handing;
 use model::ids::{Label, SiteKey};
 use model::pair::{Mode, Rw};
 
-use super::export;
+use super::{export, locks};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::liveness::circle;
 use crate::engine::points::{interrupts, lifetime};
@@ -18,7 +18,7 @@ use crate::engine::state::fiber::Fiber;
 use crate::engine::traps::signals;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::compare::{WORD, word};
-use crate::gate::injected::Hold;
+use crate::gate::injected::{Hold, Kind};
 use crate::gate::thread::Hope;
 
 fn rw(kind: u32) -> Rw {
@@ -93,6 +93,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     // A thread that goes round in a circle stops here in a replay too, whether or not it ever goes on.
     let stops = asks || found;
     if stops {
+        locks::end_dead_frames(engine, fiber, frame);
         circle::stand(engine, fiber, place.site, frame);
         engine.pieces.note(range, atomic);
         fiber.ask_for(ordinal, ask);
@@ -157,6 +158,7 @@ framed! {
     __atomfix_gate_handed -> gate_handed(u64, u64, u64, u64)
     __atomfix_gate_call -> gate_call(u64, u32, u64, u64)
     __atomfix_acquire -> acquire(u64, u32, u32, u64)
+    __atomfix_scope_lock -> scope_lock(u64, u64, u32, u64)
 }
 
 extern "C" fn gate_access(address: u64, size: u32, kind: u32, site: u64, frame: usize) {
@@ -229,6 +231,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
             note_unseen(engine, unseen);
         }
         engine.with_current(|fiber| {
+            locks::end_dead_frames(engine, fiber, frame);
             fiber.call_site.set(Some(site));
             fiber.last_site.set(Some(site));
             circle::pass(engine, fiber, &mut fiber.circle.borrow_mut(), site, frame);
@@ -251,27 +254,46 @@ fn note_unseen(engine: &Engine, unseen: u32) {
     }
 }
 
-extern "C" fn acquire(lock: u64, mode: u32, label: u32, activation: u64, frame: usize) {
-    let Some((engine, mode)) = running().zip(u8::try_from(mode).ok().and_then(Mode::from_abi)) else { return };
-    let me = engine.current();
-    let hold = Hold { lock, thread: me, frame: activation, label: Label(label), mode };
-    {
-        let mut model = engine.model.borrow_mut();
-        if model.holds.covers(me, lock, mode) {
-            // Nothing that another thread could see: only the origin changes.
-            model.holds.acquire(hold);
-            return;
-        }
-        if !model.holds.can_acquire(me, lock, mode) {
-            model.give_up_weaker(me, lock);
-        }
+fn mode(bits: u32) -> Option<Mode> {
+    u8::try_from(bits & !MODE_RESUMES).ok().and_then(Mode::from_abi)
+}
+
+extern "C" fn acquire(lock: u64, bits: u32, label: u32, activation: u64, frame: usize) {
+    let Some((engine, mode)) = running().zip(mode(bits)) else { return };
+    let mut hold = Hold::new(engine.current(), lock, mode, Label(label), activation);
+    if bits & MODE_RESUMES != 0 {
+        hold.kind = Kind::Resuming;
     }
-    // What it has read since the last place is in its registers now, and decides where it goes.
-    engine.with_current(|fiber| circle::stand(engine, fiber, SiteKey(lock), frame));
-    engine.request(me, Request { ask: Ask::Acquire { hold }, site: None });
+    locks::take(engine, hold, Some(frame));
+}
+
+extern "C" fn scope_lock(lock: u64, address: u64, bits: u32, _: u64, frame: usize) {
+    let Some((engine, mode)) = running().zip(mode(bits)) else { return };
+    let hold = engine.model.borrow_mut().holds.for_object(engine.current(), lock, address, mode);
+    if let Some(hold) = hold {
+        locks::take(engine, hold, Some(frame));
+    }
 }
 
 export! {
+    fn __atomfix_scope_open(lock: u64, bits: u32, label: u32, frame: u64) {
+        if let Some((engine, mode)) = running().zip(mode(bits)) {
+            engine.model.borrow_mut().holds.open(Hold::new(engine.current(), lock, mode, Label(label), frame));
+        }
+    }
+
+    fn __atomfix_scope_close(lock: u64, label: u32, frame: u64) {
+        if let Some(engine) = running() {
+            engine.model.borrow_mut().holds.close(|scope| scope.is(engine.current(), lock, Label(label), frame));
+        }
+    }
+
+    fn __atomfix_scope_pin(lock: u64) {
+        if let Some(engine) = running() {
+            engine.model.borrow_mut().pin(engine.current(), lock);
+        }
+    }
+
     fn __atomfix_gate_assembly(what: u32, site: u64) {
         if let Some(engine) = running() {
             engine.name_assembly(what, SiteKey(site));
@@ -293,31 +315,31 @@ export! {
 
     fn __atomfix_release(lock: u64, label: u32, frame: u64) {
         if let Some(engine) = running() {
-            engine.model.borrow_mut().let_go(engine.current(), |holds, me| holds.release(me, lock, Label(label), frame));
+            engine.model.borrow_mut().holds.release(engine.current(), lock, Label(label), frame);
         }
     }
 
     fn __atomfix_degrade(lock: u64, label: u32, frame: u64) {
         if let Some(engine) = running() {
-            engine.model.borrow_mut().let_go(engine.current(), |holds, me| holds.degrade(me, lock, Label(label), frame, Mode::R));
+            engine.model.borrow_mut().holds.degrade(engine.current(), lock, Label(label), frame, Mode::R);
         }
     }
 
     fn __atomfix_degrade_to_update(lock: u64, label: u32, frame: u64) {
         if let Some(engine) = running() {
-            engine.model.borrow_mut().let_go(engine.current(), |holds, me| holds.degrade(me, lock, Label(label), frame, Mode::U));
+            engine.model.borrow_mut().holds.degrade(engine.current(), lock, Label(label), frame, Mode::U);
         }
     }
 
     fn __atomfix_give_up() {
         if let Some(engine) = running() {
-            engine.model.borrow_mut().let_go(engine.current(), |holds, me| holds.give_up(me, Cause::Poll));
+            engine.model.borrow_mut().holds.give_up(engine.current(), Cause::Poll);
         }
     }
 
     fn __atomfix_unwind(frame: u64) {
         if let Some(engine) = running() {
-            engine.model.borrow_mut().let_go(engine.current(), |holds, me| holds.unwind(me, frame));
+            engine.model.borrow_mut().holds.end_frames(engine.current(), |held| held == frame);
         }
     }
 }

@@ -11,6 +11,7 @@ pub(crate) mod futex;
 pub(crate) mod heap;
 pub(crate) mod hooks;
 pub(crate) mod keys;
+mod locks;
 pub(crate) mod mutex;
 pub(crate) mod named;
 pub(crate) mod once;

@@ -10,6 +10,7 @@ use crate::engine::host::real::real;
 use crate::engine::points::destroyed;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
+use crate::gate::injected::RESERVED;
 use crate::gate::lock::{Lock, LockKind, Relock, Robustness};
 use crate::gate::objects::State;
 use crate::sys::real::Real;
@@ -61,11 +62,27 @@ pub(super) fn kind(mutex: *const Mutex) -> LockKind {
 pub(super) fn lock_until(engine: &Engine, mutex: *mut Mutex, time: *const libc::timespec) -> c_int {
     let (lock, kind) = (storage(mutex), kind(mutex));
     match deadline(engine, time) {
-        Some(until) => engine.point(Ask::Lock { lock, kind, until }),
-        None => match engine.point(Ask::TryLock { lock, kind }) {
+        Some(until) => past_reservations(engine, mutex, Ask::Lock { lock, kind, until }),
+        None => match try_lock(engine, mutex) {
             libc::EBUSY => libc::EINVAL,
             result => result,
         },
+    }
+}
+
+/// In a fiber: locks a mutex unless another thread holds it.
+pub(super) fn try_lock(engine: &Engine, mutex: *mut Mutex) -> c_int {
+    past_reservations(engine, mutex, Ask::TryLock { lock: storage(mutex), kind: kind(mutex) })
+}
+
+/// Makes an attempt that may fail, but not because of a reservation: it waits for that and tries again.
+fn past_reservations(engine: &Engine, mutex: *mut Mutex, attempt: Ask) -> c_int {
+    let site = engine.take_site();
+    loop {
+        match engine.point_at(site, attempt) {
+            RESERVED => engine.point_at(None, Ask::Unreserved { mutex: storage(mutex) }),
+            result => return result,
+        };
     }
 }
 
@@ -106,7 +123,7 @@ export! {
 
     fn pthread_mutex_trylock(mutex: *mut Mutex) -> c_int {
         match running() {
-            Some(engine) => engine.point(Ask::TryLock { lock: storage(mutex), kind: kind(mutex) }),
+            Some(engine) => try_lock(engine, mutex),
             None => real!(TRY_LOCK, fn(*mut Mutex) -> c_int, mutex),
         }
     }

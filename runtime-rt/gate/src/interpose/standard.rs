@@ -5,7 +5,7 @@
 use core::ffi::{c_int, c_void};
 
 use super::condition::{wait_on, wait_until};
-use super::mutex::{destroy, kind, lock_until};
+use super::mutex::{destroy, kind, lock_until, try_lock};
 use super::{export, storage, store};
 use crate::engine::host::real::real;
 use crate::engine::points::destroyed;
@@ -177,7 +177,7 @@ export! {
 
     fn mtx_trylock(mutex: *mut Mutex) -> c_int {
         match running() {
-            Some(engine) => result(engine.point(Ask::TryLock { lock: storage(mutex), kind: kind(mutex) })),
+            Some(engine) => result(try_lock(engine, mutex)),
             None => real!(MUTEX_TRY_LOCK, fn(*mut Mutex) -> c_int, mutex),
         }
     }

@@ -182,12 +182,15 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     if engine.supplies.has_news() {
         engine.supplies.take_news().into_iter().for_each(|supply| strategy.supplied(thread, supply));
     }
+    if engine.model.borrow().holds.is_any() && matches!(stop, Stop::Point) {
+        guard_holds(engine, strategy, thread);
+    }
     if engine.model.borrow().holds.has_news() {
-        tell_released(engine, strategy, thread);
+        tell_released(engine, strategy);
     }
     engine.rounds.step(step, result, before);
     match stop {
-        Stop::Point if engine.rounds.is_watching() => look_for_round(engine, thread).map_or(Ok(thread), Err),
+        Stop::Point if engine.rounds.is_watching() => look_for_round(engine, strategy, thread).map_or(Ok(thread), Err),
         Stop::Point => Ok(thread),
         stop => Err(ended(engine, thread, stop)),
     }
@@ -195,12 +198,16 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
 
 /// Whether threads go round with the step that this one has taken, and so end the execution.
 #[inline(never)]
-fn look_for_round(engine: &Engine, thread: ThreadId) -> Option<Box<Ended>> {
+fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId) -> Option<Box<Ended>> {
     engine.fibers.borrow()[thread.index()].leave_place();
     if !engine.rounds.looks_at_states() {
         return None;
     }
     let round = engine.rounds.come_round(|digest| state(engine, digest))?;
+    let kept = engine.model.borrow().kept_waiting();
+    if round.is_fair && revoke_for_one(engine, strategy, &kept) {
+        return None;
+    }
     if several::go_round(engine, &round) {
         if engine.rounds.ignores_library() {
             return None;
@@ -211,11 +218,40 @@ fn look_for_round(engine: &Engine, thread: ThreadId) -> Option<Box<Ended>> {
     round.is_fair.then(|| Box::new(Ended::Failed(livelock(engine, &round))))
 }
 
-/// Tells of the injected locks that the thread gave up within its step.
+/// After a step: revokes a hold of each cycle of waits that it closed, and one that has kept a thread waiting for too long.
 #[inline(never)]
-fn tell_released(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId) {
+fn guard_holds(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId) {
+    let mut model = engine.model.borrow_mut();
+    if engine.recorder.borrow().is_done_with(thread) && model.ready(thread).is_some_and(|event| event.object.is_none()) {
+        // A replay leaves the thread at its next access. The recorded run may have gone on from there, and released, without a step.
+        model.holds.end_all(thread);
+    }
+    let overdue = model.out_of_patience(thread);
+    drop(model);
+    revoke_for_one(engine, strategy, overdue.as_slice());
+    let in_cycle = || engine.model.borrow().kept_in_cycle();
+    while revoke_for_one(engine, strategy, &in_cycle()) {}
+}
+
+/// Revokes what one of these threads waits for, as the strategy picks; whether there was one.
+fn revoke_for_one(engine: &Engine, strategy: &mut dyn Strategy, kept: &[ThreadId]) -> bool {
+    let chosen = match *kept {
+        [] => return false,
+        [only] => only,
+        _ => pick(engine, strategy, kept),
+    };
+    engine.model.borrow_mut().revoke_for(chosen);
+    engine.rounds.disturb();
+    control::note(Note::Revocations);
+    tell_released(engine, strategy);
+    true
+}
+
+/// Tells of the injected locks that were released or revoked within the last step.
+#[inline(never)]
+fn tell_released(engine: &Engine, strategy: &mut dyn Strategy) {
     let dropped = engine.model.borrow_mut().holds.take_dropped();
-    for lock in dropped {
+    for (thread, lock) in dropped {
         let left = engine.model.borrow().holds.strongest(thread, lock);
         strategy.released(thread, lock, left);
         if let Some(races) = engine.races.borrow_mut().as_mut() {
@@ -241,13 +277,10 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
         return Ok(());
     }
     let kept = model.kept_waiting();
-    if let Some(first) = kept.first().copied() {
-        let chosen = if kept.len() == 1 { first } else { pick(engine, strategy, &kept) };
-        model.revoke_for(chosen);
-        control::note(Note::Revocations);
+    drop(model);
+    if revoke_for_one(engine, strategy, &kept) {
         return Ok(());
     }
-    drop(model);
     if timers::is_awaited(engine) {
         if !(habits::learn(engine, Habit::Interrupts) & habits::learn(engine, Habit::SignalsForAll)) {
             return Err(Box::new(Ended::Learnt));

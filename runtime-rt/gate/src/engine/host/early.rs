@@ -32,7 +32,7 @@ fn table() -> u64 {
 /// Counts them by lock, place and reason.
 pub(crate) fn count(lost: Vec<Lost>) {
     for Lost { hold, why } in lost {
-        let number = hold.lock.saturating_sub(table()) / LOCK_BYTES as u64;
+        let number = hold.planned.saturating_sub(table()) / LOCK_BYTES as u64;
         let lock = LockId(u32::try_from(number).unwrap_or(u32::MAX));
         control::count_early(EarlyEnd { lock, label: hold.label, why, count: 0 }.key());
     }

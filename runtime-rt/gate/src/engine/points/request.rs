@@ -154,7 +154,9 @@ impl Engine {
 
     #[cold]
     fn goes_in_circle(&self, model: &mut Model, me: ThreadId, hope: Hope, way: Way) {
-        model.goes_in_circle(me, hope, way);
+        if model.goes_in_circle(me, hope, way) {
+            self.with_current(|fiber| fiber.circle.borrow_mut().put_back(way));
+        }
         match hope {
             Hope::Luck => control::note(Note::Luck),
             // Nothing is lost where nobody else could go on.

@@ -19,6 +19,8 @@ use explorer::target::found::{ENDS, FoundFailure, Interleaved, TakenStep, class_
 use explorer::target::page::{Phase, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
+use model::event::EventKind;
+use model::pair::Mode;
 use model::report::{Estimate, FailureKind};
 
 use super::limit::{self, Limit};
@@ -138,6 +140,8 @@ fn points(steps: &[TakenStep]) -> Vec<Points> {
         }
         let own = &mut points[step.thread.index()];
         own.steps += 1;
+        own.unnumbered |=
+            step.ordinal.is_none() && [Mode::R, Mode::U, Mode::X].map(|mode| EventKind::Acquire { mode }.code()).contains(&step.kind);
         own.accesses.extend(step.ordinal);
     }
     // Those of a handler come before the one that the thread was about to make.

@@ -8,6 +8,7 @@ use explorer::minimize::Traced;
 use explorer::strategy::Step;
 use explorer::strategy::replay::{Expected, What};
 use explorer::target::found::TakenStep;
+use model::event::EventKind;
 use model::ids::ThreadId;
 
 /// A step as it is kept for a schedule.
@@ -46,6 +47,8 @@ pub(crate) struct Points {
     pub(crate) steps: usize,
     /// How many of them it has taken.
     pub(crate) taken: usize,
+    /// Whether its acquisitions of injected locks have no numbers, so that each is a step.
+    pub(crate) unnumbered: bool,
 }
 
 impl Recorder {
@@ -88,7 +91,11 @@ impl Recorder {
                 thread,
                 kind: event.kind.code(),
                 site: event.site,
-                ordinal: recorded.ordinal.filter(|_| event.kind.access().is_some()),
+                ordinal: match event.kind {
+                    // Numbers begin at 1: 0 marks an acquisition that is a step in any case.
+                    EventKind::Acquire { .. } => recorded.ordinal.or(Some(0)),
+                    kind => recorded.ordinal.filter(|_| kind.access().is_some()),
+                },
                 range: event.range.filter(|_| of_code),
                 picks: picks(at),
             }
@@ -100,6 +107,20 @@ impl Recorder {
     pub(crate) fn traced(&self) -> Vec<Traced> {
         let preempts = self.steps.iter().map(|step| step.preempts);
         self.taken().iter().zip(preempts).map(|(step, preempts)| Traced { step: expected(step), preempts }).collect()
+    }
+
+    /// Whether the thread's acquisitions of injected locks are counted among its accesses.
+    pub(crate) fn numbers_acquisitions(&self, thread: ThreadId) -> bool {
+        self.points_of(thread).is_none_or(|points| !points.unnumbered)
+    }
+
+    /// Whether this is a replay in which the thread has taken its last step.
+    pub(crate) fn is_done_with(&self, thread: ThreadId) -> bool {
+        self.points_of(thread).is_some_and(|points| points.taken >= points.steps)
+    }
+
+    fn points_of(&self, thread: ThreadId) -> Option<&Points> {
+        self.points.as_ref()?.get(thread.index())
     }
 
     /// Whether the `ordinal`-th access of the thread is a scheduling point in a replay: when the schedule has it as a step;

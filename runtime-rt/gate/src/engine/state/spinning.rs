@@ -72,6 +72,11 @@ impl Circle {
         self.found.take().map(|way| (self.hope, way))
     }
 
+    /// Undoes `take`: the thread is to stop at a later request.
+    pub(crate) fn put_back(&mut self, way: Way) {
+        self.found = Some(way);
+    }
+
     /// Whether the thread comes back to the state in which it is now, with nothing changed, and no clock nor luck that would end that.
     pub(crate) fn repeats(&self) -> bool {
         self.repeats && self.hope == Hope::None

@@ -1,4 +1,4 @@
-//! The model of injected locks: modes R, U and X, re-entrant, released by origin.
+//! Holds of injected locks: modes R, U and X, re-entrant, released by origin.
 //!
 //! A hold belongs to a thread and a frame; its origin is the label of the newest acquisition in that frame. Releasing and
 //! degrading act only when the label matches. The strongest of a thread's holds counts against other threads.
@@ -9,22 +9,72 @@
 use alloc::vec::Vec;
 
 use model::cause::Cause;
+use model::event::{Event, EventKind, Range};
 use model::ids::{Label, ThreadId};
 use model::pair::Mode;
+
+/// Bytes of an injected lock.
+const BYTES: u32 = 64;
+
+/// What a hold is on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// A lock of the table.
+    Plain,
+    /// The same, and it is taken again after a condition wait.
+    Resuming,
+    /// A line of memory.
+    Object,
+    /// A mutex of the program that the thread has unlocked.
+    Reservation,
+}
 
 /// One hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Hold {
-    /// Address of the lock.
+    /// What threads contend for: the address of the lock or mutex, or the key of the line.
     pub(crate) lock: u64,
+    /// The address of the plan's lock in the table.
+    pub(crate) planned: u64,
+    /// What it is on.
+    pub(crate) kind: Kind,
+    /// For how many steps it has kept others waiting.
+    pub(super) awaited: u16,
     /// Who holds it.
     pub(crate) thread: ThreadId,
-    /// The activation that acquired it.
+    /// The activation that acquired it; null for what belongs to all scopes of its lock.
     pub(crate) frame: u64,
     /// The newest acquisition in that frame.
     pub(crate) label: Label,
     /// How strongly.
     pub(crate) mode: Mode,
+}
+
+impl Hold {
+    /// A plain hold of a lock of the table.
+    pub(crate) fn new(thread: ThreadId, lock: u64, mode: Mode, label: Label, frame: u64) -> Self {
+        Self { lock, planned: lock, kind: Kind::Plain, awaited: 0, thread, frame, label, mode }
+    }
+
+    /// Its acquisition.
+    pub(crate) fn event(&self) -> Event {
+        let range = Some(Range { address: self.lock, length: BYTES });
+        Event { kind: EventKind::Acquire { mode: self.mode }, range, object: None, site: None }
+    }
+
+    /// Whether it is the one that a release with these arguments means.
+    pub(crate) fn is(&self, thread: ThreadId, lock: u64, label: Label, frame: u64) -> bool {
+        (self.thread, self.lock, self.label, self.frame) == (thread, lock, label, frame)
+    }
+
+    /// Adds it to a list, or relabels and strengthens the entry of its frame.
+    pub(super) fn join(self, list: &mut Vec<Self>) {
+        let key = |hold: &Self| (hold.lock, hold.planned, hold.thread, hold.frame);
+        match list.iter_mut().find(|hold| key(hold) == key(&self)) {
+            Some(hold) => (hold.label, hold.mode) = (self.label, hold.mode.max(self.mode)),
+            None => list.push(self),
+        }
+    }
 }
 
 /// A hold that ended before its region.
@@ -39,19 +89,27 @@ pub(crate) struct Lost {
 /// All holds of one execution.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Holds {
-    holds: Vec<Hold>,
+    pub(super) holds: Vec<Hold>,
+    /// Open scopes. They exclude nobody.
+    pub(super) scopes: Vec<Hold>,
+    /// Reservations that begin when their mutex is unlocked.
+    pub(super) pins: Vec<Hold>,
+    /// What the thread that was last granted a lock held before.
+    before_grant: Vec<(u64, Mode)>,
     /// Locks of holds that ended or weakened and were not asked for yet.
-    dropped: Vec<u64>,
+    dropped: Vec<(ThreadId, u64)>,
     /// Holds that ended early and were not asked for yet.
     lost: Vec<Lost>,
     /// Whether any hold was taken, strengthened, weakened or ended since this was last reset.
-    pub(super) changed: bool,
+    pub(in crate::gate) changed: bool,
 }
 
 impl Holds {
     /// Forgets everything.
     pub(crate) fn clear(&mut self) {
         self.holds.clear();
+        self.scopes.clear();
+        self.pins.clear();
         self.dropped.clear();
         self.lost.clear();
     }
@@ -59,6 +117,11 @@ impl Holds {
     /// All holds: whose, of which lock, how strong.
     pub(crate) fn all(&self) -> impl Iterator<Item = (ThreadId, u64, Mode)> {
         self.holds.iter().map(|hold| (hold.thread, hold.lock, hold.mode))
+    }
+
+    /// One thread's holds, oldest first.
+    pub(super) fn of(&self, thread: ThreadId) -> impl Iterator<Item = &Hold> {
+        self.holds.iter().filter(move |hold| hold.thread == thread)
     }
 
     /// Whether there are any.
@@ -86,22 +149,24 @@ impl Holds {
     }
 
     /// Locks of holds that ended or weakened since this was last asked.
-    pub(crate) fn take_dropped(&mut self) -> Vec<u64> {
+    pub(crate) fn take_dropped(&mut self) -> Vec<(ThreadId, u64)> {
+        self.dropped.sort_unstable();
+        self.dropped.dedup();
         core::mem::take(&mut self.dropped)
     }
 
     /// Ends the holds that are meant; whether there were any.
-    fn end(&mut self, meant: impl Fn(&Hold) -> bool) -> bool {
-        let before = self.dropped.len();
+    pub(super) fn end(&mut self, meant: impl Fn(&Hold) -> bool) -> bool {
+        let before = self.holds.len();
         let dropped = &mut self.dropped;
         self.holds.retain(|hold| {
             let ends = meant(hold);
-            if ends {
-                dropped.push(hold.lock);
+            if ends && dropped.last() != Some(&(hold.thread, hold.lock)) {
+                dropped.push((hold.thread, hold.lock));
             }
             !ends
         });
-        let any = self.dropped.len() != before;
+        let any = self.holds.len() != before;
         self.changed |= any;
         any
     }
@@ -132,43 +197,50 @@ impl Holds {
     /// Takes the lock, or strengthens the frame's hold of it, when `can_acquire`.
     pub(crate) fn acquire(&mut self, new: Hold) {
         self.changed = true;
-        let same = |hold: &&mut Hold| hold.lock == new.lock && hold.thread == new.thread && hold.frame == new.frame;
-        match self.holds.iter_mut().find(same) {
-            Some(hold) => {
-                hold.label = new.label;
-                hold.mode = hold.mode.max(new.mode);
-            }
-            None => self.holds.push(new),
-        }
+        new.join(&mut self.holds);
+    }
+
+    /// As `acquire`, at the beginning of a step.
+    pub(crate) fn grant(&mut self, new: Hold) {
+        self.before_grant.clear();
+        self.before_grant.extend(self.holds.iter().filter(|hold| hold.thread == new.thread).map(|hold| (hold.lock, hold.mode)));
+        self.acquire(new);
+    }
+
+    /// Whether the thread, whose step began with `grant`, holds exactly what it held before that.
+    pub(crate) fn is_as_before_grant(&self, thread: ThreadId) -> bool {
+        self.of(thread).map(|hold| (hold.lock, hold.mode)).eq(self.before_grant.iter().copied())
     }
 
     /// Ends the frame's hold if it comes from this label; whether it did.
     pub(crate) fn release(&mut self, thread: ThreadId, lock: u64, label: Label, frame: u64) -> bool {
-        self.end(|hold| hold.lock == lock && hold.thread == thread && hold.frame == frame && hold.label == label)
+        self.end(|hold| hold.is(thread, lock, label, frame))
     }
 
     /// Weakens the frame's hold to R or U, if it is stronger, under the same condition.
     pub(crate) fn degrade(&mut self, thread: ThreadId, lock: u64, label: Label, frame: u64, to: Mode) -> bool {
-        let same = |hold: &&mut Hold| hold.lock == lock && hold.thread == thread && hold.frame == frame && hold.label == label;
+        let same = |hold: &&mut Hold| hold.is(thread, lock, label, frame);
         match self.holds.iter_mut().find(same) {
             Some(hold) if hold.mode > to => {
                 hold.mode = to;
                 self.changed = true;
-                self.dropped.push(lock);
+                self.dropped.push((thread, lock));
                 true
             }
             _ => false,
         }
     }
 
-    /// The frame is gone: ends its holds.
-    pub(crate) fn unwind(&mut self, thread: ThreadId, frame: u64) -> bool {
-        self.end(|hold| hold.thread == thread && hold.frame == frame)
+    /// These frames are gone: ends their holds and scopes.
+    pub(crate) fn end_frames(&mut self, thread: ThreadId, gone: impl Fn(u64) -> bool) {
+        let meant = |hold: &Hold| hold.thread == thread && gone(hold.frame);
+        self.close(meant);
+        self.end(meant);
     }
 
-    /// The thread has ended: so do all its holds.
+    /// The thread has ended: so do all its holds and scopes.
     pub(crate) fn end_all(&mut self, thread: ThreadId) {
-        self.end(|hold| hold.thread == thread);
+        self.end_frames(thread, |_| true);
     }
 
     /// The thread is about to block, or cannot go on with them: ends all its holds; whether there were any.
@@ -195,7 +267,7 @@ mod tests {
     const B: ThreadId = ThreadId(1);
 
     fn hold(thread: ThreadId, frame: u64, label: u32, mode: Mode) -> Hold {
-        Hold { lock: 64, thread, frame, label: Label(label), mode }
+        Hold::new(thread, 64, mode, Label(label), frame)
     }
 
     #[test]
@@ -240,7 +312,7 @@ mod tests {
         let mut holds = Holds::default();
         holds.acquire(hold(A, 1, 0, Mode::R));
         holds.acquire(hold(A, 2, 0, Mode::X));
-        assert!(holds.unwind(A, 2));
+        holds.end_frames(A, |frame| frame == 2);
         assert!(holds.covers(A, 64, Mode::R) && !holds.covers(A, 64, Mode::X));
         holds.give_up(A, Cause::Join);
         assert!(holds.can_acquire(B, 64, Mode::X));

@@ -65,6 +65,13 @@ impl Bits {
         if other > self { other } else { self }
     }
 
+    /// R if all that is in either is R, none if both are none, else U or X: all that object locks need, in one instruction.
+    #[inline(always)]
+    #[must_use]
+    pub fn merged(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
     /// Whether it is R.
     #[inline(always)]
     #[must_use]

@@ -86,7 +86,7 @@ pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usiz
         return lock_among_others(lock, address, mode, me.thread);
     }
     let Some(opened) = scopes.scope(0).mode_of(lock) else { return };
-    let wanted = Entry::object(address, opened.or(Bits::passed(mode)));
+    let wanted = Entry::object(address, opened.merged(Bits::passed(mode)));
     if state == State::ONE_SCOPE {
         scopes.begin();
         scopes.assign_first(lock);
@@ -100,7 +100,7 @@ pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usiz
 extern "C" fn lock_among_others(lock: &'static Lock, address: usize, mode: u32, thread: &'static Thread) {
     let (me, state) = (process::of(thread), thread.scopes.state());
     let opened = thread.scopes.mode(state, lock);
-    let wanted = Entry::object(address, opened.or(Bits::passed(mode)));
+    let wanted = Entry::object(address, opened.merged(Bits::passed(mode)));
     if opened == Bits::NONE || thread.scopes.has(state, lock, wanted) {
         return;
     }

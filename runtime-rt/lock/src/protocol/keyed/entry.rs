@@ -45,7 +45,7 @@ impl Entry {
     #[inline(always)]
     #[must_use]
     pub fn object(address: usize, mode: Bits) -> Self {
-        Self::new(address >> 6, if mode.is_read() { SHARED } else { EXCLUSIVE })
+        Self::new(address >> 6, SHARED | (mode.0 & 0b10) as u32)
     }
 
     /// A reservation of the mutex at `address`.

@@ -204,11 +204,11 @@ impl Scopes {
         (0..state.depth()).rfind(|&depth| self.scope(depth).mode_of(lock).is_some() && self.scope(depth).frame.load(Relaxed) == frame.0)
     }
 
-    /// The strongest mode of the open scopes of `lock`; `Bits::NONE` if there is none.
+    /// The merged mode of the open scopes of `lock`; `Bits::NONE` if there is none.
     #[inline(always)]
     #[must_use]
     pub fn mode(&self, state: State, lock: &Lock) -> Bits {
-        self.all(state).filter_map(|scope| scope.mode_of(lock)).fold(Bits::NONE, Bits::or)
+        self.all(state).filter_map(|scope| scope.mode_of(lock)).fold(Bits::NONE, Bits::merged)
     }
 
     /// Opens a scope, or gives the frame's open one the new label and the stronger mode. `None`: no room.

@@ -16,7 +16,7 @@ int main(void) {
 ";
 
 /// What the archive may want of the C library: nothing that allocates, formats, or finds thread-local variables by a call.
-const WANTED: [&str; 22] = [
+const WANTED: [&str; 21] = [
     "__errno_location",
     "__libc_single_threaded",
     "abort",
@@ -25,16 +25,15 @@ const WANTED: [&str; 22] = [
     "dlsym",
     "dlvsym",
     "fcntl",
-    "fileno",
     "fstat",
     "getauxval",
     "memcpy",
     "memset",
     "__register_atfork",
+    "pthread_getcpuclockid",
     "pthread_key_create",
     "pthread_self",
     "pthread_setspecific",
-    "sem_trywait",
     "stdin",
     "stdout",
     "strlen",

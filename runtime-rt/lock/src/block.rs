@@ -17,7 +17,7 @@ use crate::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
 use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
 use crate::sys::clock::{Nanoseconds, now};
-use crate::{deadlock, inspect, options};
+use crate::{deadlock, inspect, lobby, options};
 
 /// Rounds of spinning, at most.
 const SPIN_MOST: u32 = 100;
@@ -37,11 +37,15 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     if spin(me, lock, Request { mode, origin, turn }) {
         return;
     }
+    if order == Order::Bound && lobby::pass(me, lock, Request { mode, origin, turn }) {
+        return lobby::call_next(lock);
+    }
     let stamp = Stamp(lock.stamp.fetch_add(1, Ordering::Relaxed));
     let turn = if order == Order::Bound { Turn::After(stamp) } else { Turn::Passes };
     let waiting = Waiting { lock: lock.address(), mode, order, stamp, patience: Patience::Fresh };
     park(me, lock, Request { mode, origin, turn }, waiting);
     wait::end(me, lock);
+    lobby::call_next(lock);
 }
 
 /// Tries for a short while. How long is the average of what was enough lately, as in glibc's adaptive mutex.

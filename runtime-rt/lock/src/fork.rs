@@ -7,7 +7,6 @@ use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
 use crate::protocol::word::{BIASED, OFF, READERS, RESUMES, Word};
 use crate::scopes::held::OBJECTS;
-use crate::sys;
 use crate::table;
 
 /// Has `in_child` run in forked children.
@@ -17,14 +16,14 @@ pub fn arrange() {
 }
 
 unsafe extern "C" fn in_child() {
-    let me = process::me();
+    let me = process::rouse();
     for slot in DOMAIN.slots() {
         let thread = DOMAIN.thread(slot);
         if me.is_some_and(|me| me.slot() == slot) {
-            thread.tid.store(sys::thread::tid(), Ordering::Relaxed);
+            process::identify(process::of(thread));
         } else {
             thread.clear();
-            thread.tid.store(0, Ordering::Relaxed);
+            process::vacate(slot);
         }
         thread.stall.inspectors.store(0, Ordering::Relaxed);
         DOMAIN.waiting(slot).store(0, Ordering::Relaxed);

@@ -274,7 +274,7 @@ fn weaken_to(lock: &'static Lock, mode: Mode, origin: Origin) {
 /// `model::abi::LOCK_UNWIND`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_unwind(frame: usize) {
-    let Some(me) = process::me() else { return };
+    let Some(me) = process::rouse() else { return };
     leave_frames(me, |of| of == Frame(frame));
 }
 

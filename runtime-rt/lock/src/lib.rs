@@ -32,6 +32,8 @@ mod deadlock;
 #[cfg(not(feature = "loom"))]
 mod inspect;
 #[cfg(not(feature = "loom"))]
+mod lobby;
+#[cfg(not(feature = "loom"))]
 pub mod process;
 #[cfg(not(feature = "loom"))]
 pub mod revoke;

@@ -5,6 +5,7 @@
 //! | `stats=1` | print counters at exit, to standard error or the log |
 //! | `log=FILE` | append them to this file |
 //! | `inspect_ms=N` | the inspection interval, 100 if not given |
+//! | `sandbox=1` | make no optional system calls (`start` handles it) |
 //! | `off=1` | no lock does anything |
 //! | `off=LOCK` | this one does not: its name, or `lockN` |
 //!
@@ -175,7 +176,8 @@ pub fn processors() -> u32 {
     // 1024 processors; a larger set makes the call fail, and then there are certainly two.
     let mut set = [0_u64; 16];
     // SAFETY: the kernel writes at most the given number of bytes into the live array.
-    let result = unsafe { crate::sys::call::call(libc::SYS_sched_getaffinity, [0, size_of_val(&set), (&raw mut set).addr(), 0, 0, 0]) };
+    let result =
+        unsafe { crate::sys::sandbox::optional(libc::SYS_sched_getaffinity, [0, size_of_val(&set), (&raw mut set).addr(), 0, 0, 0]) };
     let counted = if result > 0 { set.iter().map(|word| word.count_ones()).sum::<u32>().max(1) } else { 2 };
     PROCESSORS.store(counted, Ordering::Relaxed);
     counted

@@ -4,15 +4,19 @@
 //! thread-specific data, which runs after C++'s thread-local destructors, also on `pthread_exit` and cancellation.
 //! Should another such destructor acquire again afterwards, the thread registers once more; what the fourth and last round leaves
 //! behind is found by waiters, since its thread is dead.
+//!
+//! A thread that blocks with no holds *rests*: scans for holders skip it, so idle threads cost nothing. Meanwhile `me` finds no
+//! record, which sends a signal handler's first hook through `register`, where the rest ends.
 
 use core::ffi::c_void;
-use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering};
 
 use crate::interpose::owner;
-use crate::protocol::domain::{Domain, MAX_THREADS};
+use crate::protocol::domain::{Domain, MAX_THREADS, RESTING};
 use crate::protocol::hold::Slot;
 use crate::protocol::leave::drop_tenure;
 use crate::protocol::lock::{Lock, Me};
+use crate::protocol::slots::Slots;
 use crate::protocol::thread::{TOLD, Thread};
 use crate::sys;
 use crate::sys::membarrier::Support;
@@ -20,6 +24,16 @@ use crate::tls;
 
 static THREADS: [Thread; MAX_THREADS] = [const { Thread::new() }; MAX_THREADS];
 static WAITING: [AtomicU64; MAX_THREADS] = [const { AtomicU64::new(0) }; MAX_THREADS];
+
+/// The records in use.
+static TAKEN: Slots = Slots::empty();
+/// How many those are, so that a thread learns with one load that the table is full.
+static POPULATION: AtomicU32 = AtomicU32::new(0);
+/// By a hash of the kernel's thread id: the slot, plus one, of the last such thread that registered.
+static BY_TID: [AtomicU16; 2 * MAX_THREADS] = [const { AtomicU16::new(0) }; 2 * MAX_THREADS];
+
+/// The first records never rest: scanning so few costs less than two atomic operations around each blocking call.
+const ALWAYS_ACTIVE: Slot = Slot(16);
 
 /// The domain of this process.
 pub static DOMAIN: Domain = Domain {
@@ -64,17 +78,69 @@ pub fn me_or_register() -> Option<Me> {
 
 #[cold]
 fn register() -> Option<Me> {
-    let tid = sys::thread::tid();
-    let vacant = |(_, thread): &(u32, &'static Thread)| thread.tid.compare_exchange(0, tid, Ordering::AcqRel, Ordering::Relaxed).is_ok();
-    let (index, thread) = (0..).zip(&THREADS).find(vacant)?;
-    thread.settle_in(Slot(u16::try_from(index).ok()?));
-    DOMAIN.high.fetch_max(index + 1, Ordering::SeqCst);
+    if tls::registered().is_some() {
+        return rouse();
+    }
+    if POPULATION.load(Ordering::Relaxed) as usize >= MAX_THREADS {
+        return None;
+    }
+    let slot = TAKEN.absent(MAX_THREADS).find(|&slot| TAKEN.insert(slot))?;
+    POPULATION.fetch_add(1, Ordering::Relaxed);
+    let thread = DOMAIN.thread(slot);
+    thread.settle_in(slot);
+    identify(of(thread));
+    DOMAIN.high.fetch_max(u32::from(slot.0) + 1, Ordering::SeqCst);
     // SAFETY: the call has no preconditions.
     let handle = unsafe { libc::pthread_self() };
     thread.handle.store(usize::try_from(handle).unwrap_or(0), Ordering::Relaxed);
-    tls::set_record(Some(thread));
+    tls::set_registered(Some(thread));
     arrange_end(thread);
-    me()
+    rouse()
+}
+
+/// Records the calling thread's id.
+pub(crate) fn identify(me: Me) {
+    let tid = sys::thread::tid();
+    me.thread.tid.store(tid, Ordering::Release);
+    BY_TID[tid as usize % BY_TID.len()].store(me.slot().0 + 1, Ordering::Release);
+}
+
+/// The slot of the thread with this id.
+pub(crate) fn slot_of(tid: u32) -> Option<Slot> {
+    let likely = Slot(BY_TID[tid as usize % BY_TID.len()].load(Ordering::Acquire).checked_sub(1)?);
+    core::iter::once(likely).chain(DOMAIN.slots()).find(|&slot| DOMAIN.thread(slot).tid.load(Ordering::Relaxed) == tid)
+}
+
+/// Whether this thread could rest, unless a hook of a type-wide lock is at work.
+pub(crate) fn may_rest(me: Me) -> bool {
+    me.slot() >= ALWAYS_ACTIVE && !me.thread.can_block_others() && !me.thread.scopes.state().is_busy()
+}
+
+/// Starts a rest.
+pub(crate) fn rest(me: Me) {
+    tls::set_record(None);
+    RESTING.insert(me.slot());
+    // Again, since a signal handler in between may have ended the rest.
+    tls::set_record(None);
+}
+
+/// This thread, if it has a record. Ends its rest.
+pub(crate) fn rouse() -> Option<Me> {
+    me().or_else(|| {
+        let me = of(tls::registered()?);
+        RESTING.remove(me.slot());
+        tls::set_record(Some(me.thread));
+        Some(me)
+    })
+}
+
+/// Frees the record of a thread that holds nothing.
+pub(crate) fn vacate(slot: Slot) {
+    if DOMAIN.thread(slot).tid.swap(0, Ordering::Release) != 0 {
+        POPULATION.fetch_sub(1, Ordering::Relaxed);
+    }
+    RESTING.insert(slot);
+    TAKEN.remove(slot);
 }
 
 /// Sees to it that `on_thread_end` runs.
@@ -104,10 +170,11 @@ pub fn key() -> Option<libc::pthread_key_t> {
 
 /// Ends what the thread holds, and frees its record.
 unsafe extern "C" fn on_thread_end(_: *mut c_void) {
-    let Some(me) = me() else { return };
+    let Some(me) = rouse() else { return };
     end(me);
+    tls::set_registered(None);
     tls::set_record(None);
-    me.thread.tid.store(0, Ordering::Release);
+    vacate(me.slot());
 }
 
 /// Ends everything that a thread has and waits for.

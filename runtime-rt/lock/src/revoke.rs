@@ -21,7 +21,9 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
         entries.find(|view| view.lock == lock.address() && view.ticket == from.ticket).map(|view| view.origin.label)
     });
     let mut ended = holder.revoke(lock.address(), from.ticket);
-    (domain.barrier)();
+    if (domain.asymmetric)() {
+        (domain.barrier)();
+    }
     loop {
         let word = lock.word();
         if !word.is_owned_by(from.slot, from.ticket) {

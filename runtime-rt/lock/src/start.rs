@@ -21,6 +21,9 @@ static START: unsafe extern "C" fn(c_int, *const *const c_char, *const *const c_
 /// # Safety
 /// `environment` is the null-terminated array of zero-terminated strings that the process was started with.
 pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *const *const c_char) {
+    sys::clock::prepare();
+    #[cfg(panic = "abort")]
+    crate::interpose::next::look_up_all();
     // SAFETY: the call has no preconditions.
     let secure = unsafe { libc::getauxval(libc::AT_SECURE) } != 0;
     // SAFETY: the loader's promise to the functions that it calls.
@@ -51,6 +54,8 @@ fn apply(setting: Setting<'static>) {
                 warn(b"no lock is called '", name);
             }
         }
+        Setting::Unknown(b"sandbox=1") => sys::sandbox::confine(),
+        Setting::Unknown(b"sandbox=0") => {}
         Setting::Unknown(option) => warn(b"not understood: '", option),
         Setting::Statistics(_) | Setting::Log(_) | Setting::Inspect(_) => options::set(setting),
     }

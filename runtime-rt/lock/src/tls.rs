@@ -1,6 +1,6 @@
-//! One word of thread-local storage, in the executable's own block, so that reading it is one instruction and calls nothing.
+//! Two words of thread-local storage, in the executable's own block, so that reading one is one instruction and calls nothing.
 //!
-//! `#[thread_local]` is unstable and `thread_local!` needs std, so the word is defined in assembly. Local-exec access binds the
+//! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. Local-exec access binds the
 //! archive to executables, which is what it is made for: a shared library cannot be linked with it.
 
 use core::arch::{asm, global_asm};
@@ -12,13 +12,13 @@ global_asm!(
     ".pushsection .tbss,\"awT\",@nobits",
     ".balign 8",
     ".type __atomfix_lock_self, @object",
-    ".size __atomfix_lock_self, 8",
+    ".size __atomfix_lock_self, 16",
     "__atomfix_lock_self:",
-    ".zero 8",
+    ".zero 16",
     ".popsection",
 );
 
-/// This thread's record. `None` until it has one, and after it gave it back.
+/// This thread's record. `None` until it has one, while it rests, and after it gave it back.
 #[cfg(target_arch = "x86_64")]
 #[inline(always)]
 #[must_use]
@@ -55,7 +55,7 @@ fn word() -> *mut *const Thread {
     word
 }
 
-/// This thread's record. `None` until it has one, and after it gave it back.
+/// This thread's record. `None` until it has one, while it rests, and after it gave it back.
 #[cfg(target_arch = "aarch64")]
 #[inline(always)]
 #[must_use]
@@ -72,4 +72,27 @@ pub fn set_record(record: Option<&'static Thread>) {
     let record = record.map_or(core::ptr::null(), core::ptr::from_ref);
     // SAFETY: the word lives as long as the thread, and only this module knows it.
     unsafe { word().write_volatile(record) };
+}
+
+/// The address of the first word.
+#[cfg(target_arch = "x86_64")]
+fn word() -> *mut *const Thread {
+    let word: *mut *const Thread;
+    // SAFETY: computes an address in this thread's own block.
+    unsafe {
+        asm!("mov {0}, qword ptr fs:[0]", "lea {0}, [{0} + __atomfix_lock_self@TPOFF]", out(reg) word, options(nostack, preserves_flags, readonly));
+    }
+    word
+}
+
+/// This thread's record, also while it rests.
+pub(crate) fn registered() -> Option<&'static Thread> {
+    // SAFETY: the second word lives as long as the thread, and is zero or was written by `set_registered`.
+    unsafe { word().wrapping_add(1).cast::<Option<&'static Thread>>().read_volatile() }
+}
+
+/// Sets or clears it.
+pub(crate) fn set_registered(record: Option<&'static Thread>) {
+    // SAFETY: the second word lives as long as the thread, and only this module knows it.
+    unsafe { word().wrapping_add(1).cast::<Option<&'static Thread>>().write_volatile(record) };
 }

@@ -31,7 +31,7 @@ interpose! {
     fn thrd_exit(result: c_int) -> (),
     Next::new(c"thrd_exit"),
     |original| {
-        if let Some(me) = process::me() {
+        if let Some(me) = process::rouse() {
             hooks::repair(me);
             hooks::leave_frames(me, |_| true);
         }

@@ -45,7 +45,7 @@ unsafe fn target(_: *const usize) -> usize {
 /// # Safety
 /// As `target`.
 unsafe fn before_jump(buffer: *const usize) {
-    let Some(me) = process::me() else { return };
+    let Some(me) = process::rouse() else { return };
     hooks::repair(me);
     // SAFETY: the caller's duty.
     let target = unsafe { target(buffer) };
@@ -96,7 +96,7 @@ interpose! {
     fn pthread_exit(result: usize) -> (),
     Next::new(c"pthread_exit"),
     |original| {
-        if let Some(me) = process::me() {
+        if let Some(me) = process::rouse() {
             hooks::repair(me);
             hooks::leave_frames(me, |_| true);
         }

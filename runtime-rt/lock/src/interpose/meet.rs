@@ -2,7 +2,7 @@
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose, interpose_blocking};
+use super::next::{Next, interpose, interpose_blocking, original};
 use super::{begin_blocking, end_blocking, holds_something, keeping_errno};
 use crate::protocol::graph::Blocked;
 
@@ -11,20 +11,22 @@ use crate::protocol::graph::Blocked;
 /// # Safety
 /// `semaphore` is a semaphore.
 unsafe fn is_taken(semaphore: *mut libc::sem_t) -> bool {
+    // SAFETY: it takes and returns nothing. The wait is a cancellation point even if it does not block; `sem_trywait` is none.
+    unsafe { original!(Next::new(c"pthread_testcancel")).call_plain::<()>() };
     // SAFETY: the caller's semaphore, and a call that does not wait.
-    holds_something() && keeping_errno(|| unsafe { libc::sem_trywait(semaphore) }) == 0
+    keeping_errno(|| unsafe { original!(Next::new(c"sem_trywait")).call(semaphore.expose_provenance()) }) == 0
 }
 
 /// Defines a function that takes one from a semaphore.
 macro_rules! interpose_semaphore {
-    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*), $symbol:literal) => {
+    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*), $symbol:literal $(, $clock:expr, $until:ident)?) => {
         interpose! {
             $(#[$doc])*
             fn $name(semaphore: *mut libc::sem_t $(, $argument: $type)*) -> c_int,
             Next::new($symbol),
             |original| {
-                // SAFETY: the caller's semaphore.
-                if unsafe { is_taken(semaphore) } {
+                // SAFETY: the caller's deadline and semaphore.
+                if holds_something() $(&& unsafe { super::is_deadline($clock, $until) })? && unsafe { is_taken(semaphore) } {
                     return 0;
                 }
                 let blocking = begin_blocking(Some(Blocked::Meet));
@@ -44,12 +46,12 @@ interpose_semaphore! {
 
 interpose_semaphore! {
     /// Takes one from a semaphore, or gives up at a time.
-    fn sem_timedwait(until: usize), c"sem_timedwait"
+    fn sem_timedwait(until: usize), c"sem_timedwait", libc::CLOCK_REALTIME, until
 }
 
 interpose_semaphore! {
     /// Takes one from a semaphore, or gives up at a time on a clock.
-    fn sem_clockwait(clock: c_int, until: usize), c"sem_clockwait"
+    fn sem_clockwait(clock: c_int, until: usize), c"sem_clockwait", clock, until
 }
 
 interpose_blocking! {

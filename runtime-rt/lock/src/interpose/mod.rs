@@ -16,6 +16,7 @@ pub mod meet;
 pub mod open;
 pub mod poll;
 pub mod raw;
+pub mod seccomp;
 pub mod sleep;
 pub mod stdio;
 pub mod stream;
@@ -58,7 +59,26 @@ fn begin_blocking(blocked: Option<Blocked>) -> Option<Me> {
         hooks::give_up(me, cause(blocked));
     }
     me.thread.blocked.store(blocked.pack(), Ordering::Release);
+    rest_if_idle(me);
     Some(me)
+}
+
+fn rest_if_idle(me: Me) {
+    if process::may_rest(me) && !me.thread.is_busy() {
+        process::rest(me);
+    }
+}
+
+/// What is known before a call about whether it waits.
+trait Forecast {
+    /// Gives up holds and shows the wait, as needed. The result goes to `end_blocking`.
+    fn begin(self) -> Option<Me>;
+}
+
+impl Forecast for Option<Blocked> {
+    fn begin(self) -> Option<Me> {
+        begin_blocking(self)
+    }
 }
 
 /// Before a call that usually does not wait, but may: holds are kept, and who waits for one sees that this thread may be blocked.
@@ -74,6 +94,7 @@ fn show_blocking(blocked: Blocked) -> Option<Me> {
 fn end_blocking(blocking: Option<Me>) {
     if let Some(me) = blocking {
         me.thread.blocked.store(0, Ordering::Release);
+        process::rouse();
     }
 }
 
@@ -91,6 +112,7 @@ fn begin_lock(blocked: Blocked) -> Option<Me> {
     while let Some(cycle) = deadlock::find(me) {
         deadlock::resolve(me, cycle);
     }
+    rest_if_idle(me);
     Some(me)
 }
 
@@ -99,6 +121,7 @@ fn begin_lock(blocked: Blocked) -> Option<Me> {
 fn end_lock(shown: Option<Me>) {
     if let Some(me) = shown {
         deadlock::unblock(me);
+        process::rouse();
     }
 }
 
@@ -129,4 +152,14 @@ fn keeping_errno<T>(call: impl FnOnce() -> T) -> T {
     // SAFETY: as above.
     unsafe { errno.write(before) };
     result
+}
+
+/// Whether libc accepts this deadline. If not, the call must reach libc, which fails even when it would not have to wait.
+///
+/// # Safety
+/// `until` is null or points to a time.
+unsafe fn is_deadline(clock: libc::clockid_t, until: usize) -> bool {
+    // SAFETY: the caller's time.
+    let until = unsafe { core::ptr::with_exposed_provenance::<libc::timespec>(until).as_ref() };
+    matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC) && until.is_some_and(|until| (0..1_000_000_000).contains(&until.tv_nsec))
 }

@@ -1,4 +1,7 @@
-//! The functions that ours stand in front of, looked up when first needed.
+//! The functions that ours stand in front of, looked up before any constructor runs.
+//!
+//! A later `dlsym` would free the text of `dlerror`, take the loader's lock, and be unsafe in a signal handler. Only a call that comes
+//! even earlier looks its function up by itself.
 
 use core::ffi::{CStr, c_int};
 use core::sync::atomic::{AtomicUsize, Ordering};
@@ -46,8 +49,29 @@ impl Next {
         unsafe { function(object) }
     }
 
+    /// Calls it without arguments.
+    ///
+    /// # Safety
+    /// It takes none, and returns a `T`.
+    pub(super) unsafe fn call_plain<T>(&self) -> T {
+        let address = core::ptr::with_exposed_provenance::<()>(self.address());
+        // SAFETY: the caller vouches for the type.
+        let function = unsafe { core::mem::transmute::<*const (), extern "C" fn() -> T>(address) };
+        function()
+    }
+
     #[cold]
+    #[inline(never)]
     fn look_up(&self) -> usize {
+        match self.find() {
+            // SAFETY: the call has no preconditions; there is no original to go on with.
+            0 => unsafe { libc::abort() },
+            address => address,
+        }
+    }
+
+    /// Its address, which is kept, or 0.
+    fn find(&self) -> usize {
         let versioned = self.version.map(|version| {
             // SAFETY: both names are zero-terminated.
             unsafe { libc::dlvsym(libc::RTLD_NEXT, self.name.as_ptr(), version.as_ptr()) }
@@ -56,18 +80,40 @@ impl Next {
             // SAFETY: the name is zero-terminated.
             unsafe { libc::dlsym(libc::RTLD_NEXT, self.name.as_ptr()) }
         });
-        if found.is_null() {
-            // SAFETY: the call has no preconditions; there is no original to go on with.
-            unsafe { libc::abort() }
-        }
         self.address.store(found.addr(), Ordering::Relaxed);
         found.expose_provenance()
     }
 }
 
-/// A static `Next`.
+/// Looks up every `original!`.
+#[cfg(panic = "abort")]
+pub(crate) fn look_up_all() {
+    unsafe extern "C" {
+        static __start_atomfix_originals: u8;
+        static __stop_atomfix_originals: u8;
+    }
+    // A lookup that fails allocates, and the program's allocator may not be ready. So functions newer than this glibc are left out.
+    static VERSION: Next = Next::new(c"gnu_get_libc_version");
+    // SAFETY: the function takes nothing and returns a constant string.
+    let version = unsafe { VERSION.call_plain() };
+    // SAFETY: as above.
+    let version = unsafe { CStr::from_ptr(version) }.to_bytes();
+    let minor =
+        version.iter().skip(2).take_while(|byte| byte.is_ascii_digit()).fold(0, |minor, digit| minor * 10 + u32::from(digit - b'0'));
+    let is_too_new = |name: &[u8]| minor < 38 && name.starts_with(b"__isoc23_") || minor < 35 && name == b"epoll_pwait2";
+    let (start, stop) = ((&raw const __start_atomfix_originals).addr(), (&raw const __stop_atomfix_originals).addr());
+    // SAFETY: the linker puts these symbols around the section, which holds nothing but statics of this type.
+    let all = unsafe { core::slice::from_raw_parts(core::ptr::with_exposed_provenance::<Next>(start), (stop - start) / size_of::<Next>()) };
+    // The last lookup succeeds, which clears any error.
+    for next in all.iter().filter(|next| !is_too_new(next.name.to_bytes())).chain([&VERSION]) {
+        next.find();
+    }
+}
+
+/// A static `Next`, in the section that `look_up_all` walks.
 macro_rules! original {
     ($next:expr) => {{
+        #[cfg_attr(panic = "abort", unsafe(link_section = "atomfix_originals"))]
         static NEXT: $crate::interpose::next::Next = $next;
         &NEXT
     }};
@@ -117,7 +163,7 @@ macro_rules! interpose_blocking {
             fn $name($($argument: $type),*) -> $result,
             $next,
             |original| {
-                let blocking = $crate::interpose::begin_blocking($blocked);
+                let blocking = $crate::interpose::Forecast::begin($blocked);
                 // SAFETY: the caller's duty, passed on.
                 let result = unsafe { original($($argument),*) };
                 $crate::interpose::end_blocking(blocking);

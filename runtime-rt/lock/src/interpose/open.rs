@@ -24,7 +24,7 @@ unsafe fn opening(folder: c_int, path: Path, flags: c_int) -> Option<Blocked> {
     let folder = folder as isize;
     let arguments = [folder.cast_unsigned(), path.addr(), (&raw mut status).addr(), 0, 0, 0];
     // SAFETY: the kernel reads the caller's string, which it checks, and writes the live `status`.
-    let is_known = || unsafe { sys::call::call(libc::SYS_newfstatat, arguments) } == 0;
+    let is_known = || unsafe { sys::sandbox::optional(libc::SYS_newfstatat, arguments) } == 0;
     (waits && is_known() && status.st_mode & libc::S_IFMT == libc::S_IFIFO).then_some(Blocked::Stream)
 }
 

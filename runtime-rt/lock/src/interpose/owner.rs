@@ -20,10 +20,10 @@ pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot
     match blocked {
         Blocked::Condition | Blocked::Meet | Blocked::Sleep | Blocked::Poll | Blocked::Stream => return Needed::Unknown,
         Blocked::Join(handle) => every(domain, |slot| domain.thread(slot).handle.load(Ordering::Relaxed) == handle, go),
-        Blocked::Mutex(address) => owner(domain, address + MUTEX_OWNER, go),
+        Blocked::Mutex(address) => owner(address + MUTEX_OWNER, go),
         Blocked::Rwlock(wanted) => {
             let address = wanted & !TO_READ;
-            owner(domain, address + RWLOCK_WRITER, go);
+            owner(address + RWLOCK_WRITER, go);
             if wanted == address {
                 every(domain, |slot| domain.thread(slot).is_reading(address), go);
             } else if field(address + RWLOCK_KIND) == PREFERS_WRITERS {
@@ -34,10 +34,10 @@ pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot
     Needed::Threads
 }
 
-fn owner(domain: &'static Domain, address: usize, go: &mut dyn FnMut(Slot)) {
+fn owner(address: usize, go: &mut dyn FnMut(Slot)) {
     let tid = field(address);
     if tid != 0 {
-        every(domain, |slot| domain.thread(slot).tid.load(Ordering::Relaxed) == tid, go);
+        crate::process::slot_of(tid).into_iter().for_each(go);
     }
 }
 

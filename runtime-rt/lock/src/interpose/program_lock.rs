@@ -33,12 +33,17 @@ fn reading(result: c_int, lock: usize) -> c_int {
 
 /// Defines a function that takes a lock: tried first with `$try`, then waited for.
 macro_rules! interpose_lock {
-    ($(#[$doc:meta])* fn $name:ident($lock:ident: usize $(, $argument:ident: $type:ty)*), $symbol:literal, $try:literal, $blocked:path, $taken:ident) => {
+    ($(#[$doc:meta])* fn $name:ident($lock:ident: usize $(, $argument:ident: $type:ty)*), $symbol:literal, $try:literal, $blocked:path, $taken:ident $(, $clock:expr, $until:ident)?) => {
         interpose! {
             $(#[$doc])*
             fn $name($lock: usize $(, $argument: $type)*) -> c_int,
             Next::new($symbol),
             |original| {
+                // SAFETY: the caller's deadline.
+                if false $(|| !unsafe { super::is_deadline($clock, $until) })? {
+                    // SAFETY: the caller's duty, passed on.
+                    return $taken(unsafe { original($lock $(, $argument)*) }, $lock);
+                }
                 // SAFETY: the function takes the caller's lock and nothing else.
                 let tried = unsafe { original!(Next::new($try)).call($lock) };
                 if tried != libc::EBUSY {
@@ -67,25 +72,25 @@ interpose_lock! {
 interpose_lock! {
     /// Takes a reader-writer lock for reading, or gives up at a time.
     fn pthread_rwlock_timedrdlock(lock: usize, until: usize),
-    c"pthread_rwlock_timedrdlock", c"pthread_rwlock_tryrdlock", to_read, reading
+    c"pthread_rwlock_timedrdlock", c"pthread_rwlock_tryrdlock", to_read, reading, libc::CLOCK_REALTIME, until
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for writing, or gives up at a time.
     fn pthread_rwlock_timedwrlock(lock: usize, until: usize),
-    c"pthread_rwlock_timedwrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning
+    c"pthread_rwlock_timedwrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning, libc::CLOCK_REALTIME, until
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for reading, or gives up at a time on a clock.
     fn pthread_rwlock_clockrdlock(lock: usize, clock: c_int, until: usize),
-    c"pthread_rwlock_clockrdlock", c"pthread_rwlock_tryrdlock", to_read, reading
+    c"pthread_rwlock_clockrdlock", c"pthread_rwlock_tryrdlock", to_read, reading, clock, until
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for writing, or gives up at a time on a clock.
     fn pthread_rwlock_clockwrlock(lock: usize, clock: c_int, until: usize),
-    c"pthread_rwlock_clockwrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning
+    c"pthread_rwlock_clockwrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning, clock, until
 }
 
 interpose! {

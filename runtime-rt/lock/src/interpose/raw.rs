@@ -49,6 +49,7 @@ interpose! {
     fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long,
     Next::new(c"syscall"),
     |original| {
+        super::seccomp::before_call(number, a, c);
         // SAFETY: the caller's arguments.
         let waiting = unsafe { waits(number, core::ptr::with_exposed_provenance(a), b, c) };
         let blocking = begin_blocking(waiting.then_some(Blocked::Meet).or_else(|| blocked(number)));

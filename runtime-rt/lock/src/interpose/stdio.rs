@@ -8,10 +8,9 @@
 
 use core::ffi::{c_int, c_short};
 
-use super::next::{Next, interpose};
-use super::stream::{INPUT, OUTPUT, waits};
-use super::{begin_blocking, holds_something, keeping_errno, show_blocking};
-use crate::protocol::graph::Blocked;
+use super::next::{Next, interpose, original};
+use super::stream::{INPUT, OUTPUT, Waits, waits};
+use super::{Forecast, holds_something, keeping_errno};
 use crate::protocol::lock::Me;
 
 type Stream = *mut libc::FILE;
@@ -55,18 +54,18 @@ unsafe fn is_buffered(stream: Stream, wanted: Wanted) -> bool {
     }
 }
 
-/// Whether the call has to wait for a peer before it can do anything.
+/// Whether the call waits for a peer.
 ///
 /// # Safety
 /// `stream` is null or an open stream.
-unsafe fn is_kept_waiting(stream: Stream, event: c_short) -> bool {
+unsafe fn forecast(stream: Stream, event: c_short) -> Waits {
     if stream.is_null() {
-        return false;
+        return Waits::Possibly;
     }
     keeping_errno(|| {
         // SAFETY: the caller's stream.
-        let descriptor = unsafe { libc::fileno(stream) };
-        descriptor >= 0 && waits(descriptor, event)
+        let descriptor = unsafe { original!(Next::new(c"fileno")).call(stream.expose_provenance()) };
+        if descriptor >= 0 { waits(descriptor, event) } else { Waits::Never }
     })
 }
 
@@ -81,7 +80,7 @@ pub(super) unsafe fn before_input(stream: Stream, wanted: Wanted) -> Option<Me> 
         return None;
     }
     // SAFETY: the caller's stream.
-    if unsafe { is_kept_waiting(stream, INPUT) } { begin_blocking(Some(Blocked::Stream)) } else { show_blocking(Blocked::Stream) }
+    unsafe { forecast(stream, INPUT) }.max(Waits::Possibly).begin()
 }
 
 /// Before a call that may write.
@@ -91,8 +90,7 @@ pub(super) unsafe fn before_input(stream: Stream, wanted: Wanted) -> Option<Me> 
 #[inline(never)]
 pub(super) unsafe fn before_output(stream: Stream) -> Option<Me> {
     // SAFETY: the caller's stream.
-    let waits = holds_something() && unsafe { is_kept_waiting(stream, OUTPUT) };
-    begin_blocking(waits.then_some(Blocked::Stream))
+    if holds_something() { unsafe { forecast(stream, OUTPUT) }.begin() } else { None }
 }
 
 /// The standard streams, which some calls do not name.

@@ -1,13 +1,15 @@
 //! Input and output on descriptors. On files it never gives anything up: regions may span it. On what may keep its user waiting it
-//! does when the call would wait for a peer: the descriptor blocks, and is not ready.
+//! does when the call would wait for a peer: the descriptor blocks, and is not ready. A call on a ready descriptor can still
+//! wait halfway; it keeps its holds but shows the wait, so that an inspection revokes them.
 //!
 //! A thread without holds pays for none of these questions; it only shows that it may be waiting.
 
 use core::ffi::{c_int, c_short, c_uint};
 
 use super::next::{Next, interpose_blocking};
-use super::{holds_something, keeping_errno};
+use super::{Forecast, begin_blocking, holds_something, show_blocking};
 use crate::protocol::graph::Blocked;
+use crate::protocol::lock::Me;
 use crate::sys;
 
 type Size = libc::ssize_t;
@@ -16,13 +18,42 @@ type Size = libc::ssize_t;
 pub(super) const INPUT: c_short = libc::POLLIN;
 pub(super) const OUTPUT: c_short = libc::POLLOUT;
 
-/// Whether a call that wants this event of this descriptor may wait for a peer.
-#[inline(never)]
-pub(super) fn peer(descriptor: c_int, event: c_short, flags: c_int) -> Option<Blocked> {
-    if holds_something() && (flags & libc::MSG_DONTWAIT != 0 || !keeping_errno(|| waits(descriptor, event))) {
-        return None;
+/// Whether a call waits for a peer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Waits {
+    Never,
+    Possibly,
+    Probably,
+}
+
+impl Forecast for Waits {
+    #[inline(never)]
+    fn begin(self) -> Option<Me> {
+        match self {
+            Self::Never => None,
+            Self::Possibly => show_blocking(Blocked::Stream),
+            Self::Probably => begin_blocking(Some(Blocked::Stream)),
+        }
     }
-    Some(Blocked::Stream)
+}
+
+/// Whether a call that wants this event of this descriptor waits.
+#[inline(never)]
+pub(super) fn peer(descriptor: c_int, event: c_short, flags: c_int) -> Waits {
+    match (holds_something(), flags & libc::MSG_DONTWAIT) {
+        (false, _) => Waits::Probably,
+        (true, 0) => waits(descriptor, event),
+        (true, _) => Waits::Never,
+    }
+}
+
+/// The same for a write of `size` bytes. A ready descriptor promises room for `PIPE_BUF` only.
+#[inline(never)]
+fn writing(descriptor: c_int, size: usize, flags: c_int) -> Waits {
+    match peer(descriptor, OUTPUT, flags) {
+        Waits::Possibly if size > libc::PIPE_BUF => Waits::Probably,
+        waits => waits,
+    }
 }
 
 /// Whether a connect may wait for a peer: unless the descriptor never waits, nobody can tell before.
@@ -35,7 +66,7 @@ fn connecting(descriptor: c_int) -> Option<Blocked> {
 fn status_flags(descriptor: c_int) -> Option<c_int> {
     let arguments = [usize::try_from(descriptor).ok()?, usize::try_from(libc::F_GETFL).ok()?, 0, 0, 0, 0];
     // SAFETY: the command takes no further argument.
-    let flags = unsafe { sys::call::call(libc::SYS_fcntl, arguments) };
+    let flags = unsafe { sys::sandbox::optional(libc::SYS_fcntl, arguments) };
     c_int::try_from(flags).ok().filter(|&flags| flags >= 0)
 }
 
@@ -43,24 +74,24 @@ fn status_flags(descriptor: c_int) -> Option<c_int> {
 /// (descriptors of events, timers, signals and changes).
 const WAITING: [libc::mode_t; 4] = [libc::S_IFIFO, libc::S_IFSOCK, libc::S_IFCHR, 0];
 
-/// Whether the descriptor is of one of these kinds, is not ready, and is waited for.
+/// Asks the kernel whether the descriptor blocks, is of one of these kinds, and is ready.
 #[cold]
-pub(super) fn waits(descriptor: c_int, event: c_short) -> bool {
+pub(super) fn waits(descriptor: c_int, event: c_short) -> Waits {
+    if sys::sandbox::is_confined() {
+        return if event == INPUT { Waits::Probably } else { Waits::Possibly };
+    }
     // The question that most servers answer with no comes first: it is the only call that they pay for.
     if status_flags(descriptor).is_none_or(|flags| flags & libc::O_NONBLOCK != 0) {
-        return false;
+        return Waits::Never;
     }
-    // SAFETY: all-zero is a value of this structure of integers.
-    let mut status = unsafe { core::mem::zeroed::<libc::stat>() };
-    // SAFETY: the kernel writes the live `status` only.
-    let known = unsafe { libc::fstat(descriptor, &raw mut status) } == 0;
-    if !known || !WAITING.contains(&(status.st_mode & libc::S_IFMT)) {
-        return false;
+    if !sys::file::status(descriptor).is_some_and(|status| WAITING.contains(&(status.st_mode & libc::S_IFMT))) {
+        return Waits::Never;
     }
     let mut asked = libc::pollfd { fd: descriptor, events: event, revents: 0 };
     let now = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: one live entry; a time-out of zero does not wait.
-    unsafe { sys::call::call(libc::SYS_ppoll, [(&raw mut asked).addr(), 1, (&raw const now).addr(), 0, 0, 0]) != 1 }
+    let ready = unsafe { sys::sandbox::optional(libc::SYS_ppoll, [(&raw mut asked).addr(), 1, (&raw const now).addr(), 0, 0, 0]) };
+    if ready == 1 { Waits::Possibly } else { Waits::Probably }
 }
 
 interpose_blocking! {
@@ -95,7 +126,7 @@ interpose_blocking! {
     /// Writes.
     fn write(descriptor: c_int, buffer: usize, size: usize) -> Size,
     Next::new(c"write"),
-    peer(descriptor, OUTPUT, 0)
+    writing(descriptor, size, 0)
 }
 
 interpose_blocking! {
@@ -130,14 +161,14 @@ interpose_blocking! {
     /// Sends.
     fn send(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size,
     Next::new(c"send"),
-    peer(descriptor, OUTPUT, flags)
+    writing(descriptor, size, flags)
 }
 
 interpose_blocking! {
     /// Sends to an address.
     fn sendto(descriptor: c_int, buffer: usize, size: usize, flags: c_int, address: usize, length: c_uint) -> Size,
     Next::new(c"sendto"),
-    peer(descriptor, OUTPUT, flags)
+    writing(descriptor, size, flags)
 }
 
 interpose_blocking! {
@@ -221,7 +252,7 @@ interpose_blocking! {
     /// Copies from pipe to pipe.
     fn tee(from: c_int, to: c_int, size: usize, flags: c_uint) -> Size,
     Next::new(c"tee"),
-    peer(from, INPUT, 0).or_else(|| peer(to, OUTPUT, 0))
+    peer(from, INPUT, 0).max(peer(to, OUTPUT, 0))
 }
 
 interpose_blocking! {
@@ -242,5 +273,5 @@ interpose_blocking! {
     /// Moves between a pipe and something else.
     fn splice(from: c_int, from_offset: usize, to: c_int, to_offset: usize, size: usize, flags: c_uint) -> Size,
     Next::new(c"splice"),
-    peer(from, INPUT, 0).or_else(|| peer(to, OUTPUT, 0))
+    peer(from, INPUT, 0).max(peer(to, OUTPUT, 0))
 }

@@ -4,10 +4,10 @@
 
 use core::sync::atomic::{Ordering, compiler_fence};
 
-use super::next::Next;
+use super::next::{Next, original};
 use super::stdio::{Standard, Wanted, before_input, before_output, standard};
 use super::stream::{self, peer};
-use super::{begin_blocking, end_blocking};
+use super::{Forecast, end_blocking};
 
 /// Where the stream of a call is.
 #[derive(Clone, Copy)]
@@ -22,7 +22,7 @@ enum From {
 
 /// A function with any number of arguments.
 struct Variadic {
-    next: Next,
+    next: &'static Next,
     stream: From,
     reads: Option<Wanted>,
 }
@@ -40,7 +40,7 @@ unsafe extern "C" fn before(function: &'static Variadic, first: *mut libc::FILE)
         // SAFETY: as above.
         (Some(stream), None) => unsafe { before_output(stream) },
         // A C `int` fills the low half of its register.
-        (None, _) => begin_blocking(peer((first.addr() & 0x7fff_ffff).try_into().unwrap_or(0), stream::OUTPUT, 0)),
+        (None, _) => Forecast::begin(peer((first.addr() & 0x7fff_ffff).try_into().unwrap_or(0), stream::OUTPUT, 0)),
     };
     compiler_fence(Ordering::SeqCst);
     end_blocking(blocking);
@@ -119,7 +119,7 @@ macro_rules! variadic {
         mod $name {
             use super::*;
 
-            static FUNCTION: Variadic = Variadic { next: Next::new($symbol), stream: $stream, reads: $reads };
+            static FUNCTION: Variadic = Variadic { next: original!(Next::new($symbol)), stream: $stream, reads: $reads };
             core::arch::global_asm!(
                 concat!(".pushsection .text.", stringify!($name), ",\"ax\",@progbits"),
                 concat!(".weak ", stringify!($name)),

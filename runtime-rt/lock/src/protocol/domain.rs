@@ -3,6 +3,7 @@
 use super::atomic::{AtomicU32, AtomicU64, Ordering};
 use super::graph::{Blocked, Needed};
 use super::hold::Slot;
+use super::slots::Slots;
 use super::thread::Thread;
 
 /// How many threads can hold injected locks at once; more run without.
@@ -13,6 +14,10 @@ pub const MAX_THREADS: usize = if cfg!(feature = "loom") {
 } else {
     2048
 };
+
+/// Threads of this process that hold nothing and are blocked, or have ended. A thread leaves the set, with a fence, before it takes
+/// anything. Domains that tests make leave it empty.
+pub static RESTING: Slots = Slots::empty();
 
 /// All threads. One per process; tests make their own.
 #[derive(Debug)]
@@ -52,7 +57,7 @@ impl Domain {
 
     /// Every slot whose thread may hold something.
     pub fn active(&self) -> impl Iterator<Item = Slot> {
-        self.slots()
+        RESTING.absent(self.high.load(Ordering::Acquire) as usize)
     }
 
     /// Every slot that was ever in use.

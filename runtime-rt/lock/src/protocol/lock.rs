@@ -197,13 +197,13 @@ pub fn mine(me: Me, lock: &Lock) -> impl Iterator<Item = View> {
 
 /// Whether another thread has an entry in force.
 pub fn others_inside(me: Me, lock: &Lock) -> bool {
-    me.domain.slots().any(|slot| slot != me.slot() && me.domain.thread(slot).is_inside(lock))
+    me.domain.active().any(|slot| slot != me.slot() && me.domain.thread(slot).is_inside(lock))
 }
 
 /// Every entry in force of this lock.
 pub fn holders(domain: &'static Domain, lock: &Lock) -> impl Iterator<Item = (Slot, View)> {
     let address = lock.address();
-    domain.slots().flat_map(move |slot| domain.thread(slot).entries_of(address).filter(|view| view.in_force).map(move |view| (slot, view)))
+    domain.active().flat_map(move |slot| domain.thread(slot).entries_of(address).filter(|view| view.in_force).map(move |view| (slot, view)))
 }
 
 /// A tenure that keeps another thread out.

@@ -7,6 +7,7 @@ pub mod hold;
 pub mod thread;
 
 pub mod domain;
+pub mod slots;
 
 pub mod wait;
 

@@ -114,7 +114,7 @@ impl Stamp {
 /// Every thread that waits for this lock.
 pub fn waiters(domain: &'static Domain, lock: &Lock) -> impl Iterator<Item = (Slot, Waiting)> {
     let address = lock.address();
-    domain.slots().filter_map(move |slot| {
+    domain.active().filter_map(move |slot| {
         let waiting = Waiting::unpack(domain.waiting(slot).load(Ordering::Acquire))?;
         (waiting.lock == address).then_some((slot, waiting))
     })

@@ -1,9 +1,15 @@
 //! Time: of the wall, and of one thread on the processor.
 //!
-//! libc answers for the wall without entering the kernel. The time of a thread, which may be gone, is asked of the kernel itself:
-//! libc would set `errno`.
+//! glibc answers for the wall without entering the kernel. Its function is looked up by version, since the program may simulate time
+//! with a `clock_gettime` of its own. The time of a thread, which may be gone, is asked of the kernel itself: libc would set `errno`.
 
-use super::call::call;
+use core::ffi::{c_int, c_void};
+use core::sync::atomic::{AtomicPtr, Ordering};
+
+use super::sandbox::optional;
+
+/// glibc's `clock_gettime`; null until `prepare`.
+static GET_TIME: AtomicPtr<c_void> = AtomicPtr::new(core::ptr::null_mut());
 
 /// A length of time, or a point in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,30 +40,40 @@ impl Nanoseconds {
     }
 }
 
+/// Finds glibc's clock.
+pub(crate) fn prepare() {
+    // SAFETY: both names are zero-terminated.
+    GET_TIME.store(unsafe { libc::dlvsym(libc::RTLD_NEXT, c"clock_gettime".as_ptr(), c"GLIBC_2.17".as_ptr()) }, Ordering::Relaxed);
+}
+
 /// Now, on a clock that never goes back.
 #[must_use]
+#[inline(never)]
 pub fn now() -> Nanoseconds {
+    type GetTime = unsafe extern "C" fn(c_int, *mut libc::timespec) -> c_int;
+    // SAFETY: null, or the function of this type that `prepare` found.
+    let get_time = unsafe { core::mem::transmute::<*mut c_void, Option<GetTime>>(GET_TIME.load(Ordering::Relaxed)) };
+    let get_time = get_time.unwrap_or(libc::clock_gettime);
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: the call writes the live `time` only.
-    let failed = unsafe { libc::clock_gettime(libc::CLOCK_MONOTONIC, &raw mut time) } != 0;
+    let failed = unsafe { get_time(libc::CLOCK_MONOTONIC, &raw mut time) } != 0;
     if failed { Nanoseconds(0) } else { of(time).unwrap_or(Nanoseconds(0)) }
 }
 
-/// How long the thread with this kernel number has run. `None`: it is gone.
+/// How long the thread with this kernel number has run. `None`: it is gone, or the kernel may not be asked.
 #[must_use]
 pub fn cpu_of(tid: u32) -> Option<Nanoseconds> {
-    // The kernel's encoding of "scheduled time of this thread": the number inverted, shifted, 4 (a thread) and 2 (scheduled).
-    let clock = (!i32::try_from(tid).ok()?) << 3 | 0b110;
-    read(clock)
+    of(thread_clock(tid).ok()?)
 }
 
-fn read(clock: i32) -> Option<Nanoseconds> {
+/// The processor time of a thread, or the negative error number.
+pub(super) fn thread_clock(tid: u32) -> Result<libc::timespec, isize> {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-    // The kernel takes the low 32 bits.
-    let clock = clock.cast_unsigned() as usize;
+    // The kernel's encoding of "scheduled time of this thread": the number inverted, shifted, 4 (a thread) and 2 (scheduled).
+    let clock = (!tid << 3 | 0b110) as usize;
     // SAFETY: the kernel writes the live `time` only.
-    let result = unsafe { call(libc::SYS_clock_gettime, [clock, (&raw mut time).addr(), 0, 0, 0, 0]) };
-    if result == 0 { of(time) } else { None }
+    let result = unsafe { optional(libc::SYS_clock_gettime, [clock, (&raw mut time).addr(), 0, 0, 0, 0]) };
+    if result == 0 { Ok(time) } else { Err(result) }
 }
 
 fn of(time: libc::timespec) -> Option<Nanoseconds> {

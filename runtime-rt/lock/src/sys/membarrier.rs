@@ -1,11 +1,12 @@
 //! A full fence in every running thread of the process: the heavy half of an asymmetric fence.
 //!
-//! Without it (an old kernel, a filter of system calls) the state is `Missing` for ever, and whoever relies on it must do with
-//! less: readers fence, waiters look again every millisecond.
+//! Without it (an old kernel, a filter of system calls) the state is `Missing` for ever, and no bias begins. If it goes missing later,
+//! the biases that are left end with a pause in its place, thousands of times longer than a processor buffers a store.
 
 use core::sync::atomic::{AtomicU32, Ordering, fence};
 
-use super::call::call;
+use super::clock::{Nanoseconds, now};
+use super::sandbox::{is_confined, optional};
 
 const PRIVATE_EXPEDITED: usize = 1 << 3;
 const REGISTER_PRIVATE_EXPEDITED: usize = 1 << 4;
@@ -13,8 +14,11 @@ const REGISTER_PRIVATE_EXPEDITED: usize = 1 << 4;
 const UNKNOWN: u32 = 0;
 const READY: u32 = 1;
 const MISSING: u32 = 2;
+const LOST: u32 = 3;
 
-/// 0: not yet asked, 1: registered, 2: the kernel has none.
+const PAUSE: Nanoseconds = Nanoseconds::milliseconds(1);
+
+/// 0: not yet asked, 1: registered, 2: the kernel has none, 3: it stopped working.
 static STATE: AtomicU32 = AtomicU32::new(UNKNOWN);
 
 /// Whether the kernel can do it.
@@ -36,20 +40,26 @@ pub fn support() -> Support {
     } else {
         known
     };
-    if state == READY { Support::Ready } else { Support::Missing }
+    if state == READY && !is_confined() { Support::Ready } else { Support::Missing }
 }
 
 /// The fence. Where the kernel has none, one of this thread alone.
 pub fn barrier() {
     fence(Ordering::SeqCst);
-    if support() == Support::Ready && !membarrier(PRIVATE_EXPEDITED) {
-        // Not registered after all (a forked child of an odd kernel).
-        let _ = membarrier(REGISTER_PRIVATE_EXPEDITED) && membarrier(PRIVATE_EXPEDITED);
+    // Registers again in case the process is not registered after all (a forked child of an odd kernel).
+    let works = || membarrier(PRIVATE_EXPEDITED) || membarrier(REGISTER_PRIVATE_EXPEDITED) && membarrier(PRIVATE_EXPEDITED);
+    let is_done = support() == Support::Ready && works();
+    if !is_done && STATE.load(Ordering::Relaxed) != MISSING {
+        STATE.store(LOST, Ordering::Relaxed);
+        let began = now();
+        while now().since(began) < PAUSE {
+            super::futex::nap(PAUSE);
+        }
     }
     fence(Ordering::SeqCst);
 }
 
 fn membarrier(command: usize) -> bool {
     // SAFETY: the call takes no pointers.
-    unsafe { call(libc::SYS_membarrier, [command, 0, 0, 0, 0, 0]) == 0 }
+    unsafe { optional(libc::SYS_membarrier, [command, 0, 0, 0, 0, 0]) == 0 }
 }

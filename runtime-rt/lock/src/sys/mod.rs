@@ -2,8 +2,10 @@
 
 pub mod call;
 pub mod clock;
+pub(crate) mod file;
 pub mod futex;
 pub mod membarrier;
 pub mod memory;
 pub(crate) mod mutex;
+pub(crate) mod sandbox;
 pub mod thread;

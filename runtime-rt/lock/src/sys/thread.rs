@@ -2,12 +2,15 @@
 
 use super::call::call;
 
-/// This thread's number in the kernel.
+/// This thread's number in the kernel. glibc knows it without a system call, and encodes it in the id of the thread's clock.
 #[must_use]
 pub fn tid() -> u32 {
-    // SAFETY: the call takes nothing.
-    let tid = unsafe { call(libc::SYS_gettid, [0; 6]) };
-    u32::try_from(tid).unwrap_or(0)
+    let mut clock = 0;
+    // SAFETY: the call has no preconditions.
+    let thread = unsafe { libc::pthread_self() };
+    // SAFETY: the thread is alive, and the call writes the live `clock` only.
+    unsafe { libc::pthread_getcpuclockid(thread, &raw mut clock) };
+    (!(clock >> 3)).cast_unsigned()
 }
 
 /// This process's number in the kernel.
@@ -18,10 +21,8 @@ pub fn pid() -> u32 {
     u32::try_from(pid).unwrap_or(0)
 }
 
-/// Whether this process has a thread of this number.
+/// Whether this process has a thread of this number. Yes if the kernel may not be asked.
 #[must_use]
 pub fn lives(tid: u32) -> bool {
-    // SAFETY: signal 0 is sent to nobody; the call takes no pointers.
-    let result = unsafe { call(libc::SYS_tgkill, [pid() as usize, tid as usize, 0, 0, 0, 0]) };
-    result != -(libc::ESRCH as isize)
+    super::clock::thread_clock(tid).err() != Some(-(libc::EINVAL as isize))
 }

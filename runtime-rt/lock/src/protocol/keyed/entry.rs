@@ -45,7 +45,7 @@ impl Entry {
     #[inline(always)]
     #[must_use]
     pub fn object(address: usize, mode: Bits) -> Self {
-        Self::new(address >> 6, SHARED | (mode.0 & 0b10) as u32)
+        Self::new(address >> 6, SHARED | u32::from(mode.0 & 0b10 != 0) << 1)
     }
 
     /// A reservation of the mutex at `address`.

@@ -4,6 +4,9 @@
 //! `cargo test -p atomfix-rt-lock --features loom --test protocol`. Loom has no process-wide barrier: both halves of an asymmetric
 //! fence are full ones here, so what is explored is the logic around them, not the barrier itself.
 
+#[path = "protocol/keyed.rs"]
+mod keyed;
+
 use atomfix_rt_lock::protocol::atomic::{AtomicU32, AtomicU64, Ordering};
 use atomfix_rt_lock::protocol::domain::{Domain, MAX_THREADS};
 use atomfix_rt_lock::protocol::enter::attempt;

@@ -7,6 +7,7 @@ use super::held::{self, OBJECTS};
 use super::wait;
 use crate::hooks::dead_frames;
 use crate::process;
+use crate::protocol::atomic::Ordering;
 use crate::protocol::hold::{Bits, Frame, Index, Origin};
 use crate::protocol::keyed::entry::Entry;
 use crate::protocol::keyed::scope::State;
@@ -105,8 +106,14 @@ extern "C" fn lock_among_others(lock: &'static Lock, address: usize, mode: u32, 
         return;
     }
     thread.scopes.begin();
-    let (state, index) = held::allocate(me, state, lock);
-    enter(me, index, wanted, state);
+    let Some(index) = state.vacancy() else { return lock_evicting(lock, wanted, state, thread) };
+    enter(me, index, wanted, thread.scopes.assign(state, index, lock));
+}
+
+#[inline(never)]
+fn lock_evicting(lock: &'static Lock, wanted: Entry, state: State, thread: &'static Thread) {
+    let (state, index) = held::allocate(process::of(thread), state, lock);
+    enter(process::of(thread), index, wanted, state);
 }
 
 #[inline(always)]
@@ -132,13 +139,39 @@ pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, 
     let Some(me) = process::me() else { return };
     let scopes = &me.thread.scopes;
     if scopes.state().unpinned().without(FIRST) != State::ONE_SCOPE {
-        return close_among_others(lock, label, frame, me.thread);
+        return close_innermost(lock, label, frame, me.thread);
     }
     if scopes.scope(0).mode_of(lock).is_some() && scopes.scope(0).origin() == (Origin { label, frame: Frame(frame) }) {
         // A signal handler in between may reuse the entry, which only releases it sooner.
         scopes.commit(State::IDLE);
         OBJECTS.release(me, FIRST);
     }
+}
+
+/// Closes the innermost of several scopes without making a call, as long as nobody waits.
+#[inline(never)]
+extern "C" fn close_innermost(lock: &'static Lock, label: u32, frame: usize, thread: &'static Thread) {
+    let (scopes, state) = (&thread.scopes, thread.scopes.state());
+    let Some(depth) = state.depth().checked_sub(1) else { return };
+    if scopes.scope(depth).mode_of(lock).is_none() || scopes.scope(depth).origin() != (Origin { label, frame: Frame(frame) }) {
+        return close_among_others(lock, label, frame, thread);
+    }
+    let mut after = scopes.remove(state, depth);
+    if scopes.mode(after, lock) == Bits::NONE {
+        scopes.begin();
+        for index in state.used() {
+            if !core::ptr::eq(scopes.lock_of(index), lock) {
+                continue;
+            }
+            if scopes.entry(index).is_awaited() {
+                scopes.commit(state);
+                return close_among_others(lock, label, frame, thread);
+            }
+            scopes.cell(index).store(0, Ordering::Release);
+            after = after.without(index);
+        }
+    }
+    scopes.commit(after);
 }
 
 #[inline(never)]

@@ -325,3 +325,20 @@ fn keep_linked(capture: &mut Capture, is_linked: impl Fn(&Unit) -> bool) {
     }
     capture.units = left;
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_record_of_a_released_hardened_program_is_read_whole() {
+        let golden = include_bytes!("../tests/golden/hardened-record-1.json");
+        let program = tempfile::NamedTempFile::new().expect("a file");
+        fs::copy("/bin/true", program.path()).expect("an ELF file");
+        assert!(!is_hardened(program.path()));
+        section::append(program.path(), &[(".atomfix.link", golden)]).expect("appended");
+        assert!(is_hardened(program.path()));
+        let read = record(program.path(), golden).expect("a record");
+        assert_eq!(serde_json::to_vec(&read).expect("JSON"), golden);
+    }
+}

@@ -12,7 +12,8 @@ use object::{Object, ObjectSection};
 pub(super) const CLANG_SECTION: &str = ".llvmbc";
 /// What the driver renames it to: of the same length, and unknown to other tools.
 pub(super) const BITCODE_SECTION: &str = ".atombc";
-const COMMAND_SECTION: &str = ".llvmcmd";
+/// Where clang puts its arguments.
+pub(super) const COMMAND_SECTION: &str = ".llvmcmd";
 
 const MAGIC: &[u8] = b"BC\xc0\xde";
 const ENTER_SUBBLOCK: u32 = 1;

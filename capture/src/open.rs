@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use model::program::{Gap, Uncovered};
 use object::{Object, ObjectSection};
 
-use super::record::{Giver, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
+use super::record::{Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
 use super::{CaptureError, bitcode, command, coverage, members, section};
 
 /// A program, taken apart.
@@ -81,7 +81,7 @@ pub(super) struct Piece {
 pub fn open(program: &Path) -> Result<Capture, CaptureError> {
     let content = fs::read(program).map_err(|source| CaptureError::Read { path: program.to_owned(), source })?;
     let file = parse(program, &content)?;
-    let data = |name: &str| file.section_by_name(name).and_then(|section| section.data().ok());
+    let data = |name: &str| file.section_by_name(name).or_else(|| file.section_by_name(&section::strippable(name)))?.data().ok();
     let text = data(LINK_SECTION).ok_or_else(|| CaptureError::NotRecorded { path: program.to_owned() })?;
     let record = record(program, text)?;
     if record.output == OutputKind::Shared {
@@ -116,6 +116,9 @@ pub fn open(program: &Path) -> Result<Capture, CaptureError> {
 pub fn is_hardened(file: &Path) -> bool {
     let Ok(content) = fs::read(file) else { return false };
     let Ok(parsed) = parse(file, &content) else { return false };
+    if parsed.section_by_name(HARDENED_SECTION).is_some() {
+        return true;
+    }
     let text = parsed.section_by_name(LINK_SECTION).and_then(|section| section.data().ok());
     text.and_then(|text| record(file, text).ok()).is_some_and(|record| record.hardened.is_some())
 }

@@ -4,6 +4,10 @@
 //! |---|---|
 //! | `.atomfix.link` | `LinkRecord` as JSON |
 //! | `.atomfix.objects` | the objects that the compiler deleted after the link, one after the other |
+//! | `.atomfix.hardened` | in a hardened program: the hash of its certificate |
+//!
+//! A hardened program is made to be shipped, so its record, objects, bitcode and compiler commands have `.debug` in front of their section
+//! names, and `strip` removes them with the debug information. Both forms are read.
 //!
 //! ```json
 //! {"version":1,"output":"executable","language":"c","folder":"/src","call":["a.o","-o","app"],
@@ -22,6 +26,8 @@ use serde::{Deserialize, Serialize};
 pub(super) const LINK_SECTION: &str = ".atomfix.link";
 /// The section with the objects that the compiler deleted.
 pub(super) const OBJECTS_SECTION: &str = ".atomfix.objects";
+/// The section that marks a hardened program, also after `strip`.
+pub(super) const HARDENED_SECTION: &str = ".atomfix.hardened";
 /// The version of the record that we write and read.
 pub(super) const RECORD_VERSION: u32 = 1;
 

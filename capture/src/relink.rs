@@ -20,8 +20,9 @@ use std::process::Command;
 use rayon::prelude::*;
 use tempfile::NamedTempFile;
 
+use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::open::{Capture, Part, Piece, Unit};
-use super::record::{Giver, Hardened, LINK_SECTION, OBJECTS_SECTION};
+use super::record::{Giver, HARDENED_SECTION, Hardened, LINK_SECTION, OBJECTS_SECTION};
 use super::toolchain::{self, Tool};
 use super::{CaptureError, command, link_arguments, members, section, version_script};
 
@@ -255,9 +256,11 @@ fn record(capture: &Capture, hardened: &Hardened, program: &Path) -> Result<(), 
             objects.extend_from_slice(&piece.content);
         }
     }
-    let mut sections: Vec<(&str, &[u8])> = vec![(LINK_SECTION, &text)];
+    let mut sections: Vec<(&str, &[u8])> =
+        vec![(LINK_SECTION, &text), (HARDENED_SECTION, hardened.certificate.as_deref().unwrap_or("-").as_bytes())];
     if !objects.is_empty() {
         sections.push((OBJECTS_SECTION, &objects));
     }
-    section::append(program, &sections).map_err(|source| CaptureError::Write { path: program.to_owned(), source })
+    let private = [LINK_SECTION, OBJECTS_SECTION, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION];
+    section::append_for_strip(program, &sections, &private).map_err(|source| CaptureError::Write { path: program.to_owned(), source })
 }

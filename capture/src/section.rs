@@ -28,9 +28,19 @@ pub(super) fn is_elf64(content: &[u8]) -> bool {
 
 /// Appends sections to the file. On an error the file is as it was.
 pub(super) fn append(path: &Path, sections: &[(&str, &[u8])]) -> io::Result<()> {
+    append_for_strip(path, sections, &[])
+}
+
+/// The name under which `strip` takes a section for debug information. DWARF tools claim only `.debug_`, and pass it by.
+pub(super) fn strippable(name: &str) -> String {
+    format!(".debug{name}")
+}
+
+/// As `append`; old and new sections that `private` names get their `strippable` names.
+pub(super) fn append_for_strip(path: &Path, sections: &[(&str, &[u8])], private: &[&str]) -> io::Result<()> {
     let content = std::fs::read(path)?;
-    let (tail, header) =
-        appended(&content, sections).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "its section headers are not sound"))?;
+    let (tail, header) = appended(&content, sections, private)
+        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "its section headers are not sound"))?;
     let file = OpenOptions::new().write(true).open(path)?;
     let end = content.len() as u64;
     let written = file.write_all_at(&tail, end).and_then(|()| file.write_all_at(&header, 0));
@@ -67,7 +77,7 @@ fn name_place(content: &[u8], name: &str) -> Option<usize> {
 }
 
 /// What to write at the end, and the new file header.
-fn appended(content: &[u8], sections: &[(&str, &[u8])]) -> Option<(Vec<u8>, Vec<u8>)> {
+fn appended(content: &[u8], sections: &[(&str, &[u8])], private: &[&str]) -> Option<(Vec<u8>, Vec<u8>)> {
     let mut header = is_elf64(content).then(|| content[..HEADER].to_vec())?;
     let (mut table, names_index) = old_table(content)?;
     let mut names = match names_index {
@@ -79,6 +89,13 @@ fn appended(content: &[u8], sections: &[(&str, &[u8])]) -> Option<(Vec<u8>, Vec<
         let at = place(content.len(), &mut tail, bytes);
         let name = push_name(&mut names, name)?;
         table.extend(entry(name, PROGBITS, at, bytes.len()));
+    }
+    for entry in table.chunks_exact_mut(ENTRY) {
+        let at = usize::try_from(u32::from_le_bytes(entry[..4].try_into().ok()?)).ok()?;
+        let old = names.get(at..)?.split(|&byte| byte == 0).next()?;
+        if let Some(name) = private.iter().find(|name| name.as_bytes() == old) {
+            entry[..4].copy_from_slice(&push_name(&mut names, &strippable(name))?.to_le_bytes());
+        }
     }
     let names_index = match names_index {
         Some(index) => index,

@@ -7,6 +7,7 @@
 
 mod bad_input;
 mod blocks;
+mod builds;
 mod compare;
 mod ends;
 mod libraries;

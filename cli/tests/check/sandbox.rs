@@ -45,6 +45,19 @@ pub(crate) struct Said {
     pub(crate) err: String,
 }
 
+impl Said {
+    /// Asserts the exit code, and that each of these texts was printed on either stream.
+    #[track_caller]
+    pub(crate) fn has(self, code: i32, texts: &[&str]) -> Self {
+        let all = format!("{}{}", self.out, self.err);
+        assert_eq!(self.code, code, "{all}");
+        for text in texts {
+            assert!(all.contains(text), "no `{text}` in:\n{all}");
+        }
+        self
+    }
+}
+
 impl Sandbox {
     /// An empty folder.
     pub(crate) fn new() -> Self {
@@ -69,6 +82,12 @@ impl Sandbox {
     /// Runs `atomfix`.
     pub(crate) fn atomfix(&self, arguments: &[&str]) -> Said {
         self.run(env!("CARGO_BIN_EXE_atomfix"), arguments)
+    }
+
+    /// Runs a shell script in which `atomfix` is a command. It ends at the first command that fails.
+    pub(crate) fn shell(&self, script: &str) -> Said {
+        let folder = Path::new(env!("CARGO_BIN_EXE_atomfix")).parent().expect("a folder");
+        self.run("sh", &["-ec", &format!("PATH='{}':$PATH\n{script}", folder.display())])
     }
 
     /// Runs another command.

@@ -58,6 +58,12 @@ impl std::error::Error for Failure {}
 
 impl From<CaptureError> for Failure {
     fn from(error: CaptureError) -> Self {
+        if let CaptureError::NotRecorded { path } = &error
+            && capture::is_hardened(path)
+        {
+            let what = format!("{}: a stripped hardened program, which no longer holds its link record", path.display());
+            return Self::usage(what, "name the unstripped file, or run `atomfix harden` again");
+        }
         let (what, next) = (error.to_string(), error.help());
         if error.is_toolchain() { Self::toolchain(what, next) } else { Self::usage(what, next) }
     }

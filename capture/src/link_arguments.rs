@@ -30,7 +30,7 @@ pub(super) struct Named {
 }
 
 /// Options of one letter whose value may be the next argument.
-const SHORT: &str = "oeLlmzhTuyYRAabcFfGI";
+const SHORT: &str = "oeLlmzhTuyYRAabcFfGIOP";
 /// Long options, with one dash or two, whose value may be the next argument.
 const LONG: &[&str] = &[
     "soname",
@@ -82,12 +82,12 @@ const LONG: &[&str] = &[
     "image-base",
     "symbol-ordering-file",
     "mri-script",
-    "undefined-version",
     "version-exports-section",
     "task-link",
     "hash-size",
-    "split-by-file",
-    "split-by-reloc",
+    "opt-remarks-filename",
+    "opt-remarks-format",
+    "opt-remarks-passes",
     "architecture",
 ];
 
@@ -271,6 +271,12 @@ mod tests {
         check("-oapp -rpath /lib --version-script v.map a.o", Some(OutputKind::Executable), "/w/app", &["a.o"]);
         check("-T script.ld -e start a.o", Some(OutputKind::Executable), "/w/a.out", &["a.o"]);
         check("-shared -soname libx.so -o libx.so a.o", Some(OutputKind::Shared), "/w/libx.so", &["a.o"]);
+        check(
+            "--undefined-version a.o --split-by-file b.o --split-by-reloc c.o -O 1",
+            Some(OutputKind::Executable),
+            "/w/a.out",
+            &["a.o", "b.o", "c.o"],
+        );
         check("-r a.o b.o -o c.o", None, "/w/c.o", &["a.o", "b.o"]);
         check("--start-group a.a b.a --end-group -o x", Some(OutputKind::Executable), "/w/x", &["a.a", "b.a"]);
     }

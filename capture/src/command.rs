@@ -88,7 +88,7 @@ pub(super) fn source_name(command: &[String]) -> Option<&str> {
 }
 
 /// The folder that the unit was compiled in, if it still exists.
-fn folder(command: &[String]) -> Option<&Path> {
+pub(super) fn folder(command: &[String]) -> Option<&Path> {
     command.iter().find_map(|argument| argument.strip_prefix("-fdebug-compilation-dir=")).map(Path::new).filter(|folder| folder.is_dir())
 }
 

@@ -11,7 +11,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use model::program::{Gap, Uncovered};
-use object::{Object, ObjectSection};
+use object::{Object, ObjectSection, ObjectSymbol};
 
 use super::record::{Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
 use super::{CaptureError, bitcode, command, coverage, members, section};
@@ -29,6 +29,32 @@ pub struct Capture {
     pub build: String,
     /// One for each input of the record.
     pub(super) parts: Vec<Part>,
+}
+
+impl Capture {
+    /// Whether linked code with bitcode refers to one of these external symbols.
+    #[must_use]
+    pub fn imports_any(&self, names: &[&str]) -> bool {
+        let linked = self.pieces().filter(|piece| !piece.units.is_empty());
+        linked
+            .filter_map(|piece| object::File::parse(&*piece.content).ok())
+            .any(|file| file.symbols().any(|symbol| symbol.is_undefined() && symbol.name().is_ok_and(|name| names.contains(&name))))
+    }
+
+    /// The folders that units were compiled in, to which their source paths are relative.
+    #[must_use]
+    pub fn source_folders(&self) -> BTreeSet<PathBuf> {
+        self.units.iter().filter_map(|unit| command::folder(&unit.command)).map(Path::to_owned).collect()
+    }
+
+    /// The user's objects and archive members.
+    pub(super) fn pieces(&self) -> impl Iterator<Item = &Piece> {
+        self.parts.iter().flat_map(|part| match part {
+            Part::Object(piece) => std::slice::from_ref(piece),
+            Part::Archive(pieces) => pieces,
+            Part::Whole | Part::As(_) => &[],
+        })
+    }
 }
 
 /// One module, as the front end made it.

@@ -12,7 +12,7 @@ use std::path::Path;
 use object::{Object, ObjectSection, ObjectSymbol};
 
 use super::CaptureError;
-use super::open::{Capture, Part};
+use super::open::Capture;
 
 const OPTIONS: [&str; 2] = ["--version-script", "-version-script"];
 
@@ -77,13 +77,8 @@ fn versions(content: &[u8], symbols: &BTreeSet<String>) -> Vec<u64> {
 
 /// What the user's own objects define for each other.
 fn own_symbols(capture: &Capture) -> BTreeSet<String> {
-    let pieces = capture.parts.iter().flat_map(|part| match part {
-        Part::Object(piece) => std::slice::from_ref(piece),
-        Part::Archive(pieces) => pieces,
-        Part::Whole | Part::As(_) => &[],
-    });
     // Members of archives may be anything; what is no object defines nothing.
-    pieces.filter_map(|piece| object::File::parse(&*piece.content).ok()).flat_map(|object| defined(&object)).collect()
+    capture.pieces().filter_map(|piece| object::File::parse(&*piece.content).ok()).flat_map(|object| defined(&object)).collect()
 }
 
 /// The symbols that an object defines for others.

@@ -243,7 +243,7 @@ fn a_program_that_waits_for_the_world_outside_is_named() {
     let source = "#include <netinet/in.h>
 #include <sys/socket.h>
 int main(void) {
-  struct sockaddr_in any = {.sin_family = AF_INET};
+  struct sockaddr_in any = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
   int s = socket(AF_INET, SOCK_STREAM, 0);
   if (s < 0 || bind(s, (struct sockaddr *)&any, sizeof any) || listen(s, 1)) return 1;
   return accept(s, 0, 0) < 0;
@@ -492,10 +492,6 @@ int main(void) {
 fn gdb_stops_at_the_critical_step_in_the_program_s_own_source() {
     let (sandbox, schedule) = checked();
     let said = sandbox.atomfix(&["replay", &schedule, "--gdb"]);
-    if said.code == 3 {
-        assert!(said.err.contains("gdb: not found"), "{}", said.err);
-        return;
-    }
     assert_eq!(said.code, 1, "{}{}", said.out, said.err);
     let text = sandbox.read(&schedule);
     let critical = text.lines().find_map(|line| line.strip_prefix("critical ")).expect("the critical step");

@@ -15,3 +15,56 @@ fn a_stripped_hardened_program_holds_no_bitcode_and_no_build_path() {
     sandbox.shell("atomfix check ./shipped").has(2, &["a stripped hardened program"]);
     sandbox.shell("atomfix harden ./app -o shipped").has(0, &[]);
 }
+
+#[test]
+fn sanitizer_builds_are_refused_by_name() {
+    let sandbox = Sandbox::new();
+    for (flag, name) in [("-fsanitize=address", "AddressSanitizer"), ("-fsanitize=thread", "ThreadSanitizer")] {
+        sandbox.compile("app.c", LOST_UPDATE, &[flag]);
+        for command in ["check", "profile"] {
+            sandbox.atomfix(&[command, "./app"]).has(2, &[name, flag]);
+        }
+    }
+    sandbox.compile("app.c", LOST_UPDATE, &["-fsanitize=undefined"]);
+    sandbox.shell("atomfix check ./app").has(1, &["failure: assert"]);
+}
+
+#[test]
+fn a_race_inside_a_library_or_plugin_leaves_the_search_incomplete() {
+    let sandbox = Sandbox::new();
+    sandbox.write("bump.c", "int n;\nvoid bump(void) { n++; }\n");
+    sandbox.shell("atomfix cc -shared -fPIC bump.c -o libbump.so; clang-22 -c bump.c").has(0, &[]);
+    let source = "#include <dlfcn.h>
+#include <pthread.h>
+void bump(void), (*call)(void);
+static void *work(void *p) { call(); return p; }
+int main(void) { pthread_t t; call = FIND; pthread_create(&t, 0, work, 0); work(0); pthread_join(t, 0); }
+";
+    for (flags, note) in [
+        (&[r#"-DFIND=dlsym(dlopen("./libbump.so", RTLD_NOW), "bump")"#][..], "can load libraries with dlopen"),
+        (&["-DFIND=bump", "./libbump.so"], "links uninstrumented code"),
+        (&["-DFIND=bump", "bump.o"], "links uninstrumented code"),
+    ] {
+        sandbox.compile("app.c", source, flags);
+        sandbox.shell("atomfix check ./app --require-complete").has(4, &[note]);
+    }
+}
+
+#[test]
+fn an_address_space_limit_is_named() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", LOST_UPDATE, &[]);
+    sandbox.shell("ulimit -v 16777216; atomfix check ./app").has(2, &["address space limit of 16384 MiB (`ulimit -v`)"]);
+}
+
+#[test]
+fn a_signal_during_the_build_is_not_blamed_on_the_compiler() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", LOST_UPDATE, &[]);
+    // As a signal to the process group would, this ends the compiler and reaches atomfix.
+    sandbox.shell(r"printf '#!/bin/sh\nkill -TERM $PPID $$\n' > clang; chmod +x clang").has(0, &[]);
+    for (command, code) in [("check", 130), ("profile", 2)] {
+        let said = sandbox.shell(&format!("ATOMFIX_LLVM_BIN=$PWD atomfix {command} ./app")).has(code, &["interrupted"]);
+        assert!(!said.err.contains("clang"), "{}", said.err);
+    }
+}

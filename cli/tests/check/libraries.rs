@@ -138,7 +138,7 @@ int main(void) {
         let named = said.out.contains("note: `add` of libadd.so has no hooks and is handed memory that threads share")
             && said.out.contains(": app.c:9:3");
         assert_eq!(named, is_named, "{call}: {}", said.out);
-        assert_eq!(said.out.contains("of what is seen"), is_named, "{call}: {}", said.out);
+        assert!(said.out.contains("of what is seen"), "{call}: {}", said.out);
     }
 }
 

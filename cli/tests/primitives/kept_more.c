@@ -7,8 +7,6 @@
 // case option: 1 | 2
 // covers option: what is seen
 // case errors: 0 | 1
-// case library: 0 | 1
-// case symbol: 0 | 1
 // case end: ab | ba
 // case heap: done
 // covers heap: what is seen
@@ -60,8 +58,6 @@ static void *work(void *unused) {
   if (like("environ")) setenv("NOBODY_SETS_IT", "1", 1);
   if (like("option")) getopt(2, (char *[]){"app", "-x", 0}, "x");
   if (like("errors")) dup2(open("/dev/null", 1), 2), error(0, 0, "it");
-  if (like("library")) dlopen("libutil.so.1", RTLD_NOW);
-  if (like("symbol")) dlopen("libcrypt.so.1", RTLD_NOW | RTLD_GLOBAL);
   if (like("end")) atexit(a);
   if (like("heap")) free(malloc(10));
   if (like("domain")) textdomain("own");
@@ -96,8 +92,6 @@ int main(int count, char **arguments) {
     for (char **at = environ; *at; at++) seen |= !strncmp(*at, "NOBODY", 6);
   if (like("option")) seen = optind;
   if (like("errors")) seen = error_message_count;
-  if (like("library")) seen = dlopen("libutil.so.1", RTLD_NOW | RTLD_NOLOAD) != 0;
-  if (like("symbol")) seen = dlsym(RTLD_DEFAULT, "crypt_r") != 0;
   if (like("end")) atexit(b);
   if (like("heap")) mallinfo2();
   if (like("domain")) seen = !strcmp(textdomain(0), "own");

@@ -4,6 +4,7 @@ pub(crate) mod extracted;
 pub(crate) mod gated;
 pub(crate) mod recorded;
 pub(crate) mod runtime;
+mod sanitizers;
 pub(crate) mod sources;
 pub(crate) mod units;
 pub(crate) mod variant;

@@ -40,6 +40,7 @@ pub(crate) struct Built {
 
 /// Builds it at `out`, whole or not at all.
 pub(crate) fn build(capture: &Capture, variant: Variant<'_>, out: &Path) -> Result<Built, Failure> {
+    super::sanitizers::refuse_conflict(capture, variant.runtime)?;
     let (transformed, table) = units::transform(capture, variant.plan, variant.hooks)?;
     let refused = transformed.iter().flat_map(|unit| &unit.refused);
     let refused = refused.map(|(what, why)| Uncovered { what: what.clone(), why: why.clone(), gap: Gap::Function });

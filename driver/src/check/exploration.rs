@@ -14,6 +14,7 @@ use model::plan::{Action, Operation};
 use model::report::{CheckResult, Coverage, Failure as Reported, FailureKind};
 use model::schedule::{Schedule, ScheduleFailure, ScheduleStep};
 use model::wire;
+use rustix::process::{Resource, getrlimit};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -53,6 +54,10 @@ pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure>
     match &explored.ending {
         Ending::Ended => Ok(explored),
         Ending::Died(_) | Ending::Stuck if !explored.found.failures.is_empty() || explored.timed_out => Ok(explored),
+        Ending::NeverBegan(_) | Ending::Died(_) | Ending::Broken(_) if let Some(bytes) = getrlimit(Resource::As).current => {
+            let what = format!("{name}: exploration failed under an address space limit of {} MiB (`ulimit -v`)", bytes >> 20);
+            Err(Failure::usage(what, "lift it with `ulimit -v unlimited`: `check` reserves up to terabytes, but touches little of them"))
+        }
         Ending::NeverBegan(status) => {
             let what = format!("{name}: it ended before main, with {status}");
             Err(Failure::usage(what, "see whether it runs at all; a statically linked program cannot be explored"))
@@ -111,7 +116,8 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
     let covered = explored.found.coverage.filter(|_| !explored.found.failures.iter().any(is_hung));
     let coverage = covered.unwrap_or(Coverage::Partial(counts.schedules));
     let seconds = explored.time.as_secs_f64();
-    let is_out_of_sight = OUT_OF_SIGHT.iter().any(|note| explored.notes & note.bit() != 0);
+    let blind_spots = blind_spots(task, explored);
+    let is_out_of_sight = !blind_spots.is_empty() || OUT_OF_SIGHT.iter().any(|note| explored.notes & note.bit() != 0);
     let result = CheckResult {
         program: task.subject.name(task.gated.build).display().to_string(),
         build: task.gated.build,
@@ -130,9 +136,21 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         outcomes: explored.found.outcomes.clone(),
         reads_from: explored.found.reads_from,
         interleaved: explored.found.interleaved.iter().map(|found| kept::sentence(found, sources)).collect(),
-        notes: notes(explored, task, sources),
+        notes: [blind_spots, notes(explored, task, sources)].concat(),
     };
     Ok(Concluded { result, stored })
+}
+
+/// Reasons why a search is not complete that the engine cannot notice: a call without pointer arguments shows it nothing of a library's state.
+fn blind_spots(task: &Task<'_>, explored: &Explored) -> Vec<String> {
+    let (capture, mut notes) = (&task.subject.capture, Vec::new());
+    if explored.threads > 1 && !capture.uncovered.is_empty() {
+        notes.push("the program links uninstrumented code; interleavings inside it are not explored".to_owned());
+    }
+    if explored.threads > 1 && capture.imports_any(&["dlopen", "dlmopen"]) {
+        notes.push("the program can load libraries with dlopen; interleavings inside them are not explored".to_owned());
+    }
+    notes
 }
 
 /// What passing runs taught of pairs of accesses; nothing when there is no profile of this program.

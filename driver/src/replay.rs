@@ -131,10 +131,24 @@ fn stale(options: &Options, program: &Path, how: &str) -> Failure {
 }
 
 fn read(path: &Path) -> Result<Schedule, Failure> {
-    let bytes = input::read(path)
-        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix check` stores schedules of failures"))?;
-    let text = String::from_utf8(bytes).map_err(|_| damaged(path, "not a schedule of atomfix: it is no text"))?;
-    schedule::parse(&text).map_err(|error| damaged(path, &error.to_string()))
+    const MOST_MEBIBYTES: u64 = 64;
+    const MOST_STEPS: u64 = 2_000_000;
+    let text = input::read_text(path, MOST_MEBIBYTES)
+        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "name a schedule file that `atomfix check` wrote"))?;
+    // Blanks at the end of an argument or message may be part of it; the checksum tells which reading is right.
+    let parse = |tidy: fn(&str) -> &str| {
+        let lines = text.lines().filter(|line| !line.trim().is_empty());
+        schedule::parse(
+            &lines
+                .map(|line| if tidy(line) == "argument" { "argument \n".to_owned() } else { format!("{}\n", tidy(line)) })
+                .collect::<String>(),
+        )
+    };
+    let schedule = parse(|line| line).or_else(|_| parse(str::trim)).map_err(|error| damaged(path, &error.to_string()))?;
+    if schedule.len() > MOST_STEPS {
+        return Err(damaged(path, &format!("it has more than the limit of {MOST_STEPS} steps")));
+    }
+    Ok(schedule)
 }
 
 fn damaged(path: &Path, why: &str) -> Failure {

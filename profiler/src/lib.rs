@@ -8,6 +8,7 @@
 //! `cli`), and what a profile means (`inference`).
 
 pub mod collect;
+mod difference;
 pub mod error;
 pub mod perturb;
 pub mod run;

@@ -102,7 +102,7 @@ impl fmt::Display for Ending {
 pub struct Finished {
     /// How it ended.
     pub ending: Ending,
-    /// The end of what it wrote to standard error.
+    /// The end of what it wrote to standard error, or how its output differs from the expected one.
     pub complaint: String,
 }
 
@@ -133,6 +133,7 @@ pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
         if let (Ending::Passed, Some(expected)) = (ending, expected) {
             let found = fs::read(&out).map_err(ProfileError::read(&out))?;
             finished.ending = compare(&found, expected);
+            finished.complaint = crate::difference::describe(&found, expected).unwrap_or(finished.complaint);
         }
         // Both lie in a folder that is removed as a whole.
         let _ = fs::remove_file(&out);

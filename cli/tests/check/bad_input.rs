@@ -531,7 +531,7 @@ fn wrong_options_are_refused() {
     let said = sandbox.atomfix(&["replay", &schedule, "--step-timeout", "0"]);
     assert_eq!(said.code, 2, "{}{}", said.out, said.err);
     refused(&sandbox.atomfix(&["replay", "/dev/zero"]), "/dev/zero: it is a device, not a file");
-    refused(&sandbox.atomfix(&["replay", "app"]), "app: not a schedule of atomfix: it is no text");
+    refused(&sandbox.atomfix(&["replay", "app"]), "app: it is not UTF-8 text");
     refused(&sandbox.atomfix(&["check", "/"]), "/: it is no program");
 }
 

@@ -10,6 +10,7 @@ mod blocks;
 mod builds;
 mod compare;
 mod ends;
+mod files;
 mod libraries;
 mod litmus;
 mod memory;

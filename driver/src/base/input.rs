@@ -3,12 +3,33 @@
 //! A device is refused: some have no end, and reading them would take all memory.
 
 use std::fs;
-use std::io;
+use std::io::{self, Read};
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
 /// The whole content of a file, or of a pipe.
 pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
+    refuse_endless(path)?;
+    fs::read(path)
+}
+
+/// A text file of at most `mebibytes`, without a byte order mark and with `\n` for every line end.
+pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
+    refuse_endless(path)?;
+    let (file, limit, mut bytes) = (fs::File::open(path)?, mebibytes << 20, Vec::new());
+    // A pipe has no length to ask for.
+    if file.metadata()?.len() > limit || file.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit {
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than the limit of {mebibytes} MiB")));
+    }
+    let why = match bytes[..] {
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => "it is UTF-16 text; save it as UTF-8",
+        _ => "it is not UTF-8 text",
+    };
+    let text = String::from_utf8(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, why))?;
+    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"))
+}
+
+fn refuse_endless(path: &Path) -> io::Result<()> {
     let kind = fs::metadata(path)?.file_type();
     if kind.is_dir() {
         return Err(io::Error::new(io::ErrorKind::IsADirectory, "it is a folder, not a file"));
@@ -16,7 +37,7 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
     if kind.is_char_device() || kind.is_block_device() {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is a device, not a file"));
     }
-    fs::read(path)
+    Ok(())
 }
 
 /// What helps who cannot write a file into its folder.

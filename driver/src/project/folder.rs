@@ -183,7 +183,8 @@ pub(crate) fn plan_text(plan: &Plan) -> String {
 
 /// Reads a plan that people may have edited, with its text.
 pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Plan, String), Failure> {
-    let text = fs::read_to_string(path)
+    const MOST_MEBIBYTES: u64 = 256;
+    let text = crate::base::input::read_text(path, MOST_MEBIBYTES)
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))?;
     Ok((parse_plan(&text, &path.display().to_string(), build)?, text))
 }

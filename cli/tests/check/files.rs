@@ -1,0 +1,95 @@
+//! Our files as editors save them, too large, and damaged at random.
+
+use std::fs;
+
+use model::wire::{self, Kind};
+use object::{Object, ObjectSection};
+use proptest::prelude::*;
+use proptest::sample::Index;
+use proptest::test_runner::{Config, RngSeed, TestRunner};
+
+use crate::sandbox::{LOST_UPDATE, Sandbox};
+
+const SCHEDULE: &str = "app.atomfix/schedules/original-1-assert.schedule";
+const PLAN: &str = "app.atomfix/plan.toml";
+
+/// A program with a plan, a checkpoint and a failing schedule.
+fn project() -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", LOST_UPDATE, &[]);
+    sandbox.shell("atomfix profile ./app --runs 5; atomfix infer ./app; atomfix check ./app --checkpoint saved -- ''").has(1, &[]);
+    sandbox
+}
+
+#[test]
+fn schedules_and_plans_are_read_as_editors_save_them() {
+    let sandbox = project();
+    let edits: [fn(&str) -> String; 4] = [
+        |text| format!("\u{feff}{}", text.replace('\n', "\r\n")),
+        |text| text.replace('\n', " \t\n"),
+        |text| text.replace(" \n", "\n").trim_end().to_owned(),
+        |text| format!("\n{text}\n\n"),
+    ];
+    for edit in edits {
+        sandbox.write("schedule", edit(&sandbox.read(SCHEDULE)));
+        sandbox.write("plan", edit(&sandbox.read(PLAN)));
+        sandbox.shell("atomfix harden ./app --plan plan -o hard; atomfix replay schedule").has(1, &["the same failure as recorded"]);
+    }
+    sandbox.shell("atomfix check ./app -- 'blank '").has(1, &[]);
+    sandbox.atomfix(&["replay", SCHEDULE]).has(1, &["the same failure as recorded"]);
+}
+
+#[test]
+fn oversized_schedules_and_plans_are_refused() {
+    let sandbox = project();
+    sandbox.shell("truncate -s 1G huge; atomfix replay huge").has(2, &["huge: it is larger than the limit of 64 MiB"]);
+    sandbox.shell("atomfix harden ./app --plan huge -o hard").has(2, &["huge: it is larger than the limit of 256 MiB"]);
+    let mut schedule = model::schedule::parse(&sandbox.read(SCHEDULE)).expect("a schedule");
+    schedule.runs[0].count = u32::MAX;
+    sandbox.write("long", schedule.to_string());
+    sandbox.shell("atomfix replay long").has(2, &["more than the limit of 2000000 steps"]);
+}
+
+/// The reader accepts the sample, rejects some damaged copies of it, and panics on none.
+fn survives_damage(sample: &[u8], accepts: impl Fn(&[u8]) -> bool) {
+    assert!(accepts(sample));
+    let rejected = std::cell::Cell::new(false);
+    let damage = prop::collection::vec((any::<Index>(), prop_oneof![any::<u8>(), b'0'..=b'9']), 1..4);
+    let mut runner = TestRunner::new(Config { cases: 500, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() });
+    let result = runner.run(&(damage, prop::option::weighted(0.2, any::<Index>())), |(changes, end)| {
+        let mut bytes = sample.to_vec();
+        for (at, byte) in changes {
+            *at.get_mut(&mut bytes) = byte;
+        }
+        bytes.truncate(end.map_or(sample.len(), |end| end.index(sample.len())));
+        rejected.set(!accepts(&bytes) || rejected.get());
+        Ok(())
+    });
+    result.expect("no panic");
+    assert!(rejected.get());
+}
+
+#[test]
+fn readers_survive_random_damage() {
+    let sandbox = project();
+    let read = |name| fs::read(sandbox.path(name)).expect("a file");
+    survives_damage(&read(SCHEDULE), |bytes| model::schedule::parse(&String::from_utf8_lossy(bytes)).is_ok());
+    survives_damage(&read(PLAN), |bytes| toml::from_slice::<model::repair::Repair>(bytes).is_ok());
+
+    // Framed anew, or the checksum would keep all damage from the reader behind it.
+    let saved = read("saved");
+    let kind = Kind { tag: saved[8..12].try_into().expect("a tag"), version: saved[12].into() };
+    let body = wire::unframe(kind, &saved).expect("a frame");
+    survives_damage(body, |bytes| explorer::parts::file::from_bytes(&wire::frame(kind, bytes)).is_ok());
+
+    let program = read("app");
+    let file = object::File::parse(&*program).expect("an ELF file");
+    let range = |name| file.section_by_name(name).and_then(|section| section.file_range()).expect("a section");
+    for (start, length) in [range(".atomfix.link"), (0, program.len() as u64)] {
+        let [start, end] = [start, start + length].map(|at| usize::try_from(at).expect("an offset"));
+        survives_damage(&program[start..end], |bytes| {
+            sandbox.write("damaged", [&program[..start], bytes, &program[end..]].concat());
+            capture::open(&sandbox.path("damaged")).is_ok()
+        });
+    }
+}

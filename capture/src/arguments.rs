@@ -55,7 +55,7 @@ pub(super) enum Linker {
 }
 
 const EMBED: [&str; 4] = ["-Xclang", "-fembed-bitcode=all", "-Xclang", "-disable-O0-optnone"];
-const LTO_NOTE: &str = "-flto is left out: objects are compiled to native code, and carry their bitcode beside it";
+const LTO_NOTE: &str = "-flto is ignored: objects are compiled to native code, and carry their bitcode beside it";
 
 /// Options whose value is the next argument, so that it is not taken for an option itself.
 const VALUED: &[&str] = &[

@@ -126,7 +126,7 @@ impl CaptureError {
             Self::DamagedInput { .. } => "compile it again, and link the program again".to_owned(),
             Self::ToolMissing { .. } => "`atomfix doctor` says how to install it".to_owned(),
             Self::ToolStart { .. } => "`atomfix doctor` checks the toolchain".to_owned(),
-            Self::ToolFailed { .. } => "`atomfix doctor` checks the toolchain; if all is well there, please report this".to_owned(),
+            Self::ToolFailed { .. } => "`atomfix doctor` checks the toolchain; if it finds no problem, please report this".to_owned(),
         }
     }
 }

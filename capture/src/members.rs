@@ -18,16 +18,16 @@ pub(super) struct Member {
 
 /// The members of an archive in their order; or what is wrong with it.
 pub(super) fn read(path: &Path, archive: &[u8]) -> Result<Vec<Member>, String> {
-    let file = ArchiveFile::parse(archive).map_err(|error| format!("not a sound archive: {error}"))?;
+    let file = ArchiveFile::parse(archive).map_err(|error| format!("not a valid archive: {error}"))?;
     let folder = path.parent().unwrap_or(Path::new("/"));
     let mut members = Vec::new();
     for member in file.members() {
-        let member = member.map_err(|error| format!("not a sound archive: {error}"))?;
+        let member = member.map_err(|error| format!("not a valid archive: {error}"))?;
         let content = if member.is_thin() {
             let path = folder.join(OsStr::from_bytes(member.name()));
             fs::read(&path).map_err(|error| format!("its member {}: {error}", path.display()))?
         } else {
-            member.data(archive).map_err(|error| format!("not a sound archive: {error}"))?.to_vec()
+            member.data(archive).map_err(|error| format!("not a valid archive: {error}"))?.to_vec()
         };
         members.push(Member { name: String::from_utf8_lossy(member.name()).into_owned(), content });
     }

@@ -40,7 +40,7 @@ pub(super) fn strippable(name: &str) -> String {
 pub(super) fn append_for_strip(path: &Path, sections: &[(&str, &[u8])], private: &[&str]) -> io::Result<()> {
     let content = std::fs::read(path)?;
     let (tail, header) = appended(&content, sections, private)
-        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "its section headers are not sound"))?;
+        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "its section headers are invalid"))?;
     let file = OpenOptions::new().write(true).open(path)?;
     let end = content.len() as u64;
     let written = file.write_all_at(&tail, end).and_then(|()| file.write_all_at(&header, 0));

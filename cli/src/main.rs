@@ -21,7 +21,7 @@ fn main() -> ExitCode {
     match commands::run() {
         Ok(code) => code,
         Err(error) => {
-            eprintln!("atomfix: {error:#}");
+            eprintln!("atomfix: {}", render::paths::relative(&format!("{error:#}")));
             let exit = error.downcast_ref::<Failure>().map_or(Exit::Internal, |failure| failure.cause.into());
             if exit == Exit::Internal {
                 eprintln!("  help: this is a bug in atomfix; please report it with the command line");

@@ -32,6 +32,7 @@ pub mod replay;
 pub use base::error::{Cause, Failure};
 pub use base::event::{Event, Observer};
 pub use base::wording;
+pub use build::source_files::SourceFiles;
 pub use build::units::{PASSES, passes};
 pub use check::check;
 pub use harden::harden;

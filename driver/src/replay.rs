@@ -20,6 +20,7 @@ use crate::base::event::Observer;
 use crate::base::input;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
+use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 
@@ -50,6 +51,10 @@ pub struct Replayed {
     pub age: Age,
     /// The steps with their source positions, one column for each thread.
     pub timeline: String,
+    /// The number of the critical step, if it is known.
+    pub critical: Option<u64>,
+    /// The program's source files.
+    pub files: SourceFiles,
     /// The instrumented program that ran.
     pub process: Process,
     /// The setup that repeats the execution under a debugger (`explorer::target::process::debug`) and stops at the critical step.
@@ -115,11 +120,14 @@ pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Fai
         let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));
         return Err(stale(options, &program, &where_to));
     }
-    let stop = schedule.failure.as_ref().and_then(|failure| failure.critical).unwrap_or(schedule.len()).max(1);
+    let critical = schedule.failure.as_ref().and_then(|failure| failure.critical);
+    let stop = critical.unwrap_or(schedule.len()).max(1);
     Ok(Replayed {
         verdict: judge(&schedule, &explored, &sources, age),
         age,
-        timeline: timeline(&schedule, &sources),
+        timeline: timeline(&Schedule { failure: None, ..schedule }, &sources),
+        critical,
+        files: SourceFiles::of(&subject.project.program, &subject.capture),
         process: subject.process(&gated, &program_arguments),
         debug: Setup { debug: Some(Debug { stop, habits: explored.habits, threads: explored.threads }), ..setup },
     })
@@ -157,7 +165,7 @@ fn damaged(path: &Path, why: &str) -> Failure {
 
 fn setup(schedule: &Schedule, path: &Path) -> Result<Setup, Failure> {
     let steps: Option<Vec<TakenStep>> = schedule.steps().map(exploration::from_schedule).collect();
-    let steps = steps.ok_or_else(|| damaged(path, "a step names an object that is none of an access"))?;
+    let steps = steps.ok_or_else(|| damaged(path, "a step has an invalid access number"))?;
     let strategy = Config { name: Name::DepthFirst, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
     // Of a wait with a time limit, it is chosen whether it ends by that or without a cause.
     let is_for_nothing = |step: &TakenStep| {

@@ -11,9 +11,10 @@ use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
 
+use crate::options;
+use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
-use crate::{options, render};
 
 const EXAMPLES: &str = "Examples:
   atomfix check ./app --timeout 60 -- input.txt   Search for failures for up to a minute
@@ -103,7 +104,7 @@ pub(crate) struct Arguments {
 }
 
 /// Runs the command.
-pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let options = Options {
         program: arguments.program,
         arguments: arguments.arguments,
@@ -131,7 +132,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     };
     interruption::catch()?;
     let checked = progress::shown(|observer| driver::check(&options, observer))?;
-    render::check::show(&options, &checked);
+    render::check::show(&options, &checked, detail);
     if interruption::requested() {
         let schedules = checked.builds.iter().map(|build| build.result.schedules).sum();
         eprintln!("atomfix: {}", interruption::told(options.checkpoint.as_deref(), schedules));

@@ -3,19 +3,24 @@
 //! A tool is well if it runs and is of version 22; the compilers, if a program that they make runs. What only makes
 //! exploration slower when it is missing (FSGSBASE, system call user dispatch) is told, but is no fault.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use capture::toolchain::{self, Tool};
 use driver::Failure;
+use driver::wording::counted;
 
+use crate::render::Detail;
+use crate::render::paths::relative;
 use crate::terminal::exit::Exit;
 
 /// The command line of `doctor`.
 #[derive(clap::Args)]
+#[command(after_help = "Examples:\n  atomfix doctor -v\n  atomfix doctor ./app.hard")]
 pub(crate) struct Arguments {
-    /// Tell about this program as well: whether it is hardened, from what, with which certificate
+    /// Also show whether this program is hardened, from which build, and with which certificate
     program: Option<PathBuf>,
 }
 
@@ -34,7 +39,7 @@ const C_PROGRAM: (&str, &str, &str) = ("program.c", "#include <pthread.h>\nint m
 const CXX_PROGRAM: (&str, &str, &str) = ("program.cpp", "#include <mutex>\nint main() { std::mutex m; m.lock(); return 0; }\n", "g++");
 
 /// Runs the command.
-pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(arguments: &Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let mut findings: Vec<(String, Finding)> =
         TOOLS.iter().map(|&tool| (format!("{}-{}", tool.name(), toolchain::VERSION), version(tool))).collect();
     findings.push((driver::PASSES.to_owned(), has_passes()));
@@ -43,33 +48,28 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     findings.push(("make".to_owned(), runs("make", "make")));
     findings.push(("FSGSBASE".to_owned(), fsgsbase()));
     findings.push(("user dispatch".to_owned(), user_dispatch()));
-    if let Some(program) = &arguments.program {
-        findings.push((program.display().to_string(), about(program)?));
+    let program = arguments.program.as_deref().map(about).transpose()?;
+    let fixes: Vec<&String> =
+        findings.iter().filter_map(|(_, finding)| if let Finding::Bad { mend, .. } = finding { Some(mend) } else { None }).collect();
+    match fixes.len() {
+        0 => println!("the toolchain is ready"),
+        count => println!("the toolchain is not ready: {}", counted(count, "problem")),
     }
-    let mut exit = Exit::Clean;
-    let mut mends: Vec<String> = Vec::new();
-    for (name, finding) in findings {
+    for (name, finding) in &findings {
         match finding {
-            Finding::Good(detail) => println!("ok       {name}: {detail}"),
-            Finding::Note(detail) => println!("note     {name}: {detail}"),
-            Finding::Bad { why, mend } => {
-                println!("MISSING  {name}: {why}\n           mend: {mend}");
-                exit = Exit::Toolchain;
-                if !mends.contains(&mend) {
-                    mends.push(mend);
-                }
-            }
+            Finding::Good(found) if detail == Detail::Full => println!("ok       {name}: {found}"),
+            Finding::Good(_) => {}
+            Finding::Note(note) => println!("note     {name}: {note}"),
+            Finding::Bad { why, .. } => println!("MISSING  {name}: {why}"),
         }
     }
-    if exit == Exit::Clean {
-        println!("all is well");
-    } else {
-        println!("\nto mend everything:");
-        for mend in mends {
-            println!("  {mend}");
-        }
+    for fix in BTreeSet::from_iter(&fixes) {
+        println!("  help: {fix}");
     }
-    Ok(exit.into())
+    if let Some(program) = program {
+        println!("{}", relative(&program));
+    }
+    Ok(if fixes.is_empty() { Exit::Clean } else { Exit::Toolchain }.into())
 }
 
 fn install(packages: &str) -> String {
@@ -77,13 +77,13 @@ fn install(packages: &str) -> String {
 }
 
 /// What a program's link record says of it.
-fn about(program: &Path) -> Result<Finding, Failure> {
+fn about(program: &Path) -> Result<String, Failure> {
     let capture = capture::open(program).map_err(Failure::from)?;
     let Some(hardened) = &capture.record.hardened else {
-        return Ok(Finding::Good(format!("built by atomfix, {} units, not hardened", capture.units.len())));
+        return Ok(format!("{}: built by atomfix, {}, not hardened", program.display(), counted(capture.units.len(), "unit")));
     };
     let certificate = hardened.certificate.as_ref().map_or_else(|| "no certificate".to_owned(), |hash| format!("certificate {hash}"));
-    Ok(Finding::Good(format!("hardened from {}, build {}, {certificate}", hardened.original.display(), hardened.original_hash)))
+    Ok(format!("{}: hardened from {}, build {}, {certificate}", program.display(), hardened.original.display(), hardened.original_hash))
 }
 
 /// Whether a tool runs and is of the right version.

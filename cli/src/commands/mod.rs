@@ -18,7 +18,7 @@ use crate::render::Detail;
 use crate::terminal::exit::Exit;
 
 #[derive(Parser)]
-#[command(name = "atomfix", version, about, long_about = LONG, after_help = EXIT_CODES, disable_help_subcommand = true)]
+#[command(name = "atomfix", version, about, long_about = LONG, after_help = EPILOG, max_term_width = 100, disable_help_subcommand = true)]
 struct CommandLine {
     #[command(subcommand)]
     command: Command,
@@ -27,38 +27,43 @@ struct CommandLine {
     verbose: bool,
 }
 
-const LONG: &str = "Makes multithreaded C and C++ programs resistant to Heisenbugs: learns from passing runs which accesses to shared state are never \
-interleaved, injects deadlock-free locks that keep it so, and explores thread schedules to confirm that the failures are gone.";
+const LONG: &str = "Suppresses atomicity violations in multithreaded C and C++ programs. atomfix learns from test runs which pairs of accesses are \
+atomic, injects locks that enforce them, and explores thread schedules to check the result.";
 
-const EXIT_CODES: &str = "Exit codes:
-   0  done, nothing found
-   1  check or replay: a failure in the build that was named
-   2  wrong usage or input (also: every profiling run failed)
-   3  the toolchain is missing or failed; `atomfix doctor` says more
-   4  check --require-complete: nothing found, but the budget ran out
- 130  check: interrupted, and nothing found until then
-  70  a bug in atomfix
-cc and c++ return the compiler's own exit code.";
+const EPILOG: &str = "Example:
+  atomfix cc -g -O2 -pthread main.c -o app
+  atomfix profile ./app
+  atomfix harden ./app -o app.hard
+  atomfix check ./app.hard --timeout 60
+
+Exit codes (cc and c++ return the compiler's):
+    0  success; no failure found
+    1  check, replay: the named build fails
+    2  wrong usage or input, or every profiling run failed
+    3  a tool is missing or failed; run `atomfix doctor`
+    4  check --require-complete: no failure found, but the search was incomplete
+   70  a bug in atomfix
+  130  check: interrupted before any failure was found";
 
 #[derive(Subcommand)]
 enum Command {
-    /// Check the toolchain, and say how to mend what is missing
+    /// Check the toolchain, and say how to install what is missing
     Doctor(doctor::Arguments),
-    /// Compile C as clang does, keeping what atomfix needs in the objects
+    /// Compile C like clang, and embed bitcode for the other commands
     #[command(disable_help_flag = true)]
     Cc(cc::Arguments),
-    /// Compile C++ as clang++ does, keeping what atomfix needs in the objects
+    /// Compile C++ like clang++, and embed bitcode for the other commands
     #[command(name = "c++", disable_help_flag = true)]
     Cxx(cc::Arguments),
-    /// Run passing tests and learn which accesses are never interleaved
+    /// Run the program and learn which pairs of accesses are atomic
     Profile(profile::Arguments),
-    /// Infer the locks that a profile asks for, and write the plan
+    /// Infer locks from the profile, and write them to an editable plan
     Infer(infer::Arguments),
     /// Build the program with the plan's locks in it
     Harden(harden::Arguments),
-    /// Explore thread schedules, and compare a hardened build with its original
+    /// Search thread schedules for failures; compare a hardened build with its original
     Check(check::Arguments),
-    /// Run one schedule again
+    /// Reproduce a failure from its schedule file
     Replay(replay::Arguments),
 }
 
@@ -76,14 +81,14 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
     };
     let detail = if line.verbose { Detail::Full } else { Detail::Brief };
     match line.command {
-        Command::Doctor(arguments) => doctor::run(&arguments),
+        Command::Doctor(arguments) => doctor::run(&arguments, detail),
         Command::Cc(_) | Command::Cxx(_) => {
             Err(driver::Failure::usage("`cc` and `c++` must be the first argument", "put compiler options after them").into())
         }
         Command::Profile(arguments) => profile::run(arguments, detail),
         Command::Infer(arguments) => infer::run(arguments, detail),
         Command::Harden(arguments) => harden::run(arguments, detail),
-        Command::Check(arguments) => check::run(arguments),
-        Command::Replay(arguments) => replay::run(arguments),
+        Command::Check(arguments) => check::run(arguments, detail),
+        Command::Replay(arguments) => replay::run(arguments, detail),
     }
 }

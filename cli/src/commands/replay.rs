@@ -7,9 +7,10 @@ use std::time::Duration;
 use driver::Failure;
 use driver::replay::{Options, Verdict};
 
+use crate::options;
+use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{debugger, progress};
-use crate::{options, render};
 
 const EXAMPLES: &str = "Examples:
   atomfix replay app.atomfix/schedules/original-1-assert.schedule
@@ -33,15 +34,15 @@ pub(crate) struct Arguments {
 }
 
 /// Runs the command.
-pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let options = Options { schedule: arguments.schedule, program: arguments.program, step_timeout: arguments.step_timeout };
     let replayed = progress::shown(|observer| driver::replay(&options, observer))?;
-    render::replay::show(&replayed);
+    render::replay::show(&replayed, detail);
     let nondeterministic = |what| Failure::usage(what, "it depends on something besides the schedule: time, input, addresses").into();
     let exit = match replayed.verdict {
         Verdict::Reproduced(_) | Verdict::Different(_) => Exit::Found,
         Verdict::Passed | Verdict::Fixed => Exit::Clean,
-        Verdict::NotReproduced => return Err(nondeterministic("the schedule was followed, but the failure did not come again")),
+        Verdict::NotReproduced => return Err(nondeterministic("the schedule was followed, but the failure did not recur")),
         Verdict::Diverged(_) => return Err(nondeterministic("the program did not follow the schedule")),
     };
     if arguments.gdb {

@@ -1,111 +1,128 @@
-//! The output of `atomfix check`.
+//! The output of `atomfix check`: the verdict, what was searched, the failures, and notes.
 
-use driver::check::{Checked, CheckedBuild, Critical, Options};
-use driver::wording::{about, counted, pasted};
-use explorer::compare;
-use explorer::target::found::ENDS;
-use explorer::target::watch::Ending;
-use model::report::{Estimate, FailureKind};
+use driver::check::{Checked, CheckedBuild, Options};
+use driver::wording::{about, counted, readable};
+use explorer::compare::{self, Fate};
+use model::report::{CheckResult, Coverage, Estimate};
 
-/// Prints the result of each build, and their comparison.
-pub(crate) fn show(options: &Options, checked: &Checked) {
-    for build in &checked.builds {
-        show_build(options, build);
-    }
-    if let [before, after] = &checked.builds[..] {
-        print!("\n{}", compare::table(&before.result, &after.result));
+use super::paths::relative;
+use super::{Detail, failure};
+
+/// Failures of each build in the brief form. Only the named build's first is explained at length.
+const FAILURES_SHOWN: usize = 4;
+/// Notes of each build in the brief form.
+const NOTES_SHOWN: usize = 6;
+
+/// Prints the named build, and then how it compares with the other one.
+pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
+    let Some((named, others)) = checked.builds.split_last() else { return };
+    let change = others.first().map(|before| change(&before.result, &named.result)).unwrap_or_default();
+    say(&format!("{}{change}\n", verdict(&named.result)));
+    show_build(options, named, detail.room(1), &[], detail);
+    for before in others {
+        say(&format!("\ncompared with {}\n", verdict(&before.result)));
+        show_build(options, before, detail.room(0), &named.result.notes, detail);
+        print!("\n{}", compare::table(&with_relative_paths(&before.result), &with_relative_paths(&named.result)));
     }
 }
 
-fn certain(critical: &Critical, kind: FailureKind) -> String {
-    match critical {
-        Critical::Never => {
-            let lasts = if kind == FailureKind::Livelock { ": it lasts as long as threads keep getting in each other's way" } else { "" };
-            format!("never certain: random ends of its whole schedule come out well{lasts}")
-        }
-        Critical::Start => format!("certain from the start: so did {ENDS} random schedules end"),
-        Critical::After { number, of, step } => {
-            let variable = step.variable.as_ref().map_or_else(String::new, |variable| format!(" {variable}"));
-            let place = step.position.as_ref().map_or_else(String::new, |place| format!(" at {place}"));
-            format!("certain after step {number} of {of}, {} {}{variable}{place}: so did {ENDS} random ends", step.thread, step.operation)
-        }
+fn say(text: &str) {
+    print!("{}", relative(&readable(text)));
+}
+
+/// Before the table is laid out, so that its columns stay aligned.
+fn with_relative_paths(result: &CheckResult) -> CheckResult {
+    let mut result = result.clone();
+    for failure in &mut result.failures {
+        failure.location = relative(&readable(&failure.location));
+    }
+    result
+}
+
+fn verdict(result: &CheckResult) -> String {
+    let verdict = match result.failures.len() {
+        0 if result.complete => "no failure found (complete search)".to_owned(),
+        0 if result.schedules == 0 => "no result: no schedule ran to its end".to_owned(),
+        0 => "no failure found (incomplete search)".to_owned(),
+        count => format!("{} found", counted(count, "failure")),
+    };
+    format!("{}: {verdict}", result.program)
+}
+
+/// What became of the other build's failures. Only a complete search shows that one is gone, or new.
+fn change(before: &CheckResult, after: &CheckResult) -> String {
+    let classes = compare::classes(before, after);
+    let fates = [
+        (Fate::Gone, if after.complete { "gone" } else { "no longer found" }),
+        (Fate::Left, "left"),
+        (Fate::New, if before.complete { "new" } else { "not found before" }),
+    ];
+    let counts = fates.map(|(fate, word)| (classes.iter().filter(|class| class.fate() == fate).count(), word));
+    counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("; {} {word}", counted(*count, "failure"))).collect()
+}
+
+/// Prints all but the verdict: `explained` failures at length, and the notes that were not `told` already.
+fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &[String], detail: Detail) {
+    let result = &build.result;
+    println!("  {}: {}, covering {}", result.strategy, counted(result.schedules, "schedule"), coverage(result));
+    match result.estimate.filter(|_| !result.coverage.is_complete()) {
+        Some(Estimate::Schedules(all)) if all > result.schedules => println!("  estimate: {} schedules in all", about(all)),
+        Some(Estimate::Unseen(new)) => println!("  estimate: {:.1}% of further schedules would be of a new equivalence class", 100.0 * new),
+        _ => {}
+    }
+    if detail == Detail::Full {
+        show_statistics(build);
+    }
+    // Which driver ran changes only the speed.
+    let notes: Vec<_> =
+        result.notes.iter().filter(|note| detail == Detail::Full || !(note.starts_with("driver ") || told.contains(note))).collect();
+    for note in notes.iter().take(detail.room(NOTES_SHOWN)) {
+        say(&format!("  note: {note}\n"));
+    }
+    show_rest(notes.len().saturating_sub(detail.room(NOTES_SHOWN)), "more note");
+    show_requested(options, result);
+    for index in (0..result.failures.len()).take(detail.room(FAILURES_SHOWN)) {
+        println!();
+        say(&if index < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
+    }
+    show_rest(result.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failure");
+}
+
+fn coverage(result: &CheckResult) -> String {
+    match result.coverage {
+        Coverage::All if !result.complete => format!("{} of the modeled operations only", result.coverage),
+        Coverage::Sampled(_) => "a random sample".to_owned(),
+        Coverage::Partial(_) => "part of the search space".to_owned(),
+        coverage => coverage.to_string(),
     }
 }
 
-fn show_build(options: &Options, CheckedBuild { result, diagnoses, explored }: &CheckedBuild) {
-    let executions =
-        if result.abandoned > 0 { format!(" (and {} abandoned as covered by others)", result.abandoned) } else { String::new() };
-    let seen = if result.coverage.is_complete() && !result.complete { " of what is seen" } else { "" };
-    println!(
-        "{} ({}), {}: {}{executions}, covering {}{seen}",
-        result.program,
-        result.build,
-        result.strategy,
-        counted(result.schedules, "schedule"),
-        result.coverage
-    );
-    let begun = explored.executions.max(1);
-    println!(
-        "  {:.2} s, {:.0} schedules a second, {:.1} steps a run, {}",
-        result.seconds,
-        result.schedules_per_second,
-        per(explored.steps, begun),
-        counted(explored.threads, "thread")
-    );
-    match result.estimate {
-        // What has come to its end needs no estimate.
-        Some(Estimate::Schedules(schedules)) if schedules > result.schedules => {
-            println!("  {} schedules in all", about(schedules))
-        }
-        Some(Estimate::Unseen(unseen)) => println!("  {:.1} of 100 further schedules would be of a class not yet seen", 100.0 * unseen),
-        Some(Estimate::Schedules(_)) | None => {}
+fn show_rest(count: usize, noun: &str) {
+    if count > 0 {
+        println!("  ... and {} (-v shows all)", counted(count, noun));
     }
-    for note in &result.notes {
-        println!("  note: {note}");
+}
+
+fn show_statistics(CheckedBuild { result, explored, .. }: &CheckedBuild) {
+    let (steps, threads) = (explored.steps / explored.executions.max(1), counted(explored.threads, "thread"));
+    println!("  {:.2} s, {:.0} schedules a second, {steps} steps a run, {threads}", result.seconds, result.schedules_per_second);
+    if result.abandoned > 0 {
+        println!("  {} pruned as redundant", counted(result.abandoned, "more execution"));
     }
-    if options.outcomes {
-        for outcome in &result.outcomes {
-            println!("  outcome: {} of {} schedules printed {:?}", outcome.count, result.schedules, outcome.text);
-        }
+}
+
+/// What `--outcomes`, `--reads-from` and `--kept` ask for.
+fn show_requested(options: &Options, result: &CheckResult) {
+    for outcome in result.outcomes.iter().filter(|_| options.outcomes) {
+        println!("  outcome: {} of {} schedules printed {:?}", outcome.count, result.schedules, outcome.text);
     }
     if let Some(classes) = result.reads_from {
-        println!("  {} by what each read reads from", counted(classes, "class"));
+        println!("  {}", counted(classes, "reads-from equivalence class"));
     }
-    if result.failures.is_empty() {
-        let nothing = explored.timed_out && result.schedules == 0;
-        println!("  {}", if nothing { "nothing was found out: no schedule came to its end" } else { "no failure found" });
+    if options.kept && result.interleaved.is_empty() {
+        println!("  no explored schedule interleaves a pair that the plan enforces");
     }
-    if options.kept {
-        let what = if result.interleaved.is_empty() { "no schedule interleaves a pair that the plan keeps" } else { "interleaved pairs:" };
-        println!("  {what}");
+    for pair in &result.interleaved {
+        say(&format!("  interleaved pair of the plan: {pair}\n"));
     }
-    for sentence in &result.interleaved {
-        println!("    {sentence}");
-    }
-    for ((failure, found), diagnosis) in result.failures.iter().zip(&explored.found.failures).zip(diagnoses) {
-        println!("  failure: {}: {}", failure.kind, failure.message);
-        let thread = found.thread.map(|thread| format!(", thread {thread}")).unwrap_or_default();
-        let count = match failure.count {
-            0 => "before more memory was found shared, and not since".to_owned(),
-            // A process that was killed has not said the last.
-            count if explored.ending != Ending::Ended => format!("in {count} of {} schedules at least", result.schedules),
-            count => format!("in {count} of {} schedules", result.schedules),
-        };
-        println!("    at {}{thread}, {count}", failure.location);
-        if let Some(critical) = &diagnosis.critical {
-            println!("    {}", certain(critical, failure.kind));
-        }
-        for violation in &failure.violations {
-            println!("    {violation}");
-        }
-        for detail in &diagnosis.details {
-            println!("    {detail}");
-        }
-        println!("    atomfix replay {}", pasted(failure.schedule.as_ref()));
-    }
-}
-
-#[expect(clippy::cast_precision_loss, reason = "an average for people")]
-fn per(total: u64, count: u64) -> f64 {
-    total as f64 / count as f64
 }

@@ -1,8 +1,11 @@
 //! The results of `driver` as text, one file for each command.
 
 pub(crate) mod check;
+mod excerpt;
+mod failure;
 pub(crate) mod harden;
 pub(crate) mod infer;
+pub(crate) mod paths;
 pub(crate) mod profile;
 pub(crate) mod replay;
 
@@ -13,4 +16,11 @@ pub(crate) enum Detail {
     Brief,
     /// Everything (`-v`).
     Full,
+}
+
+impl Detail {
+    /// How many items of a list to print, of which the brief form has room for `brief`.
+    fn room(self, brief: usize) -> usize {
+        if self == Self::Full { usize::MAX } else { brief }
+    }
 }

@@ -1,24 +1,64 @@
-//! The output of `atomfix replay`.
+//! The output of `atomfix replay`: the verdict, the failure, and the timeline.
 
-use driver::replay::{Age, Observed, Replayed, Verdict};
+use driver::replay::{Age, Replayed, Verdict};
+use driver::wording::{counted, readable};
 
-/// Prints the timeline and how the execution ended.
-pub(crate) fn show(replayed: &Replayed) {
-    print!("{}", replayed.timeline);
+use super::Detail;
+use super::excerpt::excerpt;
+use super::paths::relative;
+
+/// Rows of the brief timeline on each side of the critical step, and at its end.
+const ROWS_SHOWN: usize = 8;
+
+/// Prints how the execution ended, and its steps.
+pub(crate) fn show(replayed: &Replayed, detail: Detail) {
+    let mut text = match &replayed.verdict {
+        Verdict::Reproduced(_) => "reproduced: the same failure as recorded\n".to_owned(),
+        Verdict::Different(_) => "failed, but not as recorded\n".to_owned(),
+        Verdict::Passed => "passed, as recorded\n".to_owned(),
+        Verdict::Fixed => "passed: the recorded failure no longer occurs\n".to_owned(),
+        Verdict::NotReproduced => "not reproduced\n".to_owned(),
+        Verdict::Diverged(step) => format!("diverged at {step}\n"),
+    };
     if replayed.age == Age::OfAnotherBuild {
-        println!("note: {} was built anew since this schedule was found, and still goes this way", replayed.process.name.display());
+        text += &format!("  note: {} was rebuilt since this schedule was found, and still follows it\n", replayed.process.name.display());
     }
-    match &replayed.verdict {
-        Verdict::Reproduced(observed) => println!("{}the same failure as recorded", failure(observed)),
-        Verdict::Different(observed) => println!("{}another failure than recorded", failure(observed)),
-        Verdict::Passed => println!("no failure, as recorded"),
-        Verdict::Fixed => println!("no failure any more"),
-        Verdict::NotReproduced => {}
-        Verdict::Diverged(step) => println!("diverged at {step}"),
+    if let Verdict::Reproduced(failure) | Verdict::Different(failure) = &replayed.verdict {
+        text += &format!("\nfailure: {}: {}\n  at {}\n", failure.kind, failure.message, failure.location);
+        text += &excerpt(&replayed.files, &[(&failure.location, "fails here".to_owned())]);
+        text.extend(failure.details.iter().map(|line| format!("  {line}\n")));
     }
+    print!("{}", relative(&readable(&format!("{text}\n{}", abridged(&replayed.timeline, replayed.critical, detail.room(ROWS_SHOWN))))));
 }
 
-fn failure(observed: &Observed) -> String {
-    let details: String = observed.details.iter().map(|detail| format!("  {detail}\n")).collect();
-    format!("failure: {}: {}\n  at {}\n{details}", observed.kind, observed.message, observed.location)
+/// The timeline with its critical step marked; of a long one, only the rows within `reach` of that step or of the end.
+fn abridged(timeline: &str, critical: Option<u64>, reach: usize) -> String {
+    let rows: Vec<(usize, &str)> = timeline.lines().enumerate().collect();
+    let number = |row: &str| row.split_whitespace().next()?.parse::<u64>().ok();
+    let marked = rows.iter().rposition(|(_, row)| number(row).is_some_and(|number| Some(number) <= critical));
+    let is_shown = |at: usize| {
+        rows.len() / 3 <= reach || at == 0 || rows.len() - at <= reach || marked.is_some_and(|marked| marked.abs_diff(at) <= reach)
+    };
+    let mut text = String::new();
+    for run in rows.chunk_by(|one, other| is_shown(one.0) == is_shown(other.0)) {
+        if is_shown(run[0].0) {
+            text.extend(run.iter().map(|&(at, row)| format!("{row}{}\n", if Some(at) == marked { "  <- critical step" } else { "" })));
+        } else {
+            text += &format!("  ...  {} (-v shows all)\n", counted(run.len(), "row"));
+        }
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_timeline_keeps_the_critical_step_and_the_end() {
+        let timeline = "step\n1 a\n2 b\n3 c ×5\n8 d\n9 e\n10 f\n11 g\n";
+        let brief = "step\n  ...  1 row (-v shows all)\n2 b\n3 c ×5  <- critical step\n8 d\n  ...  2 rows (-v shows all)\n11 g\n";
+        assert_eq!(abridged(timeline, Some(4), 1), brief);
+        assert_eq!(abridged(timeline, None, usize::MAX), timeline);
+    }
 }

@@ -38,6 +38,6 @@ pub(crate) fn run(replayed: &Replayed) -> Result<(), Failure> {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             Err(Failure::toolchain("gdb: not found", "install it: sudo apt-get install -y gdb"))
         }
-        Err(error) => Err(Failure::toolchain(format!("gdb: cannot start: {error}"), "see whether it runs at all")),
+        Err(error) => Err(Failure::toolchain(format!("gdb: cannot start: {error}"), "check that it runs by itself")),
     }
 }

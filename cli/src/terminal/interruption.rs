@@ -30,7 +30,7 @@ pub(crate) fn requested() -> bool {
 pub(crate) fn told(checkpoint: Option<&Path>, schedules: u64) -> String {
     let explored = counted(schedules, "schedule");
     match checkpoint {
-        Some(path) => format!("interrupted after {explored}, which {} keeps: the same command goes on from there", pasted(path)),
-        None => format!("interrupted after {explored}, which are not kept: `--checkpoint FILE` keeps them"),
+        Some(path) => format!("interrupted after {explored}; progress is saved in {}: run the same command to resume", pasted(path)),
+        None => format!("interrupted after {explored}; use `--checkpoint FILE` to make a search resumable"),
     }
 }

@@ -149,7 +149,7 @@ fn link_time_optimization_is_left_out_with_one_line() {
     let sandbox = Sandbox::new(FILES);
     let ran = sandbox.cc("-flto=thin -c a.c").good();
     assert_eq!((ran.stdout.as_str(), ran.stderr.lines().count()), ("", 1), "{}", ran.stderr);
-    assert!(ran.stderr.starts_with("atomfix: note: -flto is left out"), "{}", ran.stderr);
+    assert!(ran.stderr.starts_with("atomfix: note: -flto is ignored"), "{}", ran.stderr);
     let object = fs::read(sandbox.path("a.o")).expect("an object");
     assert!(object.starts_with(b"\x7fELF"), "native code");
     sandbox.cc("-flto a.o b.c plain.s -o app").good();

@@ -7,8 +7,8 @@ use crate::sandbox::Sandbox;
 
 #[test]
 fn a_sound_toolchain_is_well() {
-    let ran = Sandbox::new(&[]).run("atomfix", &["doctor"]).good();
-    assert!(ran.stdout.contains("ok       clang-22: 22.") && ran.stdout.ends_with("all is well\n"), "{}", ran.stdout);
+    let ran = Sandbox::new(&[]).run("atomfix", &["doctor", "-v"]).good();
+    assert!(ran.stdout.contains("ok       clang-22: 22.") && ran.stdout.starts_with("the toolchain is ready\n"), "{}", ran.stdout);
 }
 
 #[test]
@@ -17,7 +17,7 @@ fn a_missing_tool_is_named_with_the_command_that_mends_it() {
     let mut command = sandbox.command("atomfix");
     let ran = sandbox.finish(command.arg("doctor").env("ATOMFIX_LLVM_BIN", "/nonexistent"));
     assert_eq!(ran.code, Some(3));
-    for part in ["MISSING  clang-22: clang-22 is not installed in /nonexistent", "MISSING  llvm-ar-22", "mend: unset ATOMFIX_LLVM_BIN"] {
+    for part in ["MISSING  clang-22: clang-22 is not installed in /nonexistent", "MISSING  llvm-ar-22", "help: unset ATOMFIX_LLVM_BIN"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.stdout);
     }
 }

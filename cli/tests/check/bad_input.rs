@@ -96,8 +96,8 @@ fn a_schedule_outlives_the_recompiling_of_unrelated_code() {
     sandbox.compile("app.c", &moved, &[]);
     let said = sandbox.atomfix(&["replay", &schedule]);
     assert_eq!(said.code, 1, "{}{}", said.out, said.err);
-    assert!(said.out.contains("note: ./app was built anew since this schedule was found"), "{}", said.out);
-    assert!(said.out.contains("at app.c:14") && said.out.ends_with("the same failure as recorded\n"), "{}", said.out);
+    assert!(said.out.contains("note: ./app was rebuilt since this schedule was found"), "{}", said.out);
+    assert!(said.out.contains("at app.c:14") && said.out.starts_with("reproduced: "), "{}", said.out);
     // What the assertion asks for is in a function that takes no step.
     let with = |wanted: u32| {
         let wants = format!("__attribute__((noinline)) int wanted(void) {{ return {wanted}; }}\nint main(void) {{");
@@ -110,7 +110,7 @@ fn a_schedule_outlives_the_recompiling_of_unrelated_code() {
     sandbox.compile("app.c", &with(1), &[]);
     let said = sandbox.atomfix(&["replay", &schedule]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
-    assert!(said.out.ends_with("no failure any more\n"), "{}", said.out);
+    assert!(said.out.starts_with("passed: the recorded failure no longer occurs"), "{}", said.out);
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn a_program_that_forks_is_explored_and_named() {
     let sandbox = Sandbox::new();
     let source = "#include <sys/wait.h>\n#include <unistd.h>\nint main(void) {\n  if (!fork()) _exit(0);\n  wait(NULL);\n}\n";
     sandbox.compile("app.c", source, &[]);
-    let said = sandbox.atomfix(&["check", "./app"]);
+    let said = sandbox.atomfix(&["check", "-v", "./app"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.contains("the program forks or starts other programs: what they do is not explored"), "{}", said.out);
     assert!(said.out.contains("driver fork: the program starts processes"), "{}", said.out);
@@ -192,7 +192,7 @@ fn a_program_that_reads_files_is_explored_by_forking() {
     let sandbox = Sandbox::new();
     let source = "#include <stdio.h>\nint main(void) {\n  char line[9];\n  FILE *f = fopen(\"app.c\", \"r\");\n  return !f || !fgets(line, 9, f);\n}\n";
     sandbox.compile("app.c", source, &[]);
-    let said = sandbox.atomfix(&["check", "./app"]);
+    let said = sandbox.atomfix(&["check", "-v", "./app"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.contains("driver fork: the program opens files"), "{}", said.out);
 }
@@ -209,10 +209,10 @@ fn a_thread_that_never_comes_back_is_cut_by_either_driver() {
     }
     // What would have come after it, had there been more time, is not known.
     let said = sandbox.atomfix(&["check", "./app", "--step-timeout", "0.2", "--strategy", "dfs"]);
-    assert!(said.out.contains("covering unfinished: "), "{}", said.out);
+    assert!(said.out.contains("covering part of the search space"), "{}", said.out);
     let said = sandbox.atomfix(&["check", "./app", "--timeout", "1"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
-    assert!(said.out.contains("nothing was found out: no schedule came to its end"), "{}", said.out);
+    assert!(said.out.contains("no result: no schedule ran to its end"), "{}", said.out);
     assert!(said.out.contains("stopped after 1 s, in the first schedule: ") && said.out.contains("--step-timeout"), "{}", said.out);
 }
 
@@ -315,7 +315,7 @@ __attribute__((constructor)) static void begin(void) { pthread_create(&early, NU
 int main(void) { return 0; }
 ";
     sandbox.compile("app.c", source, &[]);
-    let said = sandbox.atomfix(&["check", "./app", "--max-schedules", "3"]);
+    let said = sandbox.atomfix(&["check", "-v", "./app", "--max-schedules", "3"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.contains("driver exec: a thread was created before main"), "{}", said.out);
     assert!(said.out.contains("note: a thread was created before main: it runs outside of control"), "{}", said.out);
@@ -327,7 +327,7 @@ fn a_program_that_replaces_itself_ends_there_and_is_named() {
     let source = "#include <pthread.h>\n#include <unistd.h>\nstatic void *work(void *p) { return p; }\nint main(void) {\n  pthread_t t;\n  \
                   pthread_create(&t, 0, work, 0);\n  pthread_join(t, 0);\n  execl(\"/bin/false\", \"false\", (char *)0);\n  return 1;\n}\n";
     sandbox.compile("app.c", source, &[]);
-    let said = sandbox.atomfix(&["check", "./app"]);
+    let said = sandbox.atomfix(&["check", "-v", "./app"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.contains("the program forks or starts other programs: what they do is not explored"), "{}", said.out);
     assert!(said.out.contains("driver fork: the program starts processes"), "{}", said.out);
@@ -485,7 +485,7 @@ int main(void) {
     let steps: usize = text.lines().find_map(|line| line.strip_prefix("steps ")?.parse().ok()).expect("how many steps");
     assert!(steps < 40, "{text}");
     let again = sandbox.atomfix(&["replay", schedule]);
-    assert!(again.out.ends_with("the same failure as recorded\n"), "{}{}", again.out, again.err);
+    assert!(again.out.starts_with("reproduced: "), "{}{}", again.out, again.err);
 }
 
 #[test]
@@ -532,7 +532,7 @@ fn wrong_options_are_refused() {
     assert_eq!(said.code, 2, "{}{}", said.out, said.err);
     refused(&sandbox.atomfix(&["replay", "/dev/zero"]), "/dev/zero: it is a device, not a file");
     refused(&sandbox.atomfix(&["replay", "app"]), "app: it is not UTF-8 text");
-    refused(&sandbox.atomfix(&["check", "/"]), "/: it is no program");
+    refused(&sandbox.atomfix(&["check", "/"]), "/: not a regular file");
 }
 
 /// Most of its time is spent where the engine says what the assembly is, not in the program's own code.

@@ -70,3 +70,40 @@ fn a_build_whose_locks_are_all_in_an_archive_is_compared_with_all_of_its_origina
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.lines().any(|line| line.contains("assert at") && line.ends_with("gone")), "{}", said.out);
 }
+
+/// Profiles and hardens with these commands, and expects `check` to name the pair of the lost update and why it is left.
+fn left(source: &str, commands: &str, why: &str) -> String {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    sandbox.shell(commands).has(0, &[]);
+    let pair = "'s read at app.c:7:12 and write at app.c:8:8\n    not protected: ";
+    let said = sandbox.shell("atomfix check ./hard").has(1, &["./hard: 1 failure found; 1 failure left\n", &format!("{pair}{why}")]);
+    assert!(!said.out.contains(&*sandbox.path("").to_string_lossy()), "paths are relative: {}", said.out);
+    said.out
+}
+
+#[test]
+fn a_failure_that_is_left_names_the_refusal() {
+    left(LOST_UPDATE, "atomfix profile ./app --runs 5; atomfix harden ./app --support 100000 -o hard", "the plan refused this pair: ");
+}
+
+#[test]
+fn a_failure_that_is_left_names_the_disabled_lock() {
+    let commands = "atomfix profile ./app --runs 5; atomfix infer ./app
+        sed 's/enabled = true/enabled = false/' app.atomfix/plan.toml > off.toml; atomfix harden ./app --plan off.toml -o hard";
+    left(LOST_UPDATE, commands, "lock0 is disabled in the plan");
+}
+
+#[test]
+fn a_failure_that_is_left_names_the_pair_that_was_not_profiled() {
+    let source = LOST_UPDATE.replace("main(void) {", "main(int count, char **words) { if (count > 1) return fill;");
+    left(&source, "atomfix profile ./app --runs 2 -- skip; atomfix harden ./app -o hard", "the pair was never observed in the profile");
+}
+
+#[test]
+fn a_failure_that_is_left_names_the_wait_inside_the_pair() {
+    let source = LOST_UPDATE.replace("at = fill;", "at = fill; if (slow) usleep(1);").replace("int fill;", "int fill, slow;");
+    let source = source.replace("main(void) {", "main(int count, char **words) { slow = count == 1;");
+    let said = left(&source, "atomfix profile ./app --runs 5 -- fast; atomfix harden ./app -o hard", "lock0 ");
+    assert!(said.lines().any(|line| line.contains("not protected") && line.contains("sleep")), "{said}");
+}

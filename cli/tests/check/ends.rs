@@ -99,7 +99,7 @@ fn a_stack_without_room_is_an_end_like_others_and_comes_again() {
         let [schedule] = &sandbox.schedules()[..] else { panic!("one failure") };
         for _ in 0..5 {
             let again = sandbox.atomfix(&["replay", schedule]);
-            assert!(again.out.ends_with("the same failure as recorded\n"), "{}{}", again.out, again.err);
+            assert!(again.out.starts_with("reproduced: "), "{}{}", again.out, again.err);
         }
     }
 }
@@ -190,11 +190,11 @@ int main(void) {
 ";
     sandbox.compile("main.c", source, &[]);
     let said = sandbox.atomfix(&["check", "./app", "--strategy", "random", "--max-schedules", "3"]);
-    assert!(said.out.contains("note: no schedule came to its end: the program never ends, or has too much to do"), "{}", said.out);
-    assert!(!said.out.contains("cut at"), "{}", said.out);
+    assert!(said.out.contains("note: every schedule hit a limit: the program never ends, or runs too long"), "{}", said.out);
+    assert!(!said.out.contains("hit `--max-steps`"), "{}", said.out);
     let [schedule] = &sandbox.schedules()[..] else { panic!("one failure") };
     let again = sandbox.atomfix(&["replay", schedule]);
-    assert!(again.out.ends_with("the same failure as recorded\n"), "{}{}", again.out, again.err);
+    assert!(again.out.starts_with("reproduced: "), "{}{}", again.out, again.err);
 }
 
 #[test]
@@ -255,5 +255,5 @@ int main(void) {
     sandbox.atomfix(&["check", "./app", "--strategy", "random", "--max-schedules", "3", "--max-steps", "50"]);
     let [schedule] = &sandbox.schedules()[..] else { panic!("one failure") };
     let again = sandbox.atomfix(&["replay", schedule]);
-    assert!(again.out.ends_with("the same failure as recorded\n"), "{}{}", again.out, again.err);
+    assert!(again.out.starts_with("reproduced: "), "{}{}", again.out, again.err);
 }

@@ -64,7 +64,7 @@ int main(void) {
         assert_eq!(said.code, 0, "{}", said.err);
         let said = sandbox.atomfix(&["check", "./app", "--require-complete"]);
         let named = said.out.contains("note: a library that is not instrumented has threads wait for each other by futexes");
-        let claimed = said.out.lines().next().is_some_and(|line| line.ends_with("schedules"));
+        let claimed = said.out.lines().next().is_some_and(|line| line.ends_with("(complete search)"));
         assert!(named && !claimed && said.code != 0, "{}{}{}", said.code, said.out, said.err);
         // With hooks all is seen: who waits after the other one has come waits for ever.
         let said = sandbox.atomfix(&["cc", "-g", "-pthread", &call, "app.c", "signals.c", "-o", "app"]);
@@ -138,7 +138,7 @@ int main(void) {
         let named = said.out.contains("note: `add` of libadd.so has no hooks and is handed memory that threads share")
             && said.out.contains(": app.c:9:3");
         assert_eq!(named, is_named, "{call}: {}", said.out);
-        assert!(said.out.contains("of what is seen"), "{call}: {}", said.out);
+        assert!(said.out.contains("of the modeled operations only"), "{call}: {}", said.out);
     }
 }
 

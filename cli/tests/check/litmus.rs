@@ -59,7 +59,7 @@ fn classes_by_what_reads_read_from_are_as_many_as_published() {
             for strategy in ["dpor", "sleep"] {
                 let said = sandbox.atomfix(&["check", "./app", "--strategy", strategy, "--reads-from", "--json", "result.json"]);
                 assert_eq!(said.code, 0, "{}{}", said.out, said.err);
-                assert!(said.out.contains(&format!("{classes} classes by what each read reads from")), "{}", said.out);
+                assert!(said.out.contains(&format!("{classes} reads-from equivalence classes")), "{}", said.out);
                 let report: Value = serde_json::from_str(&sandbox.read("result.json")).expect("JSON");
                 assert_eq!(report["results"][0]["reads_from"], classes, "{} with {threads} threads, {strategy}", program.display());
             }

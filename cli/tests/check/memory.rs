@@ -12,7 +12,7 @@ fn check(source: &str, words: &[&str]) {
         ["--strategy", "dpor", "--driver", "fork"],
         ["--strategy", "dfs", "--driver", "exec"],
     ] {
-        let said = sandbox.atomfix(&[&["check", "./app"], &options[..]].concat());
+        let said = sandbox.atomfix(&[&["check", "-v", "./app"], &options[..]].concat());
         assert_eq!(said.code, 1, "{options:?}: {}{}", said.out, said.err);
         for word in words {
             assert!(said.out.contains(word), "{options:?}, {word}: {}{}", said.out, said.err);
@@ -167,7 +167,7 @@ int main(void) {
     check(&source.replace("WHAT", "seen"), &["Assertion `seen' failed"]);
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", &source.replace("WHAT", "seen || !seen"), &[]);
-    let said = sandbox.atomfix(&["check", "./app", "--strategy", "dpor", "--races"]);
+    let said = sandbox.atomfix(&["check", "./app", "--strategy", "dpor", "--races", "-v"]);
     assert!(said.out.contains("t1 writes at app.c:5") && said.out.contains("t0 reads at app.c:9"), "{}{}", said.out, said.err);
     assert!(!said.out.contains("app.c:4"), "who is created may look: {}", said.out);
 }
@@ -280,7 +280,7 @@ int main(void) {{
         let sandbox = Sandbox::new();
         sandbox.compile("app.c", &source("", ""), &[]);
         let said = sandbox.atomfix(&["check", "./app", "--strategy", strategy]);
-        assert!(said.out.contains("schedules of what is seen"), "{strategy}: {}{}", said.out, said.err);
+        assert!(said.out.contains("schedules of the modeled operations only"), "{strategy}: {}{}", said.out, said.err);
         assert!(said.out.contains("note: copies: what one call or assignment reads or writes is one step"), "{strategy}: {}", said.out);
     }
 }

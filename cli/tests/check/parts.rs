@@ -19,7 +19,7 @@ int main(void) {
 
 /// The result of a command as JSON, without what takes time.
 fn result(sandbox: &Sandbox, options: &[&str]) -> (Value, Said) {
-    let said = sandbox.atomfix(&[&["check", "./app", "--json", "result.json"][..], options].concat());
+    let said = sandbox.atomfix(&[&["check", "-v", "./app", "--json", "result.json"][..], options].concat());
     let mut report: Value = serde_json::from_str(&sandbox.read("result.json")).unwrap_or_else(|_| panic!("{}{}", said.out, said.err));
     for key in ["seconds", "schedules_per_second"] {
         report["results"][0][key] = Value::Null;
@@ -216,13 +216,13 @@ fn who_interrupts_hears_how_far_it_came_and_how_to_go_on() {
     let kept = sandbox.interrupted(&[&options[..], &["--checkpoint", "kept", "-j", "2"]].concat());
     assert_eq!(kept.code, 130, "{}{}", kept.out, kept.err);
     assert!(kept.out.contains("note: interrupted after"), "{}", kept.out);
-    assert!(kept.err.contains("schedules, which kept keeps: the same command goes on from there"), "{}", kept.err);
+    assert!(kept.err.contains("schedules; progress is saved in kept: run the same command to resume"), "{}", kept.err);
     let first = count(&kept.out);
     let again = sandbox.interrupted(&[&options[..], &["--checkpoint", "kept", "-j", "2"]].concat());
     assert!(count(&again.out) > first && first > 0, "{}{}", kept.out, again.out);
     let lost = sandbox.interrupted(&options);
     assert_eq!(lost.code, 130, "{}{}", lost.out, lost.err);
-    assert!(lost.err.contains("which are not kept: `--checkpoint FILE` keeps them"), "{}", lost.err);
+    assert!(lost.err.contains("use `--checkpoint FILE`"), "{}", lost.err);
 }
 
 /// How many schedules a result says there were.
@@ -263,7 +263,7 @@ fn shards_joined_are_the_whole() {
         (&["--shard", "0/3", "--checkpoint", "x"], "there are shards 1 to 3"),
         (&["--shard", "1", "--checkpoint", "x"], "not of the form I/N"),
         (&["--shard", "1/3"], "--checkpoint"),
-        (&["--shard", "1/3", "--checkpoint", "x", "--strategy", "pairs"], "pairs is not divided"),
+        (&["--shard", "1/3", "--checkpoint", "x", "--strategy", "pairs"], "pairs cannot run in parallel"),
         (&["-j", "0"], "0 is not in 1..=1024"),
     ] {
         let said = sandbox.atomfix(&[&["check", "./app"], options].concat());

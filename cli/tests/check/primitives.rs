@@ -93,7 +93,7 @@ fn check(rest: usize) {
             let sandbox = Sandbox::new();
             sandbox.compile(&name, &text, &flags.split_whitespace().collect::<Vec<_>>());
             for (case, strategy) in cases(&text).iter().flat_map(|case| ["dfs", "dpor"].map(|strategy| (case, strategy))) {
-                let mut arguments = vec!["check", "./app", "--strategy", strategy, "--outcomes", "--json", "result.json"];
+                let mut arguments = vec!["check", "-v", "./app", "--strategy", strategy, "--outcomes", "--json", "result.json"];
                 arguments.extend(&case.options);
                 arguments.extend(case.argument.iter().flat_map(|argument| ["--", argument]));
                 let said = sandbox.atomfix(&arguments);

@@ -22,10 +22,12 @@ fn programs(outcome: &str) -> Vec<PathBuf> {
     paths
 }
 
-/// What is printed, without what differs from run to run.
-fn stable(text: &str) -> String {
-    let kept = text.lines().filter(|line| !line.contains(" schedules a second,"));
-    kept.map(|line| format!("{line}\n")).collect()
+/// Compares a text with its golden file.
+fn assert_golden(golden: &Path, text: &str) {
+    if std::env::var_os("ATOMFIX_BLESS").is_some() {
+        fs::write(golden, text).expect("a golden file");
+    }
+    assert_eq!(text, fs::read_to_string(golden).unwrap_or_default(), "{}: ATOMFIX_BLESS=1 accepts it", golden.display());
 }
 
 /// What a comment in the program asks for: `// flags: ..` for the compiler, `// options: ..` for `check`.
@@ -77,21 +79,17 @@ fn check(outcome: &str, code: i32) {
         let by_fork = result(&sandbox);
         let restored = explore("restore");
         assert_eq!(restored.code, code, "{name}: {}{}", restored.out, restored.err);
-        assert!(restored.out.contains("driver restore"), "{name}: {}", restored.out);
+        assert!(sandbox.read("result.json").contains("driver restore"), "{name}: {}", restored.out);
         assert_eq!(result(&sandbox), by_fork, "{name}: both drivers find the same");
         assert_eq!(what(&by_fork), by_default, "{name}: the default strategy finds what depth-first search finds");
         let schedules = sandbox.schedules();
 
-        let golden = program.with_extension("out");
-        if std::env::var_os("ATOMFIX_BLESS").is_some() {
-            fs::write(&golden, stable(&restored.out)).expect("a golden file");
-        }
-        assert_eq!(stable(&restored.out), fs::read_to_string(&golden).unwrap_or_default(), "{name}: ATOMFIX_BLESS=1 accepts it");
+        assert_golden(&program.with_extension("out"), &restored.out);
 
         assert_eq!(schedules.len(), by_fork["failures"].as_array().expect("a list").len(), "{name}");
         for schedule in schedules {
             let said = sandbox.atomfix(&["replay", &schedule]);
-            assert!(said.out.ends_with("the same failure as recorded\n"), "{name}: {}{}", said.out, said.err);
+            assert!(said.out.starts_with("reproduced: "), "{name}: {}{}", said.out, said.err);
             assert_eq!(said.code, 1, "{name}");
         }
     }
@@ -109,7 +107,7 @@ fn all_drivers_take_the_same_schedules() {
         for strategy in ["dfs", "random", "portfolio"] {
             let explore = |driver| {
                 let bounds = ["--strategy", strategy, "--seed", "7", "--max-schedules", "12", "--outcomes"];
-                let said = sandbox.atomfix(&[&["check", "./app", "--driver", driver, "--json", "result.json"][..], &bounds].concat());
+                let said = sandbox.atomfix(&[&["check", "-v", "./app", "--driver", driver, "--json", "result.json"][..], &bounds].concat());
                 assert!(matches!(said.code, 0 | 1), "{name} by {driver}: {}{}", said.out, said.err);
                 assert!(said.out.contains(&format!("note: driver {driver}: asked for")), "{name}: {}", said.out);
                 let texts: Vec<String> = sandbox.schedules().iter().map(|path| sandbox.read(path)).collect();
@@ -120,6 +118,14 @@ fn all_drivers_take_the_same_schedules() {
                 assert_eq!(explore(driver), restored, "{name}, {strategy} by {driver}");
             }
         }
+    }
+}
+
+#[test]
+fn help_texts_are_the_golden_ones() {
+    for command in ["", "doctor", "profile", "infer", "harden", "check", "replay"] {
+        let said = Sandbox::new().shell(&format!("COLUMNS=100 atomfix {command} --help")).has(0, &["Example"]);
+        assert_golden(&folder().join("help").join(if command.is_empty() { "atomfix" } else { command }).with_extension("out"), &said.out);
     }
 }
 
@@ -145,7 +151,7 @@ fn a_failure_replays_a_hundred_times() {
     assert_eq!(sandbox.atomfix(&["check", "./app"]).code, 1);
     let [schedule] = &sandbox.schedules()[..] else { panic!("one failure") };
     let first = sandbox.atomfix(&["replay", schedule]);
-    assert!(first.out.ends_with("the same failure as recorded\n"), "{}", first.out);
+    assert_golden(&folder().join("fail/lost_update.replay"), &first.out);
     for _ in 1..100 {
         let said = sandbox.atomfix(&["replay", schedule]);
         assert_eq!((said.code, said.out), (1, first.out.clone()), "{}", said.err);
@@ -189,7 +195,7 @@ fn failures_of_threads_that_interrupt_each_other_replay() {
             assert_eq!(said.code, 1, "{what}: {}{}", said.out, said.err);
             for schedule in sandbox.schedules() {
                 let said = sandbox.atomfix(&["replay", &schedule]);
-                assert!(said.out.ends_with("the same failure as recorded\n"), "{what}: {}{}", said.out, said.err);
+                assert!(said.out.starts_with("reproduced: "), "{what}: {}{}", said.out, said.err);
             }
         }
     }
@@ -225,9 +231,9 @@ int main(void) {
     );
     // Sleep sets know no bound; one that is given keeps away the scouts that find the memory soon.
     for (options, told) in [(&["--preemptions", "1000"][..], true), (&[], false)] {
-        let said = sandbox.atomfix(&[&["check", "./app", "--strategy", "sleep"], options].concat());
-        assert!(said.out.contains(": 927 schedules (and 4045 abandoned"), "{}", said.out);
-        let words = " executions are not counted: they showed that more memory is shared";
+        let said = sandbox.atomfix(&[&["check", "-v", "./app", "--strategy", "sleep"], options].concat());
+        assert!(said.out.contains(": 927 schedules") && said.out.contains("4045 more executions pruned"), "{}", said.out);
+        let words = " executions are not counted: the search restarted";
         assert_eq!(said.out.contains(words), told, "{}", said.out);
     }
 }

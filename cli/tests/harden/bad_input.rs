@@ -80,8 +80,8 @@ fn what_is_missing_is_named() {
         ("exec \"$ATOMFIX\" harden ./nothing -o app.hard", "there is no such program"),
         ("exec \"$ATOMFIX\" harden ./app -o nowhere/app.hard", "nowhere/app.hard: cannot write"),
         ("exec \"$ATOMFIX\" harden ./app -o app", "the output would overwrite the program itself"),
-        ("cp app other; exec \"$ATOMFIX\" harden ./app -o other", "other: is there already, and is no hardened program"),
-        ("echo text > notes; exec \"$ATOMFIX\" harden ./app -o notes", "notes: is there already, and is no hardened program"),
+        ("cp app other; exec \"$ATOMFIX\" harden ./app -o other", "other: already exists, and is not a hardened program"),
+        ("echo text > notes; exec \"$ATOMFIX\" harden ./app -o notes", "notes: already exists, and is not a hardened program"),
         ("exec \"$ATOMFIX\" harden ./app -o .", ".: cannot write: it is a folder"),
         ("exec \"$ATOMFIX\" check ./app --json nowhere/a.json", "nowhere/a.json: cannot write: there is no folder nowhere"),
         (

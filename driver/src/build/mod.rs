@@ -5,6 +5,7 @@ pub(crate) mod gated;
 pub(crate) mod recorded;
 pub(crate) mod runtime;
 mod sanitizers;
+pub(crate) mod source_files;
 pub(crate) mod sources;
 pub(crate) mod units;
 pub(crate) mod variant;

@@ -83,7 +83,7 @@ impl Words for Sources<'_> {
 
 fn sites(capture: &Capture, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
     let modules = units::extract(capture).unwrap_or_else(|failure| {
-        observer(Event::Warning(&format!("places are shown by their keys: {failure}")));
+        observer(Event::Warning(&format!("source positions are not available: {failure}")));
         Vec::new()
     });
     let program = Program::link(modules.into_iter().flatten().collect());

@@ -67,7 +67,7 @@ fn ask(capture: &Capture, work: Work) -> Result<Answer, Failure> {
     drop(order);
     let path = passes();
     let output = Command::new(&path).stdin(file).stdout(Stdio::piped()).stderr(Stdio::inherit()).output().map_err(|error| {
-        let help = "`atomfix` needs it in its own folder: `make install` puts both into cargo's";
+        let help = "it must be in the same folder as `atomfix`; `make install` installs both";
         Failure::toolchain(format!("{}: cannot start: {error}", path.display()), help)
     })?;
     if !output.status.success() {
@@ -78,5 +78,5 @@ fn ask(capture: &Capture, work: Work) -> Result<Answer, Failure> {
 }
 
 fn of_another_build() -> Failure {
-    Failure::toolchain(format!("{}: of another build than this `atomfix`", passes().display()), "`make install` installs both anew")
+    Failure::toolchain(format!("{}: its version does not match this `atomfix`", passes().display()), "`make install` reinstalls both")
 }

@@ -1,8 +1,19 @@
 //! What a failing schedule shows, in terms of the source.
 
-use explorer::target::found::{FoundFailure, TakenStep};
-use model::ids::ThreadId;
+use std::collections::BTreeMap;
 
+use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::watch::Explored;
+use explorer::violation::{Pairs, Violation, violations};
+use model::event::EventKind;
+use model::ids::ThreadId;
+use model::pair::{Atomicity, Rw};
+use model::report::{Build, FailureKind};
+
+use super::unprotected::{Protection, Unprotected};
+use crate::base::event::Observer;
+use crate::build::extracted::extracted;
+use crate::build::gated::Subject;
 use crate::build::sources::Sources;
 
 /// What is known about a failure beyond its entry in the report.
@@ -12,6 +23,21 @@ pub struct Diagnosis {
     pub critical: Option<Critical>,
     /// Further lines: what each thread of a deadlock waits for, where a block was freed.
     pub details: Vec<String>,
+    /// The pairs that the schedule interleaves, the likeliest cause first. `None` for kinds of failure that atomicity does not explain.
+    pub interleavings: Option<Vec<Interleaving>>,
+}
+
+/// Two consecutive accesses of one thread to one address, and a remote access between them that no serial order explains.
+#[derive(Clone, Debug)]
+pub struct Interleaving {
+    /// The first access.
+    pub first: Step,
+    /// The other thread's access.
+    pub remote: Step,
+    /// The second access.
+    pub second: Step,
+    /// In a hardened build: why no lock prevented it.
+    pub unprotected: Option<Unprotected>,
 }
 
 /// From where on every sampled continuation of a schedule failed. This is no proof.
@@ -56,8 +82,74 @@ impl Step {
     }
 }
 
-pub(super) fn diagnose(found: &FoundFailure, sources: &Sources<'_>) -> Diagnosis {
-    Diagnosis { critical: critical(found, sources), details: found.details.iter().map(|detail| sources.resolve(detail)).collect() }
+/// One diagnosis for each failure of an exploration.
+pub(super) fn diagnose(
+    subject: &Subject,
+    build: Build,
+    explored: &Explored,
+    sources: &Sources<'_>,
+    observer: Observer<'_>,
+) -> Vec<Diagnosis> {
+    let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
+    // `sources` warns if the program cannot be extracted.
+    let program = plan.and_then(|_| extracted(&subject.project, &subject.capture, observer).ok());
+    let protection = plan.zip(program.as_ref()).map(|(plan, program)| Protection {
+        plan,
+        program,
+        sites: program.sites(),
+        evidence: subject.project.profile().ok().map(|profile| profile.evidence()),
+        early_ends: &explored.early_ends,
+    });
+    let diagnosis = |found: &FoundFailure| Diagnosis {
+        critical: critical(found, sources),
+        details: found.details.iter().map(|detail| sources.resolve(detail)).collect(),
+        interleavings: interleavings(found, sources, protection.as_ref()),
+    };
+    explored.found.failures.iter().map(diagnosis).collect()
+}
+
+fn interleavings(found: &FoundFailure, sources: &Sources<'_>, protection: Option<&Protection<'_>>) -> Option<Vec<Interleaving>> {
+    use FailureKind::{DataRace, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, StepLimit};
+    if matches!(found.kind, DataRace | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | StepLimit) {
+        return None;
+    }
+    let steps = found.minimized.as_ref().unwrap_or(&found.steps);
+    let critical = found.critical.and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
+    // A pair that is open at the critical step is the likeliest cause.
+    let mut violated = violations(steps, &consecutive(steps, critical));
+    if violated.is_empty() {
+        violated = violations(steps, &consecutive(steps, None));
+    }
+    let described = |violation: Violation| {
+        let [first, remote, second] = [violation.first, violation.remote, violation.second].map(|at| Step::of(&steps[at], sources));
+        let accesses = steps[violation.first].site.zip(steps[violation.second].site);
+        let unprotected = protection.zip(accesses).map(|(protection, accesses)| protection.explain(accesses, first.variable.as_deref()));
+        Interleaving { first, remote, second, unprotected }
+    };
+    Some(violated.into_iter().map(described).collect())
+}
+
+/// Consecutive accesses of one thread to one address, if given only those that span the step `around`. A thread that creates or joins
+/// another between two accesses expects a change, so those are no pair.
+fn consecutive(steps: &[TakenStep], around: Option<usize>) -> Pairs {
+    let mut last: BTreeMap<ThreadId, BTreeMap<u64, usize>> = BTreeMap::new();
+    let mut pairs = Pairs::new();
+    for (at, step) in steps.iter().enumerate() {
+        let (own, child) = (last.entry(step.thread).or_default(), step.thread);
+        if [EventKind::Create { child }.code(), EventKind::Join { child }.code()].contains(&step.kind) {
+            own.clear();
+        }
+        let Some((rw, range)) = step.kind.access().zip(step.range) else { continue };
+        let Some(before) = own.insert(range.address, at) else { continue };
+        if let Some(sites) = steps[before].site.zip(step.site)
+            && around.is_none_or(|around| (before..=at).contains(&around))
+        {
+            // A remote read is serializable unless it falls between two writes.
+            let both_write = rw.writes() && steps[before].kind.access().is_some_and(Rw::writes);
+            pairs.insert(sites, if both_write { Atomicity::Exclusive } else { Atomicity::Read });
+        }
+    }
+    pairs
 }
 
 fn critical(found: &FoundFailure, sources: &Sources<'_>) -> Option<Critical> {

@@ -60,15 +60,15 @@ pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure>
         }
         Ending::NeverBegan(status) => {
             let what = format!("{name}: it ended before main, with {status}");
-            Err(Failure::usage(what, "see whether it runs at all; a statically linked program cannot be explored"))
+            Err(Failure::usage(what, "check that it runs by itself; a statically linked program cannot be explored"))
         }
         Ending::Stuck => {
-            let what = format!("{name}: nothing moved for longer than `--step-timeout`, and the execution could not be ended");
+            let what = format!("{name}: an execution took no step within `--step-timeout` and could not be stopped");
             Err(Failure::usage(what, "explore it with `--driver fork`, which ends such an execution, or with a longer `--step-timeout`"))
         }
         Ending::Died(status) if status.signal() == Some(libc::SIGKILL) => {
             let what = format!("{name}: its process was killed, as the system does when memory runs out");
-            Err(Failure::usage(what, "see how much memory it needs; one in which nothing moves ends sooner by a shorter `--step-timeout`"))
+            Err(Failure::usage(what, "check its memory use; a shorter `--step-timeout` ends a runaway execution sooner"))
         }
         Ending::Died(status) => Err(Failure::internal(format!("{name}: the engine died with {status}"))),
         Ending::Unable(Unable { why, help }) => Err(Failure::usage(format!("{name}: {why}"), help)),
@@ -194,19 +194,17 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
     notes.extend(drivers.into_iter().next_back());
     notes.extend(NOTES.iter().filter(|(note, _)| explored.notes & note.bit() != 0).map(|(_, text)| (*text).to_owned()));
     notes.extend(explored.early_ends.iter().map(|end| early_end(end, task)));
-    notes.extend(explored.found.divergence.as_ref().map(|text| format!("an execution did not repeat: {text}")));
+    notes.extend(explored.found.divergence.as_ref().map(|text| format!("the program is not deterministic: {text}")));
     let given_up = explored.executions.saturating_sub(explored.counts.executions());
     if given_up >= MANY_GIVEN_UP {
-        notes.push(format!("{given_up} executions are not counted: they showed that more memory is shared, and exploration began anew"));
+        notes.push(format!("{given_up} executions are not counted: the search restarted after finding more shared memory"));
     }
     if explored.timed_out && (task.limits.stop)() {
         notes.push(format!("interrupted after {:.1} s", explored.time.as_secs_f64()));
     } else if explored.timed_out {
         let seconds = task.limits.whole.unwrap_or(Duration::ZERO).as_secs_f64();
         let hint = match explored.counts.schedules {
-            0 if given_up < MANY_GIVEN_UP => {
-                ", in the first schedule: give it more time with `--timeout`, or have one in which nothing moves end by a shorter `--step-timeout`"
-            }
+            0 if given_up < MANY_GIVEN_UP => ", in the first schedule: raise `--timeout`, or lower `--step-timeout` to report a hang",
             _ => "",
         };
         notes.push(format!("stopped after {seconds} s{hint}"));
@@ -215,8 +213,7 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
         notes.push(format!("the exploration ended early: the program's process died with {status}"));
     }
     if explored.ending == Ending::Stuck {
-        notes
-            .push("the exploration ended early: nothing moved, and the execution alone could not be ended; `--driver fork` can".to_owned());
+        notes.push("the exploration ended early: an execution hung and could not be stopped; use `--driver fork`".to_owned());
     }
     notes.extend(limits(explored));
     let unseen = not_covered(task.subject.capture.uncovered.iter().chain(&task.gated.unseen));
@@ -237,16 +234,16 @@ fn is_hung(found: &FoundFailure) -> bool {
 fn limits(explored: &Explored) -> Vec<String> {
     let reached = explored.found.failures.iter().filter(|found| found.kind == FailureKind::StepLimit);
     if explored.counts.schedules > 0 && reached.clone().map(|found| found.count).sum::<u64>() == explored.counts.schedules {
-        let help = "give it less to do, or allow more with `--max-steps` or `--step-timeout`";
-        return vec![format!("no schedule came to its end: the program never ends, or has too much to do to be explored: {help}")];
+        let help = "use a smaller test, or raise `--max-steps` or `--step-timeout`";
+        return vec![format!("every schedule hit a limit: the program never ends, or runs too long to be explored: {help}")];
     }
     let mut notes = Vec::new();
     if reached.clone().any(is_hung) {
-        notes.push("what takes longer without a step than `--step-timeout` counts as hung".to_owned());
+        notes.push("an execution that takes no step within `--step-timeout` counts as hung".to_owned());
     }
     if explored.counts.cut > 0 {
         notes.push(format!(
-            "{} cut at `--max-steps`: what would have followed is not known; a program that never ends should end after some rounds",
+            "{} hit `--max-steps`, so later steps are not explored; bound endless loops in the test",
             counted(explored.counts.cut, "execution")
         ));
     }

@@ -6,7 +6,9 @@ mod kept;
 mod options;
 mod parts;
 mod stage;
+mod unprotected;
 
-pub use diagnosis::{Critical, Diagnosis, Step};
+pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};
 pub use options::Options;
 pub use stage::{Checked, CheckedBuild, check};
+pub use unprotected::Unprotected;

@@ -70,9 +70,9 @@ pub(crate) fn merge(paths: &[PathBuf], gated: &Gated) -> Result<Campaign, Failur
 pub(crate) fn explored_besides(joined: &Campaign) -> Option<&'static str> {
     let anew = joined.counted().schedules == 0;
     let what = if anew {
-        "the shards found different memory to be shared: all was explored anew with all of it"
+        "the shards found different shared memory, so the merge repeats the search"
     } else {
-        "what the shards left to each other was explored too"
+        "the merge also explores the work that lies between shards"
     };
     (!joined.is_over()).then_some(what)
 }
@@ -106,10 +106,10 @@ fn refuse_vague(setup: &Setup, shard: Shard) -> Result<(), Failure> {
     let divided = division(setup.strategy.name);
     let why = match () {
         () if shard == WHOLE => return Ok(()),
-        () if divided == Division::None => format!("{} is not divided", setup.strategy.name),
-        () if setup.end == End::FirstFailure => "no shard knows of another one's failures".to_owned(),
+        () if divided == Division::None => format!("{} cannot run in parallel", setup.strategy.name),
+        () if setup.end == End::FirstFailure => "cannot be combined with --until-failure".to_owned(),
         () if divided == Division::Subtrees && setup.strategy.executions.is_some() => {
-            "no shard knows how many executions others have".to_owned()
+            "cannot be combined with --max-schedules in a systematic search".to_owned()
         }
         () => return Ok(()),
     };
@@ -136,9 +136,9 @@ fn read(path: &Path) -> Result<Campaign, Failure> {
 
 fn unusable(path: &Path, error: &Unusable) -> Failure {
     let next = match error {
-        Unusable::Unfinished => "give the same command again that made it, to go on with it".to_owned(),
+        Unusable::Unfinished => "run the command that wrote it again, to finish it".to_owned(),
         Unusable::MissingShard(shard) => format!("explore it with `--shard {}/{}` and name its file too", shard.index, shard.of),
-        _ => "name another file, or remove it to begin anew".to_owned(),
+        _ => "name another file, or remove it to start over".to_owned(),
     };
     Failure::usage(format!("{}: {error}", path.display()), next)
 }

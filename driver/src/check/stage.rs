@@ -22,6 +22,7 @@ use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::build::extracted::extracted;
 use crate::build::gated::Subject;
+use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::project::captured::refuse_unwritable;
 
@@ -43,6 +44,8 @@ pub struct CheckedBuild {
     pub diagnoses: Vec<Diagnosis>,
     /// The engine's own counts and findings.
     pub explored: Explored,
+    /// Its source files.
+    pub files: SourceFiles,
 }
 
 /// Explores a program's schedules and stores one for each failure.
@@ -74,8 +77,9 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
             Err(failure) if checked.builds.is_empty() => return Err(failure),
             Err(failure) => return Ok(Checked { finished: Err(failure), ..checked }),
         };
-        let diagnoses = explored.found.failures.iter().map(|found| diagnose(found, &sources)).collect();
-        checked.builds.push(CheckedBuild { result: concluded.result, diagnoses, explored });
+        let diagnoses = diagnose(subject, build, &explored, &sources, observer);
+        let files = SourceFiles::of(&subject.project.program, &subject.capture);
+        checked.builds.push(CheckedBuild { result: concluded.result, diagnoses, explored, files });
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());
         checked.finished = checked.finished.and(concluded.stored).and(write(options, &report));
     }
@@ -136,7 +140,7 @@ fn explore(
     let mut concluded = exploration::conclude(&task, &explored, sources)?;
     concluded.stored = concluded.stored.and(saved);
     if options.jobs.is_some() && parts::is_whole(options.strategy) {
-        concluded.result.notes.push(format!("{} is not divided: one process explores", options.strategy));
+        concluded.result.notes.push(format!("{} cannot run in parallel: one process explores", options.strategy));
     }
     if let Some(Shard { index, of }) = options.shard.filter(|shard| shard.of > 1) {
         concluded.result.notes.push(format!("shard {index} of {of}: `atomfix check PROGRAM --merge FILE...` says what all of them cover"));
@@ -169,7 +173,7 @@ fn join(
     let campaign = parts::merge(&options.merge, &gated)?;
     let explores = campaign.subject().clone();
     if options.outcomes && !explores.setup.outcomes {
-        let what = "--outcomes: the shards were explored without it, so nobody knows what executions printed".to_owned();
+        let what = "--outcomes: the shards were explored without it, so no output was recorded".to_owned();
         return Err(Failure::usage(what, "explore them with --outcomes, or leave it out"));
     }
     let program_arguments: Vec<OsString> = explores.arguments.iter().map(OsString::from).collect();
@@ -189,7 +193,7 @@ fn join(
 /// What the plan of a hardened program keeps, of its original as well, for comparison.
 fn kept_pairs(subject: &Subject, observer: Observer<'_>) -> Result<Pairs, Failure> {
     let Some(plan) = &subject.plan else {
-        let what = format!("{}: it has no plan whose pairs could be looked for", subject.program.display());
+        let what = format!("{}: --kept needs a hardened program", subject.program.display());
         return Err(Failure::usage(what, "name a program that 'atomfix harden' made, or leave out --kept"));
     };
     Ok(kept::kept(&extracted(&subject.project, &subject.capture, observer)?, &subject.project.profile()?.evidence(), plan))

@@ -42,6 +42,6 @@ pub(crate) fn refuse_to_overwrite(output: &Path) -> Result<(), Failure> {
     if is_nothing || capture::is_hardened(output) {
         return Ok(());
     }
-    let what = format!("{}: is there already, and is no hardened program", output.display());
+    let what = format!("{}: already exists, and is not a hardened program", output.display());
     Err(Failure::usage(what, "choose another name with -o, or remove it first"))
 }

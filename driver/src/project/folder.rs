@@ -66,7 +66,7 @@ impl Project {
     pub(crate) fn open(program: &Path, observer: Observer<'_>) -> Result<Self, Failure> {
         undo_swap(&Self::of(program), observer)?;
         if !program.is_file() {
-            let what = if program.exists() { "it is no program" } else { "there is no such program" };
+            let what = if program.exists() { "not a regular file" } else { "there is no such program" };
             return Err(Failure::usage(format!("{}: {what}", program.display()), "name a program built with `atomfix cc`"));
         }
         Ok(Self::of(program))

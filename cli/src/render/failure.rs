@@ -1,0 +1,110 @@
+//! One failure that `check` found: what and where, the interleaving behind it, and how to replay it.
+
+use driver::check::{CheckedBuild, Critical, Interleaving, Step, Unprotected};
+use driver::wording::pasted;
+use explorer::target::found::ENDS;
+use explorer::target::watch::Ending;
+use model::report::{Build, Failure};
+
+use super::Detail;
+use super::excerpt::excerpt;
+
+/// Lines about waiting threads in the brief form.
+const DETAILS_SHOWN: usize = 6;
+
+/// The failure with this index, in three lines.
+pub(super) fn short(build: &CheckedBuild, index: usize) -> String {
+    heading(build, index) + &replay(&build.result.failures[index])
+}
+
+/// The failure with this index, with its source and causes.
+pub(super) fn long(build: &CheckedBuild, index: usize, detail: Detail) -> String {
+    let (failure, diagnosis) = (&build.result.failures[index], &build.diagnoses[index]);
+    let pairs = diagnosis.interleavings.as_deref().unwrap_or_default();
+    let mut labels = vec![(failure.location.as_str(), "fails here".to_owned())];
+    for (number, step) in (1..).zip(pairs.iter().take(1).flat_map(|pair| [&pair.first, &pair.remote, &pair.second])) {
+        labels.extend(step.position.as_deref().map(|position| (position, format!("({number}) {}", action(step)))));
+    }
+    let mut lines: Vec<String> = diagnosis.details.iter().take(detail.room(DETAILS_SHOWN)).cloned().collect();
+    if lines.len() < diagnosis.details.len() {
+        lines.push(format!("... and {} more (-v shows all)", diagnosis.details.len() - lines.len()));
+    }
+    let is_hardened = build.result.build == Build::Hardened;
+    for pair in pairs.iter().take(detail.room(if is_hardened { 2 } else { 1 })) {
+        lines.push(interleaved(pair));
+        lines.extend(pair.unprotected.as_ref().map(|why| format!("  not protected: {}", unprotected(why))));
+    }
+    if is_hardened && pairs.is_empty() {
+        lines.push(match diagnosis.interleavings {
+            Some(_) => "no interleaved pair on one variable: this may be an order violation, or involve several variables".to_owned(),
+            None => "hardening does not repair this kind of failure".to_owned(),
+        });
+    }
+    if detail == Detail::Full {
+        lines.extend(failure.violations.iter().map(|violation| format!("profile: {violation}")));
+    }
+    lines.extend(diagnosis.critical.as_ref().map(critical));
+    let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
+    heading(build, index) + &excerpt(&build.files, &labels) + &lines + &replay(failure)
+}
+
+fn heading(CheckedBuild { result, explored, .. }: &CheckedBuild, index: usize) -> String {
+    let failure = &result.failures[index];
+    let thread = explored.found.failures[index].thread.map(|thread| format!(", thread {thread}")).unwrap_or_default();
+    let count = match failure.count {
+        0 => "seen before the search restarted with more shared memory".to_owned(),
+        // A killed process has not reported its final counts.
+        count if explored.ending != Ending::Ended => format!("in at least {count} of {} schedules", result.schedules),
+        count => format!("in {count} of {} schedules", result.schedules),
+    };
+    format!("failure: {}: {}\n  at {}{thread}, {count}\n", failure.kind, failure.message, failure.location)
+}
+
+fn replay(failure: &Failure) -> String {
+    format!("  to reproduce: atomfix replay {}\n", pasted(failure.schedule.as_ref()))
+}
+
+/// `t1 reads counter`.
+fn action(step: &Step) -> String {
+    let (thread, operation) = (step.thread, step.operation.as_str());
+    let is_verb = matches!(operation, "read" | "write" | "update" | "free" | "delete" | "lock" | "unlock" | "signal" | "start" | "exit");
+    match (&step.variable, is_verb) {
+        (Some(variable), true) => format!("{thread} {operation}s {variable}"),
+        (Some(variable), false) => format!("{thread} does {operation} on {variable}"),
+        (None, true) => format!("{thread} {operation}s"),
+        (None, false) => format!("{thread} does {operation}"),
+    }
+}
+
+fn place(step: &Step) -> String {
+    step.position.as_ref().map(|position| format!(" at {position}")).unwrap_or_default()
+}
+
+fn interleaved(Interleaving { first, remote, second, .. }: &Interleaving) -> String {
+    let [one, other] = [first, second].map(|step| format!("{}{}", step.operation, place(step)));
+    format!("interleaved pair: {}{} between {}'s {one} and {other}", action(remote), place(remote), first.thread)
+}
+
+fn unprotected(why: &Unprotected) -> String {
+    match why {
+        Unprotected::Disabled(lock) => format!("{lock} is disabled in the plan"),
+        Unprotected::Released(lock, cause) => format!("{lock} covers the pair, but was lost during the search: {}", cause.story()),
+        Unprotected::Refused(why) => format!("the plan refused this pair: {why}"),
+        Unprotected::Excepted(lock, wait) => format!("{lock} is not held on paths through {wait}"),
+        Unprotected::NotExcluded(lock) => format!("{lock} covers the pair, but does not exclude this remote access"),
+        Unprotected::LearnedAsLegal => "passing runs interleaved this pair too; profile with tests that detect the wrong result".to_owned(),
+        Unprotected::NotPlanned => "the pair is in the profile but not in the plan; see `atomfix infer --explain FILE:LINE`".to_owned(),
+        Unprotected::NeverObserved => "the pair was never observed in the profile; profile a test that runs this code".to_owned(),
+        Unprotected::NoProfile => "the plan does not list this pair, and the profile is missing or unreadable".to_owned(),
+    }
+}
+
+fn critical(critical: &Critical) -> String {
+    match critical {
+        Critical::Never => "no critical step: some random continuations of this schedule pass".to_owned(),
+        Critical::Start => format!("no critical step: {ENDS} of {ENDS} random schedules failed too"),
+        Critical::After { number, of, step } => {
+            format!("critical step {number} of {of}: {}{} ({ENDS} of {ENDS} random continuations failed)", action(step), place(step))
+        }
+    }
+}

@@ -1,4 +1,4 @@
-//! Exit codes, documented in `--help` and in `docs/exit-codes.md`.
+//! Exit codes, documented in `--help` and in `docs/reference.md`.
 
 use std::process::ExitCode;
 

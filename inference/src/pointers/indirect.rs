@@ -25,12 +25,16 @@ pub fn resolved(program: &Program, points_to: &PointsTo) -> Program {
     let locks = locks(&program, points_to);
     for node in program.functions.iter_mut().flat_map(|function| &mut function.nodes) {
         let NodeKind::Call(call) = &mut node.kind else { continue };
-        if let (Callee::Indirect(signature), Some(site)) = (&call.callee, node.site)
-            && let Some(names) = points_to.callees(site)
-        {
-            let fits =
-                |name: &&String| program.taken.contains(*name) && signatures.get(*name).is_some_and(|known| known.contains(signature));
-            let names: Vec<String> = names.iter().filter(fits).cloned().collect();
+        if let Callee::Indirect(signature) = &call.callee {
+            // A call through a pointer without a prototype has a variadic type, and its target has not.
+            let fixed = signature.replace(", ...)", ")").replace("(...)", "()");
+            let has_type = |known: &BTreeSet<String>| known.contains(signature) || known.contains(&fixed);
+            let fits = |name: &&String| program.taken.contains(*name) && signatures.get(*name).is_some_and(has_type);
+            let mut names: Vec<String> =
+                node.site.and_then(|site| points_to.callees(site)).into_iter().flatten().filter(fits).cloned().collect();
+            if names.is_empty() && fixed != *signature {
+                names.extend(program.taken.iter().filter(fits).cloned());
+            }
             if !names.is_empty() {
                 call.callee = Callee::OneOf(names);
             }

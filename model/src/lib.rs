@@ -21,6 +21,11 @@ pub mod range;
 pub mod site;
 
 pub mod correlation;
+pub mod counters;
+pub mod delays;
+#[cfg(feature = "serde")]
+pub mod observation;
+pub mod operation;
 pub mod pair;
 pub mod profile;
 pub mod recording;

@@ -17,7 +17,7 @@ use crate::program::Module;
 pub enum Hooks {
     /// Those of `runtime-rt/record`.
     Record,
-    /// The same, with the short way through each in its place: to be compiled with `runtime-rt/record` only.
+    /// The same by operation (`operation`), with the short way through each in its place: to be compiled with `runtime-rt/record` only.
     RecordInline,
     /// Those of `runtime-rt/gate`.
     Gate,

@@ -34,6 +34,8 @@ pub mod check;
 
 pub mod pipeline;
 
+pub mod repair;
+
 pub use admission::{admit, budget, joint, weaken};
 pub use base::{flow, sets};
 pub use calls::{early, ends, program_lock, reach, summary};

@@ -53,7 +53,9 @@ pub fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: impl FnOnc
         found.push(frame.says(&format!("held around a loop at {at} that may wait for what it protects"), frame.at(at)));
     }
     for pair in frame.lock.pairs.iter().filter(|pair| pair.function == frame.function.key) {
-        pair_is_covered(frame, pair, &arriving, &mut found);
+        // A pair that says so is not kept where it waits.
+        let left = |node: NodeId| pair.except.is_some() && frame.effects.may_wait(frame.index, node, frame.function.node(node));
+        pair_is_covered(frame, pair, &arriving, left, &mut found);
     }
     found.sort();
     found.dedup();
@@ -61,11 +63,11 @@ pub fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: impl FnOnc
 }
 
 impl Frame<'_> {
-    fn says(&self, what: &str, part: Part) -> Finding {
+    pub(super) fn says(&self, what: &str, part: Part) -> Finding {
         Finding { text: format!("{} in {}: {what}", self.lock.id, self.function.name), lock: Some(self.lock.id), part }
     }
 
-    fn at(&self, node: NodeId) -> Part {
+    pub(super) fn at(&self, node: NodeId) -> Part {
         Part::Node(self.function.key, node)
     }
 
@@ -91,7 +93,7 @@ impl Frame<'_> {
 }
 
 /// Why an operation cannot stand where the plan puts it.
-fn misplaced(frame: &Frame<'_>, at: At, actions: &[Action]) -> Option<String> {
+pub(super) fn misplaced(frame: &Frame<'_>, at: At, actions: &[Action]) -> Option<String> {
     let known = |node: NodeId| node.index() < frame.function.nodes.len();
     match at {
         At::Before(node) if !known(node) => Some(format!("there is no node {node}")),
@@ -137,17 +139,21 @@ fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, asked: &mut Asked, fou
 }
 
 /// Whether the lock is held without a gap, strongly enough, on every path from head to tail that has neither end and no other must access
-/// in its interior, and nothing that waits if the pair excepts that.
-fn pair_is_covered(frame: &Frame<'_>, pair: &PlannedPair, arriving: &BTreeMap<NodeId, BTreeSet<Hold>>, found: &mut Vec<Finding>) {
-    let Some(need) = Mode::demanded_by(pair.atomicity) else { return };
+/// in its interior, and no node at which the region is `left`. Returns the nodes of these paths.
+pub(super) fn pair_is_covered(
+    frame: &Frame<'_>,
+    pair: &PlannedPair,
+    arriving: &BTreeMap<NodeId, BTreeSet<Hold>>,
+    left: impl Fn(NodeId) -> bool,
+    found: &mut Vec<Finding>,
+) -> Vec<NodeId> {
+    let Some(need) = Mode::demanded_by(pair.atomicity) else { return Vec::new() };
     let part = Part::Pair(pair.function, pair.head, pair.tail);
     let size = frame.function.nodes.len();
     if pair.head.index() >= size || pair.tail.index() >= size {
         found.push(frame.says("a pair names a node that does not exist", part));
-        return;
+        return Vec::new();
     }
-    // A pair that says so is not kept where it waits.
-    let left = |node: NodeId| pair.except.is_some() && frame.effects.may_wait(frame.index, node, frame.function.node(node));
     let inside = |node: NodeId| node != pair.head && node != pair.tail && !frame.must_access(node) && !left(node);
     let leads_on = leads_to(frame.function, pair.tail, inside);
     let strong = |hold: Hold| hold.is_some_and(|(_, mode)| mode >= need);
@@ -178,6 +184,7 @@ fn pair_is_covered(frame: &Frame<'_>, pair: &PlannedPair, arriving: &BTreeMap<No
             }
         }
     }
+    seen.into_iter().map(|(node, _)| node).chain([pair.head, pair.tail]).collect()
 }
 
 /// The nodes from which `tail` is reached through nodes that are `inside`, themselves included.

@@ -9,10 +9,12 @@ pub mod coverage;
 pub mod early;
 pub mod machine;
 pub mod order;
+mod repair;
 pub mod scene;
 pub mod spin;
 
 mod verdict;
 mod ways_out;
 
+pub use repair::judge_repair;
 pub use verdict::{Verdict, check, judge};

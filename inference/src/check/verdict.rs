@@ -79,12 +79,7 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
     let checked = wrong.is_empty();
     let mut suspects: BTreeSet<LockId> = wrong.iter().filter_map(|finding| finding.lock).collect();
     suspects.extend(order.circles.keys().flat_map(|((held, _), (wanted, _))| [held, wanted]).filter_map(injected));
-    let grounds = |lock: &Lock| Grounds {
-        lock: lock.id,
-        variable: lock.variable.clone(),
-        pairs: lock.pairs.clone(),
-        operations: lock.operations.len() as u64,
-    };
+
     let certificate = Certificate {
         schema: CERTIFICATE_SCHEMA,
         build: plan.build.clone(),
@@ -165,6 +160,10 @@ fn title(plan: &Plan, effects: &Effects, lock: &AnyLock) -> LockTitle {
     }
 }
 
-fn rung(plan: &Plan, effects: &Effects, locks: &BTreeSet<AnyLock>, unordered: Option<Unordered>) -> Rung {
+pub(super) fn grounds(lock: &Lock) -> Grounds {
+    Grounds { lock: lock.id, variable: lock.variable.clone(), pairs: lock.pairs.clone(), operations: lock.operations.len() as u64 }
+}
+
+pub(super) fn rung(plan: &Plan, effects: &Effects, locks: &BTreeSet<AnyLock>, unordered: Option<Unordered>) -> Rung {
     Rung { locks: locks.iter().map(|lock| title(plan, effects, lock)).collect(), unordered }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use model::ids::{FunctionId, Label, LockId, NodeId, VariableId};
 use model::pair::Mode;
 use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan, PlannedPair};
+use model::program::Function;
 
 use crate::admission::pair::{Admission, AdmittedPair};
 use crate::facts::{Facts, node_text};
@@ -26,7 +27,7 @@ pub fn plan(facts: &Facts<'_>, admission: &Admission, placements: &Placements, o
             let mut operations = Vec::new();
             let mut cost = 0;
             for (function, placement) in placements.of_variable(variable) {
-                operations.extend(operations_of(facts, function, placement, &mut labels));
+                operations.extend(operations_of(facts.program.function(function), placement, &mut labels));
                 cost += cost_of(facts, function, placement);
             }
             operations.sort();
@@ -69,7 +70,7 @@ fn planned(facts: &Facts<'_>, pair: &AdmittedPair) -> PlannedPair {
 
 /// Dense labels, in the order in which they are asked for.
 #[derive(Default)]
-struct Labels {
+pub(crate) struct Labels {
     next: usize,
 }
 
@@ -80,11 +81,10 @@ impl Labels {
     }
 }
 
-fn operations_of(facts: &Facts<'_>, function: FunctionId, placement: &Placement, labels: &mut Labels) -> Vec<Operation> {
-    let key = facts.program.function(function).key;
+pub(crate) fn operations_of(function: &Function, placement: &Placement, labels: &mut Labels) -> Vec<Operation> {
+    let key = function.key;
     let of_node: BTreeMap<NodeId, Label> = placement.acquires.keys().map(|&node| (node, labels.fresh())).collect();
-    let operation =
-        |at: At, action: Action, node: NodeId| Operation { function: key, at, action, source: node_text(facts, function, node) };
+    let operation = |at: At, action: Action, node: NodeId| Operation { function: key, at, action, source: function.place_of(node) };
     let acquires =
         placement.acquires.iter().map(|(&node, acquire)| operation(At::Before(node), Action::Acquire(acquire.mode, of_node[&node]), node));
     let edges =

@@ -1,0 +1,144 @@
+//! Checks a plan whose locks list their accesses, and finds the tier of each pair.
+//!
+//! Every pair must be covered, every listed access protected, and every exit must release. A possible wait, an upgrade or a cycle is
+//! no violation here: it makes the pairs guarded, and only a plan that calls them certified is wrong.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, Part, Unordered};
+use model::ids::{FunctionKey, LockId, NodeId};
+use model::pair::Mode;
+use model::plan::{Action, At, Plan};
+use model::program::Program;
+use model::repair::{Key, Lock, Repair, Tier};
+
+use super::calls::{AnyLock, Asked, Effects};
+use super::coverage::{Frame, misplaced, pair_is_covered};
+use super::early::Early;
+use super::machine::{Operations, arriving, by_function, operations};
+use super::order::{Order, order};
+use super::verdict::{grounds, rung};
+
+/// What can end a hold of one lock early.
+#[derive(Default)]
+struct Hazards {
+    /// Pairs, by their place in the lock, whose region may wait.
+    waiting: BTreeSet<usize>,
+    upgrades: bool,
+    /// Whether it is held over a call that may take other locks, or over an access of a keyed lock.
+    nests: bool,
+}
+
+/// The certificate, and the tier that each pair of each lock deserves, in the plan's order.
+#[must_use]
+pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tier>) {
+    let plan = repair.plan();
+    let all = operations(&plan);
+    let mut typed = all.clone();
+    typed.retain(|(lock, _), _| repair.locks.get(lock.index()).is_some_and(|lock| lock.by == Key::Type));
+    let effects = Effects::of(program, &typed, &[]);
+    let early = Early::of(program, &effects);
+    let order = order(program, &by_function(&typed), &effects);
+    let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
+    let keyed = repair.locks.iter().filter(|lock| lock.enabled && lock.by != Key::Type).flat_map(|lock| &lock.accesses);
+    let keyed: BTreeSet<(FunctionKey, NodeId)> = keyed.map(|access| (access.function, access.node)).collect();
+    let (nothing, places, mut asked) = (Operations::default(), BTreeSet::new(), Asked::default());
+    let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
+    for (lock, plain) in repair.locks.iter().zip(&plan.locks) {
+        let mut hazards = Hazards::default();
+        for key in functions_of(lock) {
+            let Some(&index) = keys.get(&key).filter(|&&index| program.functions[index].refused.is_none()) else {
+                let text = format!("{} names {key}, which is not a function of the program that can be instrumented", lock.id);
+                wrong.push(Finding { text, lock: Some(lock.id), part: Part::Whole });
+                continue;
+            };
+            let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
+            let frame = Frame { index, function, lock: plain, places: &places, operations, effects: &effects, early: &early };
+            wrong.extend(violations(&frame, lock, &mut hazards));
+            find_hazards(&frame, &keyed, &mut asked, &mut hazards);
+        }
+        // Keyed locks are in no static order, so beside them only a lock under which nothing else is taken is on no cycle.
+        let is_ordered = lock.by == Key::Type && !hazards.upgrades && !is_on_cycle(&order, lock.id) && (keyed.is_empty() || !hazards.nests);
+        for (n, pair) in lock.pairs.iter().enumerate() {
+            let tier = if is_ordered && !hazards.waiting.contains(&n) { Tier::Certified } else { Tier::Guarded };
+            if lock.enabled && pair.tier < tier {
+                let text = format!(
+                    "{}: the pair {} .. {} can wait or be on a lock-order cycle, so its tier must be \"guarded\"",
+                    lock.id, pair.from, pair.to
+                );
+                wrong.push(Finding { text, lock: Some(lock.id), part: Part::Pair(pair.function, pair.head, pair.tail) });
+            }
+            tiers.push(tier);
+        }
+    }
+    (certificate(plan, &effects, &order, wrong), tiers)
+}
+
+fn functions_of(lock: &Lock) -> BTreeSet<FunctionKey> {
+    let (pairs, accesses) = (lock.pairs.iter().map(|pair| pair.function), lock.accesses.iter().map(|access| access.function));
+    lock.operations.iter().map(|operation| operation.function).chain(pairs).chain(accesses).filter(|_| lock.enabled).collect()
+}
+
+fn is_on_cycle(order: &Order, lock: LockId) -> bool {
+    order.circles.keys().any(|((held, _), _)| *held == AnyLock::Injected(lock))
+}
+
+fn violations(frame: &Frame<'_>, lock: &Lock, hazards: &mut Hazards) -> BTreeSet<Finding> {
+    let (function, arriving) = (frame.function, arriving(frame.function, frame.operations));
+    let running = |at: NodeId| arriving.get(&at).into_iter().flatten().map(move |&hold| frame.operations.after(At::Before(at), hold));
+    let mut found = Vec::new();
+    for (at, actions) in frame.operations.iter() {
+        found.extend(misplaced(frame, at, actions).map(|why| frame.says(&why, Part::Operations(function.key, at))));
+    }
+    for &at in arriving.keys().filter(|&&at| function.node(at).successors.is_empty() && running(at).any(|hold| hold.is_some())) {
+        found.push(frame.says(&format!("still held at the way out {at}"), frame.at(at)));
+    }
+    for access in lock.accesses.iter().filter(|access| access.function == function.key) {
+        let (at, need) = (access.node, if access.rw.writes() { Mode::X } else { Mode::R });
+        if function.nodes.get(at.index()).is_none_or(|node| node.site.is_none()) {
+            found.push(frame.says(&format!("there is no access at {at}"), Part::Whole));
+        } else if lock.by != Key::Mutex && running(at).any(|hold| hold.is_none_or(|(_, mode)| mode < need)) {
+            found.push(frame.says(&format!("the access at {at} is not protected by {need}"), frame.at(at)));
+        }
+    }
+    for (n, (pair, plain)) in lock.pairs.iter().zip(&frame.lock.pairs).enumerate().filter(|(_, (pair, _))| pair.function == function.key) {
+        let region = pair_is_covered(frame, plain, &arriving, |node| pair.ends_at.contains(&node), &mut found);
+        if region.into_iter().any(|at| frame.effects.may_wait(frame.index, at, function.node(at))) {
+            hazards.waiting.insert(n);
+        }
+    }
+    found.into_iter().collect()
+}
+
+fn find_hazards(frame: &Frame<'_>, keyed: &BTreeSet<(FunctionKey, NodeId)>, asked: &mut Asked, hazards: &mut Hazards) {
+    for (at, holds) in arriving(frame.function, frame.operations) {
+        let targets = frame.effects.targets(frame.index, at);
+        let strengthens = frame.operations.at(At::Before(at)).iter().any(|action| matches!(action, Action::Acquire(Mode::U | Mode::X, _)));
+        for hold in holds {
+            let Some((_, mode)) = frame.operations.after(At::Before(at), hold) else { continue };
+            hazards.upgrades |= strengthens && matches!(hold, Some((_, Mode::R)));
+            hazards.upgrades |=
+                mode == Mode::R && !targets.is_empty() && frame.effects.strongest(asked, frame.lock.id, targets) > Some(Mode::R);
+            let takes_mutex = frame.effects.takes(frame.function.node(at)).next().is_some();
+            hazards.nests |= takes_mutex || !targets.is_empty() || keyed.contains(&(frame.function.key, at));
+        }
+    }
+}
+
+fn certificate(plan: Plan, effects: &Effects, order: &Order, wrong: Vec<Finding>) -> Certificate {
+    let own_cycles = order.rungs.iter().filter(|(_, why)| *why == Some(Unordered::Program));
+    let limits = own_cycles
+        .map(|(locks, why)| format!("possible deadlock that hardening leaves as it is: {}", rung(&plan, effects, locks, *why)))
+        .collect();
+    Certificate {
+        schema: CERTIFICATE_SCHEMA,
+        checked: wrong.is_empty(),
+        order: order.rungs.iter().map(|(locks, why)| rung(&plan, effects, locks, *why)).collect(),
+        locks: plan.locks.iter().filter(|lock| lock.enabled).map(grounds).collect(),
+        build: plan.build,
+        refused: plan.refused,
+        savings: plan.savings,
+        wrong,
+        limits,
+    }
+}

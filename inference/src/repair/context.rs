@@ -1,0 +1,47 @@
+//! What the deciding phases read.
+
+use std::collections::BTreeSet;
+
+use model::observation::Observations;
+use model::program::{Call, Program};
+
+use super::observed::code::{Code, Point};
+use super::observed::execution::Execution;
+use super::observed::operands::Operands;
+use super::observed::shared::Shared;
+use super::observed::totals::Totals;
+use super::options::Options;
+use crate::pointers::points_to::PointsTo;
+
+/// A program and its profile.
+pub(crate) struct Context<'a> {
+    pub(crate) options: &'a Options,
+    pub(crate) code: Code<'a>,
+    pub(crate) totals: Totals,
+    pub(crate) execution: Execution,
+    pub(crate) operands: Operands<'a>,
+    pub(crate) shared: Shared,
+}
+
+impl<'a> Context<'a> {
+    pub(crate) fn of(program: &'a Program, points_to: &PointsTo, observations: &Observations, options: &'a Options) -> Self {
+        let code = Code::of(program);
+        let totals = Totals::of(&code, observations);
+        let execution = Execution::of(&code, observations, &totals);
+        let operands = Operands::of(&code, &totals, points_to);
+        let shared = Shared::of(&code, &totals, &execution, &operands);
+        Self { options, code, totals, execution, operands, shared }
+    }
+
+    /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.
+    pub(crate) fn executed_calls(&self, is_meant: impl Fn(&Call) -> bool) -> BTreeSet<Point> {
+        let code = &self.code;
+        let is_meant = |point: Point| code.call(point).is_some_and(&is_meant);
+        let library = code.calls.without(|f, node| !code.is_library(f) || code.callee((f, node)).is_none());
+        let library = library.reaching(|f| code.is_library(f) && code.points(f).any(is_meant));
+        let leads =
+            |&point: &Point| is_meant(point) || code.calls.from_node(point.0, point.1).iter().any(|&callee| library.contains(callee));
+        let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| self.execution.at(point).ran);
+        self.execution.with_callers(ran.filter(leads))
+    }
+}

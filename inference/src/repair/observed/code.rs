@@ -1,0 +1,104 @@
+//! The user's code: its sites, control flow, loops and static calls. Sites inside the C++ library are left out, since what they do counts
+//! for the user's call.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+use model::ids::{FunctionId, NodeId, SiteKey};
+use model::operation::{Effect, is_standard_library};
+use model::program::{Call, Callee, Node, NodeKind, Program};
+
+use crate::base::flow::Flow;
+use crate::base::sets::Set;
+use crate::calls::summary::Calls;
+
+/// A node of a function.
+pub(crate) type Point = (FunctionId, NodeId);
+
+/// Loop bodies by their headers.
+pub(crate) type Loops = BTreeMap<NodeId, Set<NodeId>>;
+
+/// What a recorded site stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Site {
+    pub(crate) point: Point,
+    pub(crate) effect: Effect,
+}
+
+/// A program with what is looked up in it.
+pub(crate) struct Code<'a> {
+    pub(crate) program: &'a Program,
+    pub(crate) calls: Calls,
+    pub(crate) flows: Vec<Flow>,
+    library: Set<FunctionId>,
+    points: BTreeMap<SiteKey, Point>,
+    loops: Vec<OnceCell<Loops>>,
+}
+
+impl<'a> Code<'a> {
+    pub(crate) fn of(program: &'a Program) -> Self {
+        let calls = Calls::of(program);
+        let library: Set<FunctionId> = calls.functions().filter(|&f| is_standard_library(&program.function(f).name)).collect();
+        let mut points = program.sites();
+        points.retain(|_, (function, _)| !library.contains(*function));
+        let flows = program.functions.iter().map(Flow::of).collect();
+        Self { program, calls, flows, library, points, loops: vec![OnceCell::new(); program.functions.len()] }
+    }
+
+    /// The site that the recorder knows by this key.
+    pub(crate) fn site(&self, key: SiteKey) -> Option<Site> {
+        // `Effect::of` is its own inverse.
+        let (point, effect) = Effect::ALL.into_iter().find_map(|effect| Some((*self.points.get(&effect.of(key))?, effect)))?;
+        let NodeKind::Access(access) = &self.node(point).kind else { return Some(Site { point, effect }) };
+        Some(Site { point, effect: Effect::of_access(access) })
+    }
+
+    pub(crate) fn point(&self, key: SiteKey) -> Option<Point> {
+        self.site(key).map(|site| site.point)
+    }
+
+    pub(crate) fn node(&self, (function, node): Point) -> &'a Node {
+        self.program.function(function).node(node)
+    }
+
+    pub(crate) fn call(&self, point: Point) -> Option<&'a Call> {
+        if let NodeKind::Call(call) = &self.node(point).kind { Some(call) } else { None }
+    }
+
+    /// The linkage name that a node calls directly.
+    pub(crate) fn callee(&self, point: Point) -> Option<&'a str> {
+        if let Callee::Direct(name) = &self.call(point)?.callee { Some(name) } else { None }
+    }
+
+    pub(crate) fn flow(&self, function: FunctionId) -> &Flow {
+        &self.flows[function.index()]
+    }
+
+    pub(crate) fn loops(&self, function: FunctionId) -> &Loops {
+        self.loops[function.index()].get_or_init(|| self.flow(function).loops())
+    }
+
+    /// The smallest loop that has both nodes: its header and body.
+    pub(crate) fn loop_around(&self, function: FunctionId, one: NodeId, other: NodeId) -> Option<(NodeId, &Set<NodeId>)> {
+        let around = self.loops(function).iter().filter(|(_, body)| body.contains(one) && body.contains(other));
+        around.min_by_key(|(_, body)| body.len()).map(|(header, body)| (*header, body))
+    }
+
+    pub(crate) fn is_library(&self, function: FunctionId) -> bool {
+        self.library.contains(function)
+    }
+
+    /// The user's functions in which locks can be placed.
+    pub(crate) fn functions(&self) -> impl Iterator<Item = FunctionId> + '_ {
+        self.calls.functions().filter(|&f| !self.is_library(f) && self.program.function(f).refused.is_none())
+    }
+
+    pub(crate) fn points(&self, function: FunctionId) -> impl Iterator<Item = Point> + use<> {
+        self.flow(function).nodes().map(move |node| (function, node))
+    }
+
+    /// `file:line (function)`.
+    pub(crate) fn text(&self, (function, node): Point) -> String {
+        self.program.function(function).place_of(node)
+    }
+}

@@ -1,0 +1,226 @@
+//! An average passing run: how often each node runs, how long it takes without instrumentation, whom it calls, and whether it waits.
+//!
+//! Time in uninstrumented code was measured. The rest of the baseline is spread evenly over the executed nodes, and a call is charged
+//! its callees' average, as in gprof.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::external::Blocking;
+use model::ids::{FunctionId, SiteKey};
+use model::observation::{Activity, Observations, Observed, Outcome};
+use model::operation::entry_of;
+use model::program::NodeKind;
+use petgraph::algo::kosaraju_scc;
+use petgraph::graph::DiGraph;
+
+use super::code::{Code, Point};
+use super::totals::Totals;
+use crate::base::sets::Set;
+
+/// Nanoseconds of one node where no baseline tells, and the range that a baseline may make of it.
+const NODE_NS: (f64, f64, f64) = (0.7, 0.2, 3.0);
+/// A call that may block counts as at most so much processor time.
+const SYSTEM_CALL_NS: f64 = 20_000.0;
+
+/// One node in an average run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Behavior {
+    /// Executions.
+    pub(crate) count: f64,
+    /// Nanoseconds of one, callees included.
+    pub(crate) time: f64,
+    /// The share of executions that waited.
+    pub(crate) waits: f64,
+    /// The share of its accesses that followed a conflicting one by another thread.
+    pub(crate) migrates: f64,
+    /// The functions that it entered, with entries for each execution.
+    pub(crate) callees: BTreeMap<FunctionId, f64>,
+    pub(crate) spun: bool,
+    /// Whether any run executed its basic block.
+    pub(crate) ran: bool,
+    /// Whether it can run after the first thread was created.
+    pub(crate) threaded: bool,
+}
+
+/// The sums of one node, or of a function's entry, over the passing runs.
+#[derive(Clone, Default)]
+struct Sum {
+    activity: Activity,
+    accesses: u64,
+    gaps: Vec<u64>,
+}
+
+/// The program in an average run.
+pub(crate) struct Execution {
+    /// By function and node. Node 0 also stands for the entry.
+    nodes: Vec<Vec<Behavior>>,
+    callers: Vec<Vec<Point>>,
+    pub(crate) cpu_ns: f64,
+    pub(crate) wall_ns: f64,
+    /// Executions of all nodes.
+    pub(crate) events: f64,
+}
+
+impl Execution {
+    pub(crate) fn of(code: &Code<'_>, observations: &Observations, totals: &Totals) -> Self {
+        let passing: Vec<&Observed> = observations.runs.values().filter(|run| run.outcome != Outcome::Failed).collect();
+        let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
+        let mut execution = Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0 };
+        let work = execution.count(code, &passing);
+        totals.sites.keys().for_each(|site| execution.at_mut(site.point).ran = true);
+        execution.spread_over_blocks(code);
+        execution.time_nodes(code, &passing, &work);
+        execution.time_calls(code);
+        execution.mark_threaded(code);
+        execution
+    }
+
+    pub(crate) fn at(&self, (function, node): Point) -> &Behavior {
+        &self.nodes[function.index()][node.index()]
+    }
+
+    fn at_mut(&mut self, (function, node): Point) -> &mut Behavior {
+        &mut self.nodes[function.index()][node.index()]
+    }
+
+    /// The calls that were seen to enter a function.
+    pub(crate) fn callers(&self, function: FunctionId) -> &[Point] {
+        &self.callers[function.index()]
+    }
+
+    /// Sets what the recorder counted. Returns the accesses that each execution of a library call makes.
+    fn count(&mut self, code: &Code<'_>, passing: &[&Observed]) -> BTreeMap<Point, f64> {
+        let entries: BTreeMap<SiteKey, Point> =
+            code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
+        let point = |key: &SiteKey| entries.get(key).copied().or_else(|| code.point(*key));
+        let mut sums: BTreeMap<Point, Sum> = BTreeMap::new();
+        for run in passing {
+            for (point, more) in run.activity.iter().filter_map(|(key, activity)| Some((point(key)?, activity))) {
+                let Sum { activity, gaps, .. } = sums.entry(point).or_default();
+                activity.add(more);
+                gaps.extend((more.gap_ns > 0).then_some(more.gap_ns));
+            }
+            for (point, site) in run.run.sites.iter().filter_map(|(key, site)| Some((code.point(*key)?, site))) {
+                sums.entry(point).or_default().accesses += site.seen;
+            }
+            for ((call, entry), &count) in &run.calls {
+                if let Some((call, (callee, _))) = code.point(*call).zip(point(entry)) {
+                    *self.at_mut(call).callees.entry(callee).or_default() += count as f64;
+                }
+            }
+        }
+        let mut work = BTreeMap::new();
+        for (point, Sum { activity, accesses, mut gaps }) in sums {
+            let recorded = if activity.ran > 0 { activity.ran } else { accesses };
+            let each = |count: u64| count as f64 / recorded.max(1) as f64;
+            work.insert(point, each(accesses));
+            gaps.sort_unstable();
+            let node = self.at_mut(point);
+            node.count = (recorded + activity.skipped) as f64 / passing.len() as f64;
+            node.time = gaps.get(gaps.len().saturating_sub(1) / 2).map_or(0.0, |&gap| (gap - 1) as f64);
+            (node.waits, node.migrates) = (each(activity.waited), (activity.migrated as f64 / accesses.max(1) as f64).min(1.0));
+            (node.ran, node.spun, node.threaded) = (true, activity.spun, activity.threaded);
+            node.callees.values_mut().for_each(|entries| *entries /= recorded.max(1) as f64);
+            for callee in self.nodes[point.0.index()][point.1.index()].callees.keys() {
+                self.callers[callee.index()].push(point);
+            }
+        }
+        work
+    }
+
+    /// All nodes of a basic block run equally often. A function without hooks has run if a call of it has.
+    fn spread_over_blocks(&mut self, code: &Code<'_>) {
+        let mut work = Vec::new();
+        for function in code.functions() {
+            let points: Vec<Point> = code.points(function).collect();
+            for block in points.chunk_by(|_, next| code.node(*next).kind != NodeKind::Block) {
+                let count = block.iter().map(|&point| self.at(point).count).fold(0.0, f64::max);
+                if block.iter().any(|&point| self.at(point).ran) {
+                    block.iter().for_each(|&point| (self.at_mut(point).count, self.at_mut(point).ran) = (count, true));
+                    work.extend(block.iter().filter(|_| count > 0.0));
+                }
+            }
+        }
+        while let Some(call @ (function, node)) = work.pop() {
+            let direct =
+                code.calls.from_node(function, node).iter().filter(|_| code.call(call).is_some_and(|call| call.calls_back.is_empty()));
+            for &callee in direct.filter(|&&callee| code.callee(call).is_some() && !code.is_library(callee)) {
+                if code.program.function(callee).refused.is_none() && !self.nodes[callee.index()].iter().any(|node| node.ran) {
+                    self.nodes[callee.index()].iter_mut().for_each(|node| node.ran = true);
+                    work.extend(code.points(callee));
+                }
+            }
+        }
+    }
+
+    fn time_nodes(&mut self, code: &Code<'_>, passing: &[&Observed], work: &BTreeMap<Point, f64>) {
+        let points: Vec<Point> = code.functions().flat_map(|f| code.points(f)).filter(|&point| self.at(point).count > 0.0).collect();
+        let weight = |point: &Point| work.get(point).map_or(1.0, |accesses| accesses.max(1.0));
+        let busy = |point: &Point| {
+            let may_block = code.call(*point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor)));
+            self.at(*point).count * if may_block { self.at(*point).time.min(SYSTEM_CALL_NS) } else { self.at(*point).time }
+        };
+        let measured: f64 = points.iter().map(busy).sum();
+        self.events = points.iter().map(|point| self.at(*point).count * weight(point)).sum();
+        let (mut unit, least, most) = NODE_NS;
+        if let Some(baselines) = passing.iter().map(|run| run.baseline).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()) {
+            self.cpu_ns = baselines.iter().map(|baseline| baseline.cpu_ns as f64).sum::<f64>() / baselines.len() as f64;
+            self.wall_ns = baselines.iter().map(|baseline| baseline.wall_ns as f64).sum::<f64>() / baselines.len() as f64;
+            unit = ((self.cpu_ns - measured) / self.events.max(1.0)).clamp(least, most);
+        } else {
+            self.cpu_ns = measured + self.events * unit;
+            self.wall_ns = self.cpu_ns / 2.0;
+        }
+        points.iter().for_each(|point| self.at_mut(*point).time += unit * weight(point));
+    }
+
+    /// Adds callees to calls, bottom up. Functions that call each other count as one.
+    fn time_calls(&mut self, code: &Code<'_>) {
+        let edges = code.calls.functions().flat_map(|callee| self.callers(callee).iter().map(move |(caller, _)| (caller.0, callee.0)));
+        for component in kosaraju_scc(&DiGraph::<(), ()>::from_edges(edges)) {
+            let members: Set<FunctionId> = component.into_iter().map(|index| FunctionId::new(index.index())).collect();
+            let total: f64 = members.iter().flat_map(|f| &self.nodes[f.index()]).map(|node| node.count * node.time).sum();
+            let calls: Vec<(Point, f64)> = members
+                .iter()
+                .flat_map(|f| self.callers(f).iter().map(move |&call| (call, f)))
+                .map(|(call, f)| (call, self.at(call).callees[&f]))
+                .collect();
+            let outside = calls.iter().filter(|((caller, _), _)| !members.contains(*caller));
+            let entries: f64 = outside.map(|&(call, each)| self.at(call).count * each).sum();
+            let all: f64 = members.iter().filter_map(|f| self.nodes[f.index()].first()).map(|entry| entry.count).sum();
+            let is_recursive = calls.iter().any(|((caller, _), _)| members.contains(*caller));
+            let entries = if is_recursive && entries > 0.0 { entries } else { all };
+            calls.iter().filter(|_| entries > 0.0).for_each(|&(call, each)| self.at_mut(call).time += each * total / entries);
+        }
+    }
+
+    /// Whatever follows a node that ran among threads may do so too, and so may a function that never ran and whose address is taken.
+    fn mark_threaded(&mut self, code: &Code<'_>) {
+        let entry = |function: FunctionId| code.points(function).next();
+        let taken = code.calls.functions().filter(|&f| code.program.taken.contains(&code.program.function(f).call_name()));
+        let mut work: Vec<Point> = taken.filter_map(entry).filter(|&point| !self.at(point).ran).collect();
+        for point in code.functions().flat_map(|f| code.points(f)) {
+            work.extend(std::mem::take(&mut self.at_mut(point).threaded).then_some(point));
+        }
+        while let Some(point @ (function, node)) = work.pop() {
+            if !std::mem::replace(&mut self.at_mut(point).threaded, true) {
+                work.extend(code.flow(function).successors(node).iter().map(|&next| (function, next)));
+                let callees = code.calls.from_node(function, node).iter().copied().filter_map(entry);
+                let is_unrun_call = !self.at(point).ran && !code.is_library(function) && code.callee(point).is_some();
+                work.extend(callees.filter(|&callee| is_unrun_call || !self.at(callee).ran));
+            }
+        }
+    }
+
+    /// These nodes, and the calls that were seen to lead to their functions.
+    pub(crate) fn with_callers(&self, points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
+        let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (points.into_iter().collect(), Set::default());
+        let mut found = BTreeSet::new();
+        while let Some(point) = work.pop() {
+            if found.insert(point) && entered.insert(point.0) {
+                work.extend(self.callers(point.0));
+            }
+        }
+        found
+    }
+}

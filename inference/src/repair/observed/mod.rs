@@ -1,0 +1,11 @@
+//! What the profile says about the program, before anything is decided.
+
+pub(super) mod code;
+
+pub(super) mod totals;
+
+pub(super) mod execution;
+
+pub(super) mod operands;
+
+pub(super) mod shared;

@@ -1,0 +1,131 @@
+//! What the code alone says about the memory that a node accesses: its variables, and for a call of the C++ library the global or
+//! field that it is given. This names variables, and finds the accesses that no run executed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{PointerId, VariableId};
+use model::operation::{Effect, is_standard_library};
+use model::pointer::{Called, Flow};
+use model::profile::Evidence;
+use model::program::Place;
+
+use super::code::{Code, Point, Site};
+use super::totals::Totals;
+use crate::pointers::points_to::PointsTo;
+use crate::variables::variable::Variables;
+
+/// Parts of the linkage names of members that change a standard container, string, smart pointer or atomic.
+const MUTATORS: [&str; 20] = [
+    "5clearE",
+    "5erase",
+    "push_",
+    "pop_",
+    "4pushE",
+    "3popE",
+    "insert",
+    "emplace",
+    "5reset",
+    "6resizeE",
+    "7reserveE",
+    "6assign",
+    "6append",
+    "4swapE",
+    "7releaseE",
+    "EaSE",
+    "EaSI",
+    "EpLE",
+    "5storeE",
+    "fetch_",
+];
+
+/// Memory as the code names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Memory<'a> {
+    Variable(VariableId),
+    /// An object of the C++ library.
+    Object(&'a Place),
+}
+
+/// The operands of all nodes.
+pub(crate) struct Operands<'a> {
+    variables: Variables,
+    /// The named arguments of library calls, by position.
+    objects: BTreeMap<Point, Vec<(usize, &'a Place)>>,
+}
+
+impl<'a> Operands<'a> {
+    pub(crate) fn of(code: &Code<'a>, totals: &Totals, points_to: &PointsTo) -> Self {
+        let key = |site: &Site| code.node(site.point).site;
+        let mut evidence = Evidence::default();
+        for (key, seen) in totals.sites.iter().filter_map(|(site, seen)| Some((key(site)?, seen))) {
+            evidence.sites.entry(key).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
+        }
+        evidence.together = totals.together.iter().filter_map(|(a, b)| key(a).zip(key(b))).collect();
+        let mut objects = BTreeMap::new();
+        for pointers in code.functions().map(|f| &code.program.function(f).pointers) {
+            let named = pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
+            let named: BTreeMap<PointerId, &Place> = named.map(|(place, pointer)| (*pointer, place)).collect();
+            for flow in &pointers.flows {
+                let Flow::Call { site: Some(site), callee: Called::Named(name), arguments, .. } = flow else { continue };
+                let places = arguments.iter().enumerate().filter_map(|(n, argument)| Some((n, *named.get(argument.as_ref()?)?)));
+                objects.extend(code.point(*site).filter(|_| is_standard_library(name)).map(|point| (point, places.collect())));
+            }
+        }
+        Self { variables: Variables::of(code.program, &evidence, points_to), objects }
+    }
+
+    /// What a node may access, and how.
+    pub(crate) fn of_node(&self, code: &Code<'a>, point: Point) -> BTreeSet<(Memory<'a>, Effect)> {
+        let frees = code.call(point).is_some_and(|call| call.gives_back());
+        let mut found = BTreeSet::new();
+        for access in code.node(point).accesses() {
+            let effect = if frees { Effect::Free } else { Effect::of_access(access) };
+            found.extend(access.places().flat_map(|place| self.variables.of_place(place)).map(|id| (Memory::Variable(id), effect)));
+        }
+        let mutates = code.callee(point).is_some_and(|name| !name.starts_with("_ZNK") && MUTATORS.iter().any(|part| name.contains(part)));
+        for &(position, place) in self.objects.get(&point).into_iter().flatten() {
+            found.insert((Memory::Object(place), if mutates && position == 0 { Effect::Write } else { Effect::Read }));
+        }
+        found
+    }
+
+    /// The memory of a site that ran. What a call writes is not what it only reads, unless it is given nothing else.
+    pub(crate) fn of_site(&self, code: &Code<'a>, site: Site) -> Vec<Memory<'a>> {
+        let all = self.of_node(code, site.point).into_iter();
+        let meant = all.filter(|(memory, effect)| matches!(memory, Memory::Object(_)) || effect.writes() == site.effect.writes());
+        meant.map(|(memory, _)| memory).collect()
+    }
+
+    /// Whether the address that a node is given first is that of the object that it accesses.
+    pub(crate) fn has_address(&self, code: &Code<'a>, point: Point) -> bool {
+        let is_member_call = self.objects.get(&point).is_some_and(|named| matches!(named[..], [(0, _)]));
+        is_member_call || code.call(point).is_none_or(|call| call.gives_back())
+    }
+
+    /// The global or field that some memory is, if it is one.
+    pub(crate) fn place(&self, memory: Memory<'a>) -> Option<&Place> {
+        match memory {
+            Memory::Object(place) => Some(place),
+            Memory::Variable(id) => self.variables.get(id).places.first().filter(|place| !matches!(place, Place::Pointer { .. })),
+        }
+    }
+
+    /// The source name of the memory that most of these sites access.
+    pub(crate) fn name(&self, code: &Code<'a>, sites: &BTreeSet<Site>) -> String {
+        let mut votes: BTreeMap<&Place, usize> = BTreeMap::new();
+        for &site in sites {
+            let own =
+                code.node(site.point).accesses().iter().map(|access| &access.place).find(|place| !matches!(place, Place::Pointer { .. }));
+            let place = own.or_else(|| self.of_site(code, site).into_iter().find_map(|memory| self.place(memory)));
+            place.into_iter().for_each(|place| *votes.entry(place).or_default() += 1);
+        }
+        if let Some((place, _)) = votes.into_iter().rev().max_by_key(|&(_, votes)| votes) {
+            let name = code.program.name_of(place);
+            // The module of a static variable, and members within a library object, tell the user nothing.
+            let end = ["@", "._M_", ".__", ".c._M_"].iter().filter_map(|mark| name.find(mark)).min();
+            return name[..end.unwrap_or(name.len())].replace("(anonymous namespace)::", "");
+        }
+        let site = sites.iter().find(|site| site.effect.writes()).or(sites.first());
+        site.map_or_else(String::new, |site| format!("memory at {}", code.node(site.point).source))
+    }
+}

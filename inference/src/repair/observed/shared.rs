@@ -1,0 +1,196 @@
+//! Shared variables: the sets of sites that conflicted with each other at run time, with the accesses to the same memory that never ran.
+//!
+//! A site that only ever ran on private memory, before the first thread, or ordered by a wait is in none, so it never takes a lock,
+//! whatever its type. A deallocation belongs to every variable in the block and unites none.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::VariableId;
+use model::operation::Effect;
+use model::pair::Meeting;
+use model::program::Place;
+use petgraph::unionfind::UnionFind;
+
+use super::code::{Code, Point, Site};
+use super::execution::Execution;
+use super::operands::{Memory, Operands};
+use super::totals::Totals;
+
+/// A site that runs less often than this in a run may have missed its conflicts by chance.
+const COLD: f64 = 64.0;
+/// An access that never ran joins no more variables than this.
+const MOST_JOINED: usize = 4;
+
+/// One shared variable.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Variable {
+    pub(crate) name: String,
+    pub(crate) sites: BTreeSet<Site>,
+    /// Whether a conflict was observed; if not, only a write that never ran endangers it.
+    pub(crate) conflicted: bool,
+    /// Its writes that ran, and the calls that led to them.
+    pub(crate) writers: BTreeSet<Point>,
+}
+
+/// The conflicts of one site.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Conflicts {
+    pub(crate) rivals: BTreeSet<Site>,
+    /// Whether a rival read, or a rival write, held no lock in common with it.
+    pub(crate) unlocked_reader: bool,
+    pub(crate) unlocked_writer: bool,
+    /// Whether it is in a data race.
+    pub(crate) races: bool,
+}
+
+/// All shared variables.
+#[derive(Debug, Default)]
+pub(crate) struct Shared {
+    pub(crate) variables: Vec<Variable>,
+    /// The writers of all variables with conflicts.
+    pub(crate) writers: BTreeSet<Point>,
+    of_site: BTreeMap<Site, Vec<VariableId>>,
+    conflicts: BTreeMap<Site, Conflicts>,
+    none: Conflicts,
+}
+
+impl Shared {
+    pub(crate) fn of<'a>(code: &Code<'a>, totals: &Totals, execution: &Execution, operands: &Operands<'a>) -> Self {
+        let mut shared = Self::default();
+        let is_cold = |site: &Site| execution.at(site.point).count < COLD;
+        let is_global = |site: &Site| matches!(operands.of_site(code, *site)[..], [memory] if is_global(operands, memory));
+        for (&(a, b), &meeting) in &totals.conflicts {
+            let races = meeting == Meeting::Unordered && !(a.effect.is_atomic() && b.effect.is_atomic());
+            shared.conflict(a, b, meeting).into_iter().for_each(|site| shared.conflicts.entry(site).or_default().races |= races);
+        }
+        // An order that is made by chance hides a race. But it also passes objects through queues, so it must look like a missing lock.
+        let is_locked = |site: &Site| totals.sites.get(site).and_then(|seen| seen.locks.as_ref()).is_some_and(|locks| !locks.is_empty());
+        let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
+        for (a, b) in totals.weakly_ordered.iter().filter(|(a, b)| is_cold(a) && is_cold(b)) {
+            let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
+            if is_global(a) || is_global(b) || lacks_lock {
+                shared.conflict(*a, *b, Meeting::Unordered);
+            }
+        }
+        let initializes = |site: &Site| (site.effect.writes() || code.call(site.point).is_some()) && is_first(site) && !is_global(site);
+        shared.add_hidden(totals, |site| is_cold(site) && !initializes(site) && execution.at(site.point).threaded);
+        shared.partition(totals);
+        shared.add_unrun(code, totals, execution, operands);
+        for variable in &mut shared.variables {
+            variable.name = operands.name(code, &variable.sites);
+            let writes = variable.sites.iter().filter(|site| site.effect.writes() && execution.at(site.point).ran);
+            variable.writers = execution.with_callers(writes.map(|site| site.point));
+            shared.writers.extend(variable.writers.iter().filter(|_| variable.conflicted));
+        }
+        shared
+    }
+
+    pub(crate) fn get(&self, id: VariableId) -> &Variable {
+        &self.variables[id.index()]
+    }
+
+    pub(crate) fn of_site(&self, site: Site) -> &[VariableId] {
+        self.of_site.get(&site).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn conflicts(&self, site: Site) -> &Conflicts {
+        self.conflicts.get(&site).unwrap_or(&self.none)
+    }
+
+    /// The sites that have conflicts.
+    pub(crate) fn conflicting(&self) -> impl Iterator<Item = (Site, &Conflicts)> {
+        self.conflicts.iter().map(|(site, conflicts)| (*site, conflicts))
+    }
+
+    fn conflict(&mut self, a: Site, b: Site, meeting: Meeting) -> [Site; 2] {
+        [(a, b), (b, a)].map(|(site, rival)| {
+            let known = self.conflicts.entry(site).or_default();
+            known.rivals.insert(rival);
+            *(if rival.effect.writes() { &mut known.unlocked_writer } else { &mut known.unlocked_reader }) |= meeting == Meeting::Unordered;
+            site
+        })
+    }
+
+    /// A thread that comes late sees only the other thread's last accesses. Those before them would have conflicted too.
+    fn add_hidden(&mut self, totals: &Totals, may_be_hidden: impl Fn(&Site) -> bool) {
+        let mut before: BTreeMap<Site, Vec<Site>> = BTreeMap::new();
+        for (pair, _) in totals.pairs.iter().filter(|(pair, counts)| counts.waited < counts.seen && may_be_hidden(&pair.first)) {
+            before.entry(pair.second).or_default().push(pair.first);
+        }
+        let mut work: Vec<Site> = self.conflicts.keys().copied().collect();
+        while let Some(second) = work.pop() {
+            for &first in before.get(&second).into_iter().flatten() {
+                if !self.conflicts.contains_key(&first) {
+                    self.conflicts.insert(first, self.conflicts(second).clone());
+                    work.push(first);
+                }
+            }
+        }
+    }
+
+    fn partition(&mut self, totals: &Totals) {
+        let sites: Vec<Site> = self.conflicts.keys().copied().filter(|site| site.effect != Effect::Free).collect();
+        let mut union = UnionFind::<usize>::new(sites.len());
+        let rivals = self.conflicting().flat_map(|(site, known)| known.rivals.iter().map(move |&rival| (site, rival)));
+        // Accesses whose only rival is a deallocation are united by their pairs.
+        let is_lone = |site: Site| self.conflicts(site).rivals.iter().all(|rival| rival.effect == Effect::Free);
+        let pairs = totals.pairs.keys().map(|pair| (pair.first, pair.second)).filter(|&(a, b)| is_lone(a) && is_lone(b));
+        for (a, b) in rivals.chain(pairs) {
+            if let (Ok(a), Ok(b)) = (sites.binary_search(&a), sites.binary_search(&b)) {
+                union.union(a, b);
+            }
+        }
+        let mut ids: BTreeMap<usize, VariableId> = BTreeMap::new();
+        for (n, &site) in sites.iter().enumerate() {
+            let id = *ids.entry(union.find(n)).or_insert_with(|| self.push(Variable { conflicted: true, ..Variable::default() }));
+            let frees: Vec<Site> = self.conflicts(site).rivals.iter().copied().filter(|rival| rival.effect == Effect::Free).collect();
+            frees.into_iter().chain([site]).for_each(|site| self.join(site, id));
+        }
+    }
+
+    /// Adds the accesses that never ran, and makes a variable of memory that only such a write endangers.
+    fn add_unrun<'a>(&mut self, code: &Code<'a>, totals: &Totals, execution: &Execution, operands: &Operands<'a>) {
+        let mut ran: BTreeMap<Memory<'a>, Vec<Site>> = BTreeMap::new();
+        for &site in totals.sites.keys().filter(|site| site.effect != Effect::Free && execution.at(site.point).threaded) {
+            operands.of_site(code, site).into_iter().for_each(|memory| ran.entry(memory).or_default().push(site));
+        }
+        let mut unrun: BTreeMap<Memory<'a>, Vec<Site>> = BTreeMap::new();
+        for point in code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).threaded && !execution.at(point).ran)
+        {
+            operands
+                .of_node(code, point)
+                .into_iter()
+                .for_each(|(memory, effect)| unrun.entry(memory).or_default().push(Site { point, effect }));
+        }
+        for (memory, unrun) in unrun {
+            let Some(ran) = ran.get(&memory) else { continue };
+            let mut ids: BTreeSet<VariableId> =
+                ran.iter().flat_map(|&site| self.of_site(site)).copied().filter(|&id| self.get(id).conflicted).collect();
+            let exposed: Vec<Site> =
+                ran.iter().copied().filter(|site| totals.sites[site].shared > 0 || is_global(operands, memory)).collect();
+            if ids.is_empty() && !exposed.is_empty() && unrun.iter().any(|site| site.effect.writes() && site.effect != Effect::Free) {
+                let id = self.push(Variable::default());
+                exposed.into_iter().for_each(|site| self.join(site, id));
+                ids.insert(id);
+            }
+            for &id in ids.iter().filter(|_| ids.len() <= MOST_JOINED) {
+                unrun.iter().for_each(|&site| self.join(site, id));
+            }
+        }
+    }
+
+    fn push(&mut self, variable: Variable) -> VariableId {
+        self.variables.push(variable);
+        VariableId::new(self.variables.len() - 1)
+    }
+
+    fn join(&mut self, site: Site, id: VariableId) {
+        if self.variables[id.index()].sites.insert(site) {
+            self.of_site.entry(site).or_default().push(id);
+        }
+    }
+}
+
+fn is_global<'a>(operands: &Operands<'a>, memory: Memory<'a>) -> bool {
+    operands.place(memory).is_some_and(Place::is_single_instance)
+}

@@ -1,0 +1,171 @@
+//! All runs folded into one, with keys resolved to sites of the user's code.
+//!
+//! Failing runs show what exists and what conflicts, like any other. Their interleavings are kept apart, and costs leave them out.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{FunctionId, NodeId, SiteKey};
+use model::observation::{Link, Observations, Observed, Outcome, Victim};
+use model::pair::Meeting;
+use model::profile::{PairKey, Run, SiteEvidence};
+
+use super::code::{Code, Site};
+
+/// The frontier of a pair.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Frontier {
+    pub(crate) function: FunctionId,
+    pub(crate) head: NodeId,
+    pub(crate) tail: NodeId,
+}
+
+/// Two accesses with their frontier.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Pair {
+    pub(crate) frontier: Frontier,
+    pub(crate) first: Site,
+    pub(crate) second: Site,
+}
+
+/// How often a pair was observed, and how.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Counts {
+    pub(crate) seen: u64,
+    pub(crate) shared: u64,
+    pub(crate) near: u64,
+    pub(crate) waited: u64,
+    pub(crate) threads: u32,
+    pub(crate) runs: u32,
+    /// Whether it was seen outside a single critical section: on private memory, and on shared memory.
+    unlocked: [bool; 2],
+}
+
+/// The runs, by number, in which one remote site interleaved one pair.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Interleaved {
+    pub(crate) undisturbed: BTreeSet<usize>,
+    pub(crate) perturbed: BTreeSet<usize>,
+    pub(crate) failed: BTreeSet<usize>,
+    /// How often it happened in passing runs.
+    pub(crate) harmless: u64,
+}
+
+/// Interleavings by remote site.
+pub(crate) type Remotes = BTreeMap<Site, Interleaved>;
+
+/// All runs.
+#[derive(Debug, Default)]
+pub(crate) struct Totals {
+    pub(crate) runs: BTreeMap<Outcome, usize>,
+    pub(crate) sites: BTreeMap<Site, SiteEvidence>,
+    pub(crate) pairs: BTreeMap<Pair, Counts>,
+    /// With whether the second access went through the pointer that the first loaded.
+    pub(crate) links: BTreeMap<Pair, (Counts, bool)>,
+    pub(crate) conflicts: BTreeMap<(Site, Site), Meeting>,
+    pub(crate) weakly_ordered: BTreeSet<(Site, Site)>,
+    pub(crate) together: BTreeSet<(Site, Site)>,
+    pub(crate) interleaved: BTreeMap<Pair, Remotes>,
+    pub(crate) torn: BTreeMap<Site, Remotes>,
+}
+
+impl Counts {
+    /// Whether it always lay in one critical section. A program need not lock what it has not shared yet.
+    pub(crate) fn is_locked(&self) -> bool {
+        !self.unlocked[usize::from(self.shared > 0)]
+    }
+
+    /// Adds other accesses under the same frontier.
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.seen += other.seen;
+        self.shared += other.shared;
+        self.near += other.near;
+        self.waited += other.waited;
+        (self.threads, self.runs) = (self.threads.max(other.threads), self.runs.max(other.runs));
+        self.unlocked = [0, 1].map(|n| self.unlocked[n] | other.unlocked[n]);
+    }
+
+    fn add_run(&mut self, other: &Self) {
+        self.add(other);
+        self.runs += 1;
+    }
+}
+
+impl Interleaved {
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.undisturbed.extend(&other.undisturbed);
+        self.perturbed.extend(&other.perturbed);
+        self.failed.extend(&other.failed);
+        self.harmless += other.harmless;
+    }
+}
+
+impl Totals {
+    pub(crate) fn of(code: &Code<'_>, observations: &Observations) -> Self {
+        let mut totals = Self::default();
+        observations.paper.runs.values().for_each(|run| totals.add_run(code, run));
+        for (number, observed) in observations.runs.values().enumerate() {
+            *totals.runs.entry(observed.outcome).or_default() += 1;
+            totals.add_run(code, &observed.run);
+            totals.add_counters(code, number, observed);
+        }
+        totals
+    }
+
+    pub(crate) fn runs(&self, outcome: Outcome) -> usize {
+        self.runs.get(&outcome).copied().unwrap_or_default()
+    }
+
+    fn add_run(&mut self, code: &Code<'_>, run: &Run) {
+        for (site, seen) in run.sites.iter().filter_map(|(key, seen)| Some((code.site(*key)?, seen))) {
+            self.sites.entry(site).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
+        }
+        for (pair, seen) in run.pairs.iter().filter_map(|(key, seen)| Some((pair(code, key)?, seen))) {
+            let unlocked = [true, seen.shared > 0].map(|counts| counts && seen.locks.is_empty());
+            let counts =
+                Counts { seen: seen.seen, shared: seen.shared, near: seen.near, threads: seen.threads, unlocked, ..Counts::default() };
+            self.pairs.entry(pair).or_default().add_run(&counts);
+        }
+        for (sites, &meeting) in run.met.iter().filter_map(|(keys, meeting)| Some((both(code, keys)?, meeting))) {
+            self.conflicts.entry(sites).and_modify(|known| *known = meeting.max(*known)).or_insert(meeting);
+        }
+        self.together.extend(run.together.iter().filter_map(|keys| both(code, keys)));
+    }
+
+    fn add_counters(&mut self, code: &Code<'_>, number: usize, observed: &Observed) {
+        self.weakly_ordered.extend(observed.weakly_ordered.iter().filter_map(|keys| both(code, keys)));
+        for (pair, count) in observed.waited.iter().filter_map(|(key, count)| Some((pair(code, key)?, count))) {
+            self.pairs.entry(pair).or_default().waited += count;
+        }
+        for (key, &Link { unlocked, locked, dereferences }) in &observed.links {
+            let Some(pair) = pair(code, key) else { continue };
+            let (counts, through_pointer) = self.links.entry(pair).or_default();
+            counts.add_run(&Counts { seen: unlocked + locked, threads: 1, unlocked: [unlocked > 0; 2], ..Counts::default() });
+            *through_pointer |= dereferences;
+        }
+        for ((victim, remote), &count) in &observed.interleavings {
+            let remotes = match victim {
+                Victim::Pair(key) => pair(code, key).map(|pair| self.interleaved.entry(pair).or_default()),
+                Victim::Call(key) => code.site(*key).map(|site| self.torn.entry(site).or_default()),
+            };
+            let Some((remotes, remote)) = remotes.zip(code.site(*remote)) else { continue };
+            let known = remotes.entry(remote).or_default();
+            let (runs, harmless) = match observed.outcome {
+                Outcome::Undisturbed => (&mut known.undisturbed, count),
+                Outcome::Perturbed => (&mut known.perturbed, count),
+                Outcome::Failed => (&mut known.failed, 0),
+            };
+            runs.insert(number);
+            known.harmless += harmless;
+        }
+    }
+}
+
+fn both(code: &Code<'_>, &(a, b): &(SiteKey, SiteKey)) -> Option<(Site, Site)> {
+    code.site(a).zip(code.site(b))
+}
+
+fn pair(code: &Code<'_>, key: &PairKey) -> Option<Pair> {
+    let ((function, head), (other, tail)) = code.point(key.head).zip(code.point(key.tail))?;
+    let (first, second) = both(code, &(key.first, key.second))?;
+    (function == other).then_some(Pair { frontier: Frontier { function, head, tail }, first, second })
+}

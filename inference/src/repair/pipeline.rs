@@ -1,0 +1,66 @@
+//! Runs the phases of the repair in order.
+
+use model::certificate::Certificate;
+use model::ids::SiteKey;
+use model::observation::Observations;
+use model::program::Program;
+use model::repair::{Repair, Tier};
+
+use super::context::Context;
+use super::locks::group::Group;
+use super::locks::order::Nesting;
+use super::locks::select::select;
+use super::options::Options;
+use super::pairs::candidate::Candidate;
+use super::{emit, pairs};
+use crate::calls::program_lock::ProgramLocks;
+use crate::check::judge_repair;
+use crate::pointers::indirect::resolved;
+use crate::pointers::points_to::PointsTo;
+use crate::pointers::wrapper::unwrapped;
+
+/// Infers a plan for `build` of `program`, and has the checker certify what it can.
+#[must_use]
+pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options) -> (Repair, Certificate) {
+    decide(program, observations, options, |context, nesting, groups, candidates| {
+        let mut repair = emit::repair(context, nesting, groups, candidates, build);
+        let (certificate, tiers) = judge_repair(context.code.program, &repair);
+        let pairs = repair.locks.iter_mut().flat_map(|lock| &mut lock.pairs);
+        pairs.zip(tiers).for_each(|(pair, tier): (_, Tier)| pair.tier = tier);
+        (repair, certificate)
+    })
+}
+
+/// Says for each site why it has a lock or none.
+#[must_use]
+pub fn explain(program: &Program, observations: &Observations, options: &Options, sites: &[SiteKey]) -> String {
+    decide(program, observations, options, |context, _, groups, candidates| {
+        sites.iter().map(|&site| super::explain::explain(context, groups, candidates, site)).collect()
+    })
+}
+
+/// Checks a plan that may have been edited.
+#[must_use]
+pub fn check(program: &Program, repair: &Repair) -> Certificate {
+    judge_repair(&analyzed(program).0, repair).0
+}
+
+fn analyzed(program: &Program) -> (Program, PointsTo) {
+    let program = unwrapped(program);
+    let points_to = PointsTo::of(&program);
+    (resolved(&program, &points_to), points_to)
+}
+
+fn decide<T>(
+    program: &Program,
+    observations: &Observations,
+    options: &Options,
+    report: impl FnOnce(&Context<'_>, &Nesting<'_>, &[Group], &[Candidate]) -> T,
+) -> T {
+    let (program, points_to) = analyzed(program);
+    let context = Context::of(&program, &points_to, observations, options);
+    let mut candidates = pairs::candidates(&context);
+    let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);
+    let (groups, paths) = select(&context, &program_locks, &mut candidates);
+    report(&context, &Nesting::of(&context, &program_locks, paths), &groups, &candidates)
+}

@@ -6,21 +6,27 @@ use std::time::Duration;
 use explorer::parts::campaign::Shard;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
-use inference::{Budget, Config, Optimization, Optimizations, Thresholds};
+use inference::{Budget, Config, Optimization, Optimizations, Thresholds, repair};
 
 /// What a user may choose about the plan, in `infer` and `harden`.
 #[derive(clap::Args)]
 #[command(next_help_heading = "Inference")]
 pub(crate) struct Choices {
+    /// Spend at most this share of the run time on locks, on the riskiest pairs first
+    #[arg(long, value_name = "PERCENT", default_value_t = repair::DEFAULT_OVERHEAD, value_parser = percent, conflicts_with = "paper")]
+    max_overhead: f64,
+    /// Use the paper's rules: one interleaving in a passing run drops a pair, and only certified pairs are enforced
+    #[arg(long)]
+    paper: bool,
     /// Skip pairs that were observed fewer than N times
     #[arg(long, value_name = "N", default_value_t = 1)]
     support: u64,
     /// Skip pairs with a lower confidence score (50: no interleaving opportunity was observed)
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=99))]
     confidence: u64,
-    /// Skip a lock whose operations would exceed this share of all memory accesses
-    #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = percent)]
-    budget: f64,
+    /// Skip a lock whose operations would exceed this share of all memory accesses [default: no such limit; 2 with --paper]
+    #[arg(long, value_name = "PERCENT", value_parser = percent)]
+    budget: Option<f64>,
     /// Disable a lock optimization: releases, acquisitions, loops or sequences
     #[arg(long = "no-opt", value_name = "NAME")]
     no_opt: Vec<Optimization>,
@@ -35,11 +41,20 @@ impl Choices {
     /// The same, for inference.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "from 0 to 10000, as the parser makes sure")]
     pub(crate) fn options(self, program: PathBuf) -> driver::infer::Options {
-        let budget = Budget { per_mille: (self.budget * 10.0).round() as u64, ..Budget::default() };
+        let variable_budget = self.budget.map(|share| Budget { per_mille: (share * 10.0).round() as u64, ..Budget::default() });
         let optimizations = Optimizations::default().without(self.no_opt.iter().copied());
         let (support, confidence, correlation) = (self.support, self.confidence, self.correlation.thresholds());
-        let config = Config { support, confidence, budget, correlation, optimizations, ..Config::default() };
-        driver::infer::Options { program, config, blocking: self.blocking }
+        let config =
+            Config { support, confidence, budget: variable_budget.unwrap_or_default(), correlation, optimizations, ..Config::default() };
+        let defaults = repair::Options::default();
+        let repair = repair::Options {
+            max_overhead: self.max_overhead,
+            variable_budget,
+            set_support: self.correlation.set_support.unwrap_or(defaults.set_support),
+            set_confidence: self.correlation.set_confidence.unwrap_or(defaults.set_confidence),
+            config,
+        };
+        driver::infer::Options { program, repair, paper: self.paper, blocking: self.blocking }
     }
 }
 
@@ -47,18 +62,23 @@ impl Choices {
 #[derive(clap::Args)]
 #[command(next_help_heading = "Correlated variables")]
 pub(crate) struct SetChoices {
-    /// Require that the variables were accessed together at least N times
-    #[arg(long, value_name = "N", default_value_t = Thresholds::default().support)]
-    set_support: u64,
-    /// Require that this share of the accesses to each variable is close to an access to the other
-    #[arg(long, value_name = "PERCENT", default_value_t = Thresholds::default().confidence, value_parser = clap::value_parser!(u64).range(..=100))]
-    set_confidence: u64,
+    /// Require that the variables were accessed together at least N times [default: 1; 3 with --paper]
+    #[arg(long, value_name = "N")]
+    set_support: Option<u64>,
+    /// Require that this share of the accesses to each variable is close to an access to the other [default: 0; 60 with --paper]
+    #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u64).range(..=100))]
+    set_confidence: Option<u64>,
 }
 
 impl SetChoices {
     /// The same, for inference.
     pub(crate) fn thresholds(&self) -> Thresholds {
-        Thresholds { support: self.set_support, confidence: self.set_confidence, ..Thresholds::default() }
+        let defaults = Thresholds::default();
+        Thresholds {
+            support: self.set_support.unwrap_or(defaults.support),
+            confidence: self.set_confidence.unwrap_or(defaults.confidence),
+            ..defaults
+        }
     }
 }
 

@@ -4,19 +4,24 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use capture::Capture;
-use inference::Inferred;
 use model::certificate::Certificate;
-use model::plan::Plan;
+use model::plan::PLAN_SCHEMA;
+use model::repair::Repair;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
+use crate::build::recorded::recordings;
 use crate::build::runtime::Runtime;
 use crate::build::variant::{self, Variant};
-use crate::infer;
+use crate::infer::{self, Inferred, Inputs};
+use crate::measure::{Overhead, Workload, measure};
 use crate::project::captured::{captured, refuse_to_overwrite};
 use crate::project::{self, Project, certificate};
+
+/// Plans that `--measure` tries at most.
+const ATTEMPTS: usize = 5;
 
 /// The options of [`harden`].
 #[derive(Clone, Debug)]
@@ -27,12 +32,14 @@ pub struct Options {
     pub output: PathBuf,
     /// A plan to apply instead of inferring one.
     pub plan: Option<PathBuf>,
+    /// A workload on which the inferred plan is timed, and reduced until it is within the budget.
+    pub measure: Option<Workload>,
 }
 
 impl Options {
     /// The defaults of `atomfix harden PROGRAM -o OUTPUT`.
     pub fn new(program: impl Into<PathBuf>, output: impl Into<PathBuf>) -> Self {
-        Self { infer: infer::Options::new(program), output: output.into(), plan: None }
+        Self { infer: infer::Options::new(program), output: output.into(), plan: None, measure: None }
     }
 }
 
@@ -40,9 +47,11 @@ impl Options {
 #[derive(Clone, Debug)]
 pub struct Hardened {
     /// The plan that was applied.
-    pub plan: Plan,
+    pub plan: Repair,
     /// What inference found, unless the options named a plan.
     pub inferred: Option<Inferred>,
+    /// The overhead of each plan that was timed; the last one was applied.
+    pub measured: Vec<Overhead>,
     /// The number of lock operations injected.
     pub operations: u64,
     /// The hash of the certificate, which the hardened program carries.
@@ -62,14 +71,24 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     }
     refuse_to_overwrite(&options.output)?;
     let capture = captured(&project.program)?;
+    let mut measured = Vec::new();
     let ((plan, certificate), inferred) = match &options.plan {
         Some(path) => (named_plan(&project, &capture, path, observer)?, None),
         None => {
-            let inferred = inferred_plan(&project, &capture, &options.infer, observer)?;
+            let inputs = Inputs::read(&project, &capture, &options.infer, observer)?;
+            let inferred = match &options.measure {
+                Some(workload) => within_budget(&inputs, &options.infer, |plan| {
+                    observer(Event::Building);
+                    timed(&project, &capture, plan, workload).inspect(|overhead| measured.push(*overhead))
+                })?,
+                None => inputs.infer(&options.infer),
+            };
+            let path = project.store_plan(&inferred.plan)?;
+            refuse_rejected(&path, &project::plan_text(&inferred.plan), &inferred.certificate)?;
             ((inferred.plan.clone(), inferred.certificate.clone()), Some(inferred))
         }
     };
-    let certificate_hash = certificate::hash(&certificate);
+    let certificate_hash = certificate::hash(&plan, &certificate);
     let origin = capture::Hardened {
         original,
         original_hash: capture.build.clone(),
@@ -79,27 +98,56 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     observer(Event::Building);
     let variant = Variant { plan: Some(&plan), hooks: None, runtime: Runtime::Lock, hardened: Some(origin), link_args: Vec::new() };
     let operations = variant::build(&capture, variant, &options.output)?.operations;
-    let certificate_path = certificate::store(&project, &certificate)?;
-    Ok(Hardened { plan, inferred, operations, certificate_hash, certificate_path })
+    let certificate_path = certificate::store(&project, &plan, &certificate)?;
+    Ok(Hardened { plan, inferred, measured, operations, certificate_hash, certificate_path })
 }
 
 /// Reads a plan that may have been edited, and checks it.
-fn named_plan(project: &Project, capture: &Capture, path: &Path, observer: Observer<'_>) -> Result<(Plan, Certificate), Failure> {
+fn named_plan(project: &Project, capture: &Capture, path: &Path, observer: Observer<'_>) -> Result<(Repair, Certificate), Failure> {
     let (plan, text) = project::read_plan(path, &capture.build)?;
-    let evidence = project.profile()?.evidence();
     let mut program = extracted(project, capture, observer)?;
     let _ = program.mark_blocking(&plan.blocking);
-    let certificate = inference::check_plan(&program, &evidence, &plan);
+    let certificate = match plan.schema {
+        PLAN_SCHEMA => inference::check_plan(&program, &project.profile()?.evidence(), &plan.plan()),
+        _ => inference::repair::check(&program, &plan),
+    };
     refuse_rejected(path, &text, &certificate)?;
     Ok((plan, certificate))
 }
 
-/// Infers a plan and stores it.
-fn inferred_plan(project: &Project, capture: &Capture, options: &infer::Options, observer: Observer<'_>) -> Result<Inferred, Failure> {
-    let (_, inferred) = infer::from_profile(project, capture, options, observer)?;
-    let path = project.store_plan(&inferred.plan)?;
-    refuse_rejected(&path, &project::plan_text(&inferred.plan), &inferred.certificate)?;
+/// Lowers the budget by the error of the prediction until the measured overhead holds, or the plan cannot shrink.
+fn within_budget(
+    inputs: &Inputs,
+    options: &infer::Options,
+    mut time: impl FnMut(&Repair) -> Result<Overhead, Failure>,
+) -> Result<Inferred, Failure> {
+    let (mut lowered, mut inferred) = (options.clone(), inputs.infer(options));
+    for attempt in 1..=ATTEMPTS {
+        let share = options.repair.max_overhead / time(&inferred.plan)?.worst().max(f64::MIN_POSITIVE);
+        if share >= 1.0 || attempt == ATTEMPTS {
+            break;
+        }
+        let spent = lowered.repair.max_overhead.min(inference::repair::budget_used(&inferred.plan));
+        lowered.repair.max_overhead = 0.8 * share * spent;
+        let smaller = inputs.infer(&lowered);
+        if smaller.plan.locks == inferred.plan.locks {
+            break;
+        }
+        inferred = smaller;
+    }
     Ok(inferred)
+}
+
+/// Builds a plan in a temporary folder and times it.
+fn timed(project: &Project, capture: &Capture, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
+    let scratch = recordings(project)?;
+    let trial = scratch.path().join("hardened");
+    variant::build(
+        capture,
+        Variant { plan: Some(plan), hooks: None, runtime: Runtime::Lock, hardened: None, link_args: Vec::new() },
+        &trial,
+    )?;
+    measure(project, workload, &trial, scratch.path())
 }
 
 /// No plan is applied that the checker did not accept.

@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use capture::Capture;
-use inference::{Config, Inferred};
+use inference::{Statistics, repair};
+use model::certificate::Certificate;
 use model::ids::SiteKey;
-use model::plan::Plan;
-use model::program::{Call, Callee, Node, NodeKind, Program};
+use model::observation::Observations;
+use model::program::{Call, Callee, Node, NodeKind, Program, Uncovered};
+use model::repair::Repair;
 use model::site::Position;
 
 use crate::base::error::Failure;
-use crate::base::event::Observer;
+use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::project::captured::captured;
@@ -23,7 +25,9 @@ pub struct Options {
     /// The program, built with `atomfix cc` and profiled.
     pub program: PathBuf,
     /// Thresholds, budget and optimizations.
-    pub config: Config,
+    pub repair: repair::Options,
+    /// Whether to use the algorithm of the paper, with `repair.config`.
+    pub paper: bool,
     /// Linkage names of functions that may block in ways that atomfix cannot see.
     pub blocking: Vec<String>,
 }
@@ -31,8 +35,23 @@ pub struct Options {
 impl Options {
     /// The defaults of `atomfix infer PROGRAM`.
     pub fn new(program: impl Into<PathBuf>) -> Self {
-        Self { program: program.into(), config: Config::default(), blocking: Vec::new() }
+        Self { program: program.into(), repair: repair::Options::default(), paper: false, blocking: Vec::new() }
     }
+}
+
+/// A plan with what is known about it.
+#[derive(Clone, Debug)]
+pub struct Inferred {
+    /// The locks to inject.
+    pub plan: Repair,
+    /// What the checker established.
+    pub certificate: Certificate,
+    /// What else a user should know.
+    pub findings: Vec<String>,
+    /// Code that was neither recorded nor locked.
+    pub uncovered: Vec<Uncovered>,
+    /// The counts of the paper's algorithm, if that was used.
+    pub statistics: Option<Statistics>,
 }
 
 /// The result of [`infer`].
@@ -49,59 +68,93 @@ pub struct Planned {
 /// Infers a plan from the program's profile, and stores it with its certificate.
 pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let (_, inferred) = from_profile(&project, &captured(&options.program)?, options, observer)?;
+    let inferred = Inputs::read(&project, &captured(&options.program)?, options, observer)?.infer(options);
     let plan_path = project.store_plan(&inferred.plan)?;
-    let certificate_path = certificate::store(&project, &inferred.certificate)?;
+    let certificate_path = certificate::store(&project, &inferred.plan, &inferred.certificate)?;
     Ok(Planned { inferred, plan_path, certificate_path })
 }
 
 /// Explains what inference makes of the accesses at `place`: `FILE:LINE`, `FILE:LINE:COLUMN` or a site key. Stores no plan.
 pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result<String, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let (program, inferred) = from_profile(&project, &captured(&options.program)?, options, observer)?;
-    Ok(sites_at(&program, place)?.into_iter().map(|site| readable(&inferred.explain(&program, site))).collect())
+    let inputs = Inputs::read(&project, &captured(&options.program)?, options, observer)?;
+    let Inputs { program, observations, .. } = &inputs;
+    if !inputs.paper {
+        return Ok(readable(&repair::explain(program, observations, &options.repair, &sites_at(program, place, |_| true)?)));
+    }
+    let inferred = inputs.by_paper(options);
+    Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
+        .into_iter()
+        .map(|site| readable(&inferred.explain(program, site)))
+        .collect())
 }
 
-/// Infers from the project's profile.
-pub(crate) fn from_profile(
-    project: &Project,
-    capture: &Capture,
-    options: &Options,
-    observer: Observer<'_>,
-) -> Result<(Program, Inferred), Failure> {
-    let mut program = extracted(project, capture, observer)?;
-    if let Some(name) = program.mark_blocking(&options.blocking).first() {
-        return Err(Failure::usage(
-            format!("--blocking {name}: nothing in this program calls a function of this name directly"),
-            "write its linkage name; that of a C++ function begins with _Z (nm lists it)",
-        ));
-    }
-    let evidence = project.profile_of(&program, observer)?.evidence();
-    let mut inferred = inference::infer(&program, &evidence, &capture.build, &options.config);
-    inferred.plan.blocking.clone_from(&options.blocking);
-    name_as_in_source(&mut inferred.plan);
-    // The certificate quotes the plan, so it quotes what people read.
-    let Inferred { plan, certificate, .. } = &mut inferred;
-    certificate.refused.clone_from(&plan.refused);
-    for grounds in &mut certificate.locks {
-        grounds.pairs.clone_from(&plan.locks[grounds.lock.index()].pairs);
-    }
-    Ok((program, inferred))
+/// A program and its profile.
+pub(crate) struct Inputs {
+    program: Program,
+    observations: Observations,
+    build: String,
+    /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.
+    paper: bool,
 }
 
-/// Demangles what nobody but people reads. The variable of a lock is not among it: it is compared when the plan is applied.
-fn name_as_in_source(plan: &mut Plan) {
+impl Inputs {
+    pub(crate) fn read(project: &Project, capture: &Capture, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        let mut program = extracted(project, capture, observer)?;
+        if let Some(name) = program.mark_blocking(&options.blocking).first() {
+            return Err(Failure::usage(
+                format!("--blocking {name}: nothing in this program calls a function of this name directly"),
+                "write its linkage name; that of a C++ function begins with _Z (nm lists it)",
+            ));
+        }
+        let observations = project.profile_of(&program, observer)?;
+        if options.paper && observations.paper.runs.is_empty() {
+            observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
+        }
+        Ok(Self { paper: options.paper || observations.runs.is_empty(), program, observations, build: capture.build.clone() })
+    }
+
+    fn by_paper(&self, options: &Options) -> inference::Inferred {
+        inference::infer(&self.program, &self.observations.profile().evidence(), &self.build, &options.repair.config)
+    }
+
+    pub(crate) fn infer(&self, options: &Options) -> Inferred {
+        let (mut plan, mut certificate, mut findings, statistics) = if self.paper {
+            let inferred = self.by_paper(options);
+            (inferred.plan.into(), inferred.certificate, inferred.findings, Some(inferred.statistics))
+        } else {
+            let (plan, certificate) = repair::infer(&self.program, &self.observations, &self.build, &options.repair);
+            let findings = certificate.limits.clone();
+            (plan, certificate, findings, None)
+        };
+        if self.paper && !options.paper {
+            findings.push("the profile has no timings, so the paper's algorithm was used and --max-overhead does not apply; `atomfix profile` adds them".to_owned());
+        }
+        plan.blocking.clone_from(&options.blocking);
+        name_as_in_source(&mut plan);
+        // The certificate quotes the plan, so it quotes what people read.
+        certificate.refused.clone_from(&plan.refused);
+        for grounds in &mut certificate.locks {
+            grounds.pairs = plan.locks[grounds.lock.index()].pairs.iter().cloned().map(Into::into).collect();
+        }
+        Inferred { plan, certificate, findings, uncovered: self.program.uncovered.clone(), statistics }
+    }
+}
+
+/// Demangles what nobody but people reads. In schema 1 the variable of a lock is not among it: it is compared when the plan is applied.
+fn name_as_in_source(plan: &mut Repair) {
     for lock in &mut plan.locks {
         let pairs = lock.pairs.iter_mut().flat_map(|pair| [&mut pair.from, &mut pair.to]);
         let operations = lock.operations.iter_mut().map(|operation| &mut operation.source);
-        pairs.chain(operations).for_each(|text| *text = readable(text));
+        let variable = (plan.schema != model::plan::PLAN_SCHEMA).then_some(&mut lock.variable);
+        pairs.chain(operations).chain(variable).for_each(|text| *text = readable(text));
     }
     let refused = plan.refused.iter_mut().flat_map(|pair| [&mut pair.why, &mut pair.variable, &mut pair.from, &mut pair.to]);
     refused.for_each(|text| *text = readable(text));
 }
 
 /// The sites that a user means: one by its key, or all accesses at `FILE:LINE` or `FILE:LINE:COLUMN`.
-fn sites_at(program: &Program, text: &str) -> Result<Vec<SiteKey>, Failure> {
+fn sites_at(program: &Program, text: &str, counts: fn(&Node) -> bool) -> Result<Vec<SiteKey>, Failure> {
     if let Ok(site) = text.parse() {
         return Ok(vec![site]);
     }
@@ -120,7 +173,7 @@ fn sites_at(program: &Program, text: &str) -> Result<Vec<SiteKey>, Failure> {
     };
     let meant: Vec<&Node> =
         program.functions.iter().flat_map(|function| &function.nodes).filter(|node| node.source.0.first().is_some_and(is_meant)).collect();
-    let found: Vec<SiteKey> = meant.iter().filter(|node| !node.accesses().is_empty()).filter_map(|node| node.site).collect();
+    let found: Vec<SiteKey> = meant.iter().filter(|node| counts(node)).filter_map(|node| node.site).collect();
     if found.is_empty() {
         let called: BTreeSet<&str> = meant.iter().flat_map(|node| callees(node)).collect();
         let what = format!("--explain {text}: no access to memory that may be shared stands there");
@@ -173,7 +226,8 @@ mod tests {
             refused: None,
         };
         let program = Program { functions: vec![function], ..Program::default() };
-        let found = |text: &str| sites_at(&program, text).ok().map(|sites| sites.into_iter().map(|site| site.0).collect::<Vec<_>>());
+        let found =
+            |text: &str| sites_at(&program, text, |_| true).ok().map(|sites| sites.into_iter().map(|site| site.0).collect::<Vec<_>>());
         assert_eq!(found("a.c:3"), Some(vec![1, 2]));
         assert_eq!(found("src/a.c:3:7"), Some(vec![2]));
         assert_eq!(found("s0000000000000009"), Some(vec![9]));

@@ -23,6 +23,8 @@ pub mod profile;
 
 pub mod infer;
 
+pub mod measure;
+
 pub mod harden;
 
 pub mod check;

@@ -27,7 +27,7 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         Work::Transform { plan, hooks } => {
             let plan: Option<Repair> =
                 plan.map(|text| toml::from_str(&text)).transpose().map_err(|error| bug(format!("no plan: {error}")))?;
-            let own = if hooks == Some(Hooks::Gate) { own(&units) } else { BTreeSet::new() };
+            let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own(&units) } else { BTreeSet::new() };
             let what = Rewrite { plan: plan.as_ref(), hooks, own: &own };
             let table = plan.as_ref().map(|plan| inject::lock_table(&plan.plan()).map(ByteBuf::from));
             Answer::Transformed(units.par_iter().map(|unit| rewrite(unit, &what)).collect(), table)

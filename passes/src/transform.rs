@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::operation::is_standard_library;
 use model::plan::Plan;
 use model::repair::Repair;
 
@@ -57,9 +58,9 @@ pub fn rewrite(bitcode: &[u8], what: &Rewrite<'_>) -> Result<Transformed, PassEr
 
 /// Transforms a live module; the result's bitcode is left empty.
 pub(crate) fn transform_module(module: Module<'_>, what: &Rewrite<'_>) -> Result<Transformed, PassError> {
-    let hooks = what.hooks.map(|hooks| if hooks == Hooks::RecordInline { Hooks::Record } else { hooks });
+    let hooks = what.hooks;
     let bodies = extract::bodies(module)?;
-    if hooks == Some(Hooks::Gate) {
+    if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) {
         // What functions of the C library only read. Not before, since which locals are nodes depends on whether functions keep addresses.
         module.run_passes("inferattrs")?;
     }
@@ -147,7 +148,7 @@ fn change<'m>(
 ) -> Result<(), PassError> {
     let glances = if hooks.is_none() { Glances::Yes } else { Glances::No };
     let hooks = hooks.filter(|_| !bare.quiet.contains(&body.function));
-    let record = hooks == Some(Hooks::Record);
+    let record = hooks == Some(Hooks::Record) || (hooks == Some(Hooks::RecordInline) && !is_standard_library(&body.function.name()));
     let locks = planned.needs_frame();
     let several = hooks == Some(Hooks::Gate) && takes_several(&body.function.name());
     if hooks.is_none() && planned.len() == 0 {

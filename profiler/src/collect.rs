@@ -18,7 +18,7 @@ use crate::ProfileError;
 use crate::symbols::Symbols;
 
 /// A recording on disk, of which only the parts in use are read.
-struct OnDisk(File);
+pub(crate) struct OnDisk(File);
 
 impl Bytes for OnDisk {
     fn at(&self, offset: usize, length: usize) -> Option<Vec<u8>> {
@@ -44,6 +44,21 @@ pub struct Collected {
 /// What the recordings in a folder tell. `sets` are those that they watched, as the watch list numbers them.
 pub fn collect(folder: &Path, symbols: &Symbols, sets: &[CorrelatedSet]) -> Result<Collected, ProfileError> {
     let mut collected = Collected::default();
+    each_recording(folder, |id, recording, _| {
+        match recording.used_after_free {
+            Some(site) => collected.used_after_free.push(recording.sites[site].key),
+            None => drop(collected.runs.insert(id, run(recording, symbols, sets))),
+        }
+        Ok(())
+    })?;
+    Ok(collected)
+}
+
+/// Reads each recording of a folder that has anything in it.
+pub(crate) fn each_recording(
+    folder: &Path,
+    mut read: impl FnMut(RunId, &Recording, &OnDisk) -> Result<(), recording::BadRecording>,
+) -> Result<(), ProfileError> {
     for entry in fs::read_dir(folder).map_err(ProfileError::read(folder))? {
         let path = entry.map_err(ProfileError::read(folder))?.path();
         if path.extension().is_none_or(|extension| extension != "recording") {
@@ -53,18 +68,16 @@ pub fn collect(folder: &Path, symbols: &Symbols, sets: &[CorrelatedSet]) -> Resu
         if file.metadata().map_err(ProfileError::read(&path))?.len() == 0 {
             return Err(ProfileError::NoRoom { folder: folder.to_owned() });
         }
-        let found = recording::decode(&OnDisk(file)).map_err(|bad| ProfileError::Recording { path: path.clone(), bad })?;
+        let (bytes, damaged) = (OnDisk(file), |bad| ProfileError::Recording { path: path.clone(), bad });
+        let found = recording::decode(&bytes).map_err(damaged)?;
         if let Some(recording) = found
             && let Some(id) = recording.run
             && recording.sites.iter().any(|site| site.seen > 0)
         {
-            match recording.used_after_free {
-                Some(site) => collected.used_after_free.push(recording.sites[site].key),
-                None => drop(collected.runs.insert(id, run(&recording, symbols, sets))),
-            }
+            read(id, &recording, &bytes).map_err(damaged)?;
         }
     }
-    Ok(collected)
+    Ok(())
 }
 
 /// Removes the recordings in a folder: of a run that failed, or that were collected.
@@ -141,7 +154,7 @@ fn joints(recording: &Recording) -> BTreeMap<(SiteKey, SiteKey), Joint> {
 }
 
 /// Sites of memory that several threads used, at whatever time: those seen there, and those seen on one address with such a site.
-fn on_shared_memory(recording: &Recording) -> BTreeSet<usize> {
+pub(crate) fn on_shared_memory(recording: &Recording) -> BTreeSet<usize> {
     let mut beside: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     let pairs = recording.pairs.iter().filter(|pair| pair.of.is_none()).map(|pair| (pair.sites[2], pair.sites[3]));
     for (a, b) in recording.edges.iter().copied().chain(pairs) {

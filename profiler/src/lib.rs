@@ -1,15 +1,18 @@
 //! Runs instrumented programs and learns from those runs that pass.
 //!
-//! In order: `perturb` gives each run its seed, `wanted` the orders to bring about, `run` runs a program and judges it, `collect` reads the recordings that its
+//! In order: `perturb` gives each run its seed, `adapt` its delays, `wanted` the orders to bring about, `run` runs a program and judges it, `collect` and `observe` read the recordings that its
 //! processes left (`model::recording`), `symbols` names the locks in them, `swap` puts the instrumented program in the place of
 //! the original while a test suite runs.
 //!
-//! The rule that everything keeps: a run that fails is never merged. Not here: building the instrumented program (`passes`,
+//! The rule that everything keeps: a run that fails never makes an interleaving legal. Not here: building the instrumented program (`passes`,
 //! `cli`), and what a profile means (`inference`).
 
+pub mod adapt;
 pub mod collect;
+mod deadlock;
 mod difference;
 pub mod error;
+pub mod observe;
 pub mod perturb;
 pub mod run;
 pub mod signals;

@@ -12,10 +12,13 @@ use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use model::observation::Baseline;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open};
+use wait4::Wait4;
 
 use crate::ProfileError;
+use crate::deadlock::Watchdog;
 use crate::signals::{self, Interrupt};
 
 /// What to run, and how.
@@ -111,6 +114,22 @@ const COMPLAINT: usize = 2000;
 
 /// Runs it. `Err` when it does not even start.
 pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
+    execute_timed(execution).map(|timed| timed.finished)
+}
+
+/// A finished run with its duration.
+#[derive(Clone, Debug)]
+pub struct Timed {
+    /// How it ended.
+    pub finished: Finished,
+    /// How long it took.
+    pub time: Baseline,
+    /// Whether it was ended before its time limit because all its threads were blocked.
+    pub deadlocked: bool,
+}
+
+/// As [`execute`], with the time that the run took.
+pub fn execute_timed(execution: &Execution<'_>) -> Result<Timed, ProfileError> {
     let mut command = Command::new(execution.program);
     command.args(execution.arguments).envs(execution.environment.iter().map(|(name, value)| (name, value as &OsStr)));
     command.stdin(Stdio::null()).process_group(0);
@@ -125,12 +144,12 @@ pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
         }
     };
     let start = |error| ProfileError::Start { path: execution.program.to_owned(), error };
-    let mut child = command.spawn().map_err(start)?;
-    let ending = wait(&mut child, execution)?;
-    let mut finished = Finished { ending, complaint: String::new() };
+    let child = command.spawn().map_err(start)?;
+    let Timed { mut finished, time, deadlocked } = wait(child, execution)?;
+
     if let Some((out, complaints, expected)) = files {
         finished.complaint = tail(&complaints).map_err(ProfileError::read(&complaints))?;
-        if let (Ending::Passed, Some(expected)) = (ending, expected) {
+        if let (Ending::Passed, Some(expected)) = (finished.ending, expected) {
             let found = fs::read(&out).map_err(ProfileError::read(&out))?;
             finished.ending = compare(&found, expected);
             finished.complaint = crate::difference::describe(&found, expected).unwrap_or(finished.complaint);
@@ -139,15 +158,16 @@ pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
         let _ = fs::remove_file(&out);
         let _ = fs::remove_file(&complaints);
     }
-    Ok(finished)
+    Ok(Timed { finished, time, deadlocked })
 }
 
 /// Waits for the end, the time limit, or the user, and leaves nothing of the group running.
-fn wait(child: &mut Child, execution: &Execution<'_>) -> Result<Ending, ProfileError> {
+fn wait(child: Child, execution: &Execution<'_>) -> Result<Timed, ProfileError> {
     let control = |error: io::Error| ProfileError::Control { error };
-    let group = Pid::from_child(child);
+    let group = Pid::from_child(&child);
     let process = pidfd_open(group, PidfdFlags::empty()).map_err(|error| control(error.into()))?;
     let begun = Instant::now();
+    let (mut watchdog, mut deadlocked) = (Watchdog::default(), false);
     let early = loop {
         // A signal that comes just before the wait must not be slept over.
         let mut slice = Duration::from_millis(500);
@@ -163,14 +183,18 @@ fn wait(child: &mut Child, execution: &Execution<'_>) -> Result<Ending, ProfileE
         if execution.interrupt.requested() {
             break Some(Ending::Interrupted);
         }
-        if execution.limit.is_some_and(|limit| begun.elapsed() >= limit) {
+        deadlocked = watchdog.is_deadlocked(child.id());
+        if deadlocked || execution.limit.is_some_and(|limit| begun.elapsed() >= limit) {
             break Some(Ending::TimedOut);
         }
     };
     // What it left running ends with it; a group without processes is an error that does not matter.
     let _ = kill_process_group(group, Signal::KILL);
-    let status = child.wait().map_err(control)?;
-    Ok(early.unwrap_or_else(|| ending(status, execution.statuses)))
+    let used = child.wait4().map_err(control)?;
+    let [cpu_ns, wall_ns] =
+        [used.rusage.utime + used.rusage.stime, begun.elapsed()].map(|time| u64::try_from(time.as_nanos()).unwrap_or(u64::MAX));
+    let finished = Finished { ending: early.unwrap_or_else(|| ending(used.status, execution.statuses)), complaint: String::new() };
+    Ok(Timed { finished, time: Baseline { cpu_ns, wall_ns }, deadlocked })
 }
 
 fn ending(status: ExitStatus, statuses: Statuses) -> Ending {

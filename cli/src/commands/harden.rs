@@ -1,17 +1,20 @@
 //! `atomfix harden`: the program with the plan's locks in it, linked as the original was.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use driver::harden::Options;
+use driver::measure::Workload;
 
 use crate::options::Choices;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
-use crate::terminal::progress;
+use crate::terminal::{interruption, progress};
 
 const EXAMPLES: &str = "Examples:
   atomfix harden ./app -o app.hard                      Infer a plan and inject its locks
+  atomfix harden ./app -o app.hard --measure -- big.in  Time ./app big.in and keep the overhead within 5%
   atomfix harden ./app -o app.hard --plan edited.toml   Check and apply an edited plan";
 
 /// The command line of `harden`.
@@ -26,14 +29,25 @@ pub(crate) struct Arguments {
     /// Use this plan instead of inferring one
     #[arg(long, value_name = "FILE")]
     plan: Option<PathBuf>,
+    /// The workload of --measure: the program's arguments; with --swap, a command and its arguments
+    #[arg(last = true, value_name = "WORKLOAD", requires = "measure")]
+    workload: Vec<OsString>,
+    /// Time both builds on the workload, and reduce the plan until --max-overhead holds
+    #[arg(help_heading = "Measurement", long, conflicts_with_all = ["plan", "paper"])]
+    measure: bool,
+    /// Run the workload as a command, with each build in the program's place
+    #[arg(help_heading = "Measurement", long, requires = "workload")]
+    swap: bool,
     #[command(flatten)]
     choices: Choices,
 }
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan };
-    let hardened = progress::shown(|observer| driver::harden(&options, observer))?;
+    let interrupt = arguments.measure.then(interruption::catch).transpose()?;
+    let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
+    let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
+    let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
     render::harden::show(&options, &hardened, detail);
     Ok(Exit::Clean.into())
 }

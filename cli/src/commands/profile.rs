@@ -41,6 +41,9 @@ pub(crate) struct Arguments {
     /// Force unobserved interleavings in every other run, to avoid needless locks. Use only if your tests detect wrong results
     #[arg(help_heading = "Runs", long)]
     directed: bool,
+    /// Record for `harden --paper`: passing runs only, by address, with correlated sets
+    #[arg(help_heading = "Runs", long)]
+    paper: bool,
 
     /// Fail a run that takes longer than this [default: 60; none with --swap]
     #[arg(help_heading = "Pass or fail", long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
@@ -64,6 +67,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         expected: arguments.expect.as_deref().map(read_expected).transpose()?,
         directed: arguments.directed,
         swap: arguments.swap,
+        paper: arguments.paper,
         correlation: arguments.correlation.thresholds(),
         interrupt: interruption::catch()?,
     };

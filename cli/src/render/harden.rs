@@ -1,21 +1,26 @@
 //! The output of `atomfix harden`.
 
 use driver::harden::{Hardened, Options};
-use driver::wording::{counted, pasted, readable};
+use driver::wording::{counted, pasted};
 
 use super::{Detail, infer};
 
 /// Prints what was inferred and injected.
 pub(crate) fn show(options: &Options, hardened: &Hardened, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
-        println!("{}{}", infer::summary(inferred), infer::CHECKED);
-        if detail == Detail::Full {
-            println!("\n{}", readable(&inferred.statistics.to_string()));
-        }
+        print!("{}", infer::summary(inferred, detail));
+    }
+    for (n, overhead) in hardened.measured.iter().enumerate() {
+        let verdict = match (overhead.worst() <= options.infer.repair.max_overhead, n + 1 == hardened.measured.len()) {
+            (true, _) => "within the budget",
+            (false, false) => "over the budget, so the plan was reduced",
+            (false, true) => "still over the budget; pairs that failing runs implicate are always enforced",
+        };
+        println!("measured overhead: {:.1}% wall, {:.1}% CPU: {verdict}", overhead.wall, overhead.cpu);
     }
     let enabled = hardened.plan.locks.iter().filter(|lock| lock.enabled).count();
     let (locks, operations) = (counted(enabled, "lock"), counted(hardened.operations, "operation"));
     println!("{}: {locks}, {operations} injected", options.output.display());
-    println!("certificate {} is in it; what it says: {}", hardened.certificate_hash, hardened.certificate_path.display());
+    println!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display());
     println!("Next: atomfix check {} -- ARGS", pasted(&options.output));
 }

@@ -1,183 +1,162 @@
-//! The output of `atomfix infer`.
+//! The output of `atomfix infer`: the share protected, the predicted cost, the dearest locks, and what is left unprotected.
 
 use std::cmp::Reverse;
 
-use driver::infer::{Options, Planned};
-use driver::wording::{counted, pasted, readable};
-use inference::Inferred;
-use model::pair::Atomicity;
-use model::plan::{Lock, Plan, Refused};
+use driver::infer::{Inferred, Options, Planned};
+use driver::wording::{counted, not_covered, pasted, readable};
+use inference::repair::{DEFAULT_OVERHEAD, UNNOTICED_NS};
+use model::plan::{Refused, confidence};
+use model::repair::{Key, Lock, Pair, Repair, Share, Tier};
 
 use super::Detail;
 
-/// What an accepted plan may claim.
-pub(crate) const CHECKED: &str = "checked: every pair is covered, every way out releases, and no cycle of waits has part in these locks";
+/// Entries of each list that are shown without `-v`.
+const SHOWN: usize = 3;
 
-/// Locks that a summary shows in full.
-const LOCKS_SHOWN: usize = 12;
-
-/// Pairs of one lock that it shows.
-const PAIRS_SHOWN: usize = 3;
-
-/// Refused pairs that it shows.
-const REFUSALS_SHOWN: usize = 6;
-
-/// Prints the plan's summary; in full, its statistics too.
+/// Prints the plan's summary.
 pub(crate) fn show(options: &Options, planned: &Planned, detail: Detail) {
-    let inferred = &planned.inferred;
-    print!("{}", summary(inferred));
-    if inferred.certificate.checked {
-        println!("{CHECKED} ({})", planned.certificate_path.display());
-    }
-    if detail == Detail::Full {
-        print!("\n{}", readable(&inferred.statistics.to_string()));
-    }
+    print!("{}", summary(&planned.inferred, detail));
     let hardened = format!("{}.hard", options.program.display());
     println!(
-        "\nThe plan is in {}. Next: atomfix harden {} -o {}",
+        "The plan is in {}. Next: atomfix harden {} -o {}",
         planned.plan_path.display(),
         pasted(&options.program),
         pasted(hardened.as_ref())
     );
 }
 
-/// What was inferred, for people: locks with their source lines, what was refused, what is not covered. The plan has it in full.
-pub(crate) fn summary(inferred: &Inferred) -> String {
-    let Plan { locks, refused, .. } = &inferred.plan;
-    let mut text = locks_text(locks);
-    let pairs: usize = locks.iter().map(|lock| lock.pairs.len()).sum();
-    let keep = if locks.len() == 1 { "keeps" } else { "keep" };
-    let were = if refused.len() == 1 { "was" } else { "were" };
-    let (kept, refusals) = (counted(pairs, "pair"), counted(refused.len(), "pair"));
-    text.push_str(&format!("{} {keep} {kept}; {refusals} {were} refused", counted(locks.len(), "lock")));
-    text.push_str(if refused.is_empty() { "\n" } else { ":\n" });
-    text.push_str(&refusals_text(refused));
-    for finding in in_one_line(&inferred.findings, "the profile is incomplete: ") {
-        text.push_str(&format!("note: {}\n", readable(&finding)));
+/// What was inferred. The plan has it in full.
+pub(crate) fn summary(inferred: &Inferred, detail: Detail) -> String {
+    let plan = &inferred.plan;
+    let mut lines = vec![headline(plan)];
+    lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
+    lines.extend(overhead(plan));
+    let mut locks: Vec<&Lock> = plan.locks.iter().collect();
+    locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
+    lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
+    if !plan.refused.is_empty() {
+        lines.push(format!("{} without a lock:", counted(plan.refused.len(), "pair")));
+        lines.extend(listed(plan.refused.iter().map(refusal_line), "    ", "more pair", detail));
     }
-    text
+    lines.extend(not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")));
+    let findings = inferred.findings.iter().filter(|finding| detail == Detail::Full || !finding.starts_with("the profile is incomplete"));
+    lines.extend(findings.map(|finding| format!("note: {finding}")));
+    lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
+    if detail == Detail::Full {
+        let operations = || format!("lock operations: {}", plan.locks.iter().map(|lock| lock.operations.len()).sum::<usize>());
+        lines.push(inferred.statistics.as_ref().map_or_else(operations, |statistics| format!("\n{statistics}")));
+    }
+    readable(&lines.join("\n")) + "\n"
 }
 
-/// The refused pairs that were seen most, each with its ends in the source and the reason.
-fn refusals_text(refused: &[Refused]) -> String {
-    let mut refused: Vec<&Refused> = refused.iter().collect();
-    refused.sort_by_key(|pair| (Reverse(pair.seen), *pair));
-    let line = |pair: &&Refused| {
-        let (variable, from, to) = (&pair.variable, &pair.from, &pair.to);
-        format!("    {variable}: {from} .. {to}, seen {}: {}\n", counted(pair.seen, "time"), pair.why)
+/// Pairs of a class that should be atomic and that a lock could keep so.
+fn at_risk(share: &Share) -> u64 {
+    share.enforced + share.over_budget + share.other
+}
+
+fn headline(plan: &Repair) -> String {
+    let pairs = || plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| &lock.pairs);
+    let (enforced, certified) = (pairs().count(), pairs().filter(|pair| pair.tier == Tier::Certified).count());
+    let all = enforced + plan.refused.len();
+    match (enforced, all) {
+        (_, 0) => "NOTHING IS PROTECTED: the profile shows no pair of accesses that another thread could interleave".to_owned(),
+        (0, _) => format!("NOTHING IS PROTECTED: 0 of {} that can be interleaved", counted(all, "pair")),
+        _ => format!(
+            "protected {enforced} of {} that can be interleaved ({}%) with {}: {certified} certified, {} guarded",
+            counted(all, "pair"),
+            enforced * 100 / all,
+            counted(plan.locks.len(), "lock"),
+            enforced - certified
+        ),
+    }
+}
+
+fn share_line(share: &Share) -> String {
+    let left = [
+        (share.over_budget, "over budget"),
+        (share.waiting, "waiting or long"),
+        (share.not_atomic, "not meant to be atomic"),
+        (share.other, "below a threshold"),
+    ];
+    let left: String = left.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!(", {count} {why}")).collect();
+    format!("    {}: {} enforced{left}", share.risk, share.enforced)
+}
+
+/// Whether the profiled run is long enough for shares of it to mean something.
+fn is_timed(plan: &Repair) -> bool {
+    plan.baseline_ns as f64 * DEFAULT_OVERHEAD / 100.0 >= UNNOTICED_NS
+}
+
+fn cost(plan: &Repair, nanoseconds: u64) -> String {
+    match is_timed(plan) {
+        true => format!("{:.1}%", 100.0 * nanoseconds as f64 / plan.baseline_ns as f64),
+        false => format!("{} µs a run", nanoseconds.div_ceil(1000)),
+    }
+}
+
+fn overhead(plan: &Repair) -> Option<String> {
+    let caveat = if is_timed(plan) {
+        ""
+    } else {
+        " (the profiled runs are too short to predict a percentage; `harden --measure` times a real workload)"
     };
-    let mut text: String = refused.iter().take(REFUSALS_SHOWN).map(line).collect();
-    if let Some(more @ 1..) = refused.len().checked_sub(REFUSALS_SHOWN) {
-        text.push_str(&format!("    … and {more} more (plan.toml)\n"));
-    }
-    text
+    (plan.baseline_ns > 0 && !plan.locks.is_empty()).then(|| format!("predicted overhead: {}{caveat}", cost(plan, plan.predicted_ns())))
 }
 
-/// The findings, with all that begin with `topic` joined where the first of them stands.
-fn in_one_line(findings: &[String], topic: &str) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for finding in findings {
-        let about = finding.strip_prefix(topic);
-        match (about, lines.iter_mut().find(|line| line.starts_with(topic))) {
-            (Some(more), Some(line)) => line.push_str(&format!(", {more}")),
-            _ => lines.push(finding.clone()),
-        }
-    }
-    lines
+fn lock_text(plan: &Repair, lock: &Lock, detail: Detail) -> String {
+    let by = match lock.by {
+        Key::Type => "",
+        Key::Object => ", per object",
+        Key::Mutex => ", by keeping the program's mutex",
+    };
+    let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
+    let mut pairs: Vec<String> = lock.pairs.iter().map(|pair| pair_line(pair, detail)).collect();
+    pairs.dedup();
+    let mut lines = vec![format!("{} protects {}{by}{cost}", lock.id, lock.variable)];
+    lines.extend(listed(pairs.into_iter(), "    ", "more pair", detail));
+    lines.join("\n")
 }
 
-fn locks_text(locks: &[Lock]) -> String {
-    let mut text: String = locks.iter().take(LOCKS_SHOWN).map(lock_text).collect();
-    if let Some(more @ 1..) = locks.len().checked_sub(LOCKS_SHOWN) {
-        text.push_str(&format!("… and {} (plan.toml)\n", counted(more, "more lock")));
+fn pair_line(pair: &Pair, detail: Detail) -> String {
+    let mut parts: Vec<String> = pair.risk.iter().map(ToString::to_string).collect();
+    if detail == Detail::Full || pair.risk.is_none() {
+        parts.push(format!("observed {} ({}, {})", counted(pair.seen, "time"), counted(pair.threads, "thread"), counted(pair.runs, "run")));
+        parts.push(format!("interleaving opportunities: {}; confidence {}%", pair.near, confidence(pair.near)));
     }
-    text
+    parts.extend(pair.except.iter().map(|what| format!("not on paths through {what}")));
+    format!("{}: {}", span(&pair.from, &pair.to), parts.join("; "))
 }
 
-fn lock_text(lock: &Lock) -> String {
-    let mut text = format!("{} protects {}\n", lock.id, readable(&lock.variable));
-    let mut pairs: Vec<_> = lock.pairs.iter().collect();
-    pairs.sort_by_key(|pair| Reverse(pair.seen));
-    for pair in pairs.iter().take(PAIRS_SHOWN) {
-        let kept = match pair.atomicity {
-            Atomicity::Exclusive => "no remote access",
-            Atomicity::Read | Atomicity::None => "no remote write",
-        };
-        let (seen, threads, runs) = (counted(pair.seen, "time"), counted(pair.threads, "thread"), counted(pair.runs, "run"));
-        let (from, to, near, confidence) = (&pair.from, &pair.to, pair.near, pair.confidence());
-        let except = pair.except.as_ref().map_or_else(String::new, |what| format!("; not on ways over {what}"));
-        text.push_str(&format!(
-            "    {kept} between {from} and {to}: seen {seen} by {threads} in {runs}, with others near {near}: {confidence} % sure{except}\n"
-        ));
-    }
-    if let Some(more @ 1..) = pairs.len().checked_sub(PAIRS_SHOWN) {
-        text.push_str(&format!("    … and {more} more (plan.toml)\n"));
-    }
-    text
+fn refusal_line(pair: &Refused) -> String {
+    format!("{}, {}: {}", pair.variable, span(&pair.from, &pair.to), pair.why)
+}
+
+/// Both ends, with their function once.
+fn span(from: &str, to: &str) -> String {
+    if from == to { to.to_owned() } else { format!("{} .. {to}", from.split_once(" (").map_or(from, |(place, _)| place)) }
+}
+
+/// The first few entries of a list and how many more there are; all of them with `-v`.
+fn listed(entries: impl ExactSizeIterator<Item = String>, indent: &str, more: &str, detail: Detail) -> Vec<String> {
+    let shown = if detail == Detail::Full || entries.len() <= SHOWN + 1 { entries.len() } else { SHOWN };
+    let rest = (entries.len() > shown).then(|| format!("… and {} (-v)", counted(entries.len() - shown, more)));
+    entries.take(shown).chain(rest).map(|line| format!("{indent}{line}")).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::ids::{LockId, NodeId};
-    use model::plan::PlannedPair;
 
-    fn lock(seen: &[u64]) -> Lock {
-        let pair = |&seen: &u64| PlannedPair {
-            function: "f0000000000000000".parse().expect("a key"),
-            head: NodeId(0),
-            tail: NodeId(1),
-            atomicity: Atomicity::Exclusive,
-            seen,
-            near: seen,
-            threads: 2,
-            runs: 1,
-            from: "a.c:1 (f)".to_owned(),
-            to: "a.c:2 (f)".to_owned(),
-            except: None,
-        };
-        let pairs = seen.iter().map(pair).collect();
-        Lock { id: LockId(0), enabled: true, variable: "v".to_owned(), cost: 0, pairs, operations: Vec::new() }
+    #[test]
+    fn a_long_list_is_cut_and_counted() {
+        let lines = |count: u32, detail| listed((0..count).map(|n| n.to_string()), "", "more lock", detail);
+        assert_eq!(lines(4, Detail::Brief), ["0", "1", "2", "3"]);
+        assert_eq!(lines(9, Detail::Brief), ["0", "1", "2", "… and 6 more locks (-v)"]);
+        assert_eq!(lines(9, Detail::Full).len(), 9);
     }
 
     #[test]
-    fn a_lock_shows_the_pairs_that_were_seen_most() {
-        let text = lock_text(&lock(&[1, 5, 9, 7, 3]));
-        let shown: Vec<_> = text.lines().skip(1).map(|line| line.split_once(": ").map_or(line, |(_, seen)| seen)).collect();
-        let seen = |count, sure| format!("seen {count} times by 2 threads in 1 run, with others near {count}: {sure} % sure");
-        assert_eq!(shown[..3], [seen(9, 90), seen(7, 88), seen(5, 85)]);
-        assert_eq!(shown[3..], ["    … and 2 more (plan.toml)"]);
-        assert!(!lock_text(&lock(&[1, 2, 3])).contains('…'));
-    }
-
-    #[test]
-    fn refused_pairs_show_both_ends_and_the_reason_those_seen_most_first() {
-        let pair = |seen| Refused {
-            why: "it may wait".to_owned(),
-            variable: "v".to_owned(),
-            from: format!("a.c:{seen} (f)"),
-            to: "a.c:9 (f)".to_owned(),
-            seen,
-        };
-        let text = refusals_text(&(1..=8).map(pair).collect::<Vec<_>>());
-        assert!(text.starts_with("    v: a.c:8 (f) .. a.c:9 (f), seen 8 times: it may wait\n    v: a.c:7 "), "{text}");
-        assert!(text.ends_with("    v: a.c:3 (f) .. a.c:9 (f), seen 3 times: it may wait\n    … and 2 more (plan.toml)\n"), "{text}");
-        assert_eq!(refusals_text(&[]), "");
-    }
-
-    #[test]
-    fn locks_beyond_a_dozen_are_counted() {
-        for (count, last) in [(12, None), (13, Some("… and 1 more lock (plan.toml)")), (15, Some("… and 3 more locks (plan.toml)"))] {
-            let text = locks_text(&vec![lock(&[]); count]);
-            assert_eq!(text.matches("protects").count(), 12);
-            assert_eq!(text.lines().last().filter(|line| line.starts_with('…')), last);
-        }
-    }
-
-    #[test]
-    fn findings_on_one_topic_take_one_line() {
-        let findings = ["topic: 1 x a", "other", "topic: 2 x b"].map(str::to_owned);
-        assert_eq!(in_one_line(&findings, "topic: "), ["topic: 1 x a, 2 x b", "other"]);
-        assert_eq!(in_one_line(&["other".to_owned(), "other".to_owned()], "topic: "), ["other", "other"]);
+    fn a_plan_without_locks_says_so_first() {
+        assert!(headline(&Repair::default()).starts_with("NOTHING IS PROTECTED"));
     }
 }

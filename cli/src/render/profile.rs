@@ -6,38 +6,62 @@ use driver::profile::{Options, Profiled, Steps, Tally};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
 use model::ids::{FunctionId, NodeId, SiteKey};
+use model::operation::is_standard_library;
+use model::pair::Atomicity;
 use model::profile::Profile;
 use model::program::{NodeKind, Program};
+use model::recording::Drop;
 use model::wanted::Wanted;
 use profiler::run::Statuses;
 
 use super::Detail;
+
+/// Unrecorded events that are worth a line without `-v`.
+const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
 
 /// Prints how the runs ended and what was learned.
 pub(crate) fn show(options: &Options, profiled: &Profiled, detail: Detail) {
     let Profiled { tally, program, .. } = profiled;
     println!("seed {}: {}", profiled.seed.0, tally.outcome());
     if profiled.statuses == Statuses::Undefined {
-        println!("note: main returns nothing, so exit statuses say nothing and were not looked at");
+        println!("note: main returns void, so exit statuses were ignored");
     }
     print!("{}{}", failed_directed(tally, program), used_after_free(tally, program));
     let Ok(processes) = profiled.stored else { return };
     if detail == Detail::Full && !tally.complaint.is_empty() {
         println!("the last failing run wrote: {}", tally.complaint);
     }
-    println!("{}", summary(&tally.profile, program));
-    println!("{}", correlated(profiled.steps, &tally.watched));
+    println!("{}", summary(&tally.observations.profile(), program, detail));
+    println!("{}", if options.paper { correlated(profiled.steps, &tally.watched) } else { adequacy(tally) });
     println!("The profile has {}. Next: atomfix infer {}", counted(processes, "process"), pasted(&options.program));
+}
+
+/// Whether the workload made threads meet, and whether more runs of it would teach more.
+fn adequacy(tally: &Tally) -> String {
+    if tally.conflicting.is_empty() {
+        return "warning: no two threads made conflicting accesses concurrently; profile a workload in which they share data".to_owned();
+    }
+    let convergence = match tally.has_converged() {
+        Some(true) => "the profile has converged",
+        Some(false) => "the last runs still found new ones, so more runs will protect more",
+        None => "too few runs to tell whether the profile has converged",
+    };
+    let mut pairs = tally.observations.runs.values().flat_map(|observed| observed.run.pairs.values());
+    let overlap = match pairs.any(|pair| pair.atomicity != Atomicity::Exclusive) {
+        true => "",
+        false => "\nnote: threads never overlapped on shared data, so no run shows which interleavings are harmless",
+    };
+    format!("{}; {convergence}{overlap}", counted(tally.conflicting.len(), "conflicting access"))
 }
 
 /// The result of the search for correlated variables.
 fn correlated(steps: Steps, candidates: &Candidates) -> String {
     let counting = counted(steps.counting, "run");
     match (steps.watching, candidates.sets.len()) {
-        (0, _) => format!("correlated sets: looked for in {counting}; run this again to watch what was found"),
-        (watching, 0) => format!("correlated sets: looked for in {counting}, none found; {watching} more watched none"),
+        (0, _) => format!("correlated variables: {counting} analyzed; run this again to track them"),
+        (_, 0) => format!("no correlated variables found ({counting} analyzed)"),
         (watching, sets) => {
-            format!("correlated sets: looked for in {counting}; {} found and watched in {}", counted(sets, "set"), counted(watching, "run"))
+            format!("correlated variables: {counting} analyzed; {} found and tracked in {}", counted(sets, "set"), counted(watching, "run"))
         }
     }
 }
@@ -52,7 +76,7 @@ fn failed_directed(tally: &Tally, program: &Program) -> String {
     let line = |order: &Wanted| format!("\n  {} just before {} in another thread", place(order.between), place(order.second));
     let orders: String = tally.failed_orders.iter().map(line).collect();
     let runs = counted(tally.failed_directed, "failed run");
-    format!("note: threads were held back in {runs}, to see what no run had shown before; in the last one{orders}\n")
+    format!("note: --directed forced new interleavings in {runs}; in the last one:{orders}\n")
 }
 
 /// Where memory was used that another thread had freed, a line each.
@@ -60,7 +84,7 @@ fn used_after_free(tally: &Tally, program: &Program) -> String {
     let sites = program.sites();
     let line = |(&site, &count): (&SiteKey, &u32)| {
         let (place, processes) = (readable(&place_of(program, &sites, site)), counted(count, "process"));
-        format!("note: memory was used that another thread had freed, at {place} in {processes}: nothing was learnt from there\n")
+        format!("note: use after free at {place} in {processes}, counted as failed\n")
     };
     tally.used_after_free.iter().map(line).collect()
 }
@@ -70,14 +94,19 @@ fn place_of(program: &Program, sites: &BTreeMap<SiteKey, (FunctionId, NodeId)>, 
 }
 
 /// What was learned, and how much of the program it covers.
-fn summary(profile: &Profile, program: &Program) -> String {
+fn summary(profile: &Profile, program: &Program, detail: Detail) -> String {
     let evidence = profile.evidence();
-    let accesses = program.functions.iter().flat_map(|function| &function.nodes).filter(|node| matches!(node.kind, NodeKind::Access(_)));
+    let accesses = program
+        .functions
+        .iter()
+        .filter(|function| !is_standard_library(&function.name))
+        .flat_map(|function| &function.nodes)
+        .filter(|node| matches!(node.kind, NodeKind::Access(_)));
     let keys: Vec<_> = accesses.filter_map(|node| node.site).collect();
     let ran = keys.iter().filter(|site| evidence.sites.contains_key(site)).count();
     let shared = evidence.pairs.values().filter(|(pair, _)| pair.shared > 0).count();
     let mut text = format!(
-        "{} recorded; {}, {shared} of them on memory that several threads use; {ran} of {} ran ({} %)",
+        "{} recorded; {}, {shared} on shared memory; {ran} of {} executed ({}%)",
         counted(evidence.runs, "process"),
         counted(evidence.pairs.len(), "pair"),
         counted(keys.len(), "access"),
@@ -86,7 +115,9 @@ fn summary(profile: &Profile, program: &Program) -> String {
     for (why, names) in not_covered(&program.uncovered) {
         text.push_str(&format!("\nnot covered: {} ({why})", readable(&names)));
     }
-    for (cause, count) in &evidence.dropped {
+    for (cause, count) in
+        evidence.dropped.iter().filter(|(cause, _)| detail == Detail::Full || LOSSES.iter().any(|loss| loss.text() == *cause))
+    {
         text.push_str(&format!("\nnot recorded: {count} {cause}"));
     }
     text

@@ -11,8 +11,8 @@ use capture::Capture;
 use explorer::target::process::Program as Process;
 use model::ids::{fnv1a, fnv1a_from};
 use model::pass::Hooks;
-use model::plan::Plan;
 use model::program::{Gap, Uncovered};
+use model::repair::Repair;
 use model::report::Build;
 use model::wire;
 
@@ -34,7 +34,7 @@ pub(crate) struct Subject {
     /// How it was built.
     pub(crate) capture: Capture,
     /// The plan in it, when it is a hardened one.
-    pub(crate) plan: Option<Plan>,
+    pub(crate) plan: Option<Repair>,
 }
 
 /// A build with the gate in it.
@@ -81,7 +81,7 @@ impl Subject {
         format!("{:016x}", fnv1a_from(fnv1a(self.capture.build.as_bytes()), plan.as_bytes()))
     }
 
-    fn plan(&self, build: Build) -> Option<&Plan> {
+    fn plan(&self, build: Build) -> Option<&Repair> {
         self.plan.as_ref().filter(|_| build == Build::Hardened)
     }
 

@@ -22,12 +22,12 @@ pub(crate) enum Made {
 }
 
 /// Builds it, unless that was done before.
-pub(crate) fn recorded(project: &Project, capture: &Capture) -> Result<(PathBuf, Made), Failure> {
-    let path = project.subfolder("build")?.join(format!("record-{:016x}", fnv1a(made_from(capture).as_bytes())));
+pub(crate) fn recorded(project: &Project, capture: &Capture, hooks: Hooks) -> Result<(PathBuf, Made), Failure> {
+    let path = project.subfolder("build")?.join(format!("record-{:016x}", fnv1a(format!("{} {hooks:?}", made_from(capture)).as_bytes())));
     if path.is_file() {
         return Ok((path, Made::Before));
     }
-    let variant = Variant { plan: None, hooks: Some(Hooks::RecordInline), runtime: Runtime::Record, hardened: None, link_args: Vec::new() };
+    let variant = Variant { plan: None, hooks: Some(hooks), runtime: Runtime::Record, hardened: None, link_args: Vec::new() };
     variant::build(capture, variant, &path)?;
     Ok((path, Made::Anew))
 }

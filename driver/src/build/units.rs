@@ -8,8 +8,8 @@ use std::process::{Command, Stdio};
 
 use capture::Capture;
 use model::pass::{Answer, Hooks, Order, PassError, Transformed, Work};
-use model::plan::Plan;
 use model::program::Module;
+use model::repair::Repair;
 use serde_bytes::Bytes;
 
 use crate::base::error::Failure;
@@ -37,7 +37,7 @@ pub(crate) fn extract(capture: &Capture) -> Result<Vec<Result<Module, PassError>
 /// The units of a program with a plan's locks in them, or hooks, or both; and what defines the locks.
 pub(crate) fn transform(
     capture: &Capture,
-    plan: Option<&Plan>,
+    plan: Option<&Repair>,
     hooks: Option<Hooks>,
 ) -> Result<(Vec<Transformed>, Option<Vec<u8>>), Failure> {
     let answer = ask(capture, Work::Transform { plan: plan.map(plan_text), hooks })?;

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use capture::{Capture, Hardened, Relink, relink};
 use model::pass::Hooks;
-use model::plan::Plan;
 use model::program::{Gap, Uncovered};
+use model::repair::Repair;
 
 use crate::base::error::Failure;
 use crate::build::runtime::Runtime;
@@ -16,7 +16,7 @@ use crate::build::units;
 /// What to build.
 pub(crate) struct Variant<'a> {
     /// Locks to inject.
-    pub(crate) plan: Option<&'a Plan>,
+    pub(crate) plan: Option<&'a Repair>,
     /// Hooks to call.
     pub(crate) hooks: Option<Hooks>,
     /// What defines them.

@@ -10,20 +10,26 @@ use explorer::target::found::Interleaved;
 use explorer::violation::Pairs;
 use model::ids::{FunctionKey, NodeId, SiteKey};
 use model::pair::Atomicity;
-use model::plan::Plan;
 use model::profile::Evidence;
 use model::program::Program;
+use model::repair::Repair;
 
 use crate::build::sources::Sources;
 
 /// The pairs of accesses that the enabled locks of `plan` keep.
-pub(crate) fn kept(program: &Program, evidence: &Evidence, plan: &Plan) -> Pairs {
+pub(crate) fn kept(program: &Program, evidence: &Evidence, plan: &Repair) -> Pairs {
     let nodes = |function: FunctionKey, node: NodeId| {
         let function = program.functions.iter().find(|known| known.key == function)?;
         function.nodes.get(node.index())?.site
     };
     let mut frontiers: BTreeMap<(SiteKey, SiteKey), Atomicity> = BTreeMap::new();
-    for pair in plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| &lock.pairs).filter(|pair| pair.except.is_none()) {
+    for pair in plan
+        .locks
+        .iter()
+        .filter(|lock| lock.enabled)
+        .flat_map(|lock| &lock.pairs)
+        .filter(|pair| pair.except.is_none() && pair.ends_at.is_empty())
+    {
         if let (Some(head), Some(tail)) = (nodes(pair.function, pair.head), nodes(pair.function, pair.tail)) {
             let known = frontiers.entry((head, tail)).or_insert(pair.atomicity);
             *known = known.meet(pair.atomicity);

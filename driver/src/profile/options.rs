@@ -26,7 +26,9 @@ pub struct Options {
     pub directed: bool,
     /// Whether to run a command while the recording build is in the program's place.
     pub swap: bool,
-    /// When variables count as correlated.
+    /// Whether to record by address and track correlated sets, for the algorithm of the paper.
+    pub paper: bool,
+    /// When variables count as correlated, with `paper`.
     pub correlation: Thresholds,
     /// Stops profiling when requested.
     pub interrupt: Interrupt,

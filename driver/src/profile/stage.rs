@@ -3,7 +3,8 @@
 use std::fs;
 
 use capture::Capture;
-use model::profile::Profile;
+use model::observation::Observations;
+use model::pass::Hooks;
 use model::program::Program;
 use profiler::ProfileError;
 use profiler::perturb::Seed;
@@ -46,10 +47,10 @@ pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Fa
     let capture = captured(&options.program)?;
     refuse_hardened(&project, &capture)?;
     let program = extracted(&project, &capture, observer)?;
-    let profile = if project.profile_path().exists() { project.profile_of(&program, observer)? } else { Profile::default() };
+    let profile = if project.profile_path().exists() { project.profile_of(&program, observer)? } else { Observations::default() };
 
     observer(Event::Building);
-    let (recording_build, _) = recorded::recorded(&project, &capture)?;
+    let (recording_build, _) = recorded::recorded(&project, &capture, if options.paper { Hooks::Record } else { Hooks::RecordInline })?;
     let folder = recorded::recordings(&project)?;
     let (recordings, scratch) = (folder.path().join("recordings"), folder.path().join("scratch"));
     for path in [&recordings, &scratch] {
@@ -73,21 +74,19 @@ pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Fa
         return Err(Failure::usage("interrupted; nothing was merged into the profile", ""));
     }
     let statuses = if options.swap { Statuses::Judged } else { task.statuses() };
-    let stored = store(&project, profile, &tally);
+    let stored = store(&project, &tally);
     Ok(Profiled { seed, statuses, steps, tally, program, stored })
 }
 
-fn store(project: &Project, mut profile: Profile, tally: &Tally) -> Result<usize, Failure> {
+fn store(project: &Project, tally: &Tally) -> Result<usize, Failure> {
     if tally.passed == 0 {
         return Err(all_failed(project, tally));
     }
-    if tally.profile.runs.is_empty() {
+    if tally.observations.passing().next().is_none() {
         let what = format!("{}: the runs passed, but none recorded anything", project.name());
         return Err(Failure::usage(what, "check that the command really starts this program, and not a copy of it"));
     }
-    profile.merge(tally.profile.clone());
-    project.store_profile(&profile)?;
-    Ok(profile.runs.len())
+    project.add_to_profile(tally.observations.clone())
 }
 
 fn refuse_hardened(project: &Project, capture: &Capture) -> Result<(), Failure> {
@@ -106,5 +105,11 @@ fn all_failed(project: &Project, tally: &Tally) -> Failure {
         "" => String::new(),
         text => format!("\n  the last one wrote: {}", text.replace('\n', "\n    ")),
     };
-    Failure::usage(what + &complaint, "profile with arguments for which the program passes; a longer --timeout may help")
+    let next = match tally.baseline {
+        Some(_) => {
+            "the program passes without the recorder, which slows it down even when it injects no delays: relax its own time limits, raise --timeout, or give more --runs"
+        }
+        None => "profile with arguments for which the program passes; a longer --timeout may help",
+    };
+    Failure::usage(what + &complaint, next)
 }

@@ -1,12 +1,14 @@
 //! The results of the runs so far.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inference::correlate::Candidates;
 use model::ids::SiteKey;
+use model::observation::{Baseline, Observations, Observed};
 use model::profile::Profile;
 use model::wanted::Wanted;
 use profiler::collect::Collected;
+use profiler::observe::Process;
 use profiler::run::Ending;
 
 use crate::base::wording::counted;
@@ -26,8 +28,16 @@ pub struct Tally {
     pub failed_directed: u32,
     /// The target interleavings of the last of those.
     pub failed_orders: Vec<Wanted>,
-    /// What the passing runs recorded.
-    pub profile: Profile,
+    /// What the runs recorded.
+    pub observations: Observations,
+    /// Of the runs that timed out, those that were found deadlocked.
+    pub deadlocked: u32,
+    /// The time of the uninstrumented program, if it was run and passed.
+    pub baseline: Option<Baseline>,
+    /// Sites that conflicted in any run.
+    pub conflicting: BTreeSet<SiteKey>,
+    /// How many of them were known after each run.
+    pub growth: Vec<usize>,
     /// The correlated sets that the later runs tracked.
     pub watched: Candidates,
 }
@@ -36,7 +46,10 @@ impl Tally {
     /// How many runs passed and failed, by how they failed.
     pub fn outcome(&self) -> String {
         let failed: u32 = self.failed.values().sum();
-        let kinds: Vec<String> = self.failed.iter().map(|(ending, count)| format!("{count} {ending}")).collect();
+        let named =
+            |(&ending, &count): (&Ending, &u32)| (count - if ending == Ending::TimedOut { self.deadlocked } else { 0 }, ending.to_string());
+        let kinds = self.failed.iter().map(named).chain([(self.deadlocked, "deadlocked".to_owned())]).filter(|(count, _)| *count > 0);
+        let kinds: Vec<String> = kinds.map(|(count, ending)| format!("{count} {ending}")).collect();
         let kinds = if kinds.is_empty() { String::new() } else { format!(" ({})", kinds.join(", ")) };
         format!("{} passed, {failed} failed{kinds}", counted(self.passed, "run"))
     }
@@ -54,13 +67,34 @@ impl Tally {
         }
     }
 
+    /// Whether the last third of the runs added less than 2% to the conflicting sites; `None` after too few runs to tell.
+    #[must_use]
+    pub fn has_converged(&self) -> Option<bool> {
+        let before = self.growth.get(self.growth.len() * 2 / 3).filter(|_| self.growth.len() >= 6)?;
+        Some((self.conflicting.len() - before) * 50 <= *before)
+    }
+
+    /// Adds the processes of a run that was recorded by operation. Returns how the run counts.
+    pub(super) fn observe(&mut self, processes: Vec<Process>, ending: Ending) -> Ending {
+        let is_stale = !processes.is_empty() && processes.iter().all(|process| process.used_after_free.is_some());
+        let count = processes.len() as u64;
+        for Process { id, observed, used_after_free } in processes {
+            used_after_free.into_iter().for_each(|site| *self.used_after_free.entry(site).or_default() += 1);
+            self.conflicting.extend(observed.run.met.keys().flat_map(|&(a, b)| [a, b]));
+            let baseline = self.baseline.map(|all| Baseline { cpu_ns: all.cpu_ns / count, wall_ns: all.wall_ns / count });
+            self.observations.runs.insert(id, Observed { baseline, ..observed });
+        }
+        self.growth.push(self.conflicting.len());
+        if is_stale && ending == Ending::Passed { Ending::UsedAfterFree } else { ending }
+    }
+
     /// A run ended as it should. It has not passed if all that it taught is what must not be learnt.
     pub(super) fn learn(&mut self, collected: Collected) -> Ending {
         let is_stale = collected.runs.is_empty() && !collected.used_after_free.is_empty();
         for site in collected.used_after_free {
             *self.used_after_free.entry(site).or_default() += 1;
         }
-        self.profile.merge(Profile { runs: collected.runs });
+        self.observations.paper.merge(Profile { runs: collected.runs });
         if is_stale { Ending::UsedAfterFree } else { Ending::Passed }
     }
 }

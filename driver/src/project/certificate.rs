@@ -6,7 +6,8 @@
 use std::path::PathBuf;
 
 use model::certificate::{Certificate, Finding, Part};
-use model::plan::{At, Operation, PlannedPair};
+use model::plan::{At, Operation, PLAN_SCHEMA};
+use model::repair::{Pair, Repair};
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -14,22 +15,47 @@ use crate::base::error::Failure;
 use crate::base::wording::readable;
 use crate::project::Project;
 
-/// The certificate as every report of ours: `{"schema":1,"results":[..]}`.
-pub(crate) fn json(certificate: &Certificate) -> String {
-    let mut text = serde_json::json!({ "schema": 1, "results": [certificate] }).to_string();
-    text.push('\n');
-    text
+/// What a checked plan with tiers may claim.
+const CLAIM: &str = "checked: on every path, unwinding included, each enforced pair and listed access is covered and each lock is released.
+certified: the lock is on no cycle of the lock order, and the region reaches no known wait.
+guarded: a wait or a cycle is possible; the runtime then ends one hold and counts it.";
+
+/// The certificate as every report of ours: `{"schema":1,"results":[..]}`. `tiers` has a list for each of its locks, a tier for each pair.
+fn json(plan: &Repair, certificate: &Certificate) -> String {
+    let mut result = serde_json::json!(certificate);
+    let tiers = plan.locks.iter().filter(|lock| lock.enabled).map(|lock| lock.pairs.iter().map(|pair| pair.tier).collect::<Vec<_>>());
+    result["tiers"] = serde_json::json!(tiers.collect::<Vec<_>>());
+    format!("{}\n", serde_json::json!({ "schema": 1, "results": [result] }))
+}
+
+/// The certificate for people.
+fn text(plan: &Repair, certificate: &Certificate) -> String {
+    if plan.schema == PLAN_SCHEMA || !certificate.checked {
+        return certificate.to_string();
+    }
+    let mut lines = vec![format!("certificate {} for build {}\n{CLAIM}\n\nlock order", certificate.schema, certificate.build)];
+    lines.extend(certificate.order.iter().enumerate().map(|(n, rung)| format!("{:4}  {rung}", n + 1)));
+    for lock in plan.locks.iter().filter(|lock| lock.enabled) {
+        lines.push(format!("\n{} protects {}, with {} operations", lock.id, lock.variable, lock.operations.len()));
+        for Pair { tier, atomicity, from, to, seen, near, except, .. } in &lock.pairs {
+            let except = except.as_ref().map_or_else(String::new, |what| format!("; not on paths through {what}"));
+            lines.push(format!("    {tier} {atomicity} {from} .. {to}: observed {seen}, interleaving opportunities {near}{except}"));
+        }
+    }
+    lines.extend((!plan.refused.is_empty()).then(|| "\nrefused".to_owned()));
+    lines.extend(plan.refused.iter().map(|pair| format!("    {} {} .. {}: {}", pair.variable, pair.from, pair.to, pair.why)));
+    lines.join("\n") + "\n"
 }
 
 /// The hash that a hardened program carries.
-pub(crate) fn hash(certificate: &Certificate) -> String {
-    blake3::hash(json(certificate).as_bytes()).to_hex().to_string()
+pub(crate) fn hash(plan: &Repair, certificate: &Certificate) -> String {
+    blake3::hash(json(plan, certificate).as_bytes()).to_hex().to_string()
 }
 
 /// Stores both forms, and says where.
-pub(crate) fn store(project: &Project, certificate: &Certificate) -> Result<PathBuf, Failure> {
-    project.store_text("certificate.json", &json(certificate))?;
-    project.store_text("certificate.txt", &readable(&certificate.to_string()))
+pub(crate) fn store(project: &Project, plan: &Repair, certificate: &Certificate) -> Result<PathBuf, Failure> {
+    project.store_text("certificate.json", &json(plan, certificate))?;
+    project.store_text("certificate.txt", &readable(&text(plan, certificate)))
 }
 
 /// A plan's entries with their places in the file.
@@ -44,7 +70,7 @@ struct Entry {
     #[serde(default, rename = "operation")]
     operations: Vec<Spanned<Operation>>,
     #[serde(default, rename = "pair")]
-    pairs: Vec<Spanned<PlannedPair>>,
+    pairs: Vec<Spanned<Pair>>,
 }
 
 /// What is wrong with the plan in `text`, each finding with `name` and its line in front.
@@ -67,7 +93,7 @@ fn start(entries: &Entries, finding: &Finding) -> Option<usize> {
     let operation = |is: &dyn Fn(&Operation) -> bool| {
         lock.as_ref().operations.iter().find(|operation| is(operation.as_ref())).map(|operation| operation.span().start)
     };
-    let pair = |is: &dyn Fn(&PlannedPair) -> bool| lock.as_ref().pairs.iter().find(|pair| is(pair.as_ref())).map(|pair| pair.span().start);
+    let pair = |is: &dyn Fn(&Pair) -> bool| lock.as_ref().pairs.iter().find(|pair| is(pair.as_ref())).map(|pair| pair.span().start);
     let entry = match finding.part {
         Part::Whole => None,
         Part::Operations(function, at) => operation(&|o| o.function == function && o.at == at),

@@ -2,8 +2,8 @@
 //!
 //! | file | what it is |
 //! |---|---|
-//! | `profile` | `model::profile::Profile`, framed (`wire::PROFILE`), postcard |
-//! | `plan.toml` | `model::plan::Plan` |
+//! | `profile` | `model::observation::Observations`, or a `Profile` if all runs were made with `--paper`; framed, postcard |
+//! | `plan.toml` | `model::repair::Repair` |
 //! | `certificate.json`, `certificate.txt` | what the checker established about the plan (`certificate`) |
 //! | `schedules/` | failing schedules that `check` found |
 //! | `recordings/` | what runs are recording at this moment |
@@ -16,9 +16,12 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use model::plan::{PLAN_SCHEMA, Plan};
+use model::observation::{OBSERVATIONS, Observations};
+use model::operation::Effect;
+use model::plan::PLAN_SCHEMA;
 use model::profile::Profile;
 use model::program::Program;
+use model::repair::{REPAIR_SCHEMA, Repair};
 use model::wire::{self, PROFILE};
 
 use profiler::swap::Recovery;
@@ -101,6 +104,11 @@ impl Project {
 
     /// The profile, if there is one.
     pub(crate) fn profile(&self) -> Result<Profile, Failure> {
+        Ok(self.observations()?.profile())
+    }
+
+    /// The profile file in full.
+    pub(crate) fn observations(&self) -> Result<Observations, Failure> {
         let path = self.profile_path();
         let bytes = match fs::read(&path) {
             Ok(bytes) => bytes,
@@ -114,8 +122,13 @@ impl Project {
             }
         };
         let again = format!("delete it and profile again: `rm {}`", path.display());
-        let body = wire::unframe(PROFILE, &bytes).map_err(|damage| Failure::usage(format!("{}: {damage}", path.display()), &again))?;
-        postcard::from_bytes(body).map_err(|error| Failure::usage(format!("{}: its body does not decode: {error}", path.display()), &again))
+        let decoded = match wire::unframe(PROFILE, &bytes) {
+            Err(wire::Damage::OtherVersion { .. }) => wire::unframe(OBSERVATIONS, &bytes).map(postcard::from_bytes),
+            body => body.map(|body| postcard::from_bytes(body).map(|paper| Observations { paper, ..Observations::default() })),
+        };
+        decoded
+            .map_err(|damage| Failure::usage(format!("{}: {damage}", path.display()), &again))?
+            .map_err(|error| Failure::usage(format!("{}: its body does not decode: {error}", path.display()), &again))
     }
 
     /// How much of a profile still belongs to the program; an error when it is a profile of something else.
@@ -124,7 +137,7 @@ impl Project {
     pub(crate) fn freshness(&self, program: &Program, profile: &Profile) -> Result<Freshness, Failure> {
         let known = program.sites();
         let mentioned = profile.mentioned_sites();
-        let matching = mentioned.iter().filter(|site| known.contains_key(site)).count();
+        let matching = mentioned.iter().filter(|site| Effect::ALL.iter().any(|effect| known.contains_key(&effect.of(**site)))).count();
         if matching * 2 < mentioned.len() {
             let what = format!(
                 "{}: this is a profile of another build of {}: only {matching} of its {} sites are in this one",
@@ -138,22 +151,30 @@ impl Project {
     }
 
     /// The profile, with a warning if part of it belongs to code that has changed.
-    pub(crate) fn profile_of(&self, program: &Program, observer: Observer<'_>) -> Result<Profile, Failure> {
-        let profile = self.profile()?;
-        if let Some(warning) = self.freshness(program, &profile)?.warning() {
+    pub(crate) fn profile_of(&self, program: &Program, observer: Observer<'_>) -> Result<Observations, Failure> {
+        let profile = self.observations()?;
+        if let Some(warning) = self.freshness(program, &profile.profile())?.warning() {
             observer(Event::Warning(&warning));
         }
         Ok(profile)
     }
 
-    /// Stores the profile, whole or not at all.
-    pub(crate) fn store_profile(&self, profile: &Profile) -> Result<(), Failure> {
-        let body = postcard::to_stdvec(profile).expect("a profile encodes");
-        self.store(&self.profile_path(), &wire::frame(PROFILE, &body))
+    /// Adds runs to the profile file, under a lock, since other commands may do the same. Returns how many passing processes it has.
+    pub(crate) fn add_to_profile(&self, mut all: Observations) -> Result<usize, Failure> {
+        let _locked = fs::File::open(&self.folder)
+            .and_then(|folder| folder.lock().map(|()| folder))
+            .map_err(|error| cannot_write(&self.folder, &error))?;
+        if self.profile_path().exists() {
+            all.merge(self.observations()?);
+        }
+        let (kind, body) =
+            if all.runs.is_empty() { (PROFILE, postcard::to_stdvec(&all.paper)) } else { (OBSERVATIONS, postcard::to_stdvec(&all)) };
+        self.store(&self.profile_path(), &wire::frame(kind, &body.expect("a profile encodes")))?;
+        Ok(all.passing().count())
     }
 
     /// Stores the plan, for people to read and edit.
-    pub(crate) fn store_plan(&self, plan: &Plan) -> Result<PathBuf, Failure> {
+    pub(crate) fn store_plan(&self, plan: &Repair) -> Result<PathBuf, Failure> {
         let path = self.plan_path();
         self.store(&path, plan_text(plan).as_bytes())?;
         Ok(path)
@@ -173,8 +194,10 @@ impl Project {
 }
 
 /// The plan as TOML with a comment that says what it is.
-pub(crate) fn plan_text(plan: &Plan) -> String {
-    let body = toml::to_string(plan).expect("a plan has a TOML form");
+pub(crate) fn plan_text(plan: &Repair) -> String {
+    // Schedules name a hardened build by this text, so that of schema 1 must not change.
+    let body =
+        if plan.schema == PLAN_SCHEMA { toml::to_string(&plan.plan()) } else { toml::to_string(plan) }.expect("a plan has a TOML form");
     format!(
         "# The locks that `atomfix harden` injects. Set `enabled = false` to switch one off.\n\
          # Node numbers belong to the build named below; infer again after changing the source.\n{body}"
@@ -182,7 +205,7 @@ pub(crate) fn plan_text(plan: &Plan) -> String {
 }
 
 /// Reads a plan that people may have edited, with its text.
-pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Plan, String), Failure> {
+pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Repair, String), Failure> {
     const MOST_MEBIBYTES: u64 = 256;
     let text = crate::base::input::read_text(path, MOST_MEBIBYTES)
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))?;
@@ -190,13 +213,13 @@ pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Plan, String), Fail
 }
 
 /// Reads a plan's text; `name` is for messages.
-pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Plan, Failure> {
+pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Repair, Failure> {
     let again = "undo the edit, or write the plan anew with `atomfix infer`";
-    let plan: Plan =
+    let plan: Repair =
         toml::from_str(text).map_err(|error| Failure::usage(format!("{name}: not a plan: {}", error.to_string().trim_end()), again))?;
-    if plan.schema != PLAN_SCHEMA {
+    if ![PLAN_SCHEMA, REPAIR_SCHEMA].contains(&plan.schema) {
         return Err(Failure::usage(
-            format!("{name}: schema {} is not known to this atomfix, which reads {PLAN_SCHEMA}", plan.schema),
+            format!("{name}: schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} and {REPAIR_SCHEMA}", plan.schema),
             again,
         ));
     }

@@ -47,6 +47,12 @@ impl<'m> Places<'m> {
         field(&steps).or_else(|| access.and_then(tbaa_field)).unwrap_or_else(|| self.pointer(base, &steps, site))
     }
 
+    /// The place that a pointer points to, if it is in a global or a field.
+    pub(crate) fn named(&self, address: Value<'m>) -> Option<Place> {
+        let (base, steps) = self.chain(address);
+        if base.kind() == ValueKind::LLVMGlobalVariableValueKind { self.in_global(base, &steps) } else { field(&steps) }
+    }
+
     /// The place of a block that is given back at `site`: no other place's, since it is all of the object, not the field that it begins with.
     pub(crate) fn of_block(&self, site: SiteKey) -> Place {
         Place::Pointer { site: self.fresh(site) }

@@ -1,9 +1,10 @@
 //! The model of one module: what inference reads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{self, Blocking, External};
 use model::ids::{FunctionKey, NodeId, SiteKey, fnv1a_from};
+use model::operation::is_standard_library;
 use model::program::{Access, Call, Callee, Function, Gap, Module as ProgramModule, Node, NodeKind, Place, Uncovered};
 
 use super::collect::{Act, Body, CallPoint, Length, Point, RangePoint, Target, bodies, resolve};
@@ -55,7 +56,9 @@ fn names(functions: &[Function], module: Module<'_>) -> BTreeMap<Place, String> 
         _ => Vec::new(),
     });
     let accessed = functions.iter().flat_map(|function| &function.nodes).flat_map(Node::accesses).map(|access| &access.place);
-    objects.chain(accessed).filter_map(|place| Some((place.clone(), name(place)?))).collect()
+    let operands = functions.iter().flat_map(|function| &function.pointers.behind).map(|(place, _)| place);
+    let places: BTreeSet<&Place> = objects.chain(accessed).chain(operands).collect();
+    places.into_iter().filter_map(|place| Some((place.clone(), name(place)?))).collect()
 }
 
 fn function<'m>(body: &Body<'m>, of: Module<'m>, places: &Places<'m>, module: &str) -> Function {
@@ -84,11 +87,26 @@ fn node<'m>(body: &Body<'m>, point: &Point<'m>, places: &Places<'m>, flows: &mut
             let access = Access { rw: touch.rw, place, atomic: touch.atomic, bytes: Some(touch.size), covers: Vec::new() };
             (NodeKind::Access(access), Some(touch.instruction))
         }
-        Act::Call(call) => (NodeKind::Call(self::call(call, site_of(point), places, flows)), Some(call.instruction)),
+        Act::Call(call) => {
+            name_operands(body, call.instruction, places, flows);
+            (NodeKind::Call(self::call(call, site_of(point), places, flows)), Some(call.instruction))
+        }
         Act::Return(at) => (NodeKind::Return, Some(*at)),
         Act::Stop(at) => (NodeKind::Stop, Some(*at)),
     };
     Node { kind, site: point.site, source: source_of(at, body.function), successors: point.successors.clone() }
+}
+
+/// Notes which globals and fields the user's code passes to the C++ library: they name the objects that such a call accesses.
+fn name_operands<'m>(body: &Body<'m>, call: Instruction<'m>, places: &Places<'m>, flows: &mut Flows<'_, 'm>) {
+    if !is_standard_library(&resolve(call.called()).name()) || is_standard_library(&body.function.name()) {
+        return;
+    }
+    for argument in call.arguments().into_iter().filter(|argument| argument.ty().is_plain_pointer()) {
+        if let Some(place) = places.named(argument) {
+            flows.behind(&place, argument);
+        }
+    }
 }
 
 fn site_of(point: &Point<'_>) -> SiteKey {

@@ -11,6 +11,9 @@
 //! | call of a function | `call` before, unless the callee is quiet | `call` before, unless it is defined in this module |
 //! | inline assembly | nothing | `access` for each operand that is memory; `assembly` when it synchronizes without any, touches memory through a register, or draws random numbers |
 //!
+//! `Hooks::RecordInline` records by operation (`model::operation`): functions of the standard library have no activation and mark their
+//! accesses, calls of code without bitcode announce their operands, and basic blocks are counted.
+//!
 //! A coroutine that is about to suspend counts as a call of what keeps state: its frame says where it goes on, and no hook sees that.
 //!
 //! Memory that belongs to one thread when the whole module is looked at (`escape`) counts as none.
@@ -21,11 +24,14 @@ use model::abi;
 use model::external::handed::ENTRY_OF_LIST;
 use model::external::{self, Unseen};
 use model::ids::SiteKey;
+use model::operation::{self as by_operation, is_self_synchronized, is_standard_library};
 use model::pair::Rw;
 
 use super::assembly::{self, Purpose};
 use super::handed::{self, Named, Pointer};
 use super::hooks::Declared;
+use super::inline::COUNT;
+use super::operation::{self, Operand};
 use crate::extract::{Act, Body, CallPoint, Lanes, Length, RangePoint, Target, Touch, WIDE};
 use crate::llvm::{Builder, Function, Instruction, Opcode, Signature, Value};
 use crate::{Hooks, PassError};
@@ -51,6 +57,8 @@ pub(crate) struct Bare<'a, 'm> {
 
 /// Where hooks go and what they are given.
 struct Context<'a, 'm> {
+    /// Bits that every `kind` in this body has.
+    marks: u32,
     hooks: Hooks,
     bare: &'a Bare<'a, 'm>,
     frame: Option<Value<'m>>,
@@ -67,10 +75,17 @@ pub(crate) fn instrument_nodes<'m>(
     builder: &Builder<'m>,
     declared: Declared<'m>,
 ) -> Result<(), PassError> {
-    let context = Context { hooks, bare, frame, builder, declared };
+    let name = body.function.name();
+    let in_library = hooks == Hooks::RecordInline && is_standard_library(&name);
+    let marks = if in_library && !is_self_synchronized(&name) { by_operation::KIND_IN_LIBRARY } else { 0 };
+    let context = Context { marks, hooks, bare, frame, builder, declared };
+    if hooks == Hooks::RecordInline && !in_library {
+        context.count_blocks(body);
+    }
     for point in &body.points {
         match (&point.act, point.site) {
             (Act::Access(touch), Some(site)) if !bare.private.contains(&touch.address) => context.access(touch, site),
+            (Act::Call(call), Some(site)) if hooks == Hooks::RecordInline => context.operation(call, site)?,
             (Act::Call(call), Some(site)) => context.call(call, site)?,
             _ => {}
         }
@@ -99,12 +114,13 @@ impl<'m> Context<'_, 'm> {
             self.lanes(touch, lanes, site);
             return;
         }
+        let orders = self.hooks == Hooks::RecordInline && touch.atomic && touch.instruction.is_ordering();
         let hook = match self.hooks {
             Hooks::Record | Hooks::RecordInline => &abi::RECORD_BEGIN,
             Hooks::Gate => &abi::GATE_ACCESS,
         };
         self.builder.before(touch.instruction);
-        let kind = self.declared.u32(kind(touch.rw, touch.atomic));
+        let kind = self.declared.u32(kind(touch.rw, touch.atomic) | self.marks | if orders { by_operation::KIND_ORDERS } else { 0 });
         let arguments = [touch.address, self.declared.u32(touch.size), kind, self.declared.u64(site.0)];
         let token = self.builder.call(self.declared.hook(hook), &arguments);
         if let (Hooks::Record | Hooks::RecordInline, Some(after)) = (self.hooks, after) {
@@ -179,6 +195,66 @@ impl<'m> Context<'_, 'm> {
         Ok(())
     }
 
+    /// Counts each basic block under the key of its first site. One without any other hook is announced like a call, or it would seem
+    /// never to have run.
+    fn count_blocks(&self, body: &Body<'m>) {
+        for block in body.points.chunk_by(|a, b| a.block == b.block) {
+            let mut sites = block.iter().filter_map(|point| match &point.act {
+                Act::Access(touch) => Some((touch.instruction, point.site?, !self.bare.private.contains(&touch.address))),
+                Act::Call(call) => Some((call.instruction, point.site?, self.is_announced(call))),
+                Act::Block | Act::Return(_) | Act::Stop(_) => None,
+            });
+            let Some((instruction, site, has_hook)) = sites.next() else { continue };
+            self.builder.before(instruction);
+            self.builder.call(self.declared.hook(&COUNT), &[self.declared.u64(site.0)]);
+            if let Some(frame) = self.frame.filter(|_| !has_hook && !sites.any(|(.., has_hook)| has_hook)) {
+                self.builder.call(self.declared.hook(&abi::RECORD_CALL), &[frame, self.declared.u64(site.0)]);
+            }
+        }
+    }
+
+    /// Whether the recorder is told of a call.
+    fn is_announced(&self, call: &CallPoint<'m>) -> bool {
+        match call.target {
+            Target::Assembly | Target::Intrinsic(_) => false,
+            Target::Defined(callee) => !self.bare.quiet.contains(&callee),
+            Target::External(_) | Target::Indirect => true,
+        }
+    }
+
+    /// A call when operations are recorded. Its own hook follows those of its operands, since it starts a timer.
+    fn operation(&self, call: &CallPoint<'m>, site: SiteKey) -> Result<(), PassError> {
+        let (instruction, module) = (call.instruction, self.declared.module());
+        let nowhere = module.zero(module.pointer());
+        let announce = |at, address, length, kind| {
+            self.builder.before(at);
+            let arguments = [address, self.declared.u64(length), self.declared.u32(kind | self.marks), self.declared.u64(site.0)];
+            self.builder.call(self.declared.hook(&abi::RECORD_RANGE), &arguments);
+        };
+        for range in call.ranges.iter().filter(|range| !self.bare.private.contains(&range.address)) {
+            self.range(range, call, site)?;
+        }
+        for operand in operation::operands(call, self.bare.own, module) {
+            match operand {
+                Operand::Known(address, bytes, Rw::Read) => announce(instruction, address, bytes.into(), Rw::Read as u32),
+                Operand::Known(address, bytes, rw) => announce(behind(instruction)?, address, bytes.into(), rw as u32),
+                Operand::Passed(address) => {
+                    announce(instruction, address, by_operation::LENGTH_PASSED, Rw::Read as u32);
+                    announce(behind(instruction)?, address, by_operation::LENGTH_PASSED, Rw::Write as u32);
+                }
+                Operand::State(state, rw) => announce(instruction, nowhere, by_operation::LENGTH_STATE, rw as u32 | (state as u32) << 16),
+            }
+        }
+        if let Some(frame) = self.frame.filter(|_| self.is_announced(call)) {
+            self.builder.before(instruction);
+            self.builder.call(self.declared.hook(&abi::RECORD_CALL), &[frame, self.declared.u64(site.0)]);
+        }
+        if operation::waits(call) {
+            announce(instruction, nowhere, by_operation::LENGTH_WAIT, 0);
+        }
+        Ok(())
+    }
+
     fn handed(&self, pointer: &Pointer<'m>, call: &CallPoint<'m>, site: SiteKey) {
         self.builder.before(call.instruction);
         let module = self.declared.module();
@@ -234,7 +310,7 @@ impl<'m> Context<'_, 'm> {
         self.builder.before(if after { behind(call)? } else { call });
         let length = if after { self.length_after(range.length, call) } else { self.length_before(range, point) };
         let Some(length) = length else { return Ok(()) };
-        let kind = self.declared.u32(kind(range.rw, range.atomic));
+        let kind = self.declared.u32(kind(range.rw, range.atomic) | self.marks);
         self.builder.call(self.declared.hook(hook), &[range.address, length, kind, self.declared.u64(site.0)]);
         Ok(())
     }

@@ -13,19 +13,29 @@ declare preserve_mostcc void @__atomfix_slow_call(ptr, i64, ptr) #1
 declare preserve_mostcc ptr @__atomfix_slow_begin(ptr, i32, i32, i64, ptr) #1
 declare preserve_mostcc void @__atomfix_slow_end(ptr) #1
 declare preserve_mostcc void @__atomfix_slow_range(ptr, i64, i32, i64, ptr) #1
+declare preserve_mostcc void @__atomfix_slow_count(i64) #1
 
-define void @__atomfix_inline_enter(ptr %frame, i64 %function, ptr %met) #0 {
-  %now = load volatile i32, ptr @__atomfix_record_window
-  %then = load i32, ptr %met
-  %old = icmp eq i32 %now, %then
-  br i1 %old, label %count, label %slow
-count:
+; Basic blocks and entries count toward zero; the one that reaches it is sampled.
+define void @__atomfix_inline_count(i64 %site, ptr %met) #0 {
   %place = call ptr @llvm.threadlocal.address.p0(ptr @__atomfix_record_entries)
   %entries = load i16, ptr %place
   %more = add i16 %entries, 1
   store i16 %more, ptr %place
   %due = icmp eq i16 %more, 0
   br i1 %due, label %slow, label %done
+slow:
+  call preserve_mostcc void @__atomfix_slow_count(i64 %site) #1
+  br label %done
+done:
+  ret void
+}
+
+define void @__atomfix_inline_enter(ptr %frame, i64 %function, ptr %met) #0 {
+  call void @__atomfix_inline_count(i64 %function, ptr %met)
+  %now = load volatile i32, ptr @__atomfix_record_window
+  %then = load i32, ptr %met
+  %old = icmp eq i32 %now, %then
+  br i1 %old, label %done, label %slow
 slow:
   call preserve_mostcc void @__atomfix_slow_enter(ptr %frame, i64 %function, ptr %met) #1
   br label %done

@@ -13,8 +13,13 @@ use crate::llvm::{Builder, Function, Instruction, Module, Signature, Value};
 
 const SHORT_WAYS: &str = include_str!("inline.ll");
 
+/// `count(site)`: a basic block runs. It exists only until it is replaced here, so no archive defines it.
+pub(super) const COUNT: abi::Hook =
+    abi::Hook { name: "__atomfix_record_count", result: abi::Type::Void, arguments: &[abi::Type::U64], archives: &[] };
+
 /// The hooks that have a short way, with its name.
-const HOOKS: [(&abi::Hook, &str); 6] = [
+const HOOKS: [(&abi::Hook, &str); 7] = [
+    (&COUNT, "__atomfix_inline_count"),
     (&abi::RECORD_ENTER, "__atomfix_inline_enter"),
     (&abi::RECORD_LEAVE, "__atomfix_inline_leave"),
     (&abi::RECORD_CALL, "__atomfix_inline_call"),

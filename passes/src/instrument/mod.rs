@@ -10,6 +10,7 @@ mod frame;
 mod handed;
 mod hooks;
 mod inline;
+mod operation;
 mod quiet;
 mod several;
 mod signature;

@@ -284,6 +284,12 @@ impl<'m> Instruction<'m> {
         llvm!(core::LLVMGetOrdering(self.raw)) as u64
     }
 
+    /// Whether an atomic access has acquire or release ordering. A compare-and-swap is taken to have it.
+    pub(crate) fn is_ordering(self) -> bool {
+        const MONOTONIC: u64 = 2;
+        self.opcode() == Opcode::LLVMAtomicCmpXchg || self.ordering() > MONOTONIC
+    }
+
     /// The predicate of a comparison or the operation of a read-modify-write, as a number.
     pub(crate) fn variant(self) -> u64 {
         match self.opcode() {

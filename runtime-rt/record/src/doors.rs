@@ -9,11 +9,12 @@ use core::ffi::c_void;
 use core::mem::offset_of;
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use model::abi::{LENGTH_BLOCK, LENGTH_STRING};
+use model::abi::{KIND_ATOMIC, LENGTH_BLOCK, LENGTH_STRING};
 use model::ids::{FunctionKey, SiteKey};
+use model::operation::{Effect, KIND_IN_LIBRARY, KIND_ORDERS, LENGTH_PASSED, LENGTH_STATE, LENGTH_WAIT};
 use model::pair::Rw;
 
-use crate::change::{Before, LONGEST};
+use crate::change::{self, Before, LONGEST};
 use crate::frame::StackAddress;
 use crate::interpose::{block_size, give_all_back};
 use crate::pace::{Clock, Pace};
@@ -59,6 +60,7 @@ global_asm!(
     "atomfix_slow __atomfix_slow_enter rcx {enter}",
     "atomfix_slow __atomfix_slow_leave rsi {leave}",
     "atomfix_slow __atomfix_slow_call rcx {call}",
+    "atomfix_slow __atomfix_slow_count rsi {count}",
     "atomfix_slow __atomfix_slow_end rsi {end}",
     "atomfix_slow __atomfix_slow_range r9 {range}",
     ".globl __atomfix_slow_begin",
@@ -96,6 +98,7 @@ global_asm!(
     pace = sym PACE,
     nowhere = sym NOWHERE,
     enter = sym enter,
+    count = sym count,
     counted_enter = sym counted_enter,
     leave = sym leave,
     call = sym call,
@@ -122,6 +125,44 @@ extern "C" fn enter(frame: usize, function: u64, met: Met<'_>, stack: usize) {
 extern "C" fn counted_enter(frame: usize, function: u64, met: Met<'_>, stack: usize) {
     sys::set_entries_word(sys::entries_word().wrapping_add(1));
     enter(frame, function, met, stack);
+}
+
+/// The thread's countdown of basic blocks has run out at this one.
+extern "C" fn count(site: u64) {
+    with(|recorder, thread, _| {
+        sys::set_entries_word(thread.activity.next_period().wrapping_neg());
+        if !recorder.pace.window().is_open() {
+            recorder.count_skipped(thread, SiteKey(site));
+            if thread.activity.looks_at_clock() {
+                recorder.pace.look_at_clock();
+            }
+        }
+    });
+}
+
+/// The site that an access counts for: its own, or in library code the user's call. `None` if no such call is known.
+#[inline]
+fn attributed(recorder: &Recorder, thread: &mut Thread, site: SiteKey, kind: u32) -> Option<SiteKey> {
+    (thread.operation, thread.atomic) = (None, recorder.by_operation && kind & KIND_ATOMIC != 0);
+    recorder.pace.meet(site.0);
+    if kind & KIND_IN_LIBRARY == 0 {
+        return Some(site);
+    }
+    let Some((call, at)) = thread.frames.call_above(0) else {
+        recorder.pace.count(&mut thread.quiet, 1);
+        return None;
+    };
+    thread.operation = Some(at);
+    Some(call)
+}
+
+fn effect(kind: u32) -> Effect {
+    match (kind & KIND_ATOMIC != 0, rw(kind).writes()) {
+        (false, false) => Effect::Read,
+        (false, true) => Effect::Write,
+        (true, false) => Effect::AtomicRead,
+        (true, true) => Effect::AtomicWrite,
+    }
 }
 
 /// The recorder and this thread, unless recording pauses and this key is nothing new.
@@ -193,7 +234,15 @@ extern "C" fn begin(address: usize, size: u32, kind: u32, site: u64, met: Met<'_
     let access = (Address(address), size as usize);
     let begun = local.act(|thread| {
         thread.resume(recorder.pace.window());
-        let begun = recorder.begin(thread, &local.public, access, rw(kind), SiteKey(site), stack);
+        let site = attributed(recorder, thread, SiteKey(site), kind)?;
+        let site = if thread.operation.is_some() { effect(kind).of(site) } else { site };
+        if recorder.by_operation && size == 8 && rw(kind) == Rw::Read && address != 0 {
+            thread.loaded = sys::peek_word(address);
+        }
+        let begun = recorder.begin(thread, &local.public, access, rw(kind), site, stack);
+        if recorder.by_operation && begun.is_some() {
+            follow(recorder, thread, access.0, kind);
+        }
         let compares = access.1 <= LONGEST && (thread.pending_store.is_some() || (rw(kind).writes() && thread.pending_instance.is_some()));
         thread.before = if compares { Before::look(access.0, access.1) } else { Before::default() };
         begun
@@ -205,11 +254,38 @@ extern "C" fn begin(address: usize, size: u32, kind: u32, site: u64, met: Met<'_
     core::ptr::from_ref(local).cast()
 }
 
+/// Follows spin loops and the order that atomics make.
+#[inline]
+fn follow(recorder: &Recorder, thread: &mut Thread, address: Address, kind: u32) {
+    if thread.atomic {
+        recorder.mark_atomic(thread.accessed.0);
+    }
+    if kind & KIND_ORDERS != 0 {
+        recorder.order_atomically(thread, address, rw(kind));
+    }
+    match rw(kind) {
+        Rw::Write if thread.stack.contains(address) => {}
+        Rw::Write => thread.activity.progresses(),
+        // Nothing that this thread alone has touched is retried.
+        Rw::Update if thread.pending_store.is_none() => thread.activity.progresses(),
+        Rw::Read | Rw::Update => recorder.polls(thread, thread.accessed.0, address),
+    }
+}
+
 extern "C" fn end() {
     // The token said that an access began; one that a signal handler abandoned has ended already.
     let Some((recorder, local)) = current() else { return };
     if local.public.accessing.load(Ordering::Relaxed) != 0 {
-        local.act(|thread| recorder.end(thread, &local.public, thread.before.effect()));
+        local.act(|thread| {
+            let effect = thread.before.effect();
+            if effect == change::Effect::Changed && thread.pending_store.is_some() {
+                thread.activity.progresses();
+            }
+            recorder.end(thread, &local.public, effect);
+            if recorder.by_operation && thread.operation.is_none() {
+                recorder.start_timer(thread, thread.accessed.0, thread.accessed.1);
+            }
+        });
         local.leave();
     }
 }
@@ -222,7 +298,7 @@ extern "C" fn given_end(token: *const c_void) {
 
 extern "C" fn range(address: *const u8, length: u64, kind: u32, site: u64, met: Met<'_>) {
     let length = if length == LENGTH_STRING { string_length(address) } else { length };
-    if address.is_null() || length == 0 {
+    if (address.is_null() && !matches!(length, LENGTH_WAIT | LENGTH_STATE)) || length == 0 {
         return;
     }
     if awake(site, met).is_none() {
@@ -231,9 +307,21 @@ extern "C" fn range(address: *const u8, length: u64, kind: u32, site: u64, met: 
     let start = Address(address.addr());
     with(|recorder, thread, public| {
         thread.resume(recorder.pace.window());
-        match length {
-            LENGTH_BLOCK => recorder.give_back(thread, public, start, block_size, (rw(kind), SiteKey(site))),
-            _ => recorder.range(thread, public, (start, length), rw(kind), SiteKey(site)),
+
+        let Some(call) = attributed(recorder, thread, SiteKey(site), kind) else { return };
+        let site = |effect: Effect| if recorder.by_operation { effect.of(call) } else { call };
+        let range = match length {
+            LENGTH_WAIT => return recorder.waits(thread),
+            LENGTH_BLOCK => return recorder.give_back(thread, public, start, block_size, (rw(kind), site(Effect::Free))),
+            // Static state has addresses in the first page, where no memory of the program lies.
+            LENGTH_STATE => Some((Address(64 * (1 + (kind >> 16) as usize)), 1)),
+            LENGTH_PASSED if rw(kind).writes() => thread.passed.written(start).map(|length| (start, length)),
+            LENGTH_PASSED => thread.passed.before(start).then_some((start, 1)),
+            _ => Some((start, length)),
+        };
+        if let Some(range) = range {
+            thread.activity.progresses();
+            recorder.range(thread, public, range, rw(kind), site(effect(kind)));
         }
     });
 }

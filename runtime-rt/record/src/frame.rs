@@ -268,6 +268,12 @@ impl Frames {
         top.last().map(|call| (call.site, activation))
     }
 
+    /// The last call of the activation so many levels above the innermost one, and when it was made.
+    #[inline]
+    pub(crate) fn call_above(&mut self, levels: usize) -> Option<(SiteKey, Serial)> {
+        self.frames[self.depth.checked_sub(levels + 1)?].last().map(|call| (call.site, call.at))
+    }
+
     /// The frontier of an access at `first` and one that happens now.
     #[inline]
     pub(crate) fn frontier(&mut self, first: Serial) -> Result<(End, End), Drop> {

@@ -17,6 +17,7 @@ use model::recording::{Drop, RANGE_LIMIT, SITE_CONCURRENT};
 
 use crate::cell::{Access, Findings, Mask, Slot, Slots, ThreadNumber};
 use crate::frame::Serial;
+use crate::link::Latest;
 use crate::observe::{Near, Observer, Repeats};
 use crate::recorder::Recorder;
 use crate::shadow::{Address, Held, PAGE, Public};
@@ -91,10 +92,27 @@ impl Recorder {
         let now = Access { site, at: thread.frames.tick() };
         let witnesses = thread.site_entry(key).seen.is_sampled().then_some(&self.witnesses);
         let (leaves, repeats, near, place) = (Atomicity::None, Repeats::LibraryCall, Near::Nobody, (start, Mask::NONE));
-        let mut observer = Observer { recorder: self, thread, now, rw, leaves, repeats, last: None, near, witnesses, place };
+        let mut observer = Observer {
+            recorder: self,
+            thread,
+            now,
+            rw,
+            leaves,
+            repeats,
+            last: None,
+            reader: None,
+            migrated: false,
+            near,
+            witnesses,
+            place,
+        };
         let gone = self.gone(observer.thread, public);
-        if self.meet_users(&mut observer, public, (start, length.min(limit)), &gone) {
+        let shared = self.meet_users(&mut observer, public, (start, length.min(limit)), &gone);
+        if shared {
             self.shared_access(thread, key, rw);
+        }
+        if self.by_operation {
+            self.link(thread, Latest { access: now, key, address: start, shared });
         }
     }
 

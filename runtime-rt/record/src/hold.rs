@@ -71,6 +71,11 @@ impl Names {
 }
 
 impl Holds {
+    /// Whether some lock has been held since then.
+    pub(crate) fn any_since(&self, then: Serial) -> bool {
+        self.holds[..self.count].iter().any(|hold| hold.since <= then)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.count == 0
     }

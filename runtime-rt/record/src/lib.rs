@@ -4,6 +4,7 @@
 //! Read in this order: `frame` (activations and the frontier), `cell` (the last accesses to one word), `shadow` (from
 //! addresses to cells; ownership; stripes), `hold` and `made` (lock instances, and what to call them), `order` (happens-before), `thread` (what belongs to one thread), `observe` (Fig. 5), `joint` (which sites run near each other), `instance` and `watch` (correlated sets),
 //! `recorder` (events in, observations out; tested as ordinary Rust), `give_back` and `quarantine` (blocks that end, and have ended), `table` and `mapping` (where observations go),
+//! `counter`, `activity`, `link` and `passed` (what is added when operations are recorded),
 //! `pace`, `perturb` and `wanted` (pauses, delays, orders to bring about), `process` (start, fork, end), `doors` and `interpose` (the symbols that the program sees), `sys` (the kernel).
 //!
 //! Silent, keeps `errno`, never calls the allocator, tolerates signals at any instruction. Not handled: static executables,
@@ -15,6 +16,7 @@
 #[cfg(any(test, not(panic = "abort")))]
 extern crate std;
 
+mod cache;
 mod cell;
 mod change;
 mod frame;
@@ -29,9 +31,14 @@ mod shadow;
 mod starts;
 mod thread;
 
+mod activity;
+mod counter;
+mod fork;
 mod give_back;
 mod joint;
+mod link;
 mod observe;
+mod passed;
 mod recorder;
 mod synchronize;
 mod watch;

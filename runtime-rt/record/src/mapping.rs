@@ -7,7 +7,8 @@ use core::ffi::CStr;
 use core::ptr::NonNull;
 use core::sync::atomic::{AtomicU8, AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
-use model::recording::{BEGUN, COUNTS, DROPS, DROPS_OFFSET, Drop, HEADER, MAGIC, SIZE, Section, TAG, USED_AFTER_FREE, VERSION};
+use model::counters::{self, SIZE};
+use model::recording::{BEGUN, COUNTS, DROPS, DROPS_OFFSET, Drop, HEADER, MAGIC, Section, TAG, USED_AFTER_FREE, VERSION};
 
 use crate::sys::{self, Zeroed};
 use crate::table::SiteIndex;
@@ -26,7 +27,8 @@ pub(crate) struct Header {
     pub(crate) counts: [AtomicU32; Section::ALL.len()],
     begun: AtomicU32,
     used_after_free: AtomicU32,
-    unused: [AtomicU32; 10],
+    pub(crate) counters: AtomicU32,
+    unused: [AtomicU32; 9],
     drops: [AtomicU64; DROPS],
 }
 
@@ -89,6 +91,15 @@ pub(crate) struct Joint {
     pub(crate) aligned: AtomicU64,
 }
 
+/// An entry of `model::counters`.
+#[derive(Debug)]
+#[repr(C)]
+pub(crate) struct Counter {
+    pub(crate) key: [AtomicU32; 6],
+    pub(crate) count: AtomicU64,
+}
+
+const _: () = assert!(core::mem::offset_of!(Header, counters) == counters::COUNT && size_of::<Counter>() == counters::ENTRY);
 const _: () = assert!(core::mem::offset_of!(Header, used_after_free) == USED_AFTER_FREE);
 const _: () = assert!(size_of::<Joint>() == Section::Joints.entry());
 const _: () = assert!(size_of::<Site>() == Section::Sites.entry() && size_of::<Pair>() == Section::Pairs.entry());
@@ -216,6 +227,13 @@ impl Mapping {
 
     pub(crate) fn joints(&self) -> &'static [Joint] {
         self.section(Section::Joints)
+    }
+
+    pub(crate) fn counters(&self) -> &'static [Counter] {
+        // SAFETY: the table lies within the mapping's `SIZE` bytes.
+        let start = unsafe { self.start.add(counters::OFFSET) }.cast::<Counter>();
+        // SAFETY: page-aligned, `CAPACITY` entries of atomic integers, never unmapped.
+        unsafe { core::slice::from_raw_parts(start.as_ptr(), counters::CAPACITY) }
     }
 
     pub(crate) fn count_of(&self, section: Section) -> &'static AtomicU32 {

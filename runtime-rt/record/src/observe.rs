@@ -3,6 +3,7 @@
 
 use core::sync::atomic::Ordering;
 
+use model::counters::Event;
 use model::pair::{Atomicity, Meeting, Rw};
 use model::recording::{Drop, MEETING_SHIFT, PAIR_LOCKS_SHARED, SITE_CONCURRENT};
 
@@ -37,6 +38,10 @@ pub(crate) struct Observer<'a> {
     pub(crate) repeats: Repeats,
     /// The last observation, which a wide access meets again in its next word.
     pub(crate) last: Option<(Access, Seen)>,
+    /// The site of the last remote access that it met.
+    pub(crate) reader: Option<SiteIndex>,
+    /// Whether a conflicting remote access came after this thread's last one.
+    pub(crate) migrated: bool,
     /// Whether another thread has accessed the present word at a time that nothing puts before now.
     pub(crate) near: Near,
     /// The witnesses, if this access is one of those to look at closely.
@@ -71,10 +76,16 @@ impl Findings for Observer<'_> {
     fn own(&mut self, earlier: Access, since: Atomicity, shared: bool) {
         let same_execution = self.repeats == Repeats::LibraryCall && earlier == self.now;
         let seen = Seen { since, shared, near: self.near };
+        self.migrated = since == Atomicity::None || (since == Atomicity::Read && self.rw.writes());
         let observation = Some((earlier, seen));
         if !same_execution && self.last != observation && self.thread.remembers(earlier) {
             self.last = observation;
-            self.recorder.observe(self.thread, (earlier, self.now.site), self.rw, seen, Of::Address);
+            if !self.thread.is_in_operation(earlier.at) {
+                self.recorder.observe(self.thread, (earlier, self.now.site), self.rw, seen, Of::Address);
+            }
+            if since != Atomicity::Exclusive && self.recorder.by_operation {
+                self.interleaved(earlier, since);
+            }
         }
     }
 
@@ -86,16 +97,40 @@ impl Findings for Observer<'_> {
             self.near = Near::Somebody;
         }
         let (word, bytes) = self.place;
+        (self.reader, self.migrated) = (Some(slot.access.site), true);
+        if self.recorder.by_operation && !self.thread.settled.covers(slot.thread, slot.access.at) {
+            let hidden = |write: &Slot| write.thread == slot.thread && write.access != slot.access && write.access.at <= slot.access.at;
+            if let Some(write) = self.recorder.last_writes.of(word, bytes).filter(hidden) {
+                self.meet(&write, self.meeting(&write));
+            }
+        }
         let Some(witness) = self.witnesses.and_then(|witnesses| witnesses.of(word, slot.thread)) else { return };
         if witness.access != slot.access && witness.access.at <= slot.access.at && !witness.bytes.and(bytes).is_empty() {
             // Where the last access came first by chance only, nothing is known of the order of earlier ones.
-            let of_witness = self.meeting(&witness).or_else(|| meeting.map(|_| Meeting::Unordered).filter(|_| self.by_chance(slot)));
+            let of_witness = self
+                .meeting(&witness)
+                .or_else(|| meeting.map(|_| Meeting::Unordered).filter(|_| !self.recorder.by_operation && self.by_chance(slot)));
             self.meet(&witness, of_witness);
         }
     }
 }
 
 impl Observer<'_> {
+    /// Counts the remote access between an earlier access and this one, unless a serial order explains it.
+    fn interleaved(&mut self, earlier: Access, since: Atomicity) {
+        let (recorder, site) = (self.recorder, self.now.site);
+        let remote = match since {
+            Atomicity::None => recorder.last_writes.of(self.place.0, self.place.1).map(|write| write.access.site).or(self.reader),
+            _ => self.reader.filter(|_| self.rw.writes() && recorder.writes(earlier.site)),
+        };
+        let Some(remote) = remote else { return };
+        if self.thread.is_in_operation(earlier.at) {
+            recorder.note(self.thread, Event::Torn, [site, remote]);
+        } else if let Ok((head, tail)) = recorder.frontier(self.thread, earlier, site) {
+            recorder.note(self.thread, Event::Interleaved, [head, tail, earlier.site, site, remote]);
+        }
+    }
+
     /// Under one lock, order is by chance: the other thread could have had it first.
     fn by_chance(&self, slot: &Slot) -> bool {
         self.recorder.held.meet(slot.locks, self.thread.held_set)
@@ -112,11 +147,17 @@ impl Observer<'_> {
         if self.by_chance(slot) {
             return Some(Meeting::UnderOneLock);
         }
-        (!self.thread.clock.covers(slot.thread, slot.access.at)).then_some(Meeting::Unordered)
+        // The order of two atomic accesses is by chance as well.
+        let clock = if self.thread.atomic && self.recorder.is_atomic(slot.access.site) { &self.thread.settled } else { &self.thread.clock };
+        (!clock.covers(slot.thread, slot.access.at)).then_some(Meeting::Unordered)
     }
 
     fn meet(&mut self, slot: &Slot, meeting: Option<Meeting>) {
         if meeting.is_none() {
+            let is_weak = self.witnesses.is_some() && !self.thread.settled.covers(slot.thread, slot.access.at);
+            if is_weak && (self.rw.writes() || self.recorder.writes(slot.access.site)) {
+                self.recorder.note(self.thread, Event::WeaklyOrdered, [slot.access.site, self.now.site]);
+            }
             return;
         }
         self.recorder.concurrent(slot.access.site);
@@ -132,14 +173,7 @@ impl Recorder {
     #[inline]
     pub(crate) fn observe(&self, thread: &mut Thread, (earlier, site): (Access, SiteIndex), rw: Rw, seen: Seen, of: Of) {
         let Seen { since, shared, near } = seen;
-        let ends = thread.frames.frontier(earlier.at).and_then(|(head, tail)| {
-            let node = |thread: &mut Thread, end, access| match end {
-                End::Access => Ok(access),
-                End::Call(key) => self.call_site(thread, key).ok_or(Drop::TableFull),
-            };
-            Ok((node(thread, head, earlier.site)?, node(thread, tail, site)?))
-        });
-        let (head, tail) = match ends {
+        let (head, tail) = match self.frontier(thread, earlier, site) {
             Ok(ends) => ends,
             Err(_) if of != Of::Address => return,
             Err(cause) => {
@@ -150,6 +184,9 @@ impl Recorder {
         };
         let locks = self.common_locks(thread, earlier, rw);
         let sites = [head, tail, earlier.site, site];
+        if thread.activity.waited_since(earlier.at) {
+            self.note(thread, Event::PairWaited, sites);
+        }
         let number = thread.number;
         let entry = thread.pair_entry(sites, of);
         if !entry.used || entry.sites != sites || entry.of != of {
@@ -158,6 +195,9 @@ impl Recorder {
                 return self.drop_count(thread, Drop::TableFull);
             };
             let pair = self.pairs.at(index);
+            if shared && pair.shared.load(Ordering::Relaxed) == 0 {
+                self.pace.news();
+            }
             pair.threads.fetch_or(1 << (number.0 % 64), Ordering::Relaxed);
             *entry = PairEntry {
                 used: true,
@@ -196,6 +236,28 @@ impl Recorder {
         }
     }
 
+    /// Head and tail of the pair of an earlier access and one that happens now.
+    #[inline]
+    pub(crate) fn frontier(&self, thread: &mut Thread, earlier: Access, site: SiteIndex) -> Result<(SiteIndex, SiteIndex), Drop> {
+        let (head, tail) = thread.frames.frontier(earlier.at)?;
+        let mut node = |end, access| match end {
+            End::Access => Ok(access),
+            End::Call(key) => self.call_site(thread, key).ok_or(Drop::TableFull),
+        };
+        Ok((node(head, earlier.site)?, node(tail, site)?))
+    }
+
+    /// Remembers that a site is an atomic instruction.
+    pub(crate) fn mark_atomic(&self, site: SiteIndex) {
+        if !self.is_atomic(site) {
+            self.atomic_sites[site.0 as usize].store(1, Ordering::Relaxed);
+        }
+    }
+
+    fn is_atomic(&self, site: SiteIndex) -> bool {
+        self.atomic_sites.get(site.0 as usize).is_some_and(|flag| flag.load(Ordering::Relaxed) != 0)
+    }
+
     /// The locks whose same instance is held at both accesses.
     #[inline]
     fn common_locks(&self, thread: &Thread, earlier: Access, rw: Rw) -> SetIndex {
@@ -219,7 +281,6 @@ impl Recorder {
             same && pair.of.load(Ordering::Relaxed) == of.number()
         };
         let fill = |pair: &Pair| {
-            self.pace.news();
             sites.iter().zip(&pair.sites).for_each(|(site, stored)| stored.store(site.0, Ordering::Relaxed));
             pair.atomicity.store(Atomicity::Exclusive as u32, Ordering::Relaxed);
             pair.locks.store(locks.0, Ordering::Relaxed);

@@ -5,10 +5,12 @@
 //! create, join, unlock to lock, signal, semaphores and barriers to the end of the wait. Accesses under a lock are taken as
 //! concurrent by the caller all the same, since locks order them only by chance.
 //!
-//! Not ordered, hence taken as concurrent: threads beyond the first `THREADS`, atomics, and objects for which the table has no
+//! Not ordered, hence taken as concurrent: threads beyond the first `THREADS`, atomics unless operations are recorded, and objects for which the table has no
 //! room. An object made anew at the address of a dead one inherits its order.
 
 use core::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+
+use model::pair::Rw;
 
 use crate::cell::ThreadNumber;
 use crate::frame::Serial;
@@ -115,5 +117,30 @@ impl Order {
     /// In a forked child: nobody holds an object.
     pub(crate) fn after_fork(&self) {
         self.objects.iter().for_each(|object| object.lock.unlock());
+    }
+}
+
+/// The order that atomics with acquire and release semantics make. Addresses share clocks by their hash, which can only add order.
+#[derive(Debug)]
+pub(crate) struct AtomicOrder(&'static [AtomicU64]);
+
+impl AtomicOrder {
+    const CLOCKS: usize = 1 << 10;
+
+    pub(crate) fn new() -> Option<Self> {
+        sys::leak(Self::CLOCKS * THREADS).map(Self)
+    }
+
+    /// An atomic access by one of so many threads, whose own entry of `clock` is up to date.
+    pub(crate) fn access(&self, address: Address, rw: Rw, clock: &mut Clock, threads: usize) {
+        let place = (address.0 >> 2).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (usize::BITS - Self::CLOCKS.ilog2());
+        for (known, own) in self.0[place * THREADS..].iter().zip(&mut clock.0).take(threads) {
+            let time = known.load(Ordering::Relaxed);
+            if time > *own && rw != Rw::Write {
+                *own = time;
+            } else if time < *own && rw.writes() {
+                known.fetch_max(*own, Ordering::Relaxed);
+            }
+        }
     }
 }

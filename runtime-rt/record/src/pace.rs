@@ -1,9 +1,9 @@
 //! Pauses: where hot code shows nothing new, recording stops for a while, so that a profiling run ends in bearable time.
 //!
 //! Windows of recording and pauses alternate for the whole process. A window ends when one thread has made `QUIET` accesses, or in later ones `LATER`,
-//! during which no thread met a new key or pair, or weakened one. The pause lasts for `PAUSE` of the
-//! process's own time, some times what `QUIET` accesses cost to record, so programs that mostly wait hardly pause; it ends at once when
-//! any code runs that was never seen before: then a new path is recorded from its first step. Each further window without any news
+//! during which no thread met a new key or shared pair, or weakened one. The pause lasts for `PAUSE` of the
+//! process's own time, some times what `LATER` accesses cost to record, so programs that mostly wait hardly pause; it ends at once when
+//! any code runs that was seldom or never seen before: then a new path is recorded from its first step. Each further window without any news
 //! doubles the pause, up to `LONGEST` times: long runs of the same hot code are hardly slower than the hooks.
 //! At a window's beginning every thread forgets its activations and does not pair with earlier accesses (`Thread::resume`),
 //! so what a window tells is exact. Locks and allocations are followed through pauses.
@@ -12,20 +12,22 @@
 //! through a hook (`doors`) leaves the number of the pause when the place's key was met before: so in a pause each place comes here once.
 //! Not exact: an access that is under way when a window opens.
 
-use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
 
 use crate::sys;
 
 /// Accesses of one thread without news that end the first window of a process, which so sees what lies far apart, ..
 const QUIET: u32 = 1 << 17;
 /// .. and any later one.
-const LATER: u32 = 1 << 15;
-/// A pause, in nanoseconds of the processors' time: twenty times `QUIET` accesses at 110 each.
-const PAUSE: u64 = 286_000_000;
+const LATER: u32 = 1 << 12;
+/// Executions of each key that are recorded even in a pause, so that rare code is seen in several threads.
+const WAKES: u8 = 3;
+/// A pause, in nanoseconds of the processors' time: twenty times `LATER` accesses at 110 each.
+const PAUSE: u64 = 9_000_000;
 /// How often a pause is doubled at most.
-const LONGEST: u32 = 3;
-/// Bits for keys.
-pub(crate) const KEYS: usize = 1 << 19;
+const LONGEST: u32 = 5;
+/// Counters for keys.
+pub(crate) const KEYS: usize = 1 << 18;
 
 /// Whether the process is recording now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,8 +59,8 @@ pub(crate) struct Pace {
     streak: AtomicU32,
     /// The number of the recording's first window.
     first: AtomicU32,
-    /// A bit for each key that was met, by its low bits: keys are hashes.
-    pub(crate) keys: [AtomicU32; KEYS / 32],
+    /// How often each key was met, up to `WAKES`, by its low bits: keys are hashes.
+    pub(crate) keys: [AtomicU8; KEYS],
 }
 
 // SAFETY: atomic integers.
@@ -81,7 +83,7 @@ impl Pace {
             last_news: AtomicU32::new(0),
             streak: AtomicU32::new(0),
             first: AtomicU32::new(1),
-            keys: [const { AtomicU32::new(0) }; KEYS / 32],
+            keys: [const { AtomicU8::new(0) }; KEYS],
         }
     }
 
@@ -105,32 +107,39 @@ impl Pace {
     }
 
     #[inline]
-    #[expect(clippy::cast_possible_truncation, reason = "taken modulo the number of bits first")]
-    fn bit(&self, key: u64) -> (&AtomicU32, u32) {
-        let bit = key as usize % KEYS;
-        (&self.keys[bit / 32], 1 << (bit % 32))
+    #[expect(clippy::cast_possible_truncation, reason = "taken modulo the number of counters first")]
+    fn times(&self, key: u64) -> &AtomicU8 {
+        &self.keys[key as usize % KEYS]
     }
 
     /// Remembers a key.
     #[inline]
     pub(crate) fn meet(&self, key: u64) {
-        let (word, bit) = self.bit(key);
-        if word.load(Ordering::Relaxed) & bit == 0 {
-            word.fetch_or(bit, Ordering::Relaxed);
-            self.news();
+        let times = self.times(key).load(Ordering::Relaxed);
+        if times < WAKES {
+            self.times(key).store(times + 1, Ordering::Relaxed);
+            if times == 0 {
+                self.news();
+            }
         }
     }
 
     /// In a pause, at an event with this key: whether to record again. `clock`: whether it is time to look at it.
     #[inline]
     pub(crate) fn wakes(&self, key: u64, clock: Clock) -> bool {
-        let (word, bit) = self.bit(key);
-        let known = word.load(Ordering::Relaxed) & bit != 0;
+        let known = self.times(key).load(Ordering::Relaxed) >= WAKES;
         if known && (clock == Clock::Ignore || sys::processor_time() < self.resume.load(Ordering::Relaxed)) {
             return false;
         }
         self.open();
         true
+    }
+
+    /// Ends a pause whose time is up.
+    pub(crate) fn look_at_clock(&self) {
+        if sys::processor_time() >= self.resume.load(Ordering::Relaxed) {
+            self.open();
+        }
     }
 
     #[cold]
@@ -185,7 +194,7 @@ mod tests {
     fn a_window_ends_after_quiet_and_a_new_key_opens_the_next() {
         let pace = Pace::new();
         let mut quiet = Quiet { accesses: 0, news: 0 };
-        pace.meet(1);
+        (0..WAKES).for_each(|_| pace.meet(1));
         assert!(!pace.count(&mut quiet, QUIET), "there was news");
         assert!(!pace.count(&mut quiet, QUIET - 1));
         assert!(pace.count(&mut quiet, 1));
@@ -201,14 +210,14 @@ mod tests {
     #[test]
     fn pauses_double_while_there_is_no_news() {
         let pace = Pace::new();
-        let lengths = [1, 1, 1, 1, 1, 2, 2].map(|news| pace.length(news) / PAUSE);
-        assert_eq!(lengths, [1, 2, 4, 8, 8, 1, 2]);
+        let lengths = [1, 1, 1, 1, 1, 1, 1, 2, 2].map(|news| pace.length(news) / PAUSE);
+        assert_eq!(lengths, [1, 2, 4, 8, 16, 32, 32, 1, 2]);
     }
 
     #[test]
     fn a_pause_ends_with_time() {
         let pace = Pace::new();
-        pace.meet(1);
+        (0..WAKES).for_each(|_| pace.meet(1));
         let mut quiet = Quiet { accesses: 0, news: 1 };
         assert!(pace.count(&mut quiet, QUIET));
         pace.resume.store(0, Ordering::Relaxed);

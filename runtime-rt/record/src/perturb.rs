@@ -2,6 +2,8 @@
 //!
 //! Chances shrink as a thread goes on, so that short threads are disturbed often and long ones are not slowed down.
 
+use model::delays::Delays;
+
 use crate::sys;
 
 /// How long to hold a thread back.
@@ -24,6 +26,7 @@ impl Delay {
 #[derive(Debug)]
 pub(crate) struct Perturbation {
     state: u64,
+    delays: Delays,
     accesses: Interval,
     synchronizations: Interval,
     creations: Interval,
@@ -41,14 +44,33 @@ impl Perturbation {
     pub(crate) fn new(seed: u64) -> Self {
         let mut new = Self {
             state: crate::table::mix(seed.wrapping_add(0x9e37_79b9_7f4a_7c15)) | 1,
+            delays: Delays::Full,
             accesses: Interval { left: 0, mean: 2, longest: 1 << 18 },
-            synchronizations: Interval { left: 0, mean: 2, longest: 1 << 8 },
+            synchronizations: Interval { left: 0, mean: 2, longest: 1 << 14 },
             creations: Interval { left: 0, mean: 2, longest: 1 << 8 },
         };
         new.accesses.left = new.below(3);
         new.synchronizations.left = new.below(3);
         new.creations.left = new.below(2);
         new
+    }
+
+    /// The same with some of the delays only.
+    pub(crate) fn limited_to(mut self, delays: Delays) -> Self {
+        self.delays = delays;
+        if delays != Delays::Full {
+            (self.accesses.left, self.synchronizations.left) = (u32::MAX, u32::MAX);
+        }
+        if delays == Delays::None {
+            self.state = 0;
+        }
+        self
+    }
+
+    /// As a thread starts: now and then it lets those that are created after it go first.
+    pub(crate) fn at_start(&mut self) -> Option<Delay> {
+        let is_late = matches!(self.delays, Delays::Full | Delays::Starts) && self.below(4) == 0;
+        is_late.then(|| Delay::Nanoseconds(1_000_000 + self.below(5_000_000)))
     }
 
     /// Marsaglia's xorshift.
@@ -85,6 +107,11 @@ impl Perturbation {
     /// After a thread was created, which takes 0.1 to 3 ms to come to its first access, as memory is at hand or not: now and then time of any
     /// magnitude, from nothing to what lets it do all of a short task first.
     pub(crate) fn at_creation(&mut self) -> Option<Delay> {
+        if self.delays == Delays::Staggered {
+            // Ever shorter, so that a program with thousands of threads still ends.
+            self.creations.mean += 1;
+            return Some(Delay::Nanoseconds(48_000_000 / self.creations.mean.max(4)));
+        }
         if self.creations.left > 0 {
             self.creations.left -= 1;
             return self.at_synchronization();

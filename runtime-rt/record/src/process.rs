@@ -7,6 +7,7 @@ use core::ffi::{CStr, c_char, c_void};
 use core::sync::atomic::{AtomicU32, Ordering};
 
 use model::abi::{ENV_RECORD, RECORD_BESIDE};
+use model::delays::Delays;
 use model::ids::SiteKey;
 use model::wanted::Wanted;
 
@@ -58,7 +59,9 @@ struct Settings {
     folder: [u8; PATH],
     folder_length: usize,
     seed: u64,
-    delay: bool,
+    delay: Delays,
+    /// Whether to record by operation.
+    operations: bool,
     /// Whether the watch list beside the folder is to be watched.
     sets: bool,
     orders: Orders,
@@ -126,13 +129,14 @@ impl Local {
 
     /// Enters the recorder; `None` when this thread is in it.
     #[inline]
-    pub(crate) fn enter(&self, recorder: &Recorder) -> Option<()> {
+    pub(crate) fn enter(&'static self, recorder: &Recorder) -> Option<()> {
         if self.public.inside.load(Ordering::Relaxed) != 0 {
             recorder.mapping.drop_count(model::recording::Drop::Interrupted, 1);
             return None;
         }
         self.public.inside.store(1, Ordering::Relaxed);
         core::sync::atomic::compiler_fence(Ordering::SeqCst);
+        self.act(|thread| recorder.stop_timer(thread));
         Some(())
     }
 
@@ -197,8 +201,9 @@ fn register_thread() -> Option<(&'static Recorder, &'static Local)> {
     local.act(|thread| {
         thread.number = number;
         thread.stack = stack();
-        if let Some(settings) = settings.filter(|settings| settings.delay) {
-            thread.perturbation = Perturbation::new(settings.seed.wrapping_add(u64::from(number.0) << 32));
+        sys::set_entries_word(thread.activity.next_period().wrapping_neg());
+        if let Some(settings) = settings {
+            thread.perturbation = Perturbation::new(settings.seed.wrapping_add(u64::from(number.0) << 32)).limited_to(settings.delay);
         }
     });
     watch_thread_end();
@@ -223,7 +228,7 @@ fn make() -> Option<&'static Recorder> {
     let (executable, slide) = executable()?;
     let (path, identity) = new_recording(settings, slide);
     let mapping = Mapping::create(CStr::from_bytes_until_nul(&path).ok()?, identity)?;
-    let recorder = Recorder::new(mapping, executable, slide, &PACE, watch(settings))?;
+    let recorder = Recorder { by_operation: settings.operations, ..Recorder::new(mapping, executable, slide, &PACE, watch(settings))? };
     let place = sys::pages(size_of::<Recorder>())?.cast::<Recorder>();
     // SAFETY: fresh pages of that size.
     unsafe { place.write(recorder) };
@@ -291,7 +296,15 @@ fn from_environment() -> Option<Settings> {
 }
 
 fn parse(text: &[u8]) -> Option<Settings> {
-    let mut settings = Settings { folder: [0; PATH], folder_length: 0, seed: 0, delay: true, sets: false, orders: Orders::default() };
+    let mut settings = Settings {
+        folder: [0; PATH],
+        folder_length: 0,
+        seed: 0,
+        delay: Delays::Full,
+        operations: false,
+        sets: false,
+        orders: Orders::default(),
+    };
     let mut rest = text;
     while let Some(colon) = rest.iter().rposition(|&byte| byte == b':') {
         let number = |digits: &[u8]| core::str::from_utf8(digits).ok().and_then(|digits| digits.parse().ok());
@@ -299,7 +312,9 @@ fn parse(text: &[u8]) -> Option<Settings> {
         if let Some(seed) = option.strip_prefix(b"seed=").and_then(number) {
             settings.seed = seed;
         } else if let Some(delay) = option.strip_prefix(b"delay=").and_then(number) {
-            settings.delay = delay != 0;
+            settings.delay = Delays::from_number(delay);
+        } else if let Some(operations) = option.strip_prefix(b"operations=").and_then(number) {
+            settings.operations = operations != 0;
         } else if let Some(sets) = option.strip_prefix(b"sets=").and_then(number) {
             settings.sets = sets != 0;
         } else if let Some(order) = option.strip_prefix(b"wanted=").and_then(Wanted::parse) {

@@ -1,8 +1,9 @@
 //! Events in, observations out: what the hooks and the interposed functions do, as ordinary functions of the recorder and
 //! one thread.
 
-use core::sync::atomic::{AtomicU32, Ordering};
+use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, Ordering};
 
+use model::counters::Event;
 use model::ids::{FunctionKey, SiteKey};
 use model::pair::{Atomicity, Rw};
 use model::recording::{Drop, RANGE_LIMIT, SITE_CONCURRENT, Section};
@@ -12,18 +13,19 @@ use crate::change::{Effect, LONGEST, Store};
 use crate::frame::{Serial, StackAddress};
 use crate::held::HeldSets;
 use crate::hold::Names;
+use crate::link::Latest;
 use crate::made::Made;
-use crate::mapping::{Edge, Joint, Lock, Mapping, Pair, Set, Site};
+use crate::mapping::{Counter, Edge, Joint, Lock, Mapping, Pair, Set, Site};
 use crate::observe::{Near, Observer, Repeats};
-use crate::order::Order;
+use crate::order::{AtomicOrder, Order};
 use crate::pace::Pace;
 use crate::quarantine::{End, Quarantine};
 use crate::shadow::{Address, Held, Public, Shadow};
 use crate::sys;
 use crate::table::{LockIndex, SetIndex, SiteIndex, Table, mix};
-use crate::thread::{Region, SiteEntry, Tally, Thread};
+use crate::thread::{Region, SiteEntry, Tally, Thread, site_hash};
 use crate::watch::Watch;
-use crate::witness::Witnesses;
+use crate::witness::{LastWrites, Witnesses};
 
 /// Bytes of a range whose words are looked at closely.
 const LONGEST_WITNESSED: u64 = 256;
@@ -50,7 +52,17 @@ pub(crate) struct Recorder {
     /// The executable's data, in which locks have names.
     pub(crate) executable: Region,
     pub(crate) slide: usize,
-    threads: AtomicU32,
+    pub(crate) threads: AtomicU32,
+    /// Whether operations and counters are recorded in place of correlated sets.
+    pub(crate) by_operation: bool,
+    pub(crate) counters: Table<Counter>,
+    pub(crate) last_writes: LastWrites,
+    pub(crate) atomics: AtomicOrder,
+    /// By site: 1 for atomic instructions.
+    pub(crate) atomic_sites: &'static [AtomicU8],
+    /// Whether a thread was created.
+    pub(crate) threaded: AtomicBool,
+    pub(crate) ticks_per_microsecond: u64,
 }
 
 impl Recorder {
@@ -76,6 +88,13 @@ impl Recorder {
             executable,
             slide,
             threads: AtomicU32::new(0),
+            by_operation: false,
+            counters: Table::new(mapping.counters(), &mapping.header().counters)?,
+            last_writes: LastWrites::new()?,
+            atomics: AtomicOrder::new()?,
+            atomic_sites: sys::leak(Section::Sites.capacity())?,
+            threaded: AtomicBool::new(false),
+            ticks_per_microsecond: sys::ticks_per_microsecond(),
         };
         recorder.set(&Names::NONE);
         Some(recorder)
@@ -130,7 +149,20 @@ impl Recorder {
             Rw::Write | Rw::Update => Atomicity::None,
         };
         let (repeats, near) = (Repeats::Instruction, Near::Nobody);
-        let mut observer = Observer { recorder: self, thread, now, rw, leaves, repeats, last: None, near, witnesses, place };
+        let mut observer = Observer {
+            recorder: self,
+            thread,
+            now,
+            rw,
+            leaves,
+            repeats,
+            last: None,
+            reader: None,
+            migrated: false,
+            near,
+            witnesses,
+            place,
+        };
         let mut shared = false;
         if size > first_line {
             shared = self.lines(&mut observer, public, Address(address.0 + first_line), size - first_line);
@@ -142,7 +174,8 @@ impl Recorder {
         if shared {
             self.shared_access(thread, key, rw);
         }
-        self.mine(thread, (now, key), address);
+        self.correlate(thread, Latest { access: now, key, address, shared });
+        thread.accessed = (site, thread.site_entry(key).seen.get());
         if held.is_some() {
             thread.pending_instance = self.access_set(thread, (now, key), address, rw);
         }
@@ -195,18 +228,37 @@ impl Recorder {
         let place = (address, Mask::NONE);
         let leaves = if rw.writes() { Atomicity::None } else { Atomicity::Read };
         let (repeats, near) = (Repeats::LibraryCall, Near::Nobody);
-        let mut observer = Observer { recorder: self, thread, now, rw, leaves, repeats, last: None, near, witnesses, place };
+        let mut observer = Observer {
+            recorder: self,
+            thread,
+            now,
+            rw,
+            leaves,
+            repeats,
+            last: None,
+            reader: None,
+            migrated: false,
+            near,
+            witnesses,
+            place,
+        };
         let length = usize::try_from(length.min(RANGE_LIMIT)).unwrap_or(usize::MAX);
-        if self.lines(&mut observer, public, address, length) {
+        let shared = self.lines(&mut observer, public, address, length);
+        if shared {
             self.shared_access(thread, key, rw);
         }
-        self.mine(thread, (now, key), address);
+        self.correlate(thread, Latest { access: now, key, address, shared });
         if let Some(number) = self.access_set(thread, (now, key), address, rw) {
             self.accessed_set(thread, number, Effect::Changed);
         }
         if self.pace.count(&mut thread.quiet, u32::try_from(length / 8).unwrap_or(u32::MAX)) {
             self.drop_count(thread, Drop::Paused);
         }
+    }
+
+    #[inline]
+    fn correlate(&self, thread: &mut Thread, now: Latest) {
+        if self.by_operation { self.link(thread, now) } else { self.mine(thread, (now.access, now.key), now.address) }
     }
 
     /// Accesses line by line, each held for its bookkeeping only. Whether any byte is shared.
@@ -280,8 +332,15 @@ impl Recorder {
             if let Some(witnesses) = observer.witnesses {
                 witnesses.consider(at, observer.slot());
             }
+            if self.by_operation && observer.rw.writes() && (shared || observer.witnesses.is_some()) {
+                self.last_writes.keep(at, observer.slot());
+            }
             at.0 += count;
             left -= count;
+        }
+        observer.thread.migrated = core::mem::take(&mut observer.migrated);
+        if observer.thread.migrated {
+            self.note(observer.thread, Event::Migrated, [observer.now.site]);
         }
         shared
     }
@@ -336,17 +395,14 @@ impl Recorder {
 
     #[inline]
     fn site(&self, thread: &mut Thread, key: SiteKey) -> Option<SiteIndex> {
-        let entry = thread.site_entry(key);
-        if entry.used && entry.key == key {
-            return Some(entry.index);
+        match thread.sites.find(site_hash(key), |entry| entry.key == key) {
+            Ok(place) => Some(thread.sites.at(place).index),
+            Err(_) => self.load_site(thread, key),
         }
-        self.load_site(thread, key)
     }
 
     #[cold]
     fn load_site(&self, thread: &mut Thread, key: SiteKey) -> Option<SiteIndex> {
-        self.flush_site(thread.site_entry(key));
-        self.pace.meet(key.0);
         let found = self.sites.intern(
             mix(key.0),
             |site| site.key.load(Ordering::Relaxed) == key.0,
@@ -357,21 +413,20 @@ impl Recorder {
             return None;
         };
         let watched = self.watch.as_ref().and_then(|watch| watch.first(key));
-        *thread.site_entry(key) =
-            SiteEntry { used: true, met: None, key, index, seen: Tally::default(), shared: Tally::default(), watched };
+        let entry = SiteEntry { met: None, key, index, seen: Tally::default(), shared: Tally::default(), watched, linked: [0; 2] };
+        thread.sites.insert(site_hash(key), entry, |entry| self.flush_site(entry));
         Some(index)
     }
 
     fn flush_site(&self, entry: &mut SiteEntry) {
-        if entry.used {
-            let site = self.sites.at(entry.index);
-            site.seen.fetch_add(entry.seen.rest(), Ordering::Relaxed);
-            site.shared.fetch_add(entry.shared.rest(), Ordering::Relaxed);
-        }
+        let site = self.sites.at(entry.index);
+        site.seen.fetch_add(entry.seen.rest(), Ordering::Relaxed);
+        site.shared.fetch_add(entry.shared.rest(), Ordering::Relaxed);
     }
 
     /// Adds up what the thread has counted by itself.
     pub(crate) fn flush(&self, thread: &mut Thread) {
+        self.flush_counters(thread);
         let (sites, pairs, joints) = thread.entries();
         sites.iter_mut().for_each(|entry| self.flush_site(entry));
         pairs.iter_mut().for_each(|entry| self.flush_pair(entry));
@@ -392,6 +447,10 @@ impl Recorder {
             }
         }
         thread.frames.enter(frame, stack);
+        if self.by_operation {
+            let caller = thread.frames.call_above(1).map(|(call, _)| call);
+            self.count_entry(thread, caller, function);
+        }
     }
 
     /// The activation is about to call.
@@ -399,6 +458,9 @@ impl Recorder {
     pub(crate) fn call(&self, thread: &mut Thread, frame: StackAddress, site: SiteKey, stack: StackAddress) {
         self.pace.meet(site.0);
         thread.frames.call(frame, stack, site);
+        if self.by_operation {
+            self.count_call(thread, site);
+        }
     }
 
     /// The index of a set of names. A full table gives the empty set: weaker, never stronger.
@@ -457,44 +519,5 @@ impl Recorder {
     pub(crate) fn end_thread(&self, thread: &mut Thread, public: &Public) {
         self.flush(thread);
         self.shadow.forget(Address(thread.stack.start), thread.stack.length, thread.number, public);
-    }
-
-    /// In a forked child, after the mapping was replaced by `replace`: everything it knows that other threads of the parent
-    /// held is free, sites, locks and sets keep their numbers, pairs and edges start anew.
-    pub(crate) fn after_fork(&self, thread: &mut Thread, replace: impl FnOnce() -> bool) -> bool {
-        let kept = [Section::Sites, Section::Locks, Section::Sets].map(|section| (section, self.mapping.copy_out(section)));
-        if !replace() {
-            return false;
-        }
-        for (section, words) in kept {
-            if !words.is_some_and(|words| self.mapping.copy_in(section, words)) {
-                return false;
-            }
-        }
-        let sites = (0..self.sites.count()).map(|number| self.sites.at(number));
-        for site in sites {
-            site.seen.store(0, Ordering::Relaxed);
-            site.shared.store(0, Ordering::Relaxed);
-            site.locks.store(0, Ordering::Relaxed);
-        }
-        self.sites.after_fork();
-        self.locks.after_fork();
-        self.sets.after_fork();
-        self.pairs.after_fork();
-        self.edges.after_fork();
-        self.joints.after_fork();
-        if let Some(watch) = &self.watch {
-            watch.instances.after_fork();
-        }
-        self.order.after_fork();
-        self.held.after_fork();
-        self.quarantine.after_fork();
-        self.pace.begin();
-        self.pairs.clear_index();
-        self.edges.clear_index();
-        self.joints.clear_index();
-        thread.after_fork();
-        self.shadow.after_fork(thread.number);
-        true
     }
 }

@@ -5,6 +5,7 @@
 use core::sync::atomic::Ordering;
 
 use model::ids::SiteKey;
+use model::pair::Rw;
 use model::recording::Drop;
 
 use crate::hold::{Holding, Protects};
@@ -72,6 +73,7 @@ impl Recorder {
     pub(crate) fn wait(&self, thread: &mut Thread, object: Address) {
         self.settle_wait(thread);
         thread.waited = Some(object);
+        self.waits(thread);
     }
 
     /// If the thread has waited, it learns what was published meanwhile.
@@ -79,11 +81,22 @@ impl Recorder {
     pub(crate) fn settle_wait(&self, thread: &mut Thread) {
         if let Some(object) = thread.waited.take() {
             self.order.acquire(object, &mut thread.clock);
+            thread.settled = thread.clock;
         }
+    }
+
+    /// An atomic access with acquire or release ordering.
+    pub(crate) fn order_atomically(&self, thread: &mut Thread, address: Address, rw: Rw) {
+        if rw.writes() {
+            let now = thread.frames.tick();
+            thread.clock.tick(thread.number, now);
+        }
+        self.atomics.access(address, rw, &mut thread.clock, self.threads.load(Ordering::Relaxed) as usize);
     }
 
     /// What a thread passes on to one that it creates.
     pub(crate) fn departure(&self, thread: &mut Thread) -> Clock {
+        self.creates_thread(thread);
         self.settle_wait(thread);
         let now = thread.frames.tick();
         thread.clock.tick(thread.number, now);

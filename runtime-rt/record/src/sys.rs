@@ -312,3 +312,43 @@ pub(crate) fn set_entries_word(word: u16) {
              in(reg) word, options(nostack, preserves_flags));
     }
 }
+
+/// The time-stamp counter.
+#[inline]
+pub(crate) fn ticks() -> u64 {
+    // SAFETY: every x86-64 processor has the instruction, and it touches no memory.
+    unsafe { core::arch::x86_64::_rdtsc() }
+}
+
+/// The rate of `ticks`, measured over some microseconds; at least 1.
+pub(crate) fn ticks_per_microsecond() -> u64 {
+    let measure = |_| {
+        let (time, start) = (processor_time(), ticks());
+        while ticks().wrapping_sub(start) < 30_000 {}
+        let elapsed = processor_time().saturating_sub(time);
+        ticks().wrapping_sub(start).saturating_mul(1000) / elapsed.max(1)
+    };
+    // A preemption spoils one of them at most.
+    let mut rates: [u64; 3] = core::array::from_fn(measure);
+    rates.sort_unstable();
+    rates[1].max(1)
+}
+
+/// Copies memory of this process that may not be mapped. Returns whether all of it was.
+pub(crate) fn read_memory(address: usize, into: &mut [u8]) -> bool {
+    let (local, remote) = ([into.as_mut_ptr().expose_provenance(), into.len()], [address, into.len()]);
+    // SAFETY: takes no pointers.
+    let process = unsafe { call(libc::SYS_getpid, [0; 6]) }.cast_unsigned();
+    let arguments = [process, local.as_ptr().expose_provenance(), 1, remote.as_ptr().expose_provenance(), 1, 0];
+    // SAFETY: two `iovec`s; the kernel writes `into` only, and checks the other address.
+    unsafe { call(libc::SYS_process_vm_readv, arguments) }.cast_unsigned() == into.len()
+}
+
+/// The eight bytes that the program is about to load.
+#[inline]
+pub(crate) fn peek_word(address: usize) -> usize {
+    let word;
+    // SAFETY: instrumentation passes memory that the program is about to load, so it is mapped.
+    unsafe { asm!("mov {0}, qword ptr [{0}]", inout(reg) address => word, options(nostack, readonly, preserves_flags)) };
+    word
+}

@@ -7,17 +7,22 @@ use model::ids::SiteKey;
 use model::pair::Atomicity;
 use model::recording::{DROPS, Drop};
 
+use crate::activity::Activity;
+use crate::cache::Cache;
 use crate::cell::{Access, ThreadNumber};
 use crate::change::{Before, Store};
+use crate::counter::Counters;
 use crate::frame::{Frames, Serial};
 use crate::give_back::Updated;
 use crate::held::HeldSet;
 use crate::hold::Holds;
 use crate::instance::{BucketNumber, InstanceKey, MemberAccess};
 use crate::joint::Recent;
+use crate::link::Links;
 use crate::made::Making;
 use crate::order::Clock;
 use crate::pace::{Quiet, Window};
+use crate::passed::Passed;
 use crate::perturb::Perturbation;
 use crate::shadow::{Address, Page, StripeNumber};
 use crate::sys::Zeroed;
@@ -29,6 +34,11 @@ use crate::watch::{Entry, Of};
 pub(crate) struct Tally(u32);
 
 impl Tally {
+    /// How many events there were.
+    pub(crate) fn get(&self) -> u32 {
+        self.0
+    }
+
     const STEP: u32 = 64;
 
     /// Counts one; what to add to the shared counter now.
@@ -61,7 +71,6 @@ impl Tally {
 /// A site as this thread last used it. A zeroed entry is not in use.
 #[derive(Debug)]
 pub(crate) struct SiteEntry {
-    pub(crate) used: bool,
     /// The locks that were met with the site's at last.
     pub(crate) met: Option<SetIndex>,
     pub(crate) key: SiteKey,
@@ -70,6 +79,8 @@ pub(crate) struct SiteEntry {
     pub(crate) shared: Tally,
     /// Its place in the watch list, if it is there.
     pub(crate) watched: Option<Entry>,
+    /// Executions that `link` saw, on private and on shared memory.
+    pub(crate) linked: [u32; 2],
 }
 
 /// A pair as this thread last saw it. A zeroed entry is not in use.
@@ -119,8 +130,8 @@ impl Region {
     }
 }
 
-const SITES: usize = 1 << 11;
-const PAIRS: usize = 1 << 11;
+const SITES: usize = 1 << 14;
+const PAIRS: usize = 1 << 12;
 const EDGES: usize = 1 << 10;
 const JOINTS: usize = 1 << 10;
 const PAGES: usize = 1 << 6;
@@ -133,6 +144,22 @@ pub(crate) struct Thread {
     pub(crate) perturbation: Perturbation,
     /// What happens before now.
     pub(crate) clock: Clock,
+    /// `clock` as of its start or its last wait: the order that no other schedule would change.
+    pub(crate) settled: Clock,
+    /// When the library call began in which the present access lies, if it lies in one.
+    pub(crate) operation: Option<Serial>,
+    /// Whether the present access is an atomic instruction.
+    pub(crate) atomic: bool,
+    /// Whether the present access follows a conflicting one by another thread.
+    pub(crate) migrated: bool,
+    /// The word that the present access loads; 0 if it is no such load.
+    pub(crate) loaded: usize,
+    /// The site of the present access, and how often it ran.
+    pub(crate) accessed: (SiteIndex, u32),
+    pub(crate) activity: Activity,
+    pub(crate) links: Links,
+    pub(crate) passed: Passed,
+    pub(crate) counters: Counters,
     /// The object of the last wait, whose end has no event of its own.
     pub(crate) waited: Option<Address>,
     /// The lock that it made last.
@@ -163,7 +190,7 @@ pub(crate) struct Thread {
     since: Option<Serial>,
     pub(crate) quiet: Quiet,
     drops: [Tally; DROPS],
-    sites: [SiteEntry; SITES],
+    pub(crate) sites: Cache<SiteEntry, SITES>,
     pairs: [PairEntry; PAIRS],
     edges: [u64; EDGES],
     joints: [JointEntry; JOINTS],
@@ -180,6 +207,17 @@ fn place(hash: u64, size: usize) -> usize {
 }
 
 impl Thread {
+    /// Whether its activations are being followed.
+    pub(crate) fn is_recording(&self, window: Window) -> bool {
+        window.is_open() && self.window == Some(window)
+    }
+
+    /// Whether an earlier access lies in the same execution of a library call as the present one.
+    #[inline]
+    pub(crate) fn is_in_operation(&self, earlier: Serial) -> bool {
+        self.operation.is_some_and(|began| began <= earlier)
+    }
+
     /// Begins to record in a window: what was followed and accessed before does not count.
     #[inline]
     pub(crate) fn resume(&mut self, window: Window) {
@@ -199,7 +237,9 @@ impl Thread {
     /// The cache entry where a site would be.
     #[inline]
     pub(crate) fn site_entry(&mut self, key: SiteKey) -> &mut SiteEntry {
-        &mut self.sites[place(key.0 ^ key.0 >> 32, SITES)]
+        // If the cache was emptied since the site was loaded, one count goes to another site.
+        let place = self.sites.find(site_hash(key), |entry| entry.key == key).unwrap_or_default();
+        self.sites.at(place)
     }
 
     /// The cache entry where a pair would be.
@@ -220,7 +260,7 @@ impl Thread {
 
     /// Every cache entry.
     pub(crate) fn entries(&mut self) -> (&mut [SiteEntry], &mut [PairEntry], &mut [JointEntry]) {
-        (&mut self.sites, &mut self.pairs, &mut self.joints)
+        (self.sites.entries(), &mut self.pairs, &mut self.joints)
     }
 
     /// Whether this edge was not just emitted.
@@ -254,12 +294,19 @@ impl Thread {
 
     /// In a forked child: its counts start anew, and the pairs and edges that it knew are not in its own recording.
     pub(crate) fn after_fork(&mut self) {
-        for entry in &mut self.sites {
+        for entry in self.sites.entries() {
             (entry.met, entry.seen, entry.shared) = (None, Tally::default(), Tally::default());
         }
         self.pairs.iter_mut().for_each(|entry| entry.used = false);
         self.joints.iter_mut().for_each(|entry| entry.used = false);
         self.edges.fill(0);
+        self.counters.clear();
         self.drops.fill(Tally::default());
     }
+}
+
+/// The hash of a site in a thread's cache.
+#[inline]
+pub(crate) fn site_hash(key: SiteKey) -> u64 {
+    key.0.wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }

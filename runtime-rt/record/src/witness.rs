@@ -10,7 +10,7 @@
 
 use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
-use crate::cell::{Slot, ThreadNumber};
+use crate::cell::{Mask, Slot, ThreadNumber};
 use crate::shadow::Address;
 use crate::sys::{self, Zeroed};
 use crate::table::mix;
@@ -89,6 +89,36 @@ impl Witnesses {
 /// Words have numbers from 1, so that a zeroed entry is no word's.
 fn number_of(address: Address) -> u64 {
     (address.0 / 8) as u64 + 1
+}
+
+/// The last write to each half of a word, which the word itself forgets when the same thread reads it. As lossy as the witnesses.
+#[derive(Debug)]
+pub(crate) struct LastWrites(&'static [Entry]);
+
+impl LastWrites {
+    const WORDS: usize = 1 << 15;
+
+    pub(crate) fn new() -> Option<Self> {
+        sys::leak(2 * Self::WORDS).map(Self)
+    }
+
+    /// The entries of the halves in which some bytes lie. Neighboring words have neighboring entries.
+    #[inline]
+    fn halves(&self, address: Address, bytes: Mask) -> impl Iterator<Item = &Entry> {
+        let place = ((address.0 >> 3) + (address.0 >> 18).wrapping_mul(12_347)) % Self::WORDS;
+        self.0[2 * place..].iter().zip([0x0f, 0xf0]).filter(move |(_, half)| bytes.0 & half != 0).map(|(entry, _)| entry)
+    }
+
+    #[inline]
+    pub(crate) fn keep(&self, address: Address, write: Slot) {
+        self.halves(address, write.bytes).for_each(|entry| entry.store(number_of(address), write));
+    }
+
+    #[inline]
+    pub(crate) fn of(&self, address: Address, bytes: Mask) -> Option<Slot> {
+        let mut known = self.halves(address, bytes).map(Entry::load);
+        known.find(|(word, write)| *word == number_of(address) && !write.bytes.and(bytes).is_empty()).map(|(_, write)| write)
+    }
 }
 
 #[cfg(test)]

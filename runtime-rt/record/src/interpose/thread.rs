@@ -9,10 +9,13 @@ use core::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use super::{Next, weak, weak_before};
 use crate::order::Clock;
+use crate::perturb::Delay;
 use crate::process::{perturb, perturb_creation, with};
 use crate::shadow::Address;
 
 static CREATE: Next = Next::new(c"pthread_create");
+static C11_CREATE: Next = Next::new(c"thrd_create");
+static C11_JOIN: Next = Next::new(c"thrd_join");
 static JOIN: Next = Next::new(c"pthread_join");
 
 /// A thread that was created and has not begun. Whoever set `taken` owns the rest, and passes it to the new thread.
@@ -58,7 +61,13 @@ extern "C" fn arrive(departure: *mut c_void) -> Onward {
     // SAFETY: the place is taken, and its creator has passed it to this thread.
     let content = unsafe { *departure.content.get() };
     departure.taken.store(false, Ordering::Release);
-    with(|_, thread, _| thread.clock.join(&content.clock));
+    let delay = with(|recorder, thread, _| {
+        thread.clock.join(&content.clock);
+        thread.settled = thread.clock;
+        // Only among the first threads: a server may start one for each request.
+        (recorder.by_operation && thread.number.0 < 16).then(|| thread.perturbation.at_start()).flatten()
+    });
+    delay.flatten().into_iter().for_each(Delay::wait);
     Onward { start: content.start, argument: content.argument }
 }
 
@@ -85,6 +94,20 @@ extern "C" fn create(thread: *mut c_void, attributes: *const c_void, start: *con
     type Function = unsafe extern "C" fn(*mut c_void, *const c_void, *const c_void, *mut c_void) -> c_int;
     // SAFETY: this is its type.
     let function = unsafe { core::mem::transmute::<*mut c_void, Function>(CREATE.address()) };
+    // SAFETY: the program's own call, passed on.
+    start_thread(start, argument, |start, argument| unsafe { function(thread, attributes, start, argument) })
+}
+
+extern "C" fn c11_create(thread: *mut c_void, start: *const c_void, argument: *mut c_void) -> c_int {
+    type Function = unsafe extern "C" fn(*mut c_void, *const c_void, *mut c_void) -> c_int;
+    // SAFETY: this is its type.
+    let function = unsafe { core::mem::transmute::<*mut c_void, Function>(C11_CREATE.address()) };
+    // SAFETY: the program's own call, passed on.
+    start_thread(start, argument, |start, argument| unsafe { function(thread, start, argument) })
+}
+
+/// Creates a thread by a function that returns 0 on success.
+fn start_thread(start: *const c_void, argument: *mut c_void, create: impl FnOnce(*const c_void, *mut c_void) -> c_int) -> c_int {
     let clock = with(|recorder, thread, _| recorder.departure(thread));
     let departure = clock.and_then(|clock| Some((clock, departure()?)));
     let (start, argument) = match departure {
@@ -95,8 +118,7 @@ extern "C" fn create(thread: *mut c_void, attributes: *const c_void, start: *con
         }
         None => (start, argument),
     };
-    // SAFETY: the program's own call, passed on.
-    let result = unsafe { function(thread, attributes, start, argument) };
+    let result = create(start, argument);
     if let Some((_, departure)) = departure.filter(|_| result != 0) {
         departure.taken.store(false, Ordering::Release);
     }
@@ -110,5 +132,10 @@ extern "C" fn join(thread: *mut c_void) -> *mut c_void {
     JOIN.address()
 }
 
-weak!(pthread_create => create);
-weak_before!(pthread_join => join);
+extern "C" fn c11_join(thread: *mut c_void) -> *mut c_void {
+    join(thread);
+    C11_JOIN.address()
+}
+
+weak!(pthread_create => create, thrd_create => c11_create);
+weak_before!(pthread_join => join, thrd_join => c11_join);

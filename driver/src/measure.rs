@@ -1,0 +1,105 @@
+//! Times a workload on the original and on a hardened build, side by side.
+
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use model::observation::Baseline;
+use profiler::run::{Ending, Execution, Output, Statuses, execute_timed};
+use profiler::signals::Interrupt;
+use profiler::swap;
+
+use crate::base::error::Failure;
+use crate::profile::failure;
+use crate::project::Project;
+
+/// Runs of each build.
+const ROUNDS: usize = 5;
+/// A shorter workload mostly measures the start of a process.
+const SHORTEST: Duration = Duration::from_millis(50);
+/// The time limit of one run.
+const LONGEST: Duration = Duration::from_secs(3600);
+
+/// What to time.
+#[derive(Clone, Debug, Default)]
+pub struct Workload {
+    /// The program's arguments; with `swap`, a command and its arguments.
+    pub arguments: Vec<OsString>,
+    /// Whether to run a command while each build is in the program's place.
+    pub swap: bool,
+    /// Stops the measurement when requested.
+    pub interrupt: Interrupt,
+}
+
+/// The overhead of a hardened build, in percent: ratios of medians.
+#[derive(Clone, Copy, Debug)]
+pub struct Overhead {
+    /// Of elapsed time.
+    pub wall: f64,
+    /// Of processor time.
+    pub cpu: f64,
+}
+
+impl Overhead {
+    /// The larger of the two.
+    #[must_use]
+    pub fn worst(self) -> f64 {
+        self.wall.max(self.cpu)
+    }
+}
+
+/// Runs both builds in turn.
+pub(crate) fn measure(project: &Project, workload: &Workload, hardened: &Path, scratch: &Path) -> Result<Overhead, Failure> {
+    let mut rounds = Vec::new();
+    for _ in 0..ROUNDS {
+        let original = run(project, workload, None, scratch)?;
+        if Duration::from_nanos(original.wall_ns) < SHORTEST {
+            let what = format!("--measure: the workload took {} ms, too short to time; nothing was written", original.wall_ns / 1_000_000);
+            return Err(Failure::usage(what, format!("give a workload that runs for at least {} ms", SHORTEST.as_millis())));
+        }
+        rounds.push([original, run(project, workload, Some(hardened), scratch)?]);
+    }
+    let overhead = |time: fn(&Baseline) -> u64| {
+        let [original, hardened] = [0, 1].map(|build| {
+            let mut times: Vec<u64> = rounds.iter().map(|round| time(&round[build])).collect();
+            times.sort_unstable();
+            times[ROUNDS / 2].max(1) as f64
+        });
+        100.0 * (hardened / original - 1.0)
+    };
+    Ok(Overhead { wall: overhead(|time| time.wall_ns), cpu: overhead(|time| time.cpu_ns) })
+}
+
+fn run(project: &Project, workload: &Workload, hardened: Option<&Path>, scratch: &Path) -> Result<Baseline, Failure> {
+    let original = Path::new(".").join(&project.program);
+    let is_program = |word: &OsString| fs::canonicalize(word).is_ok_and(|path| fs::canonicalize(&original).is_ok_and(|own| own == path));
+    let (program, arguments) = match workload.arguments.split_first() {
+        Some((command, arguments)) if workload.swap => (Path::new(command), arguments),
+        Some((first, arguments)) if is_program(first) => (hardened.unwrap_or(&original), arguments),
+        _ => (hardened.unwrap_or(&original), workload.arguments.as_slice()),
+    };
+    let swapped = hardened.filter(|_| workload.swap).map(|build| swap::swap(&project.program, build, &project.folder, OsStr::new("")));
+    let swapped = swapped.transpose().map_err(failure)?;
+    let (output, interrupt) = (Output::Keep { folder: scratch, expected: None }, &workload.interrupt);
+    let timed = execute_timed(&Execution {
+        program,
+        arguments,
+        environment: &[],
+        limit: Some(LONGEST),
+        statuses: Statuses::Judged,
+        output,
+        interrupt,
+    });
+    swapped.map(|swapped| swapped.undo()).transpose().map_err(failure)?;
+    let timed = timed.map_err(failure)?;
+    if timed.finished.ending != Ending::Passed {
+        let build = if hardened.is_some() { "hardened" } else { "original" };
+        let what = format!(
+            "--measure: the workload failed on the {build} build ({}); nothing was written\n  {}",
+            timed.finished.ending, timed.finished.complaint
+        );
+        return Err(Failure::usage(what.trim_end(), "give a workload that passes"));
+    }
+    Ok(timed.time)
+}

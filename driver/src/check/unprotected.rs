@@ -9,9 +9,9 @@ use explorer::target::page::EarlyEnd;
 use model::cause::Cause;
 use model::ids::{FunctionId, LockId, NodeId, SiteKey};
 use model::pair::Atomicity;
-use model::plan::{Plan, PlannedPair};
 use model::profile::Evidence;
 use model::program::Program;
+use model::repair::{Pair, Repair};
 
 use crate::base::wording::readable;
 
@@ -40,7 +40,7 @@ pub enum Unprotected {
 
 /// What is known about the protection of a hardened build.
 pub(super) struct Protection<'a> {
-    pub(super) plan: &'a Plan,
+    pub(super) plan: &'a Repair,
     pub(super) program: &'a Program,
     pub(super) sites: BTreeMap<SiteKey, (FunctionId, NodeId)>,
     pub(super) evidence: Option<Evidence>,
@@ -56,7 +56,7 @@ impl Protection<'_> {
         let ends: Vec<_> = frontiers.filter_map(|(head, tail)| Some([*self.sites.get(&head)?, *self.sites.get(&tail)?])).collect();
         let is_other = |name: &str| !variable.is_some_and(|variable| readable(name).contains(variable));
 
-        let is_it = |pair: &&PlannedPair| {
+        let is_it = |pair: &&Pair| {
             let planned = [(pair.function, pair.head), (pair.function, pair.tail)];
             ends.iter().any(|ends| ends.map(|(function, node)| (self.program.function(function).key, node)) == planned)
         };

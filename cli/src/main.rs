@@ -3,10 +3,13 @@
 //! Called as `atomfix-cc` or `atomfix-c++` (symbolic links) it is the compiler driver.
 #![expect(clippy::print_stderr, clippy::print_stdout, reason = "a command-line tool talks to its user")]
 
-mod commands;
-mod options;
-mod render;
 mod terminal;
+
+mod options;
+
+mod render;
+
+mod commands;
 
 use std::process::ExitCode;
 

@@ -16,7 +16,7 @@ fn workspace() -> PathBuf {
 /// Every Rust file of the workspace, relative to its root, with its text.
 fn sources() -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    for part in ["model", "passes", "runtime-rt", "profiler", "inference", "explorer", "cli", "benchmarks"] {
+    for part in ["model", "capture", "passes", "runtime-rt", "profiler", "inference", "explorer", "driver", "cli", "benchmarks"] {
         collect(&workspace().join(part), &mut found);
     }
     assert!(found.len() > 20, "the sources are not where this test looks for them");
@@ -92,10 +92,11 @@ fn only_one_folder_names_llvm() {
 
 #[test]
 fn the_crates_form_a_star() {
-    let ours = ["passes", "profiler", "inference", "explorer", "archives", "benchmarks"];
+    let ours = ["capture", "driver", "passes", "profiler", "inference", "explorer", "archives", "benchmarks"];
     let mut broken = Vec::new();
     for (package, may) in [
         ("model", &[][..]),
+        ("capture", &[]),
         ("passes", &[]),
         ("profiler", &[]),
         ("inference", &[]),
@@ -103,6 +104,7 @@ fn the_crates_form_a_star() {
         ("runtime-rt/record", &[]),
         ("runtime-rt/lock", &[]),
         ("runtime-rt/gate", &["explorer"]),
+        ("driver", &["capture", "profiler", "inference", "explorer", "archives"]),
     ] {
         let text = fs::read_to_string(workspace().join(package).join("Cargo.toml")).expect("a manifest");
         let manifest: toml::Table = text.parse().expect("a manifest is TOML");
@@ -111,7 +113,7 @@ fn the_crates_form_a_star() {
             broken.push(format!("{package} depends on {other}"));
         }
     }
-    check("a crate depends on model alone", &broken);
+    check("a crate depends only on model and on the crates listed for it", &broken);
 }
 
 #[test]

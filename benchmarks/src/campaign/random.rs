@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use explorer::random::split_mix;
 use model::ids::{Label, LockId, NodeId};
 use model::pair::Mode;
 use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
@@ -13,16 +14,9 @@ use model::program::{Function, NodeKind, Program};
 pub struct Random(pub u64);
 
 impl Random {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
     /// A number below `bound`; 0 for a bound of 0.
     fn below(&mut self, bound: usize) -> usize {
-        usize::try_from(self.next() % (bound.max(1) as u64)).unwrap_or(0)
+        usize::try_from(split_mix(&mut self.0) % (bound.max(1) as u64)).unwrap_or(0)
     }
 
     fn of<'a, T>(&mut self, choices: &'a [T]) -> Option<&'a T> {

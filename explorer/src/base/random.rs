@@ -20,11 +20,7 @@ impl Random {
     /// The next number.
     #[inline]
     pub fn next_u64(&mut self) -> u64 {
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.state;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        core::mem::replace(&mut self.next, z ^ (z >> 31))
+        core::mem::replace(&mut self.next, split_mix(&mut self.state))
     }
 
     /// A number below `bound`, each as likely as the others up to 2^-32. 0 when `bound` is 0.
@@ -34,6 +30,16 @@ impl Random {
         let product = (self.next_u64() >> 32) * u64::from(bound);
         u32::try_from(product >> 32).unwrap_or(0)
     }
+}
+
+/// Advances a generator that is kept as a bare state, which starts as the seed, and returns its next number.
+#[inline]
+pub fn split_mix(state: &mut u64) -> u64 {
+    *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let mut z = *state;
+    z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    z ^ (z >> 31)
 }
 
 #[cfg(test)]

@@ -101,11 +101,9 @@ pub(crate) fn fill(engine: &Engine, address: usize, length: usize) {
 }
 
 fn next(engine: &Engine) -> u8 {
-    let state = engine.entropy.get().wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let mut state = engine.entropy.get();
+    let [first, ..] = explorer::random::split_mix(&mut state).to_le_bytes();
     engine.entropy.set(state);
-    let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    let [first, ..] = (mixed ^ (mixed >> 31)).to_le_bytes();
     first
 }
 

@@ -212,14 +212,15 @@ impl Libraries {
 
 /// What a file is, by how it begins (and, for ELF, by its type).
 pub(super) fn kind_of(content: &[u8]) -> InputKind {
-    const RELOCATABLE: u16 = 1;
-    const DYNAMIC: u16 = 3;
+    use object::elf::{ELFMAG, ET_DYN, ET_REL, FileHeader32};
     if content.starts_with(b"!<arch>\n") || content.starts_with(b"!<thin>\n") {
         return InputKind::Archive;
     }
-    match (content.starts_with(b"\x7fELF"), content.get(16..18).and_then(|bytes| bytes.try_into().ok()).map(u16::from_le_bytes)) {
-        (true, Some(RELOCATABLE)) => InputKind::Object,
-        (true, Some(DYNAMIC)) => InputKind::Shared,
+    // The 32-bit and 64-bit headers agree as far as the type.
+    let header = object::pod::from_bytes::<FileHeader32<object::LittleEndian>>(content);
+    match header.map(|(header, _)| (header.e_ident.magic, header.e_type.get(object::LittleEndian))) {
+        Ok((ELFMAG, ET_REL)) => InputKind::Object,
+        Ok((ELFMAG, ET_DYN)) => InputKind::Shared,
         _ => InputKind::Other,
     }
 }

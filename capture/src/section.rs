@@ -14,16 +14,24 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-const HEADER: usize = 64;
-const ENTRY: usize = 64;
-const PROGBITS: u32 = 1;
-const STRTAB: u32 = 3;
-/// Section numbers from here on are written in another way, which no real program needs.
-const RESERVED: usize = 0xff00;
+use object::elf::{ELFCLASS64, ELFDATA2LSB, ELFMAG, FileHeader64, SHN_LORESERVE, SHT_NULL, SHT_PROGBITS, SHT_STRTAB, SectionHeader64};
+use object::read::elf::{FileHeader, SectionHeader};
+use object::{LittleEndian as LE, U32, U64, pod};
+
+type Header = FileHeader64<LE>;
+type Entry = SectionHeader64<LE>;
+
+const HEADER: usize = size_of::<Header>();
 
 /// Whether bytes begin as a 64-bit little-endian ELF file does.
 pub(super) fn is_elf64(content: &[u8]) -> bool {
-    content.len() >= HEADER && content.starts_with(b"\x7fELF\x02\x01")
+    header(content).is_some()
+}
+
+fn header(content: &[u8]) -> Option<Header> {
+    let (header, _) = pod::from_bytes::<Header>(content).ok()?;
+    let ident = header.e_ident;
+    ((ident.magic, ident.class, ident.data) == (ELFMAG, ELFCLASS64, ELFDATA2LSB)).then_some(*header)
 }
 
 /// Appends sections to the file. On an error the file is as it was.
@@ -43,7 +51,7 @@ pub(super) fn append_for_strip(path: &Path, sections: &[(&str, &[u8])], private:
         .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "its section headers are invalid"))?;
     let file = OpenOptions::new().write(true).open(path)?;
     let end = content.len() as u64;
-    let written = file.write_all_at(&tail, end).and_then(|()| file.write_all_at(&header, 0));
+    let written = file.write_all_at(&tail, end).and_then(|()| file.write_all_at(pod::bytes_of(&header), 0));
     if written.is_err() {
         // The error itself is what the caller must know.
         let _ = file.write_all_at(&content[..HEADER], 0);
@@ -65,83 +73,68 @@ pub(super) fn rename(path: &Path, from: &str, to: &str) -> io::Result<()> {
 
 /// Where in the file the name of a section stands, if it is used for nothing else.
 fn name_place(content: &[u8], name: &str) -> Option<usize> {
-    let (table, names) = is_elf64(content).then(|| old_table(content))??;
-    let names = table.get(names? * ENTRY..(names? + 1) * ENTRY)?;
-    let start = word(names, 24)?;
-    let names = body(content, names)?;
-    table.chunks_exact(ENTRY).find_map(|entry| {
-        let at = usize::try_from(u32::from_le_bytes(entry[..4].try_into().ok()?)).ok()?;
+    let (table, names) = old_table(content)?;
+    let names = table[names?];
+    let start = usize::try_from(names.sh_offset(LE)).ok()?;
+    let names = names.data(LE, content).ok()?;
+    table.iter().find_map(|entry| {
+        let at = usize::try_from(entry.sh_name(LE)).ok()?;
         let found = names.get(at..)?.strip_prefix(name.as_bytes())?.first() == Some(&0);
         (found && at > 0 && names[at - 1] == 0).then_some(start + at)
     })
 }
 
 /// What to write at the end, and the new file header.
-fn appended(content: &[u8], sections: &[(&str, &[u8])], private: &[&str]) -> Option<(Vec<u8>, Vec<u8>)> {
-    let mut header = is_elf64(content).then(|| content[..HEADER].to_vec())?;
+fn appended(content: &[u8], sections: &[(&str, &[u8])], private: &[&str]) -> Option<(Vec<u8>, Header)> {
+    let mut header = header(content)?;
     let (mut table, names_index) = old_table(content)?;
     let mut names = match names_index {
-        Some(index) => body(content, table.get(index * ENTRY..(index + 1) * ENTRY)?)?.to_vec(),
+        Some(index) => table[index].data(LE, content).ok()?.to_vec(),
         None => vec![0],
     };
     let mut tail = Vec::new();
     for (name, bytes) in sections {
         let at = place(content.len(), &mut tail, bytes);
         let name = push_name(&mut names, name)?;
-        table.extend(entry(name, PROGBITS, at, bytes.len()));
+        table.push(entry(name, SHT_PROGBITS, at, bytes.len()));
     }
-    for entry in table.chunks_exact_mut(ENTRY) {
-        let at = usize::try_from(u32::from_le_bytes(entry[..4].try_into().ok()?)).ok()?;
+    for entry in &mut table {
+        let at = usize::try_from(entry.sh_name(LE)).ok()?;
         let old = names.get(at..)?.split(|&byte| byte == 0).next()?;
         if let Some(name) = private.iter().find(|name| name.as_bytes() == old) {
-            entry[..4].copy_from_slice(&push_name(&mut names, &strippable(name))?.to_le_bytes());
+            entry.sh_name.set(LE, push_name(&mut names, &strippable(name))?);
         }
     }
     let names_index = match names_index {
         Some(index) => index,
         None => {
             let name = push_name(&mut names, ".shstrtab")?;
-            table.extend(entry(name, STRTAB, 0, 0));
-            table.len() / ENTRY - 1
+            table.push(entry(name, SHT_STRTAB, 0, 0));
+            table.len() - 1
         }
     };
     let at = place(content.len(), &mut tail, &names);
-    let names_entry = &mut table[names_index * ENTRY..];
-    names_entry[24..32].copy_from_slice(&(at as u64).to_le_bytes());
-    names_entry[32..40].copy_from_slice(&(names.len() as u64).to_le_bytes());
-    let count = table.len() / ENTRY;
-    if count >= RESERVED {
-        return None;
-    }
-    let at = place(content.len(), &mut tail, &table);
-    header[40..48].copy_from_slice(&(at as u64).to_le_bytes());
-    header[58..60].copy_from_slice(&u16::try_from(ENTRY).ok()?.to_le_bytes());
-    header[60..62].copy_from_slice(&u16::try_from(count).ok()?.to_le_bytes());
-    header[62..64].copy_from_slice(&u16::try_from(names_index).ok()?.to_le_bytes());
+    table[names_index].sh_offset.set(LE, at as u64);
+    table[names_index].sh_size.set(LE, names.len() as u64);
+    // Larger counts are written in another way, which no real program needs.
+    let count = u16::try_from(table.len()).ok().filter(|&count| count < SHN_LORESERVE)?;
+    let at = place(content.len(), &mut tail, pod::bytes_of_slice(&table));
+    header.e_shoff.set(LE, at as u64);
+    header.e_shentsize.set(LE, u16::try_from(size_of::<Entry>()).ok()?);
+    header.e_shnum.set(LE, count);
+    header.e_shstrndx.set(LE, u16::try_from(names_index).ok()?);
     Some((tail, header))
 }
 
 /// The section headers and the index of the one with the names; an empty header alone where there are none.
-fn old_table(content: &[u8]) -> Option<(Vec<u8>, Option<usize>)> {
-    let half = |at: usize| usize::from(u16::from_le_bytes([content[at], content[at + 1]]));
-    let start = word(content, 40)?;
-    let (size, count, names) = (half(58), half(60), half(62));
-    if start == 0 {
-        return Some((vec![0; ENTRY], None));
+fn old_table(content: &[u8]) -> Option<(Vec<Entry>, Option<usize>)> {
+    let header = header(content)?;
+    if header.e_shoff(LE) == 0 {
+        return Some((vec![entry(0, SHT_NULL, 0, 0)], None));
     }
-    if size != ENTRY || count == 0 || names == 0 || names >= count {
-        return None;
-    }
-    Some((content.get(start..start.checked_add(count * ENTRY)?)?.to_vec(), Some(names)))
-}
-
-fn body<'a>(content: &'a [u8], entry: &[u8]) -> Option<&'a [u8]> {
-    let start = word(entry, 24)?;
-    content.get(start..start.checked_add(word(entry, 32)?)?)
-}
-
-fn word(bytes: &[u8], at: usize) -> Option<usize> {
-    usize::try_from(u64::from_le_bytes(bytes.get(at..at + 8)?.try_into().ok()?)).ok()
+    let table = header.section_headers(LE, content).ok()?;
+    let names = header.e_shstrndx(LE);
+    (1..header.e_shnum(LE)).contains(&names).then(|| (table.to_vec(), Some(names.into())))
 }
 
 fn push_name(names: &mut Vec<u8>, name: &str) -> Option<u32> {
@@ -160,14 +153,19 @@ fn place(end: usize, tail: &mut Vec<u8>, bytes: &[u8]) -> usize {
     at
 }
 
-fn entry(name: u32, kind: u32, at: usize, length: usize) -> [u8; ENTRY] {
-    let mut entry = [0; ENTRY];
-    entry[0..4].copy_from_slice(&name.to_le_bytes());
-    entry[4..8].copy_from_slice(&kind.to_le_bytes());
-    entry[24..32].copy_from_slice(&(at as u64).to_le_bytes());
-    entry[32..40].copy_from_slice(&(length as u64).to_le_bytes());
-    entry[48] = 1;
-    entry
+fn entry(name: u32, kind: u32, at: usize, length: usize) -> Entry {
+    Entry {
+        sh_name: U32::new(LE, name),
+        sh_type: U32::new(LE, kind),
+        sh_flags: U64::default(),
+        sh_addr: U64::default(),
+        sh_offset: U64::new(LE, at as u64),
+        sh_size: U64::new(LE, length as u64),
+        sh_link: U32::default(),
+        sh_info: U32::default(),
+        sh_addralign: U64::new(LE, (kind != SHT_NULL).into()),
+        sh_entsize: U64::default(),
+    }
 }
 
 #[cfg(test)]

@@ -1,10 +1,12 @@
 //! Sets of dense ids as bit vectors: small, ordered, and quick to unite and intersect.
 //!
-//! Invariant: equal sets have equal representations, whatever was in them before (no trailing zero words).
+//! Sets grow on demand, and compare by their members alone, whatever their capacity.
 
+use core::cmp::Ordering;
 use core::fmt;
 use core::marker::PhantomData;
 
+use fixedbitset::{Block, FixedBitSet};
 use model::ids::{FunctionId, NodeId, VariableId};
 
 /// An index into a table.
@@ -31,38 +33,34 @@ macro_rules! dense {
 
 dense!(FunctionId, NodeId, VariableId);
 
+/// Sets grow by whole blocks, since growing is slow even within one.
+const GROWTH: usize = Block::BITS as usize;
+
 /// A set of dense ids.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone)]
 pub struct Set<I> {
-    // invariant: the last word is not zero.
-    words: Vec<u64>,
+    bits: FixedBitSet,
     of: PhantomData<I>,
 }
 
 impl<I> Default for Set<I> {
     fn default() -> Self {
-        Self { words: Vec::new(), of: PhantomData }
+        Self { bits: FixedBitSet::new(), of: PhantomData }
     }
 }
 
 impl<I: Dense> Set<I> {
     /// Puts `id` in; whether it is new.
     pub fn insert(&mut self, id: I) -> bool {
-        let (word, bit) = (id.position() / 64, 1_u64 << (id.position() % 64));
-        if self.words.len() <= word {
-            self.words.resize(word + 1, 0);
-        }
-        let new = self.words[word] & bit == 0;
-        self.words[word] |= bit;
-        new
+        self.bits.grow((id.position() + 1).next_multiple_of(GROWTH));
+        !self.bits.put(id.position())
     }
 
     /// Takes `id` out; whether it was in.
     pub fn remove(&mut self, id: I) -> bool {
         let was = self.contains(id);
         if was {
-            self.words[id.position() / 64] &= !(1_u64 << (id.position() % 64));
-            self.trim();
+            self.bits.remove(id.position());
         }
         was
     }
@@ -70,67 +68,72 @@ impl<I: Dense> Set<I> {
     /// Whether `id` is in.
     #[must_use]
     pub fn contains(&self, id: I) -> bool {
-        self.words.get(id.position() / 64).is_some_and(|word| word & (1_u64 << (id.position() % 64)) != 0)
+        self.bits.contains(id.position())
     }
 
     /// Whether nothing is in.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.words.is_empty()
+        self.bits.is_clear()
     }
 
     /// How many are in.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.words.iter().map(|word| word.count_ones() as usize).sum()
+        self.bits.count_ones(..)
     }
 
     /// Adds all of `other`; whether any was new.
     pub fn unite(&mut self, other: &Self) -> bool {
-        if self.words.len() < other.words.len() {
-            self.words.resize(other.words.len(), 0);
-        }
-        let mut new = false;
-        for (word, more) in self.words.iter_mut().zip(&other.words) {
-            new |= more & !*word != 0;
-            *word |= more;
+        let new = !other.bits.is_subset(&self.bits);
+        if new {
+            self.bits.union_with(&other.bits);
         }
         new
     }
 
     /// Keeps only what is in `other` too.
     pub fn intersect(&mut self, other: &Self) {
-        self.words.truncate(other.words.len());
-        for (word, more) in self.words.iter_mut().zip(&other.words) {
-            *word &= more;
-        }
-        self.trim();
+        self.bits.intersect_with(&other.bits);
     }
 
     /// Whether any id is in both.
     #[must_use]
     pub fn meets(&self, other: &Self) -> bool {
-        self.words.iter().zip(&other.words).any(|(a, b)| a & b != 0)
+        !self.bits.is_disjoint(&other.bits)
     }
 
     /// In ascending order.
     pub fn iter(&self) -> impl Iterator<Item = I> + '_ {
-        self.words.iter().enumerate().flat_map(|(w, &word)| {
-            let mut rest = word;
-            core::iter::from_fn(move || {
-                let bit = rest.trailing_zeros();
-                (rest != 0).then(|| {
-                    rest &= rest - 1;
-                    I::at(w * 64 + bit as usize)
-                })
-            })
-        })
+        self.bits.ones().map(I::at)
     }
+}
 
-    fn trim(&mut self) {
-        while self.words.last() == Some(&0) {
-            self.words.pop();
-        }
+impl<I> Set<I> {
+    /// The blocks up to the last member.
+    fn used(&self) -> &[Block] {
+        let blocks = self.bits.as_slice();
+        &blocks[..blocks.iter().rposition(|&block| block != 0).map_or(0, |last| last + 1)]
+    }
+}
+
+impl<I> PartialEq for Set<I> {
+    fn eq(&self, other: &Self) -> bool {
+        self.used() == other.used()
+    }
+}
+
+impl<I> Eq for Set<I> {}
+
+impl<I> PartialOrd for Set<I> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl<I> Ord for Set<I> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.used().cmp(other.used())
     }
 }
 

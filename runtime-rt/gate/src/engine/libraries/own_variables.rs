@@ -4,6 +4,9 @@
 
 use alloc::vec::Vec;
 
+use object::elf::{ET_EXEC, FileHeader64, SHT_SYMTAB, STT_OBJECT, SectionHeader64, Sym64};
+use object::{LittleEndian as LE, Pod, pod};
+
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::extents::Extent;
 use crate::sys::call;
@@ -28,40 +31,33 @@ fn look() -> Option<Vec<Extent>> {
     let found = read(file);
     call::close(file);
     let (header, symbols) = found?;
-    let bias = match number(&header, 16, 2) {
-        EXECUTABLE => 0,
+    let bias = match header.e_type.get(LE) {
+        ET_EXEC => 0,
         // SAFETY: asks for what the kernel told the process.
-        _ => unsafe { libc::getauxval(libc::AT_PHDR) }.wrapping_sub(number(&header, 32, 8)),
+        _ => unsafe { libc::getauxval(libc::AT_PHDR) }.wrapping_sub(header.e_phoff.get(LE)),
     };
-    let extent = |symbol: &[u8]| {
-        let (begin, length) = (bias.wrapping_add(number(symbol, 8, 8)), number(symbol, 16, 8));
-        (symbol[4] & 15 == OBJECT && length > 0).then(|| (begin, begin.saturating_add(length)))
+    let extent = |symbol: &Sym64<LE>| {
+        let (begin, length) = (bias.wrapping_add(symbol.st_value.get(LE)), symbol.st_size.get(LE));
+        (symbol.st_type() == STT_OBJECT && length > 0).then(|| (begin, begin.saturating_add(length)))
     };
-    let mut all: Vec<Extent> = symbols.chunks_exact(SYMBOL).filter_map(extent).collect();
+    let mut all: Vec<Extent> = symbols.iter().filter_map(extent).collect();
     all.sort_unstable();
     Some(all)
 }
 
-const EXECUTABLE: u64 = 2;
-const OBJECT: u8 = 1;
-const SYMBOL: usize = 24;
-const HEADER: usize = 64;
-const SECTION: usize = 64;
-
 /// The file's header and its table of symbols.
-fn read(file: i32) -> Option<(Vec<u8>, Vec<u8>)> {
-    const SYMBOLS: u64 = 2;
-    let header = part(file, 0, HEADER)?;
-    let sections = part(file, number(&header, 40, 8), SECTION * usize::try_from(number(&header, 60, 2)).ok()?)?;
-    let table = sections.chunks_exact(SECTION).find(|section| number(section, 4, 4) == SYMBOLS)?;
-    let symbols = part(file, number(table, 24, 8), usize::try_from(number(table, 32, 8)).ok()?)?;
-    Some((header, symbols))
+fn read(file: i32) -> Option<(FileHeader64<LE>, Vec<Sym64<LE>>)> {
+    let header: FileHeader64<LE> = entries(file, 0, 1)?.pop()?;
+    let sections: Vec<SectionHeader64<LE>> = entries(file, header.e_shoff.get(LE), header.e_shnum.get(LE).into())?;
+    let table = sections.iter().find(|section| section.sh_type.get(LE) == SHT_SYMTAB)?;
+    let count = usize::try_from(table.sh_size.get(LE)).ok()? / size_of::<Sym64<LE>>();
+    Some((header, entries(file, table.sh_offset.get(LE), count)?))
 }
 
-/// So many bytes of a file.
-fn part(file: i32, offset: u64, length: usize) -> Option<Vec<u8>> {
-    const MOST: usize = 1 << 28;
-    let mut bytes = alloc::vec![0; length.min(MOST)];
+/// Reads a table from a file.
+fn entries<T: Pod>(file: i32, offset: u64, count: usize) -> Option<Vec<T>> {
+    const MOST_BYTES: usize = 1 << 28;
+    let mut bytes = alloc::vec![0; count.min(MOST_BYTES / size_of::<T>()) * size_of::<T>()];
     let mut done = 0;
     while done < bytes.len() {
         match call::read_at(file, &mut bytes[done..], usize::try_from(offset).ok()? + done) {
@@ -69,12 +65,7 @@ fn part(file: i32, offset: u64, length: usize) -> Option<Vec<u8>> {
             _ => return None,
         }
     }
-    Some(bytes)
-}
-
-/// A number of so many bytes.
-fn number(bytes: &[u8], at: usize, length: usize) -> u64 {
-    bytes[at..at + length].iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
+    pod::slice_from_all_bytes(&bytes).ok().map(<[T]>::to_vec)
 }
 
 #[cfg(test)]

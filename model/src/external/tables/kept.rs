@@ -106,7 +106,13 @@ impl Kept {
     /// Whether nothing else than functions that are named here shows what is kept. Otherwise the program finds it in memory.
     #[must_use]
     pub fn is_all_seen(self) -> bool {
-        !matches!(self, Locale | Tokens | Times | Entries | Texts | Table | Options | Sign | Heap)
+        !matches!(self, Locale | Tokens | Times | Entries | Texts | Table | Options | Cipher | Sign | Heap)
+    }
+
+    /// Whether calls return a pointer to a static buffer of the C library, which the next call overwrites.
+    #[must_use]
+    pub fn has_static_result(self) -> bool {
+        matches!(self, Times | Entries | Texts)
     }
 
     /// Whether calls tell of it that are not seen: it matters wherever other threads are.
@@ -165,14 +171,16 @@ static KEPT: &[(&str, Kept, Rw)] = &[
     ("dlmopen", Libraries, Update), ("dlopen", Libraries, Update), ("dlsym", Libraries, Read), ("dlvsym", Libraries, Read),
     ("dngettext", Messages, Read), ("drand48", Random48, Update), ("ecvt", Texts, Update), ("encrypt", Cipher, Update),
     ("endgrent", Entries, Update), ("endpwent", Entries, Update), ("err", Errors, Read), ("error", Errors, Update),
-    ("error_at_line", Errors, Update), ("errx", Errors, Read), ("ether_ntoa", Texts, Update), ("fcvt", Texts, Update),
-    ("getdate", Times, Update), ("getenv", Environment, Read), ("getgrent", Entries, Update), ("getgrgid", Entries, Update),
-    ("getgrnam", Entries, Update), ("gethostbyaddr", Entries, Update), ("gethostbyname", Entries, Update),
-    ("gethostent", Entries, Update), ("getlogin", Entries, Update), ("getmntent", Entries, Update), ("getnetbyname", Entries, Update),
-    ("getopt", Options, Update), ("getopt_long", Options, Update), ("getopt_long_only", Options, Update), ("getpass", Texts, Update),
-    ("getprotobyname", Entries, Update), ("getprotobynumber", Entries, Update), ("getpwent", Entries, Update),
-    ("getpwnam", Entries, Update), ("getpwuid", Entries, Update), ("getservbyname", Entries, Update),
-    ("getservbyport", Entries, Update), ("getservent", Entries, Update), ("getspnam", Entries, Update), ("gettext", Messages, Read),
+    ("error_at_line", Errors, Update), ("errx", Errors, Read), ("ether_aton", Texts, Update), ("ether_ntoa", Texts, Update),
+    ("fcvt", Texts, Update), ("fgetgrent", Entries, Update), ("fgetpwent", Entries, Update), ("getdate", Times, Update),
+    ("getenv", Environment, Read), ("getgrent", Entries, Update), ("getgrgid", Entries, Update), ("getgrnam", Entries, Update),
+    ("gethostbyaddr", Entries, Update), ("gethostbyname", Entries, Update), ("gethostbyname2", Entries, Update),
+    ("gethostent", Entries, Update), ("getlogin", Entries, Update), ("getmntent", Entries, Update), ("getnetbyaddr", Entries, Update),
+    ("getnetbyname", Entries, Update), ("getnetent", Entries, Update), ("getopt", Options, Update), ("getopt_long", Options, Update),
+    ("getopt_long_only", Options, Update), ("getpass", Texts, Update), ("getprotobyname", Entries, Update),
+    ("getprotobynumber", Entries, Update), ("getprotoent", Entries, Update), ("getpwent", Entries, Update), ("getpwnam", Entries, Update),
+    ("getpwuid", Entries, Update), ("getservbyname", Entries, Update), ("getservbyport", Entries, Update),
+    ("getservent", Entries, Update), ("getspent", Entries, Update), ("getspnam", Entries, Update), ("gettext", Messages, Read),
     ("getutent", Entries, Update), ("gmtime", Times, Update), ("hcreate", Table, Update), ("hdestroy", Table, Update),
     ("hsearch", Table, Update), ("inet_ntoa", Texts, Update), ("initstate", Random, Update), ("l64a", Texts, Update),
     ("lcong48", Random48, Update), ("lgamma", Sign, Update), ("lgammaf", Sign, Update), ("lgammal", Sign, Update),

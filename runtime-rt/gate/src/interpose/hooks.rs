@@ -204,14 +204,18 @@ extern "C" fn gate_handed(address: u64, what: u64, callee: u64, site: u64, frame
     let mut number = 0;
     handed::each_access(engine, address, handing, callee, |Touch { range, rw, guarded }| {
         let party = Party { thread: engine.current(), site, rw, atomic: guarded };
+        let result = handed::shared_result(engine, handing, range);
         number += 1;
         // Each access of a call is at a place of its own: a thread that comes to the next one has gone on.
-        let place = Place { site: SiteKey(site.0.wrapping_add(number)), always: false, certain: !guarded };
-        is_shared |= engine.with_current(|fiber| {
+        let place = Place { site: SiteKey(site.0.wrapping_add(number)), always: result.is_some(), certain: !guarded };
+        let stopped = engine.with_current(|fiber| {
             point(engine, fiber, range, party, place, frame, || {
+                let range = result.unwrap_or(range);
                 engine.request(party.thread, Request { ask: Ask::Access { range, rw, atomic: guarded }, site: Some(site) });
             })
         });
+        // All result buffers count as one, so stopping for them does not show that threads share this function's state.
+        is_shared |= stopped && (result.is_none() || engine.shadow.borrow_mut().touch(party.thread, range, rw));
     });
     if is_shared || handed::is_for_all(handing) && !engine.model.borrow().is_alone() {
         handed::name(engine, handing, callee, site);

@@ -10,6 +10,9 @@ static KNOWN: [Code; 16] = [const { Code { begin: AtomicU64::new(0), end: Atomic
 /// Memory that never changes, of all objects: their code, and what they are only to read.
 static CONSTANT: [Code; 256] = [const { Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) } }; 256];
 
+/// The C library's zero-initialized data.
+static LIBC_BSS: Code = Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) };
+
 struct Code {
     begin: AtomicU64,
     end: AtomicU64,
@@ -59,8 +62,15 @@ unsafe extern "C" fn look_at(object: *mut libc::dl_phdr_info, _: usize, at: *mut
             *constants += 1;
         }
     }
-    if *at > 0 && !is_known_library(object.dlpi_name) {
+    let name = file_name(object);
+    if *at > 0 && !is_known(name) {
         return 0;
+    }
+    let data = headers.iter().rfind(|header| header.p_type == libc::PT_LOAD && header.p_memsz > header.p_filesz);
+    if let Some(data) = data.filter(|_| name.starts_with(b"libc.so")) {
+        let begin = object.dlpi_addr.wrapping_add(data.p_vaddr);
+        LIBC_BSS.begin.store(begin + data.p_filesz, Relaxed);
+        LIBC_BSS.end.store(begin + data.p_memsz, Relaxed);
     }
     let code = headers.iter().find(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_X != 0);
     if let (Some(known), Some(code)) = (KNOWN.get(*at), code) {
@@ -72,13 +82,18 @@ unsafe extern "C" fn look_at(object: *mut libc::dl_phdr_info, _: usize, at: *mut
     0
 }
 
-fn is_known_library(path: *const libc::c_char) -> bool {
-    if path.is_null() {
-        return false;
+fn file_name(object: &libc::dl_phdr_info) -> &[u8] {
+    if object.dlpi_name.is_null() {
+        return &[];
     }
     // SAFETY: the dynamic linker's names end with a zero.
-    let path = unsafe { CStr::from_ptr(path) }.to_bytes();
-    is_known(path.rsplit(|&byte| byte == b'/').next().unwrap_or(path))
+    let path = unsafe { CStr::from_ptr(object.dlpi_name) }.to_bytes();
+    path.rsplit(|&byte| byte == b'/').next().unwrap_or(path)
+}
+
+/// The addresses of the C library's zero-initialized data; empty if it was not found.
+pub(crate) fn libc_bss() -> core::ops::Range<u64> {
+    LIBC_BSS.begin.load(Relaxed)..LIBC_BSS.end.load(Relaxed)
 }
 
 /// Whether a library's file has the name of one of those.

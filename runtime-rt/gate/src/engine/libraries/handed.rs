@@ -20,7 +20,7 @@ use super::formats::{self, Width};
 use super::outsiders::{handed_by, only_reads_at, text_at};
 use super::reading::{GUARDED, MOST, SOME, read, rest};
 use super::streams::{self, standard, state_of};
-use super::variables;
+use super::{static_results, variables};
 use crate::engine::host::control;
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
@@ -181,6 +181,12 @@ fn width(object: Object) -> Width {
     if matches!(object, Object::FormattedWide | Object::ArgumentsWide) { Width::Wide } else { Width::Bytes }
 }
 
+/// If `range` stands for libc state whose result buffer threads share: the memory that the call's step writes instead.
+pub(crate) fn shared_result(engine: &Engine, handing: Handing, range: Range) -> Option<Range> {
+    let has_result = range == kept(handing.argument) && Kept::from_abi(handing.argument).is_some_and(Kept::has_static_result);
+    if has_result { static_results::overwrite(engine) } else { None }
+}
+
 /// What is kept, as memory that no access is to.
 fn kept(number: u8) -> Range {
     nowhere(number.into())
@@ -216,7 +222,7 @@ pub(crate) fn name(engine: &Engine, handing: Handing, callee: u64, site: SiteKey
     engine.outsiders.name(callee, |name| match kept {
         Some(Kept::Locale) => format!("`{}` tells what other functions do, which is not seen: {site}", text_at(callee)),
         Some(Kept::Heap) => format!("`{}` tells of a heap that is not the one in use: {site}", text_at(callee)),
-        Some(_) => format!("`{}` answers in memory that threads share, which is not seen: {site}", text_at(callee)),
+        Some(_) => format!("`{}` answers in memory that threads share, which is tracked only in part: {site}", text_at(callee)),
         None => format!("{name} has no hooks and is handed memory that threads share; what it reaches from there is not seen: {site}"),
     });
     engine.go_on(ran);

@@ -6,5 +6,6 @@ pub(crate) mod output;
 mod outsiders;
 mod own_variables;
 mod reading;
+mod static_results;
 mod streams;
 pub(crate) mod variables;

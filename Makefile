@@ -42,7 +42,7 @@ bench-real: build
 	"$(RELEASE)/atomfix-bench" real
 	"$(RELEASE)/atomfix-bench" sqlite
 
-# Programs of other people's suites: DIR is a checkout of mc-imperial/sctbench.
+# DIR holds SCTBench's programs, already built with `atomfix cc` (docs/measurements.md).
 bench-sct: build
 	"$(RELEASE)/atomfix-bench" sct --dir "$(DIR)"
 	"$(RELEASE)/atomfix-bench" sct-harden --dir "$(DIR)"

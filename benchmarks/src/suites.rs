@@ -1,4 +1,4 @@
-//! The commands that run public suites of programs from a checkout that the user points at.
+//! The commands that run public suites of programs from a folder in which the user built them.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -56,10 +56,10 @@ pub(crate) enum Command {
     Nidhugg(Counts),
 }
 
-/// Which programs of a checkout.
+/// Which programs of a suite.
 #[derive(Args)]
 pub(crate) struct Chosen {
-    /// The checkout of the suite
+    /// Take the suite's programs, already built with `atomfix cc`, from this folder
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Programs to take; all if none is named
@@ -68,7 +68,7 @@ pub(crate) struct Chosen {
 
 #[derive(Args)]
 pub(crate) struct Counts {
-    /// The checkout of the suite
+    /// Take the suite's programs, already built with `atomfix cc`, from this folder
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Give up a program after this many seconds
@@ -125,12 +125,15 @@ pub(crate) fn run(atomfix: &Path, command: &Command) -> Result<Vec<String>> {
     }
 }
 
-/// The chosen programs; the checkout must be one.
-fn programs(chosen: &Chosen) -> Result<Vec<Program>> {
-    let benchmarks = chosen.dir.join("benchmarks");
-    if !benchmarks.is_dir() {
-        bail!("{}: there is no such folder; point --dir at a checkout of mc-imperial/sctbench", benchmarks.display());
+fn check_folder(dir: &Path) -> Result<()> {
+    if !dir.is_dir() {
+        bail!("{}: there is no such folder; point --dir at the suite's programs, built with `atomfix cc`", dir.display());
     }
+    Ok(())
+}
+
+fn programs(chosen: &Chosen) -> Result<Vec<Program>> {
+    check_folder(&chosen.dir)?;
     catalog::programs(&chosen.names)
 }
 
@@ -153,11 +156,11 @@ fn find(atomfix: &Path, chosen: &Chosen, settings: &search::Settings, mut result
 }
 
 fn speed(atomfix: &Path, chosen: &Chosen, schedules: u64) -> Result<Vec<String>> {
-    use throughput::{DRIVERS, FOLDER};
+    use throughput::DRIVERS;
     let mut table = Table::new(["program", DRIVERS[0], "a processor second", DRIVERS[1], "a processor second"]);
     let mut problems = Vec::new();
     let mut columns: [Vec<f64>; 4] = Default::default();
-    for program in programs(chosen)?.iter().filter(|program| program.sources.iter().any(|source| source.starts_with(FOLDER))) {
+    for program in programs(chosen)?.iter().filter(|program| program.small) {
         match throughput::measure(atomfix, &chosen.dir, program, schedules) {
             Ok([restore, fork]) => {
                 let rates = [restore.per_second, restore.per_processor_second, fork.per_second, fork.per_processor_second];
@@ -182,10 +185,7 @@ fn speed(atomfix: &Path, chosen: &Chosen, schedules: u64) -> Result<Vec<String>>
 }
 
 fn count(atomfix: &Path, suite: Suite, counts: &Counts) -> Result<Vec<String>> {
-    let folder = counts.dir.join(suite.folder());
-    if !folder.is_dir() {
-        bail!("{}: there is no such folder; point --dir at a checkout of the suite", folder.display());
-    }
+    check_folder(&counts.dir)?;
     let limit = Duration::from_secs(counts.seconds);
     let mut rows = Vec::new();
     println!("{}", measure::HEAD);

@@ -1,6 +1,5 @@
-//! Builds a program of a suite, explores it with `dpor`, and says how many executions that took.
+//! Explores a built program of a suite with `dpor`, and says how many executions that took.
 
-use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
@@ -9,6 +8,7 @@ use model::report::{CheckResult, FailureKind};
 
 use super::suite::{Count, Suite, Unit};
 use crate::child::Child;
+use crate::sct::build::copy_program;
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -32,25 +32,10 @@ pub struct Explored {
 /// A count and what was found.
 pub type Row = (Count, Result<Explored>);
 
-/// Explores one program of the checkout, giving up after `limit`.
-pub fn explore(atomfix: &Path, checkout: &Path, suite: Suite, count: &Count, strategy: &str, limit: Duration) -> Result<Explored> {
-    let source = checkout.join(suite.folder()).join(&count.path);
-    let source = fs::canonicalize(&source).with_context(|| format!("{}: not in the checkout", source.display()))?;
-    let checkout = fs::canonicalize(checkout)?;
+/// Explores one program below the folder `programs`, giving up after `limit`.
+pub fn explore(atomfix: &Path, programs: &Path, suite: Suite, count: &Count, strategy: &str, limit: Duration) -> Result<Explored> {
     let folder = tempfile::tempdir()?;
-    fs::write(folder.path().join("genmc.h"), include_str!("../../counts/genmc.h"))?;
-    fs::write(folder.path().join("entry.c"), include_str!("../../counts/entry.c"))?;
-    let run = |child: Child| child.within(folder.path()).run()?.succeeded();
-    // In C++ the renamed `main` needs the linkage of C.
-    fs::write(folder.path().join("entry.hpp"), "extern \"C\" int program_main();\n")?;
-    let is_cpp = source.extension().is_some_and(|extension| extension == "cpp");
-    let (driver, linkage) = if is_cpp { ("c++", &["-include", "entry.hpp"][..]) } else { ("cc", &[][..]) };
-    let flags = count.flags.iter().map(|flag| flag.replace("./tests", &format!("{}/tests", checkout.display())));
-    let compile = Child::new(atomfix, LIMIT).args([driver, "-c", "-g", "-w", "-pthread", "-I.", "-Dmain=program_main"]);
-    let compile = compile.args(linkage).args(flags);
-    run(compile.arg(&source).args(["-o", "program.o"]))?;
-    run(Child::new(atomfix, LIMIT).args(["cc", "-c", "-g", "entry.c"]))?;
-    run(Child::new(atomfix, LIMIT).args(["c++", "-pthread", "program.o", "entry.o", "-o", "app"]))?;
+    copy_program(&programs.join(suite.folder()).join(count.executable()), folder.path())?;
     let seconds = limit.as_secs().max(1).to_string();
     let check = || {
         let check = Child::new(atomfix, limit + LIMIT).within(folder.path());
@@ -123,7 +108,9 @@ pub fn row((count, explored): &Row) -> String {
         Ok(found) => {
             let word = match (verdict(count, found), &count.differs) {
                 (Verdict::Equal, _) => "equal".to_owned(),
-                (Verdict::Explained, Some(difference)) => format!("explained: {}", difference.reason),
+                (Verdict::Explained, Some(difference)) => {
+                    format!("as atomfix counted before, not the published count: {}", difference.reason)
+                }
                 _ => "DIFFERS".to_owned(),
             };
             let ours = found.count(count.unit).filter(|_| found.complete).map_or_else(|| "unfinished".to_owned(), |ours| ours.to_string());
@@ -144,7 +131,7 @@ pub fn summary(rows: &[Row]) -> String {
     }
     let agree = programs.values().filter(|&&agrees| agrees).count();
     format!(
-        "{} of {} counts are equal, {} differ for a reason given, {} otherwise; {agree} of {} programs agree in all",
+        "{} of {} counts are equal, {} match only atomfix's own recorded count, {} match neither; {agree} of {} programs agree in all",
         of(Verdict::Equal),
         rows.len(),
         of(Verdict::Explained),

@@ -15,7 +15,7 @@ pub enum Suite {
 }
 
 impl Suite {
-    /// The folder of its programs in a checkout.
+    /// The folder of its programs, which the built ones mirror.
     #[must_use]
     pub fn folder(self) -> &'static str {
         match self {
@@ -67,13 +67,19 @@ pub struct Count {
     pub unit: Unit,
     /// The program, below the suite's folder.
     pub path: String,
-    /// What the compiler is told.
+    /// The parameters of this instance, such as `-DN=2`.
     pub flags: Vec<String>,
     /// Why our count is another one, if it is.
     pub differs: Option<Difference>,
 }
 
 impl Count {
+    /// The built program, below the suite's folder: the source's path without its extension, followed by the parameters.
+    #[must_use]
+    pub fn executable(&self) -> String {
+        self.path.rsplit_once('.').map_or(self.path.as_str(), |(stem, _)| stem).to_owned() + &self.flags.concat()
+    }
+
     /// The program's name and flags.
     #[must_use]
     pub fn name(&self) -> String {
@@ -121,6 +127,7 @@ mod tests {
     fn a_line_has_a_count_a_unit_a_path_flags_and_a_reason() {
         let read = count("6 synthetic/inc/variants/inc0.c -DN=2 -DM=1 # 7: because").expect("a count");
         assert_eq!((read.published, read.unit, read.name().as_str()), (6, Unit::Ended, "synthetic/inc -DN=2 -DM=1"));
+        assert_eq!(read.executable(), "synthetic/inc/variants/inc0-DN=2-DM=1");
         assert_eq!(read.differs, Some(Difference { ours: Some(7), reason: "because".to_owned() }));
         let read = count("3 of reads-from a.c # -: it runs for ever").expect("a count");
         assert_eq!((read.unit, read.path.as_str(), read.differs.and_then(|differs| differs.ours)), (Unit::ReadsFrom, "a.c", None));

@@ -1,4 +1,4 @@
-//! The table of programs: how each is built and run, and what is known of it.
+//! The table of programs: how each is run, and what is known of it.
 
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
@@ -9,36 +9,10 @@ use serde::Deserialize;
 pub struct Program {
     /// Its name in the suite's own list.
     pub name: String,
-    /// What to compile, below `benchmarks/` of the checkout.
-    pub sources: Vec<String>,
-    /// Headers to take through the macro processor.
+    /// Whether it is one of the small C programs on which throughput is measured.
     #[serde(default)]
-    pub headers: Vec<String>,
-    /// Folders to include from.
-    #[serde(default)]
-    pub include: Vec<String>,
-    /// Macros to define.
-    #[serde(default)]
-    pub define: Vec<String>,
-    /// Libraries to link.
-    #[serde(default)]
-    pub libraries: Vec<String>,
-    /// What else the linker is told: programs that keep pointers in 32 bits are not position-independent.
-    #[serde(default)]
-    pub link: Vec<String>,
-    /// Definitions for m4, which the sources go through first.
-    #[serde(default)]
-    pub macros: Option<String>,
-    /// Which C it is.
-    #[serde(default)]
-    pub dialect: Dialect,
-    /// Whether its `main` is one that today's compilers take.
-    #[serde(default)]
-    pub main: Main,
-    /// What memory of the stack holds that it does not initialize.
-    #[serde(default)]
-    pub stack: Stack,
-    /// Files that it reads.
+    pub small: bool,
+    /// Files that it reads, which lie beside it.
     #[serde(default)]
     pub data: Vec<String>,
     /// Its arguments.
@@ -58,39 +32,6 @@ pub struct Program {
     /// Why it is not run.
     #[serde(default)]
     pub obstacle: Option<String>,
-}
-
-/// Which C a program is written in.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "kebab-case")]
-pub enum Dialect {
-    /// Today's.
-    #[default]
-    Modern,
-    /// C89 as it was written then: implicit declarations and conversions.
-    Old,
-}
-
-/// How a program is entered.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "kebab-case")]
-pub enum Main {
-    /// By its own `main`.
-    #[default]
-    Own,
-    /// By a `main` of ours that calls its own one under another name: the types of its parameters are not allowed any more.
-    Renamed,
-}
-
-/// What is on the stack when a program's own `main` begins.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "kebab-case")]
-pub enum Stack {
-    /// Whatever there is; mostly zeros.
-    #[default]
-    AsFound,
-    /// All bits set, by a `main` of ours: the bug is that variables are not initialized, and zeros hide it.
-    Ones,
 }
 
 /// Whether a program has a bug.
@@ -136,13 +77,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_program_can_be_built_or_says_why_not() {
+    fn the_table_is_well_formed() {
         let all = programs(&[]).expect("a well-formed table");
         for program in &all {
-            assert!(program.obstacle.is_some() || !program.sources.is_empty(), "{}", program.name);
             assert!(program.published.is_empty() || program.published.len() == PUBLISHED.len(), "{}", program.name);
         }
-        assert_eq!(all.iter().filter(|program| !program.published.is_empty()).count(), 37);
+        assert_eq!(all.iter().filter(|program| !program.published.is_empty()).count(), 36);
+        assert_eq!(all.iter().filter(|program| program.small).count(), 57);
         assert!(programs(&["no_such".to_owned()]).is_err());
     }
 }

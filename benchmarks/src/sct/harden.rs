@@ -42,11 +42,11 @@ pub struct Planned {
 /// A program and what came of it.
 pub type Row = (Program, Result<Hardened>);
 
-/// Hardens one program of the checkout and explores both builds, each for at most `limit`.
-pub fn harden(atomfix: &Path, checkout: &Path, program: &Program, limit: Duration) -> Result<Hardened> {
+/// Hardens one program of the folder `programs` and explores both builds, each for at most `limit`.
+pub fn harden(atomfix: &Path, programs: &Path, program: &Program, limit: Duration) -> Result<Hardened> {
     const PROFILE: Duration = Duration::from_secs(300);
     let folder = tempfile::tempdir()?;
-    let built = build::build(atomfix, checkout, program, folder.path())?;
+    let built = build::stage(programs, program, folder.path())?;
     let command = |name: &str| Child::new(atomfix, PROFILE).within(&built.folder).arg(name);
     let profile = command("profile").args(["./app", "--runs", "50", "--seed", "1", "--timeout", "2", "--"]);
     let profiled = profile.args(&program.arguments).run()?.status.success();

@@ -1,4 +1,4 @@
-//! SCTBench (mc-imperial/sctbench), run from a checkout that the user points at: how soon each strategy finds each bug, what
+//! SCTBench (mc-imperial/sctbench), run from a folder of programs that the user built: how soon each strategy finds each bug, what
 //! hardening makes of the programs, and how fast their schedules are explored.
 //!
 //! Names, arguments and published numbers are in `sct/programs.toml`; nothing of the programs is part of this project.

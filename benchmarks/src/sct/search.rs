@@ -58,9 +58,9 @@ pub struct Row {
     pub trials: Result<Vec<Vec<Trial>>>,
 }
 
-/// Searches one program of the checkout, as far as that was not done.
+/// Searches one program of the folder `programs`, as far as that was not done.
 #[must_use]
-pub fn search(atomfix: &Path, checkout: &Path, program: Program, settings: &Settings, results: &mut Results) -> Row {
+pub fn search(atomfix: &Path, programs: &Path, program: Program, settings: &Settings, results: &mut Results) -> Row {
     let trials = (|| {
         if let Some(obstacle) = &program.obstacle {
             bail!("not run: {obstacle}");
@@ -79,7 +79,7 @@ pub fn search(atomfix: &Path, checkout: &Path, program: Program, settings: &Sett
                     None => {
                         let app = match &built {
                             Some(built) => built,
-                            None => built.insert(build::build(atomfix, checkout, &program, folder.path())?),
+                            None => built.insert(build::stage(programs, &program, folder.path())?),
                         };
                         let made = trial(atomfix, app, &program, strategy, seed, settings.limit)?;
                         results.put(name, made.clone())?;

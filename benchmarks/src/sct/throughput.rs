@@ -26,9 +26,9 @@ pub struct Speed {
 }
 
 /// The speed of a program under the random walk, for each of [`DRIVERS`].
-pub fn measure(atomfix: &Path, checkout: &Path, program: &Program, schedules: u64) -> Result<[Speed; 2]> {
+pub fn measure(atomfix: &Path, programs: &Path, program: &Program, schedules: u64) -> Result<[Speed; 2]> {
     let folder = tempfile::tempdir()?;
-    let built = build::build(atomfix, checkout, program, folder.path())?;
+    let built = build::stage(programs, program, folder.path())?;
     let mut speeds = [Speed::default(); 2];
     for (speed, driver) in speeds.iter_mut().zip(DRIVERS) {
         let count = if driver == "fork" { (schedules / 20).max(1) } else { schedules };

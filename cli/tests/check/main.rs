@@ -11,6 +11,7 @@ mod builds;
 mod compare;
 mod ends;
 mod files;
+mod injected;
 mod libraries;
 mod litmus;
 mod memory;

@@ -170,6 +170,16 @@ pub(crate) fn with_at(recorder: &'static Recorder, local: &'static Local, stack:
     }
 }
 
+/// Runs code whose events are not the program's.
+#[inline]
+pub(crate) fn unrecorded<R>(act: impl FnOnce() -> R) -> R {
+    let word = sys::thread_word();
+    sys::set_thread_word((&raw const OFF).cast_mut().cast());
+    let result = act();
+    sys::set_thread_word(word);
+    result
+}
+
 /// Runs C library functions that may change `errno`, and puts it back.
 fn keeping_errno<R>(act: impl FnOnce() -> R) -> R {
     // SAFETY: takes no pointers; the result is this thread's own.
@@ -197,7 +207,7 @@ fn register_thread() -> Option<(&'static Recorder, &'static Local)> {
         recorder.mapping.drop_count(model::recording::Drop::TooManyThreads, 1);
         return None;
     };
-    let settings = settings();
+    let settings = SETTINGS.get();
     local.act(|thread| {
         thread.number = number;
         thread.stack = stack();
@@ -222,6 +232,8 @@ fn begin() -> Option<&'static Recorder> {
     RECORDER.get()
 }
 
+// Not inlined: its buffers must not be on the stack of every thread, which may be as small as 16 KiB.
+#[inline(never)]
 fn make() -> Option<&'static Recorder> {
     let settings = settings()?;
     ORDERS.set(Some(&settings.orders).filter(|orders| !orders.is_empty()));
@@ -432,7 +444,7 @@ extern "C" fn forked() {
     let begun = local.act(|thread| {
         (thread.pending, thread.pending_instance, thread.pending_store) = (None, None, None);
         recorder.after_fork(thread, || {
-            let Some((settings, (_, slide))) = settings().zip(executable()) else { return false };
+            let Some((settings, (_, slide))) = SETTINGS.get().zip(executable()) else { return false };
             let (path, identity) = new_recording(settings, slide);
             CStr::from_bytes_until_nul(&path).is_ok_and(|path| recorder.mapping.replace(path, identity))
         })
@@ -477,7 +489,7 @@ mod tests {
         ];
         for (text, expected) in cases {
             let parsed = parse(text.as_bytes());
-            let parsed = parsed.as_ref().map(|found| (&found.folder[..found.folder_length], found.seed, found.delay));
+            let parsed = parsed.as_ref().map(|found| (&found.folder[..found.folder_length], found.seed, found.delay == Delays::Full));
             assert_eq!(parsed, expected.map(|(folder, seed, delay)| (folder.as_bytes(), seed, delay)), "{text}");
         }
     }

@@ -1,21 +1,46 @@
 //! The allocator: a block that begins is a new object, and where it was allocated names the locks in it. One that ends is kept for a
 //! while (`quarantine`).
 //!
-//! The work is done by glibc's own entries behind `malloc`, which need no look-up, so this works before the loader is ready.
+//! The work is done by the allocator that the program is linked with, so that its other functions (`malloc_usable_size`, `mallocx`) see
+//! blocks of their own. Not handled: blocks that such functions, or an allocator's own `operator new`, hand out are not tracked.
 
 use core::ffi::{c_int, c_void};
+use core::sync::atomic::{AtomicBool, Ordering};
 
-use super::weak;
-use crate::process::{last_call, with};
+use super::{Next, weak};
+use crate::process::{last_call, unrecorded, with};
 use crate::quarantine::End;
 use crate::shadow::Address;
 
-unsafe extern "C" {
-    fn __libc_malloc(size: usize) -> *mut c_void;
-    fn __libc_calloc(count: usize, size: usize) -> *mut c_void;
-    fn __libc_realloc(block: *mut c_void, size: usize) -> *mut c_void;
-    fn __libc_memalign(alignment: usize, size: usize) -> *mut c_void;
-    fn __libc_free(block: *mut c_void);
+static MALLOC: Next = Next::new(c"malloc");
+static CALLOC: Next = Next::new(c"calloc");
+static REALLOC: Next = Next::new(c"realloc");
+static MEMALIGN: Next = Next::new(c"memalign");
+static FREE: Next = Next::new(c"free");
+
+/// The shadow tells blocks apart in units of 16 bytes, and some allocators pack smaller ones more closely.
+const SMALLEST: usize = 16;
+
+/// Calls a function of the allocator. The locks that it takes are not recorded.
+///
+/// # Safety
+/// As for the function.
+unsafe fn forward(next: &Next, first: usize, second: usize) -> *mut c_void {
+    if next.address.load(Ordering::Relaxed).is_null() && !look_up() {
+        return core::ptr::null_mut();
+    }
+    // SAFETY: each takes one or two words; an unused word does no harm, and the result of `free` is not used.
+    let function = unsafe { core::mem::transmute::<*mut c_void, unsafe extern "C" fn(usize, usize) -> *mut c_void>(next.address()) };
+    // SAFETY: the caller vouches for the arguments.
+    unrecorded(|| unsafe { function(first, second) })
+}
+
+/// Finds the allocator at the first allocation, which comes before the second thread. Returns `false` to the look-up's own allocation:
+/// before glibc 2.34 `dlsym` asks for memory, and does without.
+#[cold]
+fn look_up() -> bool {
+    static BEGUN: AtomicBool = AtomicBool::new(false);
+    !BEGUN.swap(true, Ordering::Relaxed) && [&MALLOC, &CALLOC, &REALLOC, &MEMALIGN, &FREE].iter().all(|next| !next.address().is_null())
 }
 
 /// How large the block is that begins here.
@@ -43,7 +68,7 @@ fn ends(block: *mut c_void, end: End) -> bool {
 
 fn give_back(block: Address) {
     // SAFETY: the program has freed it, and it was not given back since.
-    unsafe { __libc_free(core::ptr::with_exposed_provenance_mut(block.0)) };
+    unsafe { forward(&FREE, block.0, 0) };
 }
 
 /// The process exits: what is kept is given back, so that the C library sees what it would have seen.
@@ -53,24 +78,25 @@ pub(crate) fn give_all_back() {
 
 extern "C" fn malloc_(size: usize) -> *mut c_void {
     // SAFETY: takes no pointers.
-    begins(unsafe { __libc_malloc(size) })
+    begins(unsafe { forward(&MALLOC, size.max(SMALLEST), 0) })
 }
 
 extern "C" fn calloc_(count: usize, size: usize) -> *mut c_void {
     // SAFETY: takes no pointers.
-    begins(unsafe { __libc_calloc(count, size) })
+    begins(unsafe { forward(&CALLOC, 1, count.saturating_mul(size).max(SMALLEST)) })
 }
 
 extern "C" fn realloc_(block: *mut c_void, size: usize) -> *mut c_void {
+    let size = if size == 0 && !block.is_null() { 0 } else { size.max(SMALLEST) };
     // Before, not after: by then the block may be another thread's.
     ends(block, End::Reallocated);
     // SAFETY: the program's own call, passed on.
-    begins(unsafe { __libc_realloc(block, size) })
+    begins(unsafe { forward(&REALLOC, block.expose_provenance(), size) })
 }
 
 extern "C" fn memalign_(alignment: usize, size: usize) -> *mut c_void {
     // SAFETY: takes no pointers.
-    begins(unsafe { __libc_memalign(alignment, size) })
+    begins(unsafe { forward(&MEMALIGN, alignment, size.max(SMALLEST)) })
 }
 
 extern "C" fn posix_memalign_(result: *mut *mut c_void, alignment: usize, size: usize) -> c_int {
@@ -89,7 +115,7 @@ extern "C" fn posix_memalign_(result: *mut *mut c_void, alignment: usize, size: 
 extern "C" fn free_(block: *mut c_void) {
     if !ends(block, End::Freed) {
         // SAFETY: the program's own call, passed on.
-        unsafe { __libc_free(block) };
+        unsafe { forward(&FREE, block.expose_provenance(), 0) };
     }
 }
 

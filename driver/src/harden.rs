@@ -10,6 +10,7 @@ use model::repair::Repair;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::stdin;
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
@@ -72,6 +73,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     refuse_to_overwrite(&options.output)?;
     let capture = captured(&project.program)?;
     let mut measured = Vec::new();
+    stdin::unread().filter(|_| options.measure.is_some()).into_iter().for_each(|warning| observer(Event::Warning(warning)));
     let ((plan, certificate), inferred) = match &options.plan {
         Some(path) => (named_plan(&project, &capture, path, observer)?, None),
         None => {

@@ -11,6 +11,7 @@ use profiler::signals::Interrupt;
 use profiler::swap;
 
 use crate::base::error::Failure;
+use crate::base::stdin;
 use crate::profile::failure;
 use crate::project::Project;
 
@@ -79,18 +80,12 @@ fn run(project: &Project, workload: &Workload, hardened: Option<&Path>, scratch:
         Some((first, arguments)) if is_program(first) => (hardened.unwrap_or(&original), arguments),
         _ => (hardened.unwrap_or(&original), workload.arguments.as_slice()),
     };
+    let input = stdin::for_run()?;
     let swapped = hardened.filter(|_| workload.swap).map(|build| swap::swap(&project.program, build, &project.folder, OsStr::new("")));
     let swapped = swapped.transpose().map_err(failure)?;
     let (output, interrupt) = (Output::Keep { folder: scratch, expected: None }, &workload.interrupt);
-    let timed = execute_timed(&Execution {
-        program,
-        arguments,
-        environment: &[],
-        limit: Some(LONGEST),
-        statuses: Statuses::Judged,
-        output,
-        interrupt,
-    });
+    let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses: Statuses::Judged, output, interrupt };
+    let timed = execute_timed(&execution, input);
     swapped.map(|swapped| swapped.undo()).transpose().map_err(failure)?;
     let timed = timed.map_err(failure)?;
     if timed.finished.ending != Ending::Passed {

@@ -1,6 +1,6 @@
 //! Runs a program once, within a time limit, and judges it.
 //!
-//! The program gets a process group of its own, all of which ends when the run does. Its input is empty.
+//! The program gets a process group of its own, all of which ends when the run does.
 //! Not here: what it recorded (`collect`).
 
 use std::ffi::{OsStr, OsString};
@@ -112,9 +112,9 @@ pub struct Finished {
 /// Bytes of standard error that are kept.
 const COMPLAINT: usize = 2000;
 
-/// Runs it. `Err` when it does not even start.
+/// Runs it with empty input. `Err` when it does not even start.
 pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
-    execute_timed(execution).map(|timed| timed.finished)
+    execute_timed(execution, Stdio::null()).map(|timed| timed.finished)
 }
 
 /// A finished run with its duration.
@@ -128,11 +128,11 @@ pub struct Timed {
     pub deadlocked: bool,
 }
 
-/// As [`execute`], with the time that the run took.
-pub fn execute_timed(execution: &Execution<'_>) -> Result<Timed, ProfileError> {
+/// As [`execute`], with this standard input and the time that the run took.
+pub fn execute_timed(execution: &Execution<'_>, input: Stdio) -> Result<Timed, ProfileError> {
     let mut command = Command::new(execution.program);
     command.args(execution.arguments).envs(execution.environment.iter().map(|(name, value)| (name, value as &OsStr)));
-    command.stdin(Stdio::null()).process_group(0);
+    command.stdin(input).process_group(0);
     let files = match execution.output {
         Output::Pass => None,
         Output::Keep { folder, expected } => {

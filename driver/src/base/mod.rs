@@ -3,4 +3,5 @@
 pub(crate) mod error;
 pub(crate) mod event;
 pub(crate) mod input;
+pub(crate) mod stdin;
 pub mod wording;

@@ -26,6 +26,7 @@ use super::options::Options;
 use super::tally::Tally;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::stdin;
 use crate::project::Project;
 
 /// Everything that a run needs.
@@ -109,6 +110,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         tally.count(ending, orders);
         collect::discard(task.recordings).map_err(failure)?;
     }
+    stdin::unread().into_iter().for_each(|warning| (task.observer)(Event::Warning(warning)));
     Ok(tally)
 }
 
@@ -124,7 +126,7 @@ fn baseline(task: &Task<'_>, runs: u32) -> Result<Option<Baseline>, Failure> {
     if task.options.paper || task.options.swap || runs < 3 {
         return Ok(None);
     }
-    let timed = execute_timed(&execution(task, &Path::new(".").join(&task.project.program), &[])).map_err(failure)?;
+    let timed = execute_timed(&execution(task, &Path::new(".").join(&task.project.program), &[]), stdin::for_run()?).map_err(failure)?;
     Ok((timed.finished.ending == Ending::Passed).then_some(timed.time))
 }
 
@@ -142,15 +144,16 @@ fn execution<'a>(task: &Task<'a>, program: &'a Path, environment: &'a [(&'a str,
 
 fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
     let environment = [(ENV_RECORD, setting)];
+    let input = stdin::for_run()?;
     let mut execution = execution(task, task.program, &environment);
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.options.swap) else {
-        return execute_timed(&execution).map_err(failure);
+        return execute_timed(&execution, input).map_err(failure);
     };
     (execution.program, execution.arguments, execution.output) = (Path::new(command), arguments, Output::Pass);
     execution.statuses = Statuses::Judged;
     let [(_, setting)] = &environment;
     let swapped = swap::swap(&task.project.program, task.program, &task.project.folder, setting).map_err(failure)?;
-    let finished = execute_timed(&execution);
+    let finished = execute_timed(&execution, input);
     if swapped.undo().map_err(failure)? == swap::Recovery::Replaced {
         (task.observer)(Event::Warning(&format!("{} was built anew while the command ran; the new one stays", task.project.name())));
     }

@@ -57,3 +57,25 @@ impl<E, const N: usize> Cache<E, N> {
 /// A free slot.
 #[derive(Debug)]
 pub(crate) struct Vacant(usize);
+
+#[cfg(test)]
+mod tests {
+    use std::vec::Vec;
+
+    use super::*;
+
+    #[test]
+    fn colliding_entries_stay_until_all_are_evicted() {
+        let mut cache = Cache::<u32, 4> { used: 0, slots: [[0; 4]; 2], entries: [0; 4] };
+        // All have the last slot, so the search wraps around.
+        let places = |cache: &Cache<u32, 4>| [1, 2, 3, 4, 5].map(|n| cache.find(u64::MAX, |entry| *entry == n).ok());
+        let mut evicted = Vec::new();
+        for n in 1..=4 {
+            cache.insert(u64::MAX, n, |entry| evicted.push(*entry));
+        }
+        assert_eq!(places(&cache), [Some(0), Some(1), Some(2), Some(3), None]);
+        cache.insert(u64::MAX, 5, |entry| evicted.push(*entry));
+        assert_eq!(places(&cache), [None, None, None, None, Some(0)]);
+        assert_eq!(evicted, [1, 2, 3, 4]);
+    }
+}

@@ -115,7 +115,15 @@ impl Findings for Observer<'_> {
     }
 }
 
-impl Observer<'_> {
+impl<'a> Observer<'a> {
+    /// For an instruction that is not sampled and has met nothing yet.
+    #[inline]
+    pub(crate) fn new(recorder: &'a Recorder, thread: &'a mut Thread, now: Access, rw: Rw) -> Self {
+        let leaves = if rw.writes() { Atomicity::None } else { Atomicity::Read };
+        let (repeats, near, place) = (Repeats::Instruction, Near::Nobody, (Address(0), Mask::NONE));
+        Self { recorder, thread, now, rw, leaves, repeats, last: None, reader: None, migrated: false, near, witnesses: None, place }
+    }
+
     /// Counts the remote access between an earlier access and this one, unless a serial order explains it.
     fn interleaved(&mut self, earlier: Access, since: Atomicity) {
         let (recorder, site) = (self.recorder, self.now.site);

@@ -139,7 +139,6 @@ impl Recorder {
             thread.updated.add(address);
         }
         let witnesses = thread.site_entry(key).seen.is_sampled().then_some(&self.witnesses);
-        let place = (address, Mask::NONE);
         let first_line = size.min(64 - address.0 % 64);
         let is_compared = rw.writes() && size == first_line && size <= LONGEST;
         let leaves = match rw {
@@ -148,21 +147,7 @@ impl Recorder {
             Rw::Read => Atomicity::Read,
             Rw::Write | Rw::Update => Atomicity::None,
         };
-        let (repeats, near) = (Repeats::Instruction, Near::Nobody);
-        let mut observer = Observer {
-            recorder: self,
-            thread,
-            now,
-            rw,
-            leaves,
-            repeats,
-            last: None,
-            reader: None,
-            migrated: false,
-            near,
-            witnesses,
-            place,
-        };
+        let mut observer = Observer { leaves, witnesses, ..Observer::new(self, thread, now, rw) };
         let mut shared = false;
         if size > first_line {
             shared = self.lines(&mut observer, public, Address(address.0 + first_line), size - first_line);
@@ -225,23 +210,7 @@ impl Recorder {
         let now = continued.unwrap_or_else(|| Access { site, at: thread.frames.tick() });
         thread.range = Some(now).filter(|_| !rw.writes());
         let witnesses = (length <= LONGEST_WITNESSED && thread.site_entry(key).seen.is_sampled()).then_some(&self.witnesses);
-        let place = (address, Mask::NONE);
-        let leaves = if rw.writes() { Atomicity::None } else { Atomicity::Read };
-        let (repeats, near) = (Repeats::LibraryCall, Near::Nobody);
-        let mut observer = Observer {
-            recorder: self,
-            thread,
-            now,
-            rw,
-            leaves,
-            repeats,
-            last: None,
-            reader: None,
-            migrated: false,
-            near,
-            witnesses,
-            place,
-        };
+        let mut observer = Observer { repeats: Repeats::LibraryCall, witnesses, ..Observer::new(self, thread, now, rw) };
         let length = usize::try_from(length.min(RANGE_LIMIT)).unwrap_or(usize::MAX);
         let shared = self.lines(&mut observer, public, address, length);
         if shared {

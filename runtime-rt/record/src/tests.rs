@@ -3,6 +3,8 @@
 //! A trace is a list of `THREAD EVENT ARGUMENTS`, separated by `;` or line ends. Variables and locks are names; `x.hi` is the upper
 //! half of the word `x`. A pair prints as `head tail first second ATOMICITY seen/shared {locks}`.
 
+mod operations;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::format;
 use std::string::{String, ToString};
@@ -88,11 +90,18 @@ fn pace() -> &'static Pace {
     &sys::leak::<Pace>(1).expect("memory")[0]
 }
 
-fn play(trace: &str) -> (Recording, Names) {
+fn recorder() -> Recorder {
     let identity = Identity { run: [1, 2], seed: 3, slide: 0, process: 4 };
     let mapping = Mapping::anonymous(identity).expect("memory");
     let executable = Region { start: DATA, length: 0x10_0000 };
-    let recorder = Recorder::new(mapping, executable, 0, pace(), None).expect("memory");
+    Recorder::new(mapping, executable, 0, pace(), None).expect("memory")
+}
+
+fn play(trace: &str) -> (Recording, Names) {
+    play_on(&recorder(), trace)
+}
+
+fn play_on(recorder: &Recorder, trace: &str) -> (Recording, Names) {
     let mut names = Names::default();
     let mut actors: BTreeMap<String, Actor> = BTreeMap::new();
     for event in trace.split([';', '\n']).map(str::trim).filter(|event| !event.is_empty()) {
@@ -108,12 +117,12 @@ fn play(trace: &str) -> (Recording, Names) {
             });
             actor
         });
-        apply(&recorder, actor, &mut names, &words[1..]);
+        apply(recorder, actor, &mut names, &words[1..]);
     }
     for actor in actors.values() {
         actor.local.act(|thread| recorder.flush(thread));
     }
-    (recording::decode(mapping.bytes()).expect("sound").expect("begun"), names)
+    (recording::decode(recorder.mapping.bytes()).expect("sound").expect("begun"), names)
 }
 
 fn apply(recorder: &Recorder, actor: &mut Actor, names: &mut Names, words: &[&str]) {
@@ -151,6 +160,10 @@ fn apply(recorder: &Recorder, actor: &mut Actor, names: &mut Names, words: &[&st
             actor.last_call = Some(key);
             actor.local.act(|thread| recorder.call(thread, actor.frame(), key, actor.stack()));
         }
+        // The following accesses lie in the library call that is under way.
+        ["library"] => actor.local.act(|thread| thread.operation = thread.frames.call_above(0).map(|(_, at)| at)),
+        // The next access loads the address of this variable.
+        ["loads", variable] => actor.local.act(|thread| thread.loaded = names.address(variable)),
         ["read", variable, site] => access(names, actor, variable, site, Rw::Read, Effect::Changed),
         ["write", variable, site] => access(names, actor, variable, site, Rw::Write, Effect::Changed),
         // Of the value that stands there.

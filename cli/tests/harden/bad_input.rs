@@ -38,7 +38,7 @@ fn a_plan_that_is_no_plan_is_refused_with_its_line() {
 #[test]
 fn a_plan_of_another_form_or_build_is_refused() {
     let plan = Sandbox::new().plan();
-    refused(&edited(&plan, "schema = 1", "schema = 99"), "schema 99 is not known to this atomfix, which reads 1");
+    refused(&edited(&plan, "schema = 2", "schema = 99"), "schema 99 is not known to this atomfix, which reads 1 and 2");
     refused(&edited(&plan, "build = \"", "build = \"0"), "this plan was made for another build");
     refused(&edited(&plan, "id = 0", "id = 7"), "lock number 0 has the id lock7");
 }
@@ -103,7 +103,7 @@ fn what_is_missing_is_named() {
 #[test]
 fn a_line_without_accesses_is_told_with_what_it_calls() {
     for (line, words) in [("main.c:32", "stands there, but calls of append@main.c\n"), ("main.c:10", "stands there\n")] {
-        let said = Sandbox::new().shell(&format!("exec \"$ATOMFIX\" infer ./app --explain {line}"));
+        let said = Sandbox::new().shell(&format!("exec \"$ATOMFIX\" infer ./app --paper --explain {line}"));
         assert_eq!(said.code, 2, "{line}: {}{}", said.out, said.err);
         assert!(said.err.contains(words) && said.err.contains("help: "), "{line}: {}", said.err);
     }

@@ -12,7 +12,7 @@ fn the_hash_of_the_certificate_is_in_the_hardened_program() {
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let json = fs::read(sandbox.path("app.atomfix/certificate.json")).expect("a certificate");
     let hash = blake3::hash(&json).to_hex().to_string();
-    assert!(said.out.contains(&format!("certificate {hash} is in it")), "{}", said.out);
+    assert!(said.out.contains(&format!("certificate {hash}: ")), "{}", said.out);
     let told = sandbox.shell("exec \"$ATOMFIX\" doctor app.hard");
     assert!(told.out.contains(&format!("certificate {hash}")), "{}{}", told.out, told.err);
     let value: serde_json::Value = serde_json::from_slice(&json).expect("JSON");
@@ -31,8 +31,7 @@ fn lines(plan: &str, header: &str) -> Vec<usize> {
 
 /// Hardens by the plan with the text `from` of an operation replaced, which must be refused with the line of its entry and `words`.
 #[track_caller]
-fn names_the_line(from: &str, to: &str, header: &str, words: &str) {
-    let sandbox = Sandbox::new();
+fn names_the_line(sandbox: &Sandbox, from: &str, to: &str, header: &str, words: &str) {
     let plan = sandbox.plan();
     let at = plan[..plan.find(from).unwrap_or_else(|| panic!("no '{from}' in\n{plan}"))].matches('\n').count() + 1;
     let line = lines(&plan, header).into_iter().rfind(|line| *line <= at).expect("an entry");
@@ -45,18 +44,46 @@ fn names_the_line(from: &str, to: &str, header: &str, words: &str) {
 
 #[test]
 fn contradicting_edits_are_named_with_their_line() {
-    names_the_line("acquire X l0", "release l0", "[[lock.operation]]", "is not covered at 'before n");
-    names_the_line("do = \"release l0\"", "do = \"degrade l0\"", "[[lock.operation]]", "still held at the way out");
-    names_the_line("at = \"edge n", "at = \"edge n99", "[[lock.operation]]", "there is no edge");
-    names_the_line("head = ", "head = 99", "[[lock.pair]]", "names a node that does not exist");
-    names_the_line("variable = \"", "variable = \"no_", "[[lock]]", "it is unknown what it protects");
+    let sandbox = Sandbox::new();
+    for rules in ["", "--paper"] {
+        sandbox.succeed(&format!("infer ./app {rules}"));
+        names_the_line(&sandbox, "acquire X l0", "release l0", "[[lock.operation]]", "is not covered at 'before n");
+        names_the_line(&sandbox, "do = \"release l0\"", "do = \"degrade l0\"", "[[lock.operation]]", "still held at the way out");
+        names_the_line(&sandbox, "at = \"edge n", "at = \"edge n99", "[[lock.operation]]", "there is no edge");
+        names_the_line(&sandbox, "head = ", "head = 99", "[[lock.pair]]", "names a node that does not exist");
+    }
+    // Only the paper's plans name what they protect by its variable.
+    names_the_line(&sandbox, "variable = \"", "variable = \"no_", "[[lock]]", "it is unknown what it protects");
+}
+
+#[test]
+fn a_missing_release_is_named_with_the_line_of_its_lock() {
+    let sandbox = Sandbox::new();
+    let plan = sandbox.plan();
+    let release = &plan[plan.rfind("[[lock.operation]]").expect("an operation")..];
+    names_the_line(&sandbox, release, "", "[[lock]]", "still held at the way out");
+}
+
+#[test]
+fn a_guarded_pair_cannot_be_called_certified() {
+    let sandbox = Sandbox::new();
+    // A read lock that is upgraded can deadlock.
+    let plan = sandbox.plan();
+    let acquire = plan.split("[[lock.operation]]").find(|entry| entry.contains("acquire X l0")).expect("an acquisition");
+    let upgrade = acquire.replace("before n1", "before n2").replace("X l0", "X l1");
+    let guarded = plan.replace("release l0", "release l1").replace("acquire X", "acquire R").replace("\"certified\"", "\"guarded\"")
+        + "[[lock.operation]]"
+        + &upgrade;
+    fs::write(sandbox.path("app.atomfix/plan.toml"), guarded).expect("a file");
+    sandbox.succeed("harden ./app -o app.hard --plan app.atomfix/plan.toml");
+    names_the_line(&sandbox, "\"guarded\"", "\"certified\"", "[[lock.pair]]", "its tier must be \"guarded\"");
 }
 
 #[test]
 fn optimizations_can_be_turned_off_by_name_and_what_each_saved_is_told() {
     let sandbox = Sandbox::new();
-    let said =
-        sandbox.shell("exec \"$ATOMFIX\" infer ./app --stats --no-opt releases --no-opt acquisitions --no-opt loops --no-opt sequences");
+    let said = sandbox
+        .shell("exec \"$ATOMFIX\" infer ./app --paper --stats --no-opt releases --no-opt acquisitions --no-opt loops --no-opt sequences");
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let certificate = fs::read_to_string(sandbox.path("app.atomfix/certificate.txt")).expect("a certificate");
     for name in ["releases", "acquisitions", "loops", "sequences"] {

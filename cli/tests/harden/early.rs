@@ -35,9 +35,10 @@ int main(int argc, char **argv) {
 fn code_before_the_first_thread_takes_no_lock() {
     let sandbox = Sandbox::new();
     fs::write(sandbox.path("early.c"), PROGRAM).expect("a writable folder");
-    let build = "\"$ATOMFIX\" cc -g early.c -o early -pthread && \"$ATOMFIX\" profile ./early --runs 5 --seed 1";
-    let said = sandbox
-        .shell(&format!("{build} && \"$ATOMFIX\" infer ./early --stats && \"$ATOMFIX\" harden ./early -o early.hard && ./early.hard"));
+    let build = "\"$ATOMFIX\" cc -g early.c -o early -pthread && \"$ATOMFIX\" profile ./early --paper --runs 5 --seed 1";
+    let said = sandbox.shell(&format!(
+        "{build} && \"$ATOMFIX\" infer ./early --paper --stats && \"$ATOMFIX\" harden ./early --paper -o early.hard && ./early.hard"
+    ));
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let row = said.out.lines().find(|line| line.starts_with("accesses of locked variables before any thread is started"));
     let early = row.and_then(|line| line.split_whitespace().last());

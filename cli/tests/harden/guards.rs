@@ -75,11 +75,11 @@ fn orders(source: &str, options: &str) -> String {
     let folder = tempfile::tempdir().expect("a temporary folder");
     fs::write(folder.path().join("main.cpp"), source).expect("a writable folder");
     let compile = format!("cc -x c++ -std=c++17 -g {options} main.cpp -o app -pthread -lstdc++");
-    for arguments in [&compile, "profile ./app --runs 1 --seed 1"] {
+    for arguments in [&compile, "profile ./app --paper --runs 1 --seed 1"] {
         let told = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));
         assert_eq!(told.code, 0, "{arguments}: {}{}", told.out, told.err);
     }
-    let told = run(folder.path(), "exec \"$ATOMFIX\" infer ./app");
+    let told = run(folder.path(), "exec \"$ATOMFIX\" infer ./app --paper");
     assert_eq!(told.code, 0, "{}{}", told.out, told.err);
     told.out + &told.err
 }
@@ -132,7 +132,7 @@ fn locks_that_are_taken_at_once_are_held_until_their_guards_end() {
         let said = orders(AT_ONCE, options);
         let expected = "5 of its own locks in more than one order, as far as their classes tell: adopted, b, c, later, *";
         assert!(said.contains(expected) && !said.contains("unheld"), "{options}: {said}");
-        assert!(said.contains("no cycle of waits has part in these locks"), "{options}: {said}");
+        assert!(said.contains(" certified, 0 guarded") && !said.contains("the checker rejects"), "{options}: {said}");
     }
 }
 
@@ -141,7 +141,9 @@ fn check(options: &str) {
     fs::write(folder.path().join("main.cpp"), SOURCE).expect("a writable folder");
     let compile = format!("cc -x c++ -std=c++17 -g {options} main.cpp -o app -pthread -lstdc++");
     let mut said = String::new();
-    for arguments in [&compile, "profile ./app --runs 2 --seed 1", "infer ./app", "infer ./app --explain main.cpp:9"] {
+    for arguments in
+        [&compile, "profile ./app --paper --runs 2 --seed 1", "infer ./app --paper", "infer ./app --paper --explain main.cpp:9"]
+    {
         let told = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));
         assert_eq!(told.code, 0, "{arguments}: {}{}", told.out, told.err);
         said = said + &told.out + &told.err;

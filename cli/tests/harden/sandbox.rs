@@ -21,8 +21,7 @@ fn project() -> &'static TempDir {
         let kernel = Path::new(env!("CARGO_MANIFEST_DIR")).join("../benchmarks/programs/lost_update/main.c");
         fs::copy(kernel, folder.path().join("main.c")).expect("a kernel of the benchmarks");
         for arguments in ["cc -g main.c -o app -pthread", "profile ./app --runs 10 --seed 1", "infer ./app"] {
-            let said = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));
-            assert_eq!(said.code, 0, "{arguments}: {}{}", said.out, said.err);
+            succeed(folder.path(), arguments);
         }
         folder
     })
@@ -35,6 +34,14 @@ pub(crate) fn run(folder: &Path, script: &str) -> Said {
     let Output { status, stdout, stderr } = command.current_dir(folder).stdin(Stdio::null()).output().expect("timeout is installed");
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("UTF-8");
     Said { code: status.code().unwrap_or(-1), out: text(stdout), err: text(stderr) }
+}
+
+/// Runs `atomfix` in a folder, and fails the test unless it succeeds. Returns its standard output.
+#[track_caller]
+pub(crate) fn succeed(folder: &Path, arguments: &str) -> String {
+    let said = run(folder, &format!("exec \"$ATOMFIX\" {arguments}"));
+    assert_eq!(said.code, 0, "{arguments}: {}{}", said.out, said.err);
+    said.out
 }
 
 /// What a command said.
@@ -76,6 +83,12 @@ impl Sandbox {
     /// Runs a shell script in it, in which `$ATOMFIX` is our program.
     pub(crate) fn shell(&self, script: &str) -> Said {
         run(self.folder.path(), script)
+    }
+
+    /// Runs `atomfix` in it, which must succeed. Returns its standard output.
+    #[track_caller]
+    pub(crate) fn succeed(&self, arguments: &str) -> String {
+        succeed(self.folder.path(), arguments)
     }
 
     /// Fails the test unless program, profile and plan are what they were, and nothing else was left in the folders beside `expected`.

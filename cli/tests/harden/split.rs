@@ -1,4 +1,4 @@
-//! A region of which only some ways wait: the pair is kept on the others, and no lock is held over the wait.
+//! With `--paper`, a region of which only some ways wait: the pair is kept on the others, and no lock is held over the wait.
 
 use std::fs;
 
@@ -40,7 +40,7 @@ int main(int argc, char **argv) {
 fn hardened(file: &str, source: &str, compile: &str) -> (TempDir, String) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     fs::write(folder.path().join(file), source).expect("a writable folder");
-    for arguments in [compile, "profile ./app --runs 10 --seed 1", "harden ./app -o app.hard"] {
+    for arguments in [compile, "profile ./app --paper --runs 10 --seed 1", "harden ./app --paper -o app.hard"] {
         let said = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));
         assert_eq!(said.code, 0, "{arguments}: {}{}", said.out, said.err);
     }

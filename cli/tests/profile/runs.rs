@@ -84,7 +84,7 @@ int main(void) {
     let line = |text| 1 + SOURCE.lines().position(|line| line.contains(text)).expect("such a line");
     let lost =
         format!("\n  rare.c:{} (main) just before rare.c:{} (work) in another thread\n", line("count = value"), line("count = seen"));
-    assert!(said.out.contains("\nnote: threads were held back in ") && said.out.contains(&lost), "{}", said.out);
+    assert!(said.out.contains("\nnote: --directed forced new interleavings in ") && said.out.contains(&lost), "{}", said.out);
 }
 
 #[test]
@@ -113,8 +113,7 @@ fn nothing_is_learnt_from_a_process_that_uses_freed_memory() {
     let sandbox = Sandbox::new();
     let line = 1 + crate::sandbox::SOURCE.lines().position(|line| line.contains("too late")).expect("such a line");
     let place = format!("app.c:{line} (stale)");
-    let note =
-        |count| format!("note: memory was used that another thread had freed, at {place} in {count}: nothing was learnt from there\n");
+    let note = |count| format!("note: use after free at {place} in {count}, counted as failed\n");
     let said = sandbox.atomfix(&["profile", "./app", "--runs", "2", "--seed", "1", "--", "stale"]);
     assert!(said.out.contains(&note("2 processes")), "{}", said.out);
     said.refused("0 runs passed, 2 failed (2 use after free)");
@@ -153,6 +152,12 @@ fn the_status_of_a_main_that_returns_nothing_is_not_looked_at() {
     sandbox.write("old.c", "int x;\nint seven(void) { return 7; }\nvoid main(void) { x = 1; seven(); }\n");
     sandbox.atomfix(&["cc", "-g", "-w", "old.c", "-o", "old"]).good();
     let said = sandbox.atomfix(&["profile", "./old", "--runs", "2", "--seed", "1"]).good();
-    let expected = "seed 1: 2 runs passed, 0 failed\nnote: main returns nothing, so exit statuses say nothing and were not looked at\n";
+    let expected = "seed 1: 2 runs passed, 0 failed\nnote: main returns void, so exit statuses were ignored\n";
     assert!(said.out.starts_with(expected), "{}", said.out);
+}
+
+#[test]
+fn a_deadlocked_run_ends_before_its_time_limit() {
+    let said = Sandbox::new().atomfix(&["profile", "./app", "--runs", "1", "--timeout", "3600", "--", "deadlock"]);
+    said.refused("0 runs passed, 1 failed (1 deadlocked)");
 }

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::OnceLock;
 
+use model::observation::{OBSERVATIONS, Observations};
 use model::profile::Profile;
-use model::wire::{PROFILE, unframe};
+use model::wire::unframe;
 use tempfile::TempDir;
 
 /// Seconds after which a command counts as hung.
@@ -49,6 +50,8 @@ int main(int argc, char **argv) {
   if (!strcmp(what, "fail")) { fprintf(stderr, "no good\n"); return 3; }
   if (!strcmp(what, "abort")) abort();
   if (!strcmp(what, "hang")) for (;;) pause();
+  if (!strcmp(what, "deadlock")) { pthread_mutex_lock(&lock); both(); }
+  if (!strcmp(what, "copy")) { FILE *log = fopen("log", "a"); for (int c; (c = getchar()) != EOF;) fputc(c, log); }
   if (!strcmp(what, "fork")) { if (fork() == 0) { both(); _exit(0); } wait(NULL); }
   if (!strcmp(what, "stale")) stale();
   if (!strcmp(what, "stale-child")) { if (fork() == 0) { stale(); _exit(0); } wait(NULL); }
@@ -161,7 +164,7 @@ impl Sandbox {
         finish(command.current_dir(self.folder.path()).stdin(Stdio::null()))
     }
 
-    /// The profile that was stored.
+    /// The passing runs of the profile that was stored.
     pub(crate) fn profile(&self) -> Profile {
         self.profile_of("app")
     }
@@ -169,7 +172,7 @@ impl Sandbox {
     /// That of another program.
     pub(crate) fn profile_of(&self, program: &str) -> Profile {
         let bytes = self.read(&format!("{program}.atomfix/profile"));
-        postcard::from_bytes(unframe(PROFILE, &bytes).expect("framed")).expect("a profile")
+        postcard::from_bytes::<Observations>(unframe(OBSERVATIONS, &bytes).expect("framed")).expect("a profile").profile()
     }
 
     /// Whether a profile was stored.

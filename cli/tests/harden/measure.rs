@@ -1,0 +1,40 @@
+//! `harden --measure`: what is run and what is written. No test depends on the overhead that it finds.
+
+use std::fs;
+
+use crate::sandbox::Sandbox;
+
+const MEASURE: &str = "harden ./app -o app.hard --measure";
+
+#[test]
+fn a_workload_that_cannot_be_timed_changes_nothing() {
+    let sandbox = Sandbox::new();
+    sandbox.succeed("harden ./app -o app.hard");
+    fs::copy(sandbox.path("app"), sandbox.path("copy")).expect("a copy");
+    let outputs = || ["app.hard", "app.atomfix/certificate.json"].map(|name| fs::read(sandbox.path(name)).expect("an output"));
+    let before = outputs();
+    for (workload, words) in [
+        ("sh -c 'echo broken >&2; exit 3'", "failed on the original build (exit status 3); nothing was written\n  broken"),
+        ("sh -c 'sleep 0.06; cmp app copy'", "failed on the hardened build"),
+        ("true", "too short to time"),
+        ("./nothing", "./nothing: does not start"),
+    ] {
+        // With `--blocking` a stored plan would differ from the old one.
+        let said = sandbox.shell(&format!("exec \"$ATOMFIX\" {MEASURE} --blocking printf --swap -- {workload}"));
+        assert!(said.code == 2 && said.err.contains(words) && said.err.contains("help: "), "{workload}: {said:?}");
+        assert!(outputs() == before, "{workload}: an output has changed");
+        sandbox.check_untouched(&["app.hard", "copy", "swap.lock"]);
+    }
+}
+
+#[test]
+fn both_builds_run_in_turn_on_the_same_input() {
+    let sandbox = Sandbox::new();
+    fs::copy(sandbox.path("app"), sandbox.path("copy")).expect("a copy");
+    fs::write(sandbox.path("input"), "differs: ").expect("a file");
+    let out = sandbox.succeed(&format!("{MEASURE} --swap -- sh -c 'sleep 0.06; exec >> log; cat; cmp -s app copy; echo $?' < input"));
+    assert!(out.contains("measured overhead: "), "{out}");
+    let log = fs::read_to_string(sandbox.path("log")).expect("a log");
+    assert!(log.starts_with(&"differs: 0\ndiffers: 1\n".repeat(5)), "{log}");
+    assert!(sandbox.succeed("doctor app.hard").contains("certificate "));
+}

@@ -1,0 +1,61 @@
+//! Files that release 0.1.0 wrote for `golden/main.c`: a profile of format 6, a plan of schema 1 and its certificate. Never regenerate them.
+
+use std::fs;
+use std::path::Path;
+
+use model::observation::{OBSERVATIONS, Observations};
+use model::wire::{PROFILE, unframe};
+use tempfile::TempDir;
+
+use crate::sandbox::succeed;
+
+const OLD_PROFILE: &[u8] = include_bytes!("golden/profile-6");
+const OLD_PLAN: &str = include_str!("golden/plan-1.toml");
+const OLD_CERTIFICATE: &str = include_str!("golden/certificate-1.json");
+
+/// The program with its old profile.
+fn project() -> TempDir {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    fs::write(folder.path().join("main.c"), include_str!("golden/main.c")).expect("a file");
+    succeed(folder.path(), "cc -g main.c -o app -pthread");
+    fs::create_dir(folder.path().join("app.atomfix")).expect("a folder");
+    fs::write(folder.path().join("app.atomfix/profile"), OLD_PROFILE).expect("a file");
+    folder
+}
+
+/// An old text for the program in this folder: the identity of a build depends on its paths.
+fn for_build(folder: &Path, text: &str) -> String {
+    let plan: toml::Table = OLD_PLAN.parse().expect("TOML");
+    text.replace(plan["build"].as_str().expect("a build"), &capture::open(&folder.join("app")).expect("a program").build)
+}
+
+#[test]
+fn an_old_profile_gives_the_same_plan_and_is_kept_whole_when_extended() {
+    let project = project();
+    let folder = project.path();
+    succeed(folder, "infer ./app");
+    assert_eq!(fs::read_to_string(folder.join("app.atomfix/plan.toml")).expect("a plan"), for_build(folder, OLD_PLAN));
+
+    succeed(folder, "profile ./app --runs 6 --seed 1");
+    let bytes = fs::read(folder.join("app.atomfix/profile")).expect("a profile");
+    let extended: Observations = postcard::from_bytes(unframe(OBSERVATIONS, &bytes).expect("framed")).expect("a profile");
+    assert_eq!(extended.runs.len(), 6);
+    assert_eq!(postcard::to_stdvec(&extended.paper).expect("it encodes"), unframe(PROFILE, OLD_PROFILE).expect("framed"));
+    succeed(folder, "harden ./app -o hard");
+    succeed(folder, "check ./hard --require-complete");
+}
+
+#[test]
+fn an_old_plan_is_applied_and_its_certificate_keeps_every_field() {
+    let project = project();
+    let folder = project.path();
+    fs::write(folder.join("old.toml"), for_build(folder, OLD_PLAN)).expect("a file");
+    succeed(folder, "harden ./app -o hard --plan old.toml");
+    let [old, new] = [for_build(folder, OLD_CERTIFICATE), fs::read_to_string(folder.join("app.atomfix/certificate.json")).expect("a file")]
+        .map(|text| serde_json::from_str::<serde_json::Value>(&text).expect("JSON"));
+    assert_eq!(new["schema"], old["schema"]);
+    for (field, value) in old["results"][0].as_object().expect("a certificate") {
+        assert_eq!(&new["results"][0][field], value, "{field}");
+    }
+    succeed(folder, "check ./hard --require-complete");
+}

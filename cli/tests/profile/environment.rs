@@ -1,0 +1,59 @@
+//! What surrounds a profiled program: standard input and output, other commands, its allocator and its stacks.
+
+use crate::sandbox::{SOURCE, Sandbox};
+
+#[test]
+fn a_redirected_file_reaches_every_run() {
+    let sandbox = Sandbox::new();
+    sandbox.write("input", "ab");
+    sandbox.shell("\"$ATOMFIX\" profile ./app --runs 3 -- copy < input").good();
+    assert_eq!(sandbox.read("log"), b"ab".repeat(4), "three runs and the uninstrumented one");
+    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --runs 2 --swap -- ./app copy < input").good();
+    assert_eq!(sandbox.read("log"), b"ab".repeat(2));
+}
+
+#[test]
+fn an_open_pipe_is_not_waited_for_and_data_in_it_is_reported() {
+    let sandbox = Sandbox::new();
+    let profile = "\"$ATOMFIX\" profile ./app --runs 1 -- copy <&3";
+    assert_eq!(sandbox.shell(&format!("mkfifo pipe; exec 3<> pipe; {profile}")).good().err, "");
+    let said = sandbox.shell(&format!("exec 3<> pipe; echo data >&3; {profile}")).good();
+    assert!(said.err.contains("standard input is a pipe"), "{}", said.err);
+}
+
+#[test]
+fn concurrent_commands_lose_no_run() {
+    let sandbox = Sandbox::new();
+    let said = sandbox.shell("for n in 1 2 3 4; do \"$ATOMFIX\" profile ./app --runs 2 & done; wait").good();
+    assert_eq!((sandbox.profile().runs.len(), said.err.as_str()), (8, ""));
+    sandbox.check_original();
+}
+
+#[test]
+fn a_closed_output_loses_no_run() {
+    let sandbox = Sandbox::new();
+    let said = sandbox.shell("for reader in 'head -1' true; do \"$ATOMFIX\" profile ./app --runs 2 | $reader; done").good();
+    assert_eq!((sandbox.profile().runs.len(), said.err.as_str()), (4, ""));
+    sandbox.check_original();
+}
+
+#[test]
+fn a_program_keeps_its_allocator() {
+    let sandbox = Sandbox::new();
+    let mixed = SOURCE.replace("  both();\n", "  both(); free(mallocx(8, 0)); dallocx(realloc(calloc(1, 8), 99), 0);\n");
+    sandbox.write("other.c", format!("#include <jemalloc/jemalloc.h>\n{mixed}"));
+    sandbox.atomfix(&["cc", "other.c", "-o", "other", "-pthread", "-ljemalloc"]).good();
+    sandbox.atomfix(&["profile", "./other", "--runs", "2", "--", "fork"]).good();
+    assert_eq!(sandbox.profile_of("other").runs.len(), 4);
+    sandbox.atomfix(&["profile", "./other", "--runs", "1", "--", "stale"]).refused("1 use after free");
+}
+
+#[test]
+fn threads_with_the_smallest_stack_are_recorded() {
+    let sandbox = Sandbox::new();
+    let small = "pthread_attr_t a; pthread_attr_init(&a); if (pthread_attr_setstacksize(&a, 16384)) abort(); pthread_create(&t, &a,";
+    sandbox.write("small.c", SOURCE.replace("pthread_create(&t, NULL,", small));
+    sandbox.atomfix(&["cc", "small.c", "-o", "small", "-pthread"]).good();
+    let said = sandbox.atomfix(&["profile", "./small", "--runs", "2"]).good();
+    assert!(said.out.contains("2 runs passed") && said.out.contains("2 conflicting accesses"), "{}", said.out);
+}

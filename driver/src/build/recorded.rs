@@ -24,6 +24,8 @@ pub(crate) enum Made {
 /// Builds it, unless that was done before.
 pub(crate) fn recorded(project: &Project, capture: &Capture, hooks: Hooks) -> Result<(PathBuf, Made), Failure> {
     let path = project.subfolder("build")?.join(format!("record-{:016x}", fnv1a(format!("{} {hooks:?}", made_from(capture)).as_bytes())));
+    // Another command may be building it, and a file that is still open for writing cannot be executed.
+    let _locked = project.lock()?;
     if path.is_file() {
         return Ok((path, Made::Before));
     }

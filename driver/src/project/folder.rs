@@ -159,11 +159,14 @@ impl Project {
         Ok(profile)
     }
 
+    /// Keeps other commands waiting here until the result is dropped.
+    pub(crate) fn lock(&self) -> Result<fs::File, Failure> {
+        fs::File::open(&self.folder).and_then(|folder| folder.lock().map(|()| folder)).map_err(|error| cannot_write(&self.folder, &error))
+    }
+
     /// Adds runs to the profile file, under a lock, since other commands may do the same. Returns how many passing processes it has.
     pub(crate) fn add_to_profile(&self, mut all: Observations) -> Result<usize, Failure> {
-        let _locked = fs::File::open(&self.folder)
-            .and_then(|folder| folder.lock().map(|()| folder))
-            .map_err(|error| cannot_write(&self.folder, &error))?;
+        let _locked = self.lock()?;
         if self.profile_path().exists() {
             all.merge(self.observations()?);
         }

@@ -78,6 +78,8 @@ pub(crate) fn instrument_nodes<'m>(
     let name = body.function.name();
     let in_library = hooks == Hooks::RecordInline && is_standard_library(&name);
     let marks = if in_library && !is_self_synchronized(&name) { by_operation::KIND_IN_LIBRARY } else { 0 };
+    // Library code has no activation, even where injected locks give it a frame.
+    let frame = frame.filter(|_| !in_library);
     let context = Context { marks, hooks, bare, frame, builder, declared };
     if hooks == Hooks::RecordInline && !in_library {
         context.count_blocks(body);

@@ -25,6 +25,7 @@ mod command;
 mod coverage;
 mod members;
 mod open;
+mod own_functions;
 mod record;
 mod relink;
 mod version_script;

@@ -24,7 +24,7 @@ use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::open::{Capture, Part, Piece, Unit};
 use super::record::{Giver, HARDENED_SECTION, Hardened, LINK_SECTION, OBJECTS_SECTION};
 use super::toolchain::{self, Tool};
-use super::{CaptureError, command, link_arguments, members, section, version_script};
+use super::{CaptureError, command, link_arguments, members, own_functions, section, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -53,7 +53,8 @@ pub fn relink(capture: &Capture, relink: &Relink) -> Result<(), CaptureError> {
     let extra = compile_extras(relink, &clang, temporary.path())?;
     let replaced = replacements(capture, &objects, temporary.path())?;
     let program = temporary.path().join("program");
-    let runtime = runtime(&relink.archives, temporary.path())?;
+    let own = if relink.hardened.is_some() { version_script::own_symbols(capture) } else { BTreeSet::new() };
+    let runtime = runtime(&relink.archives, &own, temporary.path())?;
     let mut line = arguments(capture, replaced, &added(relink, &extra, &runtime));
     let versioned = version_script::open_up(&mut line, capture, &runtime.interposed(), temporary.path())?;
     let mut linker = Command::new(&capture.record.linker);
@@ -200,17 +201,18 @@ impl Runtime {
     }
 }
 
-/// The objects of the archives, as files.
-fn runtime(archives: &[PathBuf], folder: &Path) -> Result<Runtime, CaptureError> {
+/// The objects of the archives, as files, without the weak definitions that would replace the program's `own`.
+fn runtime(archives: &[PathBuf], own: &BTreeSet<String>, folder: &Path) -> Result<Runtime, CaptureError> {
     let mut runtime = Runtime::default();
     for path in archives {
         let damaged = |why: String| CaptureError::DamagedInput { origin: path.display().to_string(), why };
         let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })?;
         for member in members::read(path, &content).map_err(damaged)? {
-            let object = object::File::parse(&*member.content).map_err(|error| damaged(error.to_string()))?;
+            let content = own_functions::yield_to(&member.content, own).map_err(|error| damaged(error.to_string()))?;
+            let object = object::File::parse(&*content).map_err(|error| damaged(error.to_string()))?;
             runtime.doors.extend(version_script::defined(&object));
             let object = fresh(folder, &format!("runtime{}", runtime.objects.len()), &member.name)?;
-            store(&object, &member.content)?;
+            store(&object, &content)?;
             runtime.objects.push(object);
         }
     }

@@ -76,7 +76,7 @@ fn versions(content: &[u8], symbols: &BTreeSet<String>) -> Vec<u64> {
 }
 
 /// What the user's own objects define for each other.
-fn own_symbols(capture: &Capture) -> BTreeSet<String> {
+pub(super) fn own_symbols(capture: &Capture) -> BTreeSet<String> {
     // Members of archives may be anything; what is no object defines nothing.
     capture.pieces().filter_map(|piece| object::File::parse(&*piece.content).ok()).flat_map(|object| defined(&object)).collect()
 }

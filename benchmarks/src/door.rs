@@ -10,7 +10,8 @@ use anyhow::{Context, Result};
 use capture::{Capture, Hardened, Relink, relink};
 use model::plan::Plan;
 use model::program::Program;
-use passes::{Transform, transform};
+use model::repair::Repair;
+use passes::{Rewrite, rewrite};
 
 /// A program that was built with `atomfix cc`, taken apart.
 #[derive(Debug)]
@@ -38,15 +39,20 @@ impl Door {
 
     /// The program with the plan's locks, at `out`; how many operations were injected.
     pub fn harden(&self, plan: &Plan, out: &Path) -> Result<u64> {
-        let what = Transform { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
-        let units = self.capture.units.iter().map(|unit| transform(&unit.bitcode, &what)).collect::<Result<Vec<_>, _>>()?;
+        self.repair(&plan.clone().into(), out)
+    }
+
+    /// The same for a plan with locks of any kind.
+    pub fn repair(&self, plan: &Repair, out: &Path) -> Result<u64> {
+        let what = Rewrite { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
+        let units = self.capture.units.iter().map(|unit| rewrite(&unit.bitcode, &what)).collect::<Result<Vec<_>, _>>()?;
         let operations = units.iter().map(|unit| unit.operations).sum();
         let plan_text = toml::to_string(plan).context("a plan has a TOML form")?;
         let hardened =
             Hardened { original: self.original.clone(), original_hash: self.capture.build.clone(), plan: plan_text, certificate: None };
         let request = Relink {
             bitcode: units.into_iter().map(|unit| (unit.operations > 0).then_some(unit.bitcode)).collect(),
-            extra_bitcode: vec![("the table of locks".to_owned(), passes::inject::lock_table(plan)?)],
+            extra_bitcode: vec![("the table of locks".to_owned(), passes::inject::lock_table(&plan.plan())?)],
             archives: vec![self.archive.clone()],
             link_args: Vec::new(),
             hardened: Some(hardened),

@@ -1,4 +1,4 @@
-//! What injected locks cost, beside others: a C program with the archive linked in, and `parking_lot` measured here.
+//! What injected locks cost, beside others: two C programs with the archive linked in, and `parking_lot` measured here.
 //!
 //! The ratios that we promise are checked where a machine can show them: alone, by processor time.
 
@@ -26,32 +26,40 @@ struct Promise {
     most: f64,
 }
 
-const PROMISES: [Promise; 3] = [
+const PROMISES: [Promise; 4] = [
+    Promise { what: "mutex, interposed: disjoint", against: "mutex, libc's own: disjoint", threads: 1, most: 1.2 },
     Promise { what: "ours X", against: "pthread mutex", threads: 1, most: 0.7 },
     Promise { what: "ours R", against: "pthread rwlock read", threads: 1, most: 0.5 },
     Promise { what: "ours read", against: "pthread rwlock read", threads: 2, most: 0.4 },
 ];
 
+/// Two threads that update disjoint objects reach at least this multiple of one thread's throughput.
+const SCALING: (&str, f64) = ("object X: disjoint", 1.8);
+
 /// Builds and runs everything.
 pub fn measure(work: &Path) -> Result<Costs> {
     let folder = work.join("locks");
     fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
-    let program = build(&folder)?;
-    let output = Command::new(&program).output().with_context(|| format!("cannot run {}", program.display()))?;
-    ensure!(output.status.success(), "{}: {}", program.display(), output.status);
-    let mut costs = parse(&String::from_utf8_lossy(&output.stdout));
+    let mut text = String::new();
+    for name in ["locks", "kinds"] {
+        let program = build(&folder, name)?;
+        let output = Command::new(&program).output().with_context(|| format!("cannot run {}", program.display()))?;
+        ensure!(output.status.success(), "{}: {}", program.display(), output.status);
+        text += &String::from_utf8_lossy(&output.stdout);
+    }
+    let mut costs = parse(&text);
     parking_lot(&mut costs);
     parking_lot_among_threads(&mut costs);
     Ok(costs)
 }
 
-fn build(folder: &Path) -> Result<PathBuf> {
+fn build(folder: &Path, name: &str) -> Result<PathBuf> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let archive = archive::lock(folder)?;
-    let program = folder.join("locks");
+    let program = folder.join(name);
     let mut clang = Command::new("clang-22");
-    clang.args(["-O2", "-pthread", "-o"]).arg(&program).arg(here.join("locks/locks.c")).arg(archive);
-    ensure!(clang.status().context("cannot start clang-22")?.success(), "locks.c does not compile");
+    clang.args(["-O2", "-pthread", "-o"]).arg(&program).arg(here.join(format!("locks/{name}.c"))).arg(archive);
+    ensure!(clang.status().context("cannot start clang-22")?.success(), "{name}.c does not compile");
     Ok(program)
 }
 
@@ -180,7 +188,12 @@ impl Costs {
             let Promise { what, against, threads, most } = promise;
             (ratio > *most).then(|| format!("{what}, {threads} threads: {ratio:.2} times {against}, promised {most}"))
         };
-        PROMISES.iter().filter_map(broken).collect()
+        let (what, least) = SCALING;
+        let speedup = self.of(what, 1).zip(self.of(what, 2)).map(|(one, two)| one / two).filter(|&speedup| speedup < least);
+        let slow = speedup.map(|speedup| format!("{what}: 2 threads reach {speedup:.2} times the throughput of one, promised {least}"));
+        let unmeasured = self.0.iter().filter(|(_, cost)| cost.is_nan());
+        let unmeasured = unmeasured.map(|((what, threads), _)| format!("{what}, {threads} threads: not measured; run on an idle machine"));
+        PROMISES.iter().filter_map(broken).chain(slow).chain(unmeasured).collect()
     }
 }
 
@@ -194,5 +207,8 @@ mod tests {
         assert_eq!(kept.problems(), Vec::<String>::new());
         let broken = parse("ours X\t1\t6.0\npthread mutex\t1\t6.0\n");
         assert_eq!(broken.problems(), ["ours X, 1 threads: 1.00 times pthread mutex, promised 0.7"]);
+        for (two, problems) in [("4.1", 0), ("5", 1), ("nan", 1)] {
+            assert_eq!(parse(&format!("object X: disjoint\t1\t8\nobject X: disjoint\t2\t{two}\n")).problems().len(), problems);
+        }
     }
 }

@@ -98,9 +98,9 @@ pub fn examine(subject: &Subject<'_>, archive: &Path, folder: &Path, extent: &Ex
             break;
         }
         let seed = own.wrapping_add(extent.seed.wrapping_mul(1 << 32)).wrapping_add(number);
-        let plan = random::plan(&variables, door.build(), Random(seed));
+        let plan = random::repair(&variables, door.build(), Random(seed));
         let program = folder.join(format!("{}-{seed:016x}", subject.name));
-        match door.harden(&plan, &program) {
+        match door.repair(&plan, &program) {
             Ok(operations) => tally.operations += operations,
             Err(error) if is_unplaceable(&error) => {
                 tally.unplaceable += 1;

@@ -1,4 +1,4 @@
-//! Plans at random: variables, places and modes, no order of locks, exits that release nothing. What they have in common with real
+//! Plans at random: variables, places, modes and kinds of locks, no order of locks, exits that release nothing. What they have in common with real
 //! plans is only that they can be injected.
 
 use std::collections::BTreeMap;
@@ -8,6 +8,7 @@ use model::ids::{Label, LockId, NodeId};
 use model::pair::Mode;
 use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
 use model::program::{Function, NodeKind, Program};
+use model::repair::{Key, LockedAccess, REPAIR_SCHEMA, Repair};
 
 /// A generator of numbers (splitmix64; Steele, Lea and Flood 2014): the same seed gives the same plan everywhere.
 #[derive(Clone, Copy, Debug)]
@@ -68,6 +69,23 @@ pub fn plan(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan 
         plan.locks.push(Lock { id, enabled: true, variable: (*variable).clone(), cost: 0, pairs: Vec::new(), operations });
     }
     plan
+}
+
+/// The seed's plan with a random kind for each lock. A keyed lock lists all plain accesses of its variable, in a scope or not.
+#[must_use]
+pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Repair {
+    const KINDS: [(Key, bool); 4] = [(Key::Type, false), (Key::Type, true), (Key::Object, false), (Key::Mutex, false)];
+    let mut repair = Repair { schema: REPAIR_SCHEMA, ..plan(variables, build, random).into() };
+    let mut kinds = Random(random.next());
+    for lock in &mut repair.locks {
+        (lock.by, lock.resumes) = KINDS[kinds.below(KINDS.len())];
+        let listed = |&(function, node): &(&Function, NodeId)| match &function.node(node).kind {
+            NodeKind::Access(access) if lock.by != Key::Type => Some(LockedAccess { function: function.key, node, rw: access.rw }),
+            _ => None,
+        };
+        lock.accesses = variables.0[&lock.variable].iter().filter_map(listed).collect();
+    }
+    repair
 }
 
 /// Acquires before the access or, now and then, anywhere in its function; releases behind some node, or where the function returns,

@@ -1,5 +1,5 @@
 //! Why a hold of an injected lock ended before its region, or never began: the same words in production (`stats=1`), in exploration
-//! (`check`) and in `docs/locks.md`.
+//! (`check`) and in `docs/internals/locks.md`.
 
 /// A cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,7 @@
 //! Linked into the program under test: the lock archive. Fast locks that can be taken away from a holder that cannot go on.
 //!
 //! `hooks` are the doors for hardened code, `interpose` those for calls that block or leave; both act on `protocol`, which is
-//! the locks as data, with `block` (spin, park, inspect) and `revoke` beside it. `docs/locks.md` states the semantics.
+//! the locks as data, with `block` (spin, park, inspect) and `revoke` beside it. `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocation, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
 #![no_std]

@@ -1,4 +1,4 @@
-//! The model of injected locks, as `docs/locks.md` defines them.
+//! The model of injected locks, as `docs/internals/locks.md` defines them.
 //!
 //! In reading order: who holds what (`holds`), locks that are keyed by object or by mutex (`scopes`), and when a hold ends before its
 //! region does (`revoke`).

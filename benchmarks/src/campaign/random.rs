@@ -15,9 +15,13 @@ use model::repair::{Key, LockedAccess, REPAIR_SCHEMA, Repair};
 pub struct Random(pub u64);
 
 impl Random {
+    fn next(&mut self) -> u64 {
+        split_mix(&mut self.0)
+    }
+
     /// A number below `bound`; 0 for a bound of 0.
     fn below(&mut self, bound: usize) -> usize {
-        usize::try_from(split_mix(&mut self.0) % (bound.max(1) as u64)).unwrap_or(0)
+        usize::try_from(self.next() % (bound.max(1) as u64)).unwrap_or(0)
     }
 
     fn of<'a, T>(&mut self, choices: &'a [T]) -> Option<&'a T> {

@@ -1,5 +1,5 @@
 /* Logs in while the file with the users is loaded again. Both files have the same users, in another order: a valid login must
-   be accepted. */
+   be accepted. As in the server, the login has a thread of its own, so no lock around `main` can stand in for a repair. */
 #include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -16,14 +16,19 @@ static void *reload(void *unused) {
   return unused;
 }
 
+static void *log_in(void *unused) {
+  assert(authfile_check("bob", "bread"));
+  return unused;
+}
+
 int main(void) {
   save("users.old", "alice:apple\nbob:bread\n");
   save("users.new", "bob:bread\nalice:apple\n");
   assert(authfile_load("users.old") == AUTHFILE_OK);
-  pthread_t thread;
-  pthread_create(&thread, NULL, reload, NULL);
-  int accepted = authfile_check("bob", "bread");
-  pthread_join(thread, NULL);
-  assert(accepted);
+  pthread_t reloader, worker;
+  pthread_create(&reloader, NULL, reload, NULL);
+  pthread_create(&worker, NULL, log_in, NULL);
+  pthread_join(reloader, NULL);
+  pthread_join(worker, NULL);
   return 0;
 }

@@ -1,10 +1,13 @@
 # `make demo` shows what atomfix does; `make test` runs every check. Both install what they need (as root; otherwise they
-# print the command). `make bench` and `make bench-real` reproduce the numbers that we publish.
+# print the command). The `bench` targets reproduce the numbers that we publish.
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 VERIFY = $${CARGO_TARGET_DIR:-target}/verify
 
-.PHONY: all setup build demo test test-lock-memory bench bench-real bench-sct install
+# The bug patterns that `make test` scores; the kernels of published bugs are cargo tests.
+PATTERNS = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
+
+.PHONY: all setup build demo test test-lock-memory bench bench-real bench-repair bench-soak bench-sct install
 all: build
 
 setup:
@@ -22,7 +25,7 @@ test: setup
 	cargo test --profile verify --workspace
 	cargo test --release -p atomfix-rt-lock --features loom --test protocol
 	cargo build --profile verify -p atomfix -p atomfix-benchmarks
-	"$(VERIFY)/atomfix-bench" kernels --short
+	"$(VERIFY)/atomfix-bench" kernels --short --seeds 3 $(PATTERNS)
 	"$(VERIFY)/atomfix-bench" campaign --short
 	"$(VERIFY)/atomfix-bench" random-programs --count 100 --compiled 3
 	"$(VERIFY)/atomfix-bench" real --short --rounds 1
@@ -38,7 +41,18 @@ bench: build
 	"$(RELEASE)/atomfix-bench" check-speed
 	"$(RELEASE)/atomfix-bench" scale
 
+# What hardening costs, in one table. PROGRAMS="leveldb zstd" selects programs.
 bench-real: build
+	"$(RELEASE)/atomfix-bench" cost $(PROGRAMS)
+
+# Published and injected bugs in real programs.
+bench-repair: build
+	"$(RELEASE)/atomfix-bench" memcached-reload
+	"$(RELEASE)/atomfix-bench" debian-bugs
+	"$(RELEASE)/atomfix-bench" mutants
+
+# Hardened programs under their own test suites and long loads, and inference on SQLite.
+bench-soak: build
 	"$(RELEASE)/atomfix-bench" real
 	"$(RELEASE)/atomfix-bench" sqlite
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Shows what atomfix does: one kernel through the four commands, then pbzip2 through profile and harden.
+# Shows what atomfix does: one kernel through the four commands, pbzip2 through profile and harden, and a bug of memcached.
 # Called by `make demo`, which installs what is needed and builds; needs atomfix and atomfix-bench in the folder $1.
 set -euo pipefail
 
@@ -70,5 +70,9 @@ say "Compressing 50 MB with 2 threads (medians of five runs):"
 ./pbzip2.hard -p2 -k -c data.txt | ./pbzip2 -d -c | cmp - data.txt
 say "  original  $(seconds ./pbzip2 -p2 -k -c data.txt)"
 say "  hardened  $(seconds ./pbzip2.hard -p2 -k -c data.txt), output identical when expanded again"
+
+title "6. A real bug: memcached 1.6.18 can accept a wrong password while it reloads its users"
+say "The unmodified server is built, profiled under a passing test and hardened; then both builds get the same stress."
+run atomfix-bench memcached-reload --runs 10 --reloads 30
 
 title "Next: README.md, docs/guide.md"

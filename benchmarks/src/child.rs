@@ -95,6 +95,14 @@ impl Child {
         self
     }
 
+    /// Runs an `atomfix check` command on a program with these arguments, and reads the report that it writes to `json`.
+    pub fn explore(self, json: &Path, arguments: &[String]) -> Result<Report> {
+        if json.exists() {
+            fs::remove_file(json).with_context(|| json.display().to_string())?;
+        }
+        self.arg("--json").arg(json).arg("--").args(arguments).run()?.report(json)
+    }
+
     /// Runs it to its end.
     pub fn run(mut self) -> Result<Finished> {
         let folder = tempfile::tempdir().context("cannot make a temporary folder")?;

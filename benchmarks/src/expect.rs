@@ -1,15 +1,17 @@
-//! The kernels in `programs/`, each with what is expected of it (`expect.toml`).
+//! The kernels in `programs/` and `patterns/`, each with what is expected of it (`expect.toml`).
 //!
 //! ```toml
 //! title = "two appenders read the same fill index"
 //! origin = "Apache httpd 25520, the index alone"
 //! verdict = "suppressed"            # or "not repairable", "benign"
+//! search = "exhaustive"             # or "sampled"
+//! flags = []                        # further compiler flags
 //!
 //! [arguments]
 //! profile = []                      # what passing runs are profiled with
 //! check = []                        # what schedules are explored with
 //!
-//! [failure]                         # of the original; absent for a benign race
+//! [failure]                         # of the original; if absent, any failure counts
 //! kind = "assert"                   # as in a report
 //! marker = "fails here"             # a comment in the line where it fails, where a failure has a line
 //! ```
@@ -35,24 +37,44 @@ pub enum Verdict {
     Benign,
 }
 
+/// How a kernel's schedules are explored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Search {
+    /// All of them, depth first.
+    #[default]
+    Exhaustive,
+    /// By the default strategy, up to a bound.
+    Sampled,
+}
+
 /// One `expect.toml`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Expectation {
     /// What goes wrong, in a few words.
+    #[serde(default)]
     pub title: String,
     /// Where the bug was found.
+    #[serde(default)]
     pub origin: String,
     /// What hardening does for it.
     pub verdict: Verdict,
     /// What it is run with.
+    #[serde(default)]
     pub arguments: Arguments,
+    /// How it is explored.
+    #[serde(default)]
+    pub search: Search,
+    /// Further compiler flags.
+    #[serde(default)]
+    pub flags: Vec<String>,
     /// How the original fails.
     pub failure: Option<ExpectedFailure>,
 }
 
 /// The arguments of a kernel.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Arguments {
     /// When it is profiled.
@@ -90,10 +112,27 @@ pub fn programs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("programs")
 }
 
-/// Every kernel, by name.
+/// Every kernel of a published bug, by name.
 pub fn kernels() -> Result<Vec<Kernel>> {
-    let folder = programs();
-    let entries = fs::read_dir(&folder).with_context(|| folder.display().to_string())?;
+    all_in(&programs())
+}
+
+/// Every kernel of a bug pattern, by name.
+pub fn patterns() -> Result<Vec<Kernel>> {
+    all_in(&programs().with_file_name("patterns"))
+}
+
+/// The kernels of both sets that have these names; all if there is no name.
+pub fn named(names: &[String]) -> Result<Vec<Kernel>> {
+    let all = [kernels()?, patterns()?].concat();
+    if let Some(unknown) = names.iter().find(|name| all.iter().all(|kernel| kernel.name != **name)) {
+        bail!("there is no kernel '{unknown}'");
+    }
+    Ok(all.into_iter().filter(|kernel| names.is_empty() || names.contains(&kernel.name)).collect())
+}
+
+fn all_in(folder: &Path) -> Result<Vec<Kernel>> {
+    let entries = fs::read_dir(folder).with_context(|| folder.display().to_string())?;
     let mut folders: Vec<PathBuf> = entries.collect::<Result<Vec<_>, _>>()?.iter().map(fs::DirEntry::path).collect();
     folders.sort();
     folders.iter().filter(|path| path.is_dir()).map(|path| kernel(path)).collect()
@@ -108,7 +147,7 @@ pub fn kernel(folder: &Path) -> Result<Kernel> {
     let Some(source) = ["main.c", "main.cpp"].map(|file| folder.join(file)).into_iter().find(|path| path.exists()) else {
         bail!("{}: no main.c or main.cpp", folder.display());
     };
-    if (expectation.verdict == Verdict::Benign) != expectation.failure.is_none() {
+    if expectation.search == Search::Exhaustive && (expectation.verdict == Verdict::Benign) != expectation.failure.is_none() {
         bail!("{}: a kernel states how its original fails exactly if it is not benign", path.display());
     }
     let marker = expectation.failure.as_ref().and_then(|failure| failure.marker.as_deref());

@@ -1,6 +1,6 @@
 //! The harness behind every published number: kernels of real bugs through the whole chain, and real programs.
 //!
-//! It drives the `atomfix` command as a user would, and knows nothing of its insides but the JSON form of a report. The exceptions are
+//! It drives the `atomfix` command as a user would, and knows nothing of its insides but reports and plan files. The exceptions are
 //! `door`, which injects plans that no user could, `scale`, which infers for programs that nobody could compile, and `agreement`, which
 //! starts the engine's own searches.
 
@@ -8,6 +8,7 @@ pub mod agreement;
 pub mod archive;
 pub mod campaign;
 pub mod child;
+pub mod cost;
 pub mod counts;
 pub mod door;
 pub mod expect;
@@ -15,6 +16,7 @@ pub mod kernel;
 pub mod locks;
 pub mod machine;
 pub mod measure;
+pub mod mutation;
 pub mod real;
 pub mod robust;
 pub mod scale;
@@ -22,3 +24,4 @@ pub mod sct;
 pub mod searches;
 pub mod speed;
 pub mod table;
+pub mod verdict;

@@ -8,11 +8,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use benchmarks::expect::{self, Kernel};
+use benchmarks::expect;
 use benchmarks::real::outcome::Outcome;
 use benchmarks::real::{self, Environment, Length};
 use benchmarks::robust::{Earlier, Pass};
-use benchmarks::{agreement, campaign, kernel, locks, machine, robust, scale, searches, speed, table::Table};
+use benchmarks::{agreement, campaign, cost, kernel, locks, machine, mutation, robust, scale, searches, speed, table::Table};
 use clap::{Parser, Subcommand};
 
 #[derive(Parser)]
@@ -21,17 +21,26 @@ struct CommandLine {
     /// Use this atomfix command instead of the one beside this program
     #[arg(long, global = true, env = "ATOMFIX")]
     atomfix: Option<PathBuf>,
+    /// Keep sources, builds and results in this folder [default: benchmarks/work]
+    #[arg(long, global = true)]
+    work: Option<PathBuf>,
     #[command(subcommand)]
     command: Command,
 }
 
 #[derive(Subcommand)]
 enum Command {
-    /// Take the kernels of published bugs through the whole chain
+    /// Score the kernels: one default profile for each of several seeds
     Kernels {
         /// Run the untouched programs a few times only
         #[arg(long)]
         short: bool,
+        /// Take this many profiles of each kernel
+        #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..))]
+        seeds: u64,
+        /// Make each profile of this many runs
+        #[arg(long, default_value_t = 20)]
+        runs: u32,
         /// Kernels to take; all if none is named
         names: Vec<String>,
     },
@@ -46,6 +55,22 @@ enum Command {
         /// Programs to take: memcached, memcached-production, pbzip2, zstd; all if none is named, but for the second with --short
         names: Vec<String>,
     },
+    /// Measure what hardening and profiling cost on eight real programs
+    Cost(cost::report::Options),
+    /// Run the workload that `cost` profiles
+    #[command(hide = true)]
+    Drive { name: String, executable: PathBuf },
+    /// Repair the authentication-file reload bug in the memcached 1.6.18 server, and stress both builds
+    MemcachedReload {
+        /// Profile this many runs of the test
+        #[arg(long, default_value_t = 20)]
+        runs: u32,
+        /// Stress each build for this many reloads, one a second
+        #[arg(long, default_value_t = 60)]
+        reloads: u32,
+    },
+    /// Remove or split critical sections of real programs, and count the failing mutants that are repaired
+    Mutants(mutation::score::Options),
     /// Build pbzip2 with atomfix from Debian's source package, make data for it, and print the folder
     PreparePbzip2,
     /// Measure what injected locks cost beside others
@@ -164,15 +189,36 @@ fn run(line: &CommandLine) -> Result<Vec<String>> {
 }
 
 fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
-    let work = Path::new(env!("CARGO_MANIFEST_DIR")).join("work");
-    if !matches!(line.command, Command::PreparePbzip2) {
+    let work = std::path::absolute(line.work.clone().unwrap_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("work")))?;
+    if !matches!(line.command, Command::PreparePbzip2 | Command::Drive { .. }) {
         println!("machine: {}\n", machine::describe());
     }
     match &line.command {
-        Command::Kernels { short, names } => kernels(&atomfix, *short, names),
+        Command::Kernels { short, seeds, runs, names } => {
+            let plain_runs = if *short { 10 } else { 100 };
+            kernels(&atomfix, &kernel::Settings { plain_runs, seeds: *seeds, profile_runs: *runs, ..Default::default() }, names)
+        }
+        Command::Cost(options) => {
+            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
+            let (table, problems) = cost::report::run(&environment, options, &|name| eprintln!("measuring {name}"))?;
+            println!("{table}\n{}", cost::report::LEGEND);
+            Ok(problems)
+        }
+        Command::Drive { name, executable } => cost::workload::drive(&work, name, executable).map(|()| Vec::new()),
+        Command::MemcachedReload { runs, reloads } => {
+            let (table, problems) = real::reload::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, *runs, *reloads)?;
+            print!("{table}");
+            Ok(problems)
+        }
         Command::Real { short, rounds, names } => {
             let length = if *short { Length::Short } else { Length::Full };
             real_programs(&Environment { atomfix, work, length, rounds: *rounds }, names)
+        }
+        Command::Mutants(options) => {
+            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
+            let (table, problems) = mutation::score::run(&environment, options, &|line| println!("{line}"))?;
+            print!("\n{table}");
+            Ok(problems)
         }
         Command::PreparePbzip2 => {
             let environment = Environment { atomfix, work, length: Length::Short, rounds: 1 };
@@ -238,32 +284,19 @@ fn atomfix(named: Option<&Path>) -> Result<PathBuf> {
     std::fs::canonicalize(&path).with_context(|| format!("{}: build it with `cargo build --release -p atomfix`", path.display()))
 }
 
-fn chosen(names: &[String]) -> Result<Vec<Kernel>> {
-    let all = expect::kernels()?;
-    if let Some(unknown) = names.iter().find(|name| all.iter().all(|kernel| kernel.name != **name)) {
-        bail!("there is no kernel '{unknown}'");
-    }
-    Ok(all.into_iter().filter(|kernel| names.is_empty() || names.contains(&kernel.name)).collect())
-}
-
-/// A short form shares the machine with whatever else runs, so it judges no times: this only ends a check that hangs.
-const PATIENCE: Duration = Duration::from_secs(300);
-
-fn kernels(atomfix: &Path, short: bool, names: &[String]) -> Result<Vec<String>> {
-    let settings =
-        if short { kernel::Settings { plain_runs: 10, limit: PATIENCE, ..Default::default() } } else { kernel::Settings::default() };
+fn kernels(atomfix: &Path, settings: &kernel::Settings, names: &[String]) -> Result<Vec<String>> {
     let mut problems = Vec::new();
     let mut rows = Vec::new();
-    for kernel in chosen(names)? {
+    for kernel in expect::named(names)? {
         let folder = tempfile::tempdir()?;
-        let examined = kernel::examine(atomfix, &kernel, folder.path(), &settings);
+        let examined = kernel::examine(atomfix, &kernel, folder.path(), settings);
         match &examined {
-            Ok(examined) => problems.extend(kernel::problems(&kernel, examined, &settings).iter().map(|p| format!("{}: {p}", kernel.name))),
+            Ok(examined) => problems.extend(kernel::problems(&kernel, examined).iter().map(|p| format!("{}: {p}", kernel.name))),
             Err(error) => problems.push(format!("{}: {error:#}", kernel.name)),
         }
         rows.push((kernel, examined));
     }
-    print!("{}", kernel::table(&rows));
+    println!("{}\n{}", kernel::table(&rows), kernel::summary(&rows));
     Ok(problems)
 }
 
@@ -316,7 +349,7 @@ const SHORT_CAMPAIGN: usize = 100;
 
 fn fault_campaign(environment: &Environment, seed: u64, runs: usize, names: &[String]) -> Result<Vec<String>> {
     println!("seed {seed}\n");
-    let outcome = campaign::whole::campaign(environment, &chosen(&[])?, seed, runs, names, &|line| eprintln!("{line}"))?;
+    let outcome = campaign::whole::campaign(environment, &expect::kernels()?, seed, runs, names, &|line| eprintln!("{line}"))?;
     print!("{}", campaign::table(&outcome.tallies));
     println!("\n{}", campaign::Causes::of(&outcome.tallies));
     if let Some(kept) = outcome.kept {
@@ -351,7 +384,7 @@ fn scaling(sizes: &[usize]) -> Result<Vec<String>> {
 fn check_speed(atomfix: &Path, rounds: usize) -> Result<Vec<String>> {
     let mut table = Table::new(["kernel", "schedules", "a second"]);
     let mut problems = Vec::new();
-    for kernel in chosen(&[])? {
+    for kernel in expect::kernels()? {
         let folder = tempfile::tempdir()?;
         match speed::measure(atomfix, &kernel, folder.path(), rounds) {
             Ok(speed) => table.row([kernel.name, speed.schedules.to_string(), format!("{:.0}", speed.per_second)]),

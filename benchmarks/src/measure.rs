@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 
+use crate::child::Finished;
+
 /// What one run cost.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Cost {
@@ -13,6 +15,12 @@ pub struct Cost {
     pub cpu: Duration,
     /// The largest resident set, in bytes.
     pub memory: u64,
+}
+
+impl From<Finished> for Cost {
+    fn from(end: Finished) -> Self {
+        Self { wall: end.wall, cpu: end.cpu, memory: end.peak_memory }
+    }
 }
 
 /// Medians of several ways, in the order in which they were given, measured round by round.

@@ -1,22 +1,20 @@
 //! The kernels of published bugs through the whole chain: each must come out as its `expect.toml` says.
 //!
-//! The same steps as `atomfix-bench kernels`, with few plain runs: pass rates are a benchmark's business.
+//! The same steps as `atomfix-bench kernels`, with three seeds and no plain runs: pass rates are a benchmark's business.
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
 use benchmarks::expect;
 use benchmarks::kernel::{Settings, examine, problems};
 
 fn check(name: &str) {
-    let kernel = expect::kernel(&expect::programs().join(name)).expect("a well-formed kernel");
+    let kernel = expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0);
     let folder = tempfile::tempdir().expect("a temporary folder");
-    // Tests share the machine with each other, so the time limit is not this test's to judge.
-    let settings = Settings { plain_runs: 5, limit: Duration::from_secs(300), ..Settings::default() };
+    let settings = Settings { plain_runs: 0, ..Settings::default() };
     let examined = examine(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), &settings);
     let examined = examined.unwrap_or_else(|error| panic!("{name}: {error:#}"));
-    let problems = problems(&kernel, &examined, &settings);
+    let problems = problems(&kernel, &examined);
     assert!(problems.is_empty(), "{name}:\n  {}", problems.join("\n  "));
 }
 

@@ -15,6 +15,7 @@ use super::session::atomfix;
 use super::{Environment, session};
 use crate::kernel::words;
 use crate::table::Table;
+use crate::verdict::{LEAST_SAMPLE, Verdict};
 
 /// A bug and how to see it.
 #[derive(Clone, Copy, Debug)]
@@ -81,7 +82,8 @@ fn see(environment: &Environment, bug: &Bug, limit: Duration) -> Result<Seen> {
     let program = build(environment, bug, Patches::LeftOut)?;
     let races = explore(environment, &program, limit, &["--races"])?;
     let races = races.into_iter().next().map(|result| result.failures).unwrap_or_default();
-    session::profile(environment, &program, &["--runs", "30"])?;
+    session::forget(&program)?;
+    session::profile(environment, &program, &[])?;
     let hardened = session::harden(environment, &program, &mut super::outcome::Outcome::default())?;
     let results = explore(environment, &hardened, limit, &[])?;
     let of = |build: Build| results.iter().find(|result| result.build == build).cloned();
@@ -164,12 +166,19 @@ pub fn table(rows: &[Row]) -> Table {
         let place = failure.map_or_else(|| "-".to_owned(), |failure| failure.location.clone());
         let first = failure.and_then(|failure| failure.first).map_or_else(|| "-".to_owned(), |first| first.to_string());
         let found = failure.map_or_else(|| "not found".to_owned(), |failure| failure.kind.to_string());
-        let after = Seen::shown(bug, &seen.hardened).map_or("gone", |_| "left");
+        let after = Verdict::of(&without_lost_wake_ups(&seen.original), &without_lost_wake_ups(&seen.hardened), LEAST_SAMPLE);
         let after = format!("{after}, {}", seen.hardened.coverage);
         let (schedules, covering) = (seen.original.schedules.to_string(), seen.original.coverage.to_string());
         table.row([bug.client.to_owned(), bug.program.to_owned(), found, place, first, schedules, covering, after]);
     }
     table
+}
+
+/// None of these bugs is a lost wake-up, but memcached's logger has one besides. Any other failure may be the bug in another form.
+fn without_lost_wake_ups(result: &CheckResult) -> CheckResult {
+    let mut result = result.clone();
+    result.failures.retain(|failure| failure.kind != FailureKind::LostWakeUp);
+    result
 }
 
 /// What is not as it should be.

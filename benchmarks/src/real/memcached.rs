@@ -15,7 +15,7 @@ use anyhow::{Context, Result, bail};
 
 use super::outcome::{Measured, Outcome};
 use super::session::{LIMIT, harden, profile_with};
-use super::{Environment, Length, latency, rwlocks, source};
+use super::{Environment, Length, latency, source};
 use crate::child::Child;
 use crate::measure::{Cost, alternate};
 
@@ -111,12 +111,10 @@ fn chain(environment: &Environment, which: Make, folder: &Path, original: &Path)
 
     let operations = if environment.length == Length::Full { "500000" } else { "50000" };
     let rounds = environment.rounds;
-    let plain = folder.join(format!("{}.rwlocks", which.server()));
-    rwlocks::build(original, &plain)?;
-    let builds = [("original", original), ("hardened", &hardened), ("with pthread rwlocks", &plain)];
+    let builds = [("original", original), ("hardened", &hardened)];
     let mut ways = builds.map(|(_, build)| move || load_cost(build, operations));
-    let [one, two, three] = &mut ways;
-    let medians = alternate(rounds, &mut [one, two, three])?;
+    let [one, two] = &mut ways;
+    let medians = alternate(rounds, &mut [one, two])?;
     let work = format!("{operations} operations from 4 threads");
     let others = builds.iter().zip(&medians).skip(1).map(|((name, _), cost)| (*name, *cost)).collect();
     outcome.measured.push(Measured { work, rounds, original: medians[0], others });

@@ -1,7 +1,8 @@
 //! Real programs, unmodified, from Debian's source packages: build, profile, harden, verify, measure.
 //!
 //! `source` fetches and unpacks, `corpus` makes input data, one file a program knows how that program is built, exercised and
-//! judged, `rwlocks` and `latency` are for comparisons, `in_process`, `bugs` and `schedules` explore the code of such programs, `outcome` is what they hand back and how it is printed.
+//! judged, `latency` times single requests, `reload` stresses a published bug in the memcached server,
+//! `in_process`, `bugs` and `schedules` explore the code of such programs, `outcome` is what they hand back and how it is printed.
 
 pub mod bugs;
 pub mod corpus;
@@ -10,7 +11,7 @@ pub mod latency;
 pub mod memcached;
 pub mod outcome;
 pub mod pbzip2;
-pub mod rwlocks;
+pub mod reload;
 pub mod schedules;
 pub mod session;
 pub mod source;

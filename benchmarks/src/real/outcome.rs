@@ -119,6 +119,6 @@ impl fmt::Display for Outcome {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "for people, one digit behind the point")]
-fn mebibytes(bytes: u64) -> f64 {
+pub(crate) fn mebibytes(bytes: u64) -> f64 {
     bytes as f64 / f64::from(1 << 20)
 }

@@ -7,7 +7,7 @@ use anyhow::Result;
 
 use super::outcome::{Measured, Outcome};
 use super::session::{LIMIT, atomfix, cost, difference, harden};
-use super::{Environment, Length, corpus, rwlocks, source};
+use super::{Environment, Length, corpus, source};
 use crate::child::Child;
 use crate::measure::alternate;
 
@@ -29,20 +29,18 @@ pub fn run(environment: &Environment) -> Result<Outcome> {
     cost(expand(&original))?;
     outcome.verify("the original expands what the hardened build compressed", difference(&data, &unpacked)?);
 
-    let plain = folder.join("pbzip2.rwlocks");
-    rwlocks::build(&original, &plain)?;
-    let builds = [original.as_path(), &hardened, &plain];
+    let builds = [original.as_path(), &hardened];
     outcome.measured.push(measure(environment, "compress", builds, compress)?);
     outcome.measured.push(measure(environment, "expand", builds, expand)?);
     Ok(outcome)
 }
 
-/// What some work costs the original, the hardened build and the one with reader-writer locks.
-fn measure(environment: &Environment, name: &str, builds: [&Path; 3], work: impl Fn(&Path) -> Child) -> Result<Measured> {
+/// What some work costs the original and the hardened build.
+fn measure(environment: &Environment, name: &str, builds: [&Path; 2], work: impl Fn(&Path) -> Child) -> Result<Measured> {
     let rounds = environment.rounds;
-    let [mut original, mut hardened, mut plain] = builds.map(|build| || cost(work(build)));
-    let medians = alternate(rounds, &mut [&mut original, &mut hardened, &mut plain])?;
-    let others = vec![("hardened", medians[1]), ("with pthread rwlocks", medians[2])];
+    let [mut original, mut hardened] = builds.map(|build| || cost(work(build)));
+    let medians = alternate(rounds, &mut [&mut original, &mut hardened])?;
+    let others = vec![("hardened", medians[1])];
     Ok(Measured { work: name.to_owned(), rounds, original: medians[0], others })
 }
 

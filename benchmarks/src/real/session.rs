@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use model::repair::Repair;
 
 use super::Environment;
 use super::outcome::Outcome;
@@ -18,6 +19,28 @@ pub const LIMIT: Duration = Duration::from_secs(1800);
 #[must_use]
 pub fn atomfix(environment: &Environment, folder: &Path, command: &str) -> Child {
     Child::new(&environment.atomfix, LIMIT).within(folder).arg(command)
+}
+
+/// A bash script that stops at its first error, with the `atomfix` command in `$ATOMFIX`.
+#[must_use]
+pub fn shell(environment: &Environment, folder: &Path, script: &str) -> Child {
+    Child::new("bash", LIMIT).within(folder).env("ATOMFIX", &environment.atomfix).args(["-O", "extglob", "-ec", script])
+}
+
+/// Deletes the profile and plan of a program, if it has any.
+pub fn forget(program: &Path) -> Result<()> {
+    let folder = program.with_added_extension("atomfix");
+    if folder.exists() {
+        fs::remove_dir_all(&folder).with_context(|| folder.display().to_string())?;
+    }
+    Ok(())
+}
+
+/// The plan that `infer` or `harden` wrote for a program.
+pub fn plan(program: &Path) -> Result<Repair> {
+    let path = program.with_added_extension("atomfix").join("plan.toml");
+    let read = || Ok::<_, anyhow::Error>(toml::from_str(&fs::read_to_string(&path)?)?);
+    read().with_context(|| path.display().to_string())
 }
 
 /// Profiles passing runs with these arguments.
@@ -38,10 +61,7 @@ pub fn harden(environment: &Environment, program: &Path, outcome: &mut Outcome) 
     let hardened = folder.join(format!("{}.hard", program.file_name().unwrap_or_default().to_string_lossy()));
     let end = atomfix(environment, folder, "harden").arg(&name).arg("-o").arg(&hardened).run()?.succeeded()?;
     outcome.hardened_in = end.wall;
-    let mut plan = program.as_os_str().to_owned();
-    plan.push(".atomfix/plan.toml");
-    let text = fs::read_to_string(&plan).with_context(|| plan.display().to_string())?;
-    let plan: model::plan::Plan = toml::from_str(&text)?;
+    let plan = plan(program)?;
     outcome.locks = plan.locks.len();
     outcome.pairs = plan.locks.iter().map(|lock| lock.pairs.len()).sum();
     Ok(hardened)
@@ -49,8 +69,7 @@ pub fn harden(environment: &Environment, program: &Path, outcome: &mut Outcome) 
 
 /// Runs a command that must succeed, and says what it cost.
 pub fn cost(child: Child) -> Result<Cost> {
-    let end = child.run()?.succeeded()?;
-    Ok(Cost { wall: end.wall, cpu: end.cpu, memory: end.peak_memory })
+    Ok(child.run()?.succeeded()?.into())
 }
 
 /// Why two files differ, if they do.

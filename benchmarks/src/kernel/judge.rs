@@ -1,0 +1,236 @@
+//! Compares a kernel's results with what is expected, and prints the rates.
+//!
+//! Safety (no new failure or outcome, no enforced pair interleaved, no lock switched off) must hold for every seed. What a profile
+//! observes depends on the operating system's scheduler, so the expected verdict is required of most seeds, and its rate is reported.
+//! So is the rate of lost outcomes: correct results of the FIXED variant that the hardened build can no longer produce.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use model::report::{CheckResult, Coverage, Failure, Outcome};
+
+use super::run::{Examined, Trial};
+use crate::expect::{self, Kernel, Search};
+use crate::table::Table;
+use crate::verdict::{LEAST_SAMPLE, Verdict};
+
+/// Where the results differ from what was expected; empty if nowhere.
+#[must_use]
+pub fn problems(kernel: &Kernel, examined: &Examined) -> Vec<String> {
+    let mut problems = Vec::new();
+    if !examined.fixed.failures.is_empty() {
+        problems.push(format!("the FIXED variant fails: {}", words(&examined.fixed)));
+    }
+    for trial in &examined.trials {
+        match trial {
+            Ok(trial) => problems.extend(violations(kernel, trial)),
+            Err(error) => problems.push(error.clone()),
+        }
+    }
+    if 2 * as_expected(kernel, examined) <= examined.trials.len() {
+        let each: Vec<_> = trials(examined).map(|trial| format!("{} ({})", verdict(trial), words(&trial.hardened))).collect();
+        problems.push(format!("expected '{}' for most seeds, found: {}", wanted(kernel), each.join("; ")));
+    }
+    problems
+}
+
+/// What must not happen whatever was profiled.
+fn violations(kernel: &Kernel, Trial { original, hardened, disabled, .. }: &Trial) -> Vec<String> {
+    let mut problems = Vec::new();
+    if *disabled > 0 {
+        problems.push(format!("the checker switched {disabled} locks off"));
+    }
+    if kernel.expectation.failure.is_some() && !original.failures.iter().any(|failure| expected(kernel, failure)) {
+        problems.push(format!("the original does not fail as expected: {}", words(original)));
+    }
+    problems.extend(hardened.interleaved.iter().map(|pair| format!("the hardened build interleaves an enforced pair: {pair}")));
+    if kernel.expectation.search == Search::Sampled {
+        return problems;
+    }
+    if !hardened.complete {
+        problems.push(format!("the hardened build was not explored completely: {}", hardened.coverage));
+    }
+    problems.extend(without(hardened, original).iter().map(|text| format!("only the hardened build ends with '{text}'")));
+    for failure in &hardened.failures {
+        if !original.failures.iter().any(|other| (other.kind, &other.location) == (failure.kind, &failure.location)) {
+            problems.push(format!("only the hardened build fails with {} at {}", failure.kind, failure.location));
+        }
+    }
+    if hardened.failures.iter().map(|failure| failure.count).sum::<u64>() >= hardened.schedules {
+        problems.push("no schedule of the hardened build passes".to_owned());
+    }
+    problems
+}
+
+fn trials(examined: &Examined) -> impl Iterator<Item = &Trial> {
+    examined.trials.iter().flatten()
+}
+
+fn verdict(trial: &Trial) -> Verdict {
+    Verdict::of(&trial.original, &trial.hardened, LEAST_SAMPLE)
+}
+
+fn wanted(kernel: &Kernel) -> Verdict {
+    match kernel.expectation.verdict {
+        expect::Verdict::Suppressed => Verdict::Suppressed,
+        expect::Verdict::NotRepairable => Verdict::Left,
+        expect::Verdict::Benign => Verdict::NotReproduced,
+    }
+}
+
+fn as_expected(kernel: &Kernel, examined: &Examined) -> usize {
+    trials(examined).filter(|trial| verdict(trial) == wanted(kernel)).count()
+}
+
+/// Seeds that lose an outcome, of those whose search was exhaustive and can tell.
+fn losing(examined: &Examined) -> (usize, usize) {
+    let exhaustive = || trials(examined).filter(|trial| trial.hardened.coverage == Coverage::All);
+    (exhaustive().filter(|trial| !without(&examined.fixed, &trial.hardened).is_empty()).count(), exhaustive().count())
+}
+
+/// What passing executions of one build print and those of another never do.
+fn without<'a>(one: &'a CheckResult, other: &CheckResult) -> BTreeSet<&'a str> {
+    let is_new = |outcome: &&Outcome| !other.outcomes.iter().any(|known| known.identity == outcome.identity);
+    one.outcomes.iter().filter(is_new).map(|outcome| outcome.text.trim_end()).collect()
+}
+
+fn expected(kernel: &Kernel, failure: &Failure) -> bool {
+    let Some(wanted) = &kernel.expectation.failure else { return false };
+    let at = kernel.location.as_ref().is_none_or(|location| failure.location.contains(location.as_str()));
+    failure.kind == wanted.kind && at
+}
+
+/// The failures of a result, in a few words.
+#[must_use]
+pub fn words(result: &CheckResult) -> String {
+    if result.failures.is_empty() {
+        return "no failure".to_owned();
+    }
+    let each: Vec<String> = result.failures.iter().map(|failure| format!("{} at {}", failure.kind, failure.location)).collect();
+    each.join(", ")
+}
+
+/// A table of what came out, one kernel a row.
+#[must_use]
+pub fn table(rows: &[(Kernel, Result<Examined>)]) -> Table {
+    let mut table = Table::new(["kernel", "plain runs pass", "expected", "seeds", "lose an outcome", "pairs", "least coverage, hardened"]);
+    for (kernel, examined) in rows {
+        let Ok(examined) = examined else {
+            table.row([kernel.name.clone(), Verdict::Error.to_string()]);
+            continue;
+        };
+        let rate = |(some, all): (usize, usize)| if all == 0 { "-".to_owned() } else { format!("{some}/{all}") };
+        let pairs: BTreeSet<_> = trials(examined).map(|trial| trial.pairs).collect();
+        let searches = trials(examined).filter(|trial| verdict(trial) == wanted(kernel)).map(|trial| &trial.hardened);
+        let coverage = match searches.min_by_key(|result| (result.coverage == Coverage::All, result.schedules)) {
+            Some(least) if least.coverage == Coverage::All => "all schedules".to_owned(),
+            Some(least) => format!("{} schedules ({})", least.schedules, least.coverage),
+            None => String::new(),
+        };
+        table.row([
+            kernel.name.clone(),
+            format!("{}/{}", examined.passed.0, examined.passed.1),
+            wanted(kernel).to_string(),
+            rate((as_expected(kernel, examined), examined.trials.len())),
+            rate(losing(examined)),
+            pairs.iter().map(usize::to_string).collect::<Vec<_>>().join(", "),
+            coverage,
+        ]);
+    }
+    table
+}
+
+/// The rates over all kernels that have an atomicity bug.
+#[must_use]
+pub fn summary(rows: &[(Kernel, Result<Examined>)]) -> String {
+    let [mut bugs, mut always, mut suppressed, mut profiles, mut lost, mut exhaustive] = [0; 6];
+    for (kernel, examined) in rows.iter().filter(|(kernel, _)| wanted(kernel) == Verdict::Suppressed) {
+        bugs += 1;
+        let Ok(examined) = examined else { continue };
+        let (good, (some, all)) = (as_expected(kernel, examined), losing(examined));
+        always += usize::from(good == examined.trials.len());
+        (suppressed, profiles) = (suppressed + good, profiles + examined.trials.len());
+        (lost, exhaustive) = (lost + some, exhaustive + all);
+    }
+    format!(
+        "{always} of {bugs} atomicity bugs are suppressed for every seed ({suppressed} of {profiles} profiles); \
+         {lost} of {exhaustive} exhaustively explored builds lose an outcome"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use model::report::{Build, FailureKind};
+
+    use super::*;
+
+    fn checked(build: Build, failures: Vec<Failure>) -> CheckResult {
+        CheckResult {
+            program: "app".to_owned(),
+            build,
+            strategy: "dfs".to_owned(),
+            schedules: 10,
+            complete: true,
+            coverage: Coverage::All,
+            abandoned: 0,
+            cut: 0,
+            diverged: 0,
+            failures,
+            seconds: 0.1,
+            schedules_per_second: 100.0,
+            estimate: None,
+            outcomes: vec![Outcome { identity: 1, count: 1, text: String::new() }],
+            reads_from: None,
+            interleaved: Vec::new(),
+            notes: Vec::new(),
+        }
+    }
+
+    fn failure(kernel: &Kernel, kind: FailureKind) -> Failure {
+        let location = kernel.location.clone().expect("a marked line");
+        Failure { kind, message: String::new(), location, schedule: String::new(), violations: Vec::new(), count: 1, first: None }
+    }
+
+    /// The problems and the summary after `change` was applied to so many of three good trials.
+    fn check(changed: usize, change: fn(&mut Trial)) -> (usize, String) {
+        let kernel = expect::kernel(&expect::programs().join("lost_update")).expect("a kernel");
+        let original = checked(Build::Original, vec![failure(&kernel, FailureKind::Assert)]);
+        let mut trials = vec![Trial { pairs: 1, disabled: 0, original, hardened: checked(Build::Hardened, Vec::new()) }; 3];
+        trials.iter_mut().take(changed).for_each(change);
+        let examined =
+            Examined { passed: (1, 1), fixed: checked(Build::Original, Vec::new()), trials: trials.into_iter().map(Ok).collect() };
+        (problems(&kernel, &examined).len(), summary(&[(kernel, Ok(examined))]))
+    }
+
+    #[test]
+    fn one_miss_lowers_the_rate_and_two_are_a_problem() {
+        let miss = |trial: &mut Trial| trial.hardened.failures = trial.original.failures.clone();
+        assert!(matches!(check(0, miss), (0, summary) if summary.starts_with("1 of 1")));
+        assert!(matches!(check(1, miss), (0, summary) if summary.starts_with("0 of 1") && summary.contains("2 of 3 profiles")));
+        assert_eq!(check(2, miss).0, 1);
+    }
+
+    #[test]
+    fn suppressed_needs_a_failing_original_and_enough_schedules() {
+        assert!(check(3, |trial| trial.original.failures.clear()).1.contains("0 of 3 profiles"));
+        assert!(check(3, |trial| trial.hardened.coverage = Coverage::Sampled(10)).1.contains("0 of 3 profiles"));
+    }
+
+    #[test]
+    fn one_unsafe_trial_is_a_problem() {
+        let changes: [fn(&mut Trial); 6] = [
+            |trial| trial.disabled = 1,
+            |trial| trial.hardened.complete = false,
+            |trial| trial.hardened.outcomes[0].identity = 2,
+            |trial| trial.hardened.interleaved.push("x".to_owned()),
+            |trial| trial.original.failures[0].kind = FailureKind::Signal,
+            |trial| trial.hardened.failures.push(Failure { kind: FailureKind::DeadlockLock, ..trial.original.failures[0].clone() }),
+        ];
+        assert_eq!(changes.map(|change| check(1, change).0), [1; 6]);
+    }
+
+    #[test]
+    fn lost_outcomes_are_counted() {
+        assert!(check(1, |trial| trial.hardened.outcomes.clear()).1.contains("1 of 3 exhaustively"));
+    }
+}

@@ -1,0 +1,163 @@
+//! Builds a kernel and its FIXED variant, and for each seed takes a fresh profile, hardens, and explores both builds. Nothing is retried.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use model::report::{Build, CheckResult, Report};
+
+use crate::child::Child;
+use crate::expect::{Kernel, Search};
+use crate::real::session;
+use crate::verdict::LEAST_SAMPLE;
+
+/// How thoroughly kernels are examined.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// Runs of the untouched program, for its pass rate.
+    pub plain_runs: u32,
+    /// Runs of one profile.
+    pub profile_runs: u32,
+    /// The seed of the first profile; each further one adds 1000.
+    pub seed: u64,
+    /// How many profiles are taken.
+    pub seeds: u64,
+    /// The longest that one command may take.
+    pub limit: Duration,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self { plain_runs: 100, profile_runs: 20, seed: 1, seeds: 3, limit: Duration::from_secs(300) }
+    }
+}
+
+/// What the chain made of one kernel.
+#[derive(Clone, Debug)]
+pub struct Examined {
+    /// Plain runs that passed, of how many.
+    pub passed: (u32, u32),
+    /// The FIXED variant's schedules.
+    pub fixed: CheckResult,
+    /// For each seed, its result or the command that failed.
+    pub trials: Vec<Result<Trial, String>>,
+}
+
+/// What came of one profile.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    /// Pairs that the plan enforces.
+    pub pairs: usize,
+    /// Locks that the checker switched off.
+    pub disabled: usize,
+    /// The original's schedules.
+    pub original: CheckResult,
+    /// The hardened build's schedules.
+    pub hardened: CheckResult,
+}
+
+/// Takes a kernel through the chain in `folder`, which must be empty.
+pub fn examine(atomfix: &Path, kernel: &Kernel, folder: &Path, settings: &Settings) -> Result<Examined> {
+    let user = User { atomfix, kernel, folder, settings };
+    user.compile("app", &[])?;
+    user.compile("fixed", &["-DFIXED"])?;
+    let passed = user.plain_runs()?;
+    let fixed = result(&user.check("fixed", "--outcomes")?, Build::Original)?;
+    let trials = (0..settings.seeds).map(|number| user.trial(settings.seed + 1000 * number).map_err(|error| format!("{error:#}")));
+    Ok(Examined { passed, fixed, trials: trials.collect() })
+}
+
+/// Someone who types commands in a folder.
+struct User<'a> {
+    atomfix: &'a Path,
+    kernel: &'a Kernel,
+    folder: &'a Path,
+    settings: &'a Settings,
+}
+
+const PLAIN_LIMIT: Duration = Duration::from_secs(10);
+
+impl User<'_> {
+    fn atomfix(&self, command: &str) -> Child {
+        Child::new(self.atomfix, self.settings.limit).within(self.folder).arg(command)
+    }
+
+    /// Compiles a copy, so that reports name the file alone.
+    fn compile(&self, output: &str, flags: &[&str]) -> Result<()> {
+        let source = &self.kernel.source;
+        let name = source.file_name().context("a source has a name")?;
+        fs::copy(source, self.folder.join(name))?;
+        let driver = if source.extension().is_some_and(|extension| extension == "c") { "cc" } else { "c++" };
+        let child = self.atomfix(driver).args(["-g", "-O2", "-pthread"]).args(flags).arg(name);
+        child.args(&self.kernel.expectation.flags).args(["-o", output]).run()?.succeeded()?;
+        Ok(())
+    }
+
+    fn plain_runs(&self) -> Result<(u32, u32)> {
+        let mut passed = 0;
+        for _ in 0..self.settings.plain_runs {
+            let end = Child::new("./app", PLAIN_LIMIT).within(self.folder).args(&self.kernel.expectation.arguments.check).run()?;
+            passed += u32::from(end.status.success());
+        }
+        Ok((passed, self.settings.plain_runs))
+    }
+
+    fn trial(&self, seed: u64) -> Result<Trial> {
+        let program = self.folder.join("app");
+        session::forget(&program)?;
+        let profile = self.atomfix("profile").args(["./app", "--runs", &self.settings.profile_runs.to_string()]);
+        profile.args(["--seed", &seed.to_string(), "--"]).args(&self.kernel.expectation.arguments.profile).run()?.succeeded()?;
+        self.atomfix("harden").args(["./app", "-o", "app.hard"]).run()?.succeeded()?;
+        let (enabled, disabled): (Vec<_>, Vec<_>) = session::plan(&program)?.locks.into_iter().partition(|lock| lock.enabled);
+        let report = self.check("app.hard", "--kept")?;
+        Ok(Trial {
+            pairs: enabled.iter().map(|lock| lock.pairs.len()).sum(),
+            disabled: disabled.len(),
+            original: result(&report, Build::Original)?,
+            hardened: result(&report, Build::Hardened)?,
+        })
+    }
+
+    fn check(&self, program: &str, option: &str) -> Result<Report> {
+        let arguments = &self.kernel.expectation.arguments.check;
+        match self.kernel.expectation.search {
+            Search::Exhaustive => Ok(check(self.atomfix, self.folder, program, self.settings.limit, &[option], arguments)?.0),
+            Search::Sampled => {
+                // The bound also counts executions that are abandoned as redundant.
+                let check = self.atomfix("check").arg(format!("./{program}")).args(["--max-schedules", &(2 * LEAST_SAMPLE).to_string()]);
+                check.args(["--until-failure", "--outcomes"]).explore(&self.folder.join("report.json"), arguments)
+            }
+        }
+    }
+}
+
+/// Explores a program of `folder` completely: what `check` reports, and how long it took.
+///
+/// # Errors
+/// When `check` neither finds a failure nor finds none, or writes no report that can be read.
+pub fn check(
+    atomfix: &Path,
+    folder: &Path,
+    program: &str,
+    limit: Duration,
+    options: &[&str],
+    arguments: &[String],
+) -> Result<(Report, Duration)> {
+    let json = format!("{program}.json");
+    let seconds = limit.as_secs().to_string();
+    let child = Child::new(atomfix, limit * 3).within(folder).arg("check").arg(format!("./{program}"));
+    let child = child.args(["--strategy", "dfs", "--preemptions", "none", "--timeout", &seconds, "--json", &json]);
+    let end = child.args(options).arg("--").args(arguments).run()?;
+    if !matches!(end.status.code(), Some(0 | 1)) {
+        end.succeeded()?;
+        bail!("`check` neither succeeded nor failed");
+    }
+    Ok((end.report(&folder.join(&json))?, end.wall))
+}
+
+/// The result of one build.
+pub fn result(report: &Report, build: Build) -> Result<CheckResult> {
+    let found = report.results.iter().find(|result| result.build == build);
+    found.cloned().with_context(|| format!("the report has no result for the {build} build"))
+}

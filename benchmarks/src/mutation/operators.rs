@@ -1,0 +1,209 @@
+//! Mutation operators on C and C++ text: remove a critical section's lock, or split the section in two.
+//!
+//! Edits keep line numbers. A section is
+//! recognized if its lock statement has a line of its own and it ends in the block where it begins.
+
+use std::fmt::Write;
+
+/// One edit of one critical section. Lines count from 0.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Mutation {
+    /// The line of the lock statement.
+    pub section: usize,
+    pub operator: Operator,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Operator {
+    /// Delete the lock statement and the unlock statements in these lines.
+    Remove { unlocks: Vec<usize> },
+    /// After a line, unlock and lock again by these statements.
+    Split { after: usize, statements: String },
+}
+
+impl Mutation {
+    /// `12-remove` or `12-split-15`, with lines as an editor counts them.
+    pub(super) fn name(&self) -> String {
+        match &self.operator {
+            Operator::Remove { .. } => format!("{}-remove", self.section + 1),
+            Operator::Split { after, .. } => format!("{}-split-{}", self.section + 1, after + 1),
+        }
+    }
+}
+
+/// Every mutation of a file.
+pub(super) fn mutations(source: &str) -> Vec<Mutation> {
+    let code = code_lines(source);
+    let of = |section| operators(&code, section).into_iter().flatten().map(move |operator| Mutation { section, operator });
+    (0..code.len()).flat_map(of).collect()
+}
+
+/// The file with one mutation.
+pub(super) fn apply(source: &str, mutation: &Mutation) -> String {
+    let mut lines: Vec<String> = source.lines().map(str::to_owned).collect();
+    let code = code_lines(source);
+    match &mutation.operator {
+        Operator::Remove { unlocks } => {
+            for &line in unlocks.iter().chain([&mutation.section]) {
+                lines[line] = lines[line].replacen(&code[line], ";", 1);
+            }
+        }
+        Operator::Split { after, statements } => append(&mut lines[*after], &code[*after], statements),
+    }
+    lines.join("\n") + "\n"
+}
+
+/// The file with all these mutations, each active only while `mutant_selected` is true of its number.
+pub(super) fn apply_selectable<'a>(source: &str, mutations: impl Iterator<Item = (usize, &'a Mutation)>) -> String {
+    let code = code_lines(source);
+    let mut edited = code.clone();
+    for (number, mutation) in mutations {
+        let selected = format!("mutant_selected({number})");
+        match &mutation.operator {
+            Operator::Remove { unlocks } => {
+                for &line in unlocks.iter().chain([&mutation.section]) {
+                    let replacement = match guarded_mutex(&code[line]) {
+                        Some(mutex) => format!("port::Mutex own{number}; MutexLock guard{number}({selected} ? &own{number} : &{mutex});"),
+                        None => format!("do {{ if (!{selected}) {} }} while (0);", code[line]),
+                    };
+                    edited[line] = edited[line].replacen(&code[line], &replacement, 1);
+                }
+            }
+            Operator::Split { after, statements } => {
+                let _ = write!(edited[*after], " if ({selected}) {{ {statements} }}");
+            }
+        }
+    }
+    let lines = source.lines().zip(code.iter().zip(&edited)).map(|(line, (code, edited))| line.replacen(code, edited, 1) + "\n");
+    format!("int mutant_selected(int) __asm__(\"mutant_selected\");\n#line 1\n{}", lines.collect::<String>())
+}
+
+fn append(line: &mut String, code: &str, statements: &str) {
+    *line = line.replacen(code, &format!("{code} {statements}"), 1);
+}
+
+/// The operators for the critical section that begins in this line, if one does.
+fn operators(code: &[String], start: usize) -> Option<Vec<Operator>> {
+    let guard = guarded_mutex(&code[start]);
+    let lock = guard.map_or_else(|| code[start].clone(), |mutex| format!("{mutex}.Lock();"));
+    let unlock = unlock_of(&lock)?;
+    let (mut unlocks, mut splits, mut removable) = (Vec::new(), Vec::new(), true);
+    let (mut depth, mut parentheses, mut released_at) = (0, 0, None);
+    let mut lines = code.iter().enumerate().skip(start + 1).filter(|(_, text)| !text.is_empty()).peekable();
+    let unlock_statement = loop {
+        let (line, text) = lines.next()?;
+        if depth == 0 && text.starts_with('}') {
+            break format!("{}.Unlock();", guard?);
+        }
+        depth += balance(text, '{', '}');
+        parentheses += balance(text, '(', ')');
+        released_at = released_at.filter(|&at| depth >= at);
+        let next = lines.peek()?.1;
+        if normalized(text) == unlock {
+            unlocks.push(line);
+            if depth == 0 && guard.is_none() {
+                break text.clone();
+            }
+            released_at = Some(depth);
+        } else if normalized(text) == normalized(&lock) {
+            (released_at, removable) = (None, false);
+        } else if normalized(text).contains("wait(") {
+            // A condition wait without its mutex is undefined.
+            removable = false;
+        } else if released_at.is_none() && parentheses == 0 && can_split(text, next) && normalized(next) != unlock {
+            splits.push(line);
+        }
+    };
+    let splits = splits.into_iter().map(|after| Operator::Split { after, statements: format!("{unlock_statement} {lock}") });
+    Some(removable.then_some(Operator::Remove { unlocks }).into_iter().chain(splits).collect())
+}
+
+/// Whether a statement between these lines would compile, run, and have work of the section on both sides.
+fn can_split(text: &str, next: &str) -> bool {
+    let starts = |text: &str, words: &[&str]| words.iter().any(|word| text.starts_with(word));
+    let statement = text.ends_with(';') && !starts(text, &["return", "break", "continue", "goto", "DEBUGLOG"]);
+    let branch = text.ends_with('{') && starts(text, &["if", "while", "for", "} else"]);
+    (statement || branch || text == "}") && !starts(next, &["else", "}", "catch", "case"])
+}
+
+/// The mutex of leveldb's scope guard, `MutexLock name(&mutex);`.
+fn guarded_mutex(text: &str) -> Option<&str> {
+    text.strip_prefix("MutexLock ")?.split_once("(&")?.1.strip_suffix(");")
+}
+
+/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);` or `x.Lock();`.
+fn unlock_of(lock: &str) -> Option<String> {
+    let (callee, arguments) = lock.split_once('(').filter(|(callee, rest)| !callee.contains(' ') && rest.ends_with(");"))?;
+    let callee = normalized(callee);
+    let stem = callee.strip_suffix("lock").filter(|stem| stem.ends_with(['_', '.', '>']))?;
+    Some(format!("{stem}unlock({}", normalized(arguments)))
+}
+
+fn normalized(text: &str) -> String {
+    text.to_lowercase().split_whitespace().collect()
+}
+
+fn balance(text: &str, open: char, close: char) -> i32 {
+    let outside_strings = text.split('"').step_by(2).flat_map(str::chars);
+    outside_strings.map(|c| i32::from(c == open) - i32::from(c == close)).sum()
+}
+
+/// Each line without comments and indentation; preprocessor lines are empty.
+fn code_lines(source: &str) -> Vec<String> {
+    let mut in_comment = false;
+    let code = |line: &str| {
+        let (mut code, mut rest) = (String::new(), line);
+        while let Some((before, after)) = rest.split_once(if in_comment { "*/" } else { "/*" }) {
+            code.push_str(if in_comment { "" } else { before });
+            (in_comment, rest) = (!in_comment, after);
+        }
+        code.push_str(if in_comment { "" } else { rest });
+        let code = code.split("//").next().unwrap_or_default().trim();
+        if code.starts_with('#') || code.ends_with('\\') { String::new() } else { code.to_owned() }
+    };
+    source.lines().map(code).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Lines are separated by `|`.
+    fn check(source: &str, expected: &[&str]) {
+        let source = source.replace('|', "\n");
+        let mutants: Vec<_> = mutations(&source).iter().map(|mutation| apply(&source, mutation).trim_end().replace('\n', "|")).collect();
+        assert_eq!(mutants, expected);
+    }
+
+    #[test]
+    fn a_section_is_removed_with_its_early_exits_and_split_only_while_it_is_held() {
+        check(
+            "m_lock(a);|if (x) {|m_unlock(a);|f();|return;|} // done|y++;|m_unlock(a);|}",
+            &[
+                ";|if (x) {|;|f();|return;|} // done|y++;|;|}",
+                "m_lock(a);|if (x) {|m_unlock(a);|f();|return;|} m_unlock(a); m_lock(a); // done|y++;|m_unlock(a);|}",
+            ],
+        );
+    }
+
+    #[test]
+    fn a_guard_ends_with_its_block() {
+        check("MutexLock l(&m);|x++;|y++;|}|z++;", &[";|x++;|y++;|}|z++;", "MutexLock l(&m);|x++; m.Unlock(); m.Lock();|y++;|}|z++;"]);
+    }
+
+    #[test]
+    fn waits_wrappers_and_comments_are_left_alone() {
+        check("m.Lock();|c.Wait();|m.Unlock();|}", &[]);
+        check("m_lock(a);|}|void g() {|m_unlock(a);|}", &[]);
+        check("/*|m_lock(a);|x++;|m_unlock(a);|*/|}", &[]);
+    }
+
+    #[test]
+    fn a_screening_build_has_every_mutation_under_its_number() {
+        let source = "m.Lock();\nx++;\ny++;\nm.Unlock();\n}";
+        let all = apply_selectable(source, mutations(source).iter().enumerate());
+        let expected =
+            "#line 1\ndo { if (!mutant_selected(0)) m.Lock(); } while (0);\nx++; if (mutant_selected(1)) { m.Unlock(); m.Lock(); }\n";
+        assert!(all.contains(expected), "{all}");
+    }
+}

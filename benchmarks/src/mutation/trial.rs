@@ -1,0 +1,56 @@
+//! One failing mutant through `profile`, `harden` and `check`, once and with default flags.
+//!
+//! The mutant's folder keeps its diff, its executable, and the commands (`repair.sh`) with their output (`repair.log`).
+
+use std::fs;
+
+use anyhow::Result;
+use model::report::Build;
+use serde::{Deserialize, Serialize};
+
+use super::build::Tree;
+use super::operators;
+use super::screen::{Candidate, without_rare_cuts};
+use crate::kernel::{result, words};
+use crate::real::session::shell;
+use crate::verdict::Verdict;
+
+/// The hardened build is explored for this many times the schedules within which the mutant failed.
+const EFFORT: u64 = 5;
+
+/// What came of a mutant.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Trial {
+    pub verdict: Verdict,
+    /// The coverage of the hardened build's search, or what failed.
+    pub detail: String,
+}
+
+/// Builds a mutant on its own, and writes its `repair.sh`.
+pub(super) fn prepare(tree: &Tree<'_>, candidate: &Candidate, test: &str, seed: u64) -> Result<()> {
+    let text = operators::apply(&tree.read(candidate.file)?, &candidate.mutation);
+    let folder = tree.variant(&candidate.name, &[(candidate.file, text)], "")?;
+    let (arguments, schedules) = (tree.arguments(test).join(" "), EFFORT * tree.subject.schedules);
+    let script = format!(
+        "set -ex\n\
+         cd \"$(dirname \"$0\")\"\n\
+         rm -rf app.atomfix app.hard app.hard.atomfix report.json\n\
+         \"${{ATOMFIX:=atomfix}}\" profile ./app --seed {seed} -- {arguments}\n\
+         \"$ATOMFIX\" harden ./app -o app.hard\n\
+         \"$ATOMFIX\" check ./app.hard --until-failure --max-schedules {schedules} --json report.json -- {arguments}\n"
+    );
+    Ok(fs::write(folder.join("repair.sh"), script)?)
+}
+
+/// Runs the `repair.sh` of a prepared mutant.
+pub(super) fn run(tree: &Tree<'_>, candidate: &Candidate) -> Result<Trial> {
+    let folder = tree.folder(&candidate.name);
+    let end = shell(tree.environment, &folder, "sh repair.sh >repair.log 2>&1").run()?;
+    let Ok(report) = end.report(&folder.join("report.json")) else {
+        return Ok(Trial { verdict: Verdict::Error, detail: format!("see {}", folder.join("repair.log").display()) });
+    };
+    let (original, hardened) = (without_rare_cuts(result(&report, Build::Original)?), without_rare_cuts(result(&report, Build::Hardened)?));
+    let coverage = || format!("{} schedules, {} cut, {}", hardened.schedules, hardened.cut, hardened.coverage);
+    let detail = if hardened.failures.is_empty() { coverage() } else { words(&hardened) };
+    Ok(Trial { verdict: Verdict::of(&original, &hardened, tree.subject.schedules), detail })
+}

@@ -2,14 +2,14 @@
 
 mod support;
 
-use inference::{Config, infer};
+use inference::Config;
 use model::ids::NodeId;
 use support::{Case, infer_checked, operations, parse, place};
 
 /// Infers with the defaults; gives the lines of the plan's operations and the reasons for which pairs were refused.
 #[track_caller]
 fn outcome(case: &Case) -> (Vec<String>, Vec<String>) {
-    let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     let refused = inferred.plan.refused.iter().map(|refused| refused.why.clone()).collect();
     (operations(case, &inferred.plan), refused)
@@ -109,7 +109,7 @@ fn a_region_ends_where_a_way_waits_and_goes_on_along_the_others() {
         // The write is exclusive by itself where it was waited before.
         check(&text, &["f before 1: x acquire U", "f before 4: x acquire X", "f 2->3: x release 1", "f 4->5: x release 4"]);
         let case = parse(&text);
-        let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+        let inferred = support::infer_with(&case, &Config::default());
         assert_eq!(inferred.plan.locks[0].pairs[0].except.as_deref(), Some(name));
         assert!(inferred.certificate.to_string().contains(&format!("not on ways over {name}")));
     }
@@ -134,7 +134,7 @@ fn a_loop_that_waits_ends_the_region_and_those_behind_it_begin_anew() {
 #[test]
 fn the_checker_does_not_take_a_pair_for_kept_where_it_waits_unless_the_plan_says_so() {
     let case = parse(&waiting_on_one_way("wait c m"));
-    let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     let verdict = |plan: &model::plan::Plan| inference::check_plan(&case.program, &case.evidence, plan);
     assert!(verdict(&inferred.plan).checked);
     let mut silent = inferred.plan.clone();
@@ -305,7 +305,7 @@ fn a_pointer_joins_the_named_variables_that_it_was_seen_with_without_uniting_the
          together f 1 f 2
          together f 1 f 3",
     );
-    let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     let of = |text: &str| inferred.variables(&place(text)).collect::<Vec<_>>();
     assert_eq!((of("a").len(), of("b").len()), (1, 1));
     assert_ne!(of("a"), of("b"));
@@ -325,7 +325,7 @@ fn memory_that_a_program_uses_twice_does_not_unite_its_types() {
          together f 1 f 3
          together f 3 f 4",
     );
-    let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     let of = |text: &str| inferred.variables(&place(text)).collect::<Vec<_>>();
     assert!(of("A.0") != of("B.8") && of("A.0") != of("A.16"));
     assert_eq!(of("A.16"), of("g"));

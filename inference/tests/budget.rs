@@ -25,7 +25,7 @@ const PROGRAM: &str = "
 #[track_caller]
 fn check(budget: Budget, protected: &[&str], lines: usize) {
     let case = parse(PROGRAM);
-    let inferred = inference::infer(&case.program, &case.evidence, "test", &Config { budget, ..Config::default() });
+    let inferred = support::infer_with(&case, &Config { budget, ..Config::default() });
     let names: Vec<&str> = inferred.plan.locks.iter().map(|lock| lock.variable.as_str()).collect();
     assert_eq!(names, protected);
     assert_eq!(inferred.findings.iter().filter(|line| line.contains("stays unprotected")).count(), lines);
@@ -65,7 +65,7 @@ fn check_evidence(confidence: u64, support: u64, kept: usize, refused: &[&str]) 
     ",
     );
     let config = Config { confidence, support, ..Config::default() };
-    let inferred = inference::infer(&case.program, &case.evidence, "test", &config);
+    let inferred = support::infer_with(&case, &config);
     assert_eq!(inferred.plan.locks.iter().map(|lock| lock.pairs.len()).sum::<usize>(), kept);
     let reasons: Vec<&str> = inferred.plan.refused.iter().map(|refused| refused.why.as_str()).collect();
     assert_eq!(reasons, refused);

@@ -2,7 +2,7 @@
 
 mod support;
 
-use inference::{Config, infer};
+use inference::Config;
 use model::program::{Call, Callee, Gap, NodeKind, Program, Uncovered};
 use support::{operations, parse};
 
@@ -18,7 +18,7 @@ fn check_changed(text: &str, taken: &[&str], change: impl Fn(&mut Program), expe
     let mut case = parse(text);
     case.program.taken = taken.iter().map(|&name| name.to_owned()).collect();
     change(&mut case.program);
-    let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     let all = operations(&case, &inferred.plan);
     let acquires: Vec<&str> = all.iter().filter(|line| line.contains("acquire")).filter_map(|line| line.split(':').next()).collect();

@@ -21,7 +21,7 @@ const PROGRAM: &str = "
 #[track_caller]
 fn check_in(program: &str, facts: &str, locks: usize) {
     let case = parse(&format!("{program}{facts}"));
-    let inferred = inference::infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     assert_eq!(inferred.plan.locks.len(), locks, "{facts}");
 }
 
@@ -140,7 +140,7 @@ const CHAIN: &str = "
 fn what_a_region_has_written_nobody_reads_before_its_end() {
     let kept = |facts: &str| -> Vec<Atomicity> {
         let case = parse(&format!("{CHAIN}{facts}"));
-        let inferred = inference::infer(&case.program, &case.evidence, "test", &Config::default());
+        let inferred = support::infer_with(&case, &Config::default());
         inferred.plan.locks.iter().flat_map(|lock| &lock.pairs).map(|pair| pair.atomicity).collect()
     };
     assert_eq!(kept(""), [Atomicity::Read]);

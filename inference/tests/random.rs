@@ -161,6 +161,26 @@ proptest! {
     }
 }
 
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_cheap_repair_is_certified_and_keeps_its_pairs_without_deadlock(text in cases()) {
+        let case = parse(&text);
+        let mut repair = support::observed::repair(&case, &[support::observed::run(&case)], &inference::repair::Options::default());
+        let shown = format!("{text}\n{}", support::operations(&case, &repair.plan()).join("\n"));
+        prop_assert!(repair.locks.iter().flat_map(|lock| &lock.pairs).all(|pair| pair.tier == model::repair::Tier::Certified), "{shown}");
+        // The oracle knows no region that ends early.
+        repair.locks.iter_mut().for_each(|lock| lock.pairs.retain(|pair| pair.ends_at.is_empty()));
+        let plan = repair.plan();
+        for starts in [[0, 0], [0, 1], [1, 1]] {
+            let Some(before) = explore(&case.program, &Plan::default(), &[], &starts, 20_000) else { continue };
+            let Some(after) = explore(&case.program, &plan, &watched(&case, &plan), &starts, 60_000) else { continue };
+            prop_assert!(after.is_subset(&before), "{after:?} with {starts:?}\n{shown}");
+        }
+    }
+}
+
 /// Every plan that differs from `plan` by one operation: left out, weakened, moved to a neighboring place, or with another label.
 fn mutants(case: &Case, plan: &Plan) -> Vec<Plan> {
     let mut all = Vec::new();

@@ -4,7 +4,7 @@ mod support;
 
 use std::collections::BTreeSet;
 
-use inference::{Config, infer};
+use inference::Config;
 use support::{operations, parse, place};
 
 const CLOSES: &str = "it would be held around a loop that only reads the variable, or only retries an atomic update, and may wait for it";
@@ -14,7 +14,7 @@ const AROUND: &str = "its lock would be held around a loop that only reads the v
 #[track_caller]
 fn check(text: &str, acquires: &[&str], refused: &[&str]) {
     let case = parse(text);
-    let inferred = infer(&case.program, &case.evidence, "test", &Config::default());
+    let inferred = support::infer_with(&case, &Config::default());
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     let all = operations(&case, &inferred.plan);
     let found: Vec<&str> = all.iter().filter(|line| line.contains("acquire")).filter_map(|line| line.split(':').next()).collect();
@@ -138,7 +138,7 @@ fn the_checker_finds_loops_that_may_wait_by_itself() {
         ),
     ] {
         let counting = parse(&format!("{text} {counts}"));
-        let plan = infer(&counting.program, &counting.evidence, "test", &Config::default()).plan;
+        let plan = support::infer_with(&counting, &Config::default()).plan;
         assert_eq!(plan.locks.len(), 1, "{text}");
         let check = |program| inference::check::check(program, &plan, &[BTreeSet::from([place(protected)])]);
         assert!(check(&counting.program).checked);

@@ -119,7 +119,8 @@ fn lock_text(plan: &Repair, lock: &Lock, detail: Detail) -> String {
 
 fn pair_line(pair: &Pair, detail: Detail) -> String {
     let mut parts: Vec<String> = pair.risk.iter().map(ToString::to_string).collect();
-    if detail == Detail::Full || pair.risk.is_none() {
+    // Only pairs on one address have threads and opportunities counted.
+    if pair.threads > 0 && (detail == Detail::Full || pair.risk.is_none()) {
         parts.push(format!("observed {} ({}, {})", counted(pair.seen, "time"), counted(pair.threads, "thread"), counted(pair.runs, "run")));
         parts.push(format!("interleaving opportunities: {}; confidence {}%", pair.near, confidence(pair.near)));
     }

@@ -22,7 +22,7 @@ pub(super) fn repair(context: &Context<'_>, nesting: &Nesting<'_>, groups: &[Gro
     let program = context.code.program;
     let mut labels = Labels::default();
     let lock = |(n, group): (usize, &Group)| {
-        let placed = placements(context, nesting, group, candidates);
+        let placed = placements(context, nesting, group);
         let mut operations: Vec<_> =
             placed.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
         operations.sort();
@@ -121,7 +121,7 @@ fn shares(candidates: &[Candidate]) -> Vec<Share> {
         let share = shares.entry(risk).or_insert(Share { risk, enforced: 0, over_budget: 0, waiting: 0, not_atomic: 0, other: 0 });
         *match region {
             Ok(_) => &mut share.enforced,
-            Err(Refusal::OverBudget(_) | Refusal::OverVariableBudget(_)) => &mut share.over_budget,
+            Err(Refusal::OverBudget(_) | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_)) => &mut share.over_budget,
             Err(Refusal::Waits | Refusal::RunsLong(_)) => &mut share.waiting,
             Err(Refusal::SpansIterations | Refusal::SpansJob | Refusal::Excused(_)) => &mut share.not_atomic,
             Err(Refusal::Threshold(_)) => &mut share.other,

@@ -21,6 +21,7 @@
 #![allow(dead_code, reason = "each test binary uses a part")]
 
 pub(crate) mod explore;
+pub(crate) mod observed;
 pub(crate) mod paths;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -297,7 +298,14 @@ pub(crate) fn infer(case: &Case) -> inference::Inferred {
 /// The same without some optimizations.
 pub(crate) fn infer_without(case: &Case, off: &[Optimization]) -> inference::Inferred {
     let optimizations = Optimizations::default().without(off.iter().copied());
-    inference::infer(&case.program, &case.evidence, "test", &Config { reads: Reads::AsSeen, optimizations, ..Config::default() })
+    infer_with(case, &Config { reads: Reads::AsSeen, optimizations, ..Config::default() })
+}
+
+/// Infers, and insists that the checker switched no lock off: the certificate is of what is left, and would not show it.
+pub(crate) fn infer_with(case: &Case, config: &Config) -> inference::Inferred {
+    let inferred = inference::infer(&case.program, &case.evidence, "test", config);
+    assert!(inferred.plan.locks.iter().all(|lock| lock.enabled), "{:?}", inferred.findings);
+    inferred
 }
 
 /// The `lc` set of every node of a function for the variable whose name is given, strongest first and NONE as `N`: `4: X(2,12) R(2,7) N`.

@@ -14,8 +14,10 @@ const UNCONTENDED_NS: f64 = 12.0;
 const TRANSFER_NS: f64 = 100.0;
 /// Opening and closing a scope.
 const SCOPE_NS: f64 = 10.0;
-/// Locking an address in a scope, or reserving a mutex.
+/// Locking an address in a scope.
 const KEYED_NS: f64 = 10.0;
+/// A scope with the reservation of a mutex.
+const RESERVATION_NS: f64 = 40.0;
 /// Threads run the same phases at the same time, so acquisitions lie this much closer than if they were spread evenly.
 const BURSTS: f64 = 4.0;
 /// A lock by object cannot be certified, so it must save at least this much, and a third.
@@ -90,7 +92,7 @@ impl Load {
             // Every user of the mutex waits, not only the other regions.
             Key::Mutex => {
                 let contended = (2.0 * self.migrations / self.accesses.max(1.0)).clamp(0.1, 1.0);
-                all * (SCOPE_NS + KEYED_NS) + self.migrations * TRANSFER_NS + waiting.max(contended * self.held_ns[1])
+                all * RESERVATION_NS + self.migrations * TRANSFER_NS + waiting.max(contended * self.held_ns[1])
             }
         };
         cost.max(0.0)

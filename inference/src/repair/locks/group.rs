@@ -33,9 +33,12 @@ pub(crate) struct Group {
     pub(crate) variables: BTreeMap<VariableId, Rivals>,
     /// Its candidates, by number.
     pub(crate) candidates: Vec<usize>,
+    pub(crate) regions: Vec<Region>,
     pub(crate) risks: BTreeSet<Risk>,
     /// Regions that take it before a mutex of the program.
     pub(crate) hoists: Vec<Region>,
+    /// Whether it needs more of these than the budget paid for.
+    pub(crate) lacks_hoists: bool,
     pub(crate) usage: BTreeMap<Point, Usage>,
     pub(crate) load: Load,
 }
@@ -77,6 +80,7 @@ impl Group {
             self.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);
         }
         self.candidates.extend(other.candidates);
+        self.regions.extend(other.regions);
         self.risks.extend(other.risks);
         self.hoists.extend(other.hoists);
         other.usage.into_iter().for_each(|(point, usage)| self.add(context, point, usage));
@@ -127,12 +131,12 @@ pub(crate) struct Purse {
 }
 
 impl Purse {
-    /// Pays if it can. What implicated pairs need is always paid, and takes nothing from the others.
-    pub(crate) fn pay(&mut self, cost: f64, risk: Risk) -> bool {
+    /// Pays if it can.
+    pub(crate) fn pay(&mut self, cost: f64) -> bool {
         let can = cost <= 0.0 || self.spent + cost <= self.limit;
         if can {
             self.spent += cost;
         }
-        can || risk == Risk::Implicated
+        can
     }
 }

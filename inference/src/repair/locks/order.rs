@@ -2,7 +2,8 @@
 //!
 //! Locks in one strongly connected component of the order become one lock. A lock that is held while a mutex of the program is taken
 //! is hoisted above every critical section that takes it (Weeratunge, Zhang and Jagannathan, "Accentuating the Positive", section 8).
-//! All mutexes count as one vertex, so no alias analysis can go wrong. Locks by object or by mutex have no static order.
+//! All mutexes count as one vertex, so no alias analysis can go wrong. Locks by object or by mutex have no static order among
+//! themselves; they count as that vertex too, and their regions as critical sections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,6 +20,7 @@ use crate::calls::program_lock::ProgramLocks;
 use crate::repair::context::Context;
 use crate::repair::observed::code::Point;
 use crate::repair::observed::totals::Frontier;
+use crate::repair::pairs::candidate::Region;
 use crate::repair::pairs::region::measured;
 
 /// Which calls the order takes into account.
@@ -73,10 +75,12 @@ impl<'a> Nesting<'a> {
     /// Merges and hoists until nothing changes. The result is in lock order.
     pub(crate) fn resolve(&self, groups: Vec<Group>, purse: &mut Purse) -> Vec<Group> {
         let (mut typed, keyed): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.key(self.context) == Key::Type);
+        let scopes: Vec<&Region> = keyed.iter().flat_map(|group| &group.regions).collect();
+        let objects = self.with_callers(keyed.iter().filter(|group| group.keys != Keys::Mutex).flat_map(Group::acquirers));
         loop {
             let (graph, mut changed) = (self.graph(&typed), false);
             let mut reaches_mutex: Vec<bool> =
-                typed.iter().map(|group| group.usage.keys().any(|point| self.mutexes.contains(point))).collect();
+                typed.iter().map(|group| group.usage.keys().any(|point| self.mutexes.contains(point) || objects.contains(point))).collect();
             let mut next = Vec::new();
             // Inner locks come first.
             for component in kosaraju_scc(&graph) {
@@ -85,7 +89,7 @@ impl<'a> Nesting<'a> {
                 let mut merged = self.merge(component.iter().map(|n| std::mem::take(&mut typed[n.index()])).collect(), purse);
                 changed |= merged.len() < component.len();
                 for group in merged.iter_mut().filter(|_| reaches) {
-                    changed |= self.hoist(group, purse);
+                    changed |= self.hoist(group, &scopes, purse);
                 }
                 next.extend(merged);
             }
@@ -120,7 +124,7 @@ impl<'a> Nesting<'a> {
         let mut merged: Vec<Group> = Vec::new();
         let by_type = Group { keys: Keys::Type, ..Group::default() };
         for group in component {
-            let into = merged.first_mut().filter(|first| purse.pay(extra_cost(self.context, &[first, &group], &by_type), risk(&group)));
+            let into = merged.first_mut().filter(|first| purse.pay(extra_cost(self.context, &[first, &group], &by_type)));
             match into {
                 Some(first) => first.absorb(self.context, Group { keys: Keys::Type, ..group }),
                 None => merged.push(group),
@@ -129,13 +133,20 @@ impl<'a> Nesting<'a> {
         merged
     }
 
-    /// Takes a lock before each mutex under which it is taken. Returns whether that added anything.
-    fn hoist(&self, group: &mut Group, purse: &mut Purse) -> bool {
+    /// Takes a lock before each mutex and scope under which it is taken. Returns whether that added anything.
+    fn hoist(&self, group: &mut Group, scopes: &[&Region], purse: &mut Purse) -> bool {
         let code = &self.context.code;
         let writers = self.with_callers(group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point));
         let mut known: BTreeSet<Frontier> = group.hoists.iter().map(|region| region.frontier).collect();
         let mut more = Group { keys: Keys::Type, ..Group::default() };
-        for (function, tail) in self.with_callers(group.acquirers()) {
+        let acquirers = self.with_callers(group.acquirers());
+        for &region in
+            scopes.iter().filter(|region| region.points().any(|point| acquirers.contains(&point)) && known.insert(region.frontier))
+        {
+            more.add_region(self.context, region, |point| writers.contains(&point));
+            more.hoists.push(region.clone());
+        }
+        for (function, tail) in acquirers {
             let arriving = &self.locks.arriving[function.index()];
             let is_open = !code.is_library(function) && code.program.function(function).refused.is_none();
             for hold @ &(_, head) in arriving.get(&tail).into_iter().flat_map(BTreeMap::keys).filter(|_| is_open) {
@@ -148,10 +159,12 @@ impl<'a> Nesting<'a> {
                 }
             }
         }
-        let is_paid = !more.hoists.is_empty() && purse.pay(extra_cost(self.context, &[group], &more), risk(group));
+        let is_paid = !more.hoists.is_empty() && purse.pay(extra_cost(self.context, &[group], &more));
+        let lacks_hoists = !is_paid && !more.hoists.is_empty();
         if is_paid {
             group.absorb(self.context, more);
         }
+        group.lacks_hoists = lacks_hoists;
         is_paid
     }
 }

@@ -16,16 +16,11 @@ use crate::placement::constraint::{Constraint, Constraints, Origin};
 use crate::placement::operation::{BetweenWrites, Demand, Placement, place};
 use crate::repair::context::Context;
 use crate::repair::observed::code::Point;
-use crate::repair::pairs::candidate::{Candidate, Region};
+use crate::repair::pairs::candidate::Region;
 
 /// Places one lock.
-pub(crate) fn placements(
-    context: &Context<'_>,
-    nesting: &Nesting<'_>,
-    group: &Group,
-    candidates: &[Candidate],
-) -> BTreeMap<FunctionId, Placement> {
-    let pairs = group.candidates.iter().filter_map(|&n| candidates[n].region.as_ref().ok()).map(|region| (region, Origin::Pair));
+pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
+    let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
     let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
     let exclusive = exclusive_points(nesting, group, &regions);
     let mode = |point: &Point| if exclusive.contains(point) { Mode::X } else { Mode::R };

@@ -16,15 +16,24 @@ use super::order::{Nesting, Paths};
 use crate::calls::program_lock::ProgramLocks;
 use crate::repair::context::Context;
 use crate::repair::observed::code::{Point, Site};
-use crate::repair::options::{UNNOTICED_NS, one_percent};
-use crate::repair::pairs::candidate::{Candidate, Refusal};
+use crate::repair::options::{DEFAULT_OVERHEAD, one_percent};
+use crate::repair::pairs::candidate::{Candidate, Refusal, Region};
 
-/// The share of the budget that may be spent when a risk class is done. The rest is a margin for what the model does not see.
-fn share(risk: Risk) -> f64 {
+/// What pairs without a data race may always cost a run, in nanoseconds. It is less than for races, since any program has many of them.
+const TRIFLE_NS: f64 = 300_000.0;
+
+/// The share of a class's budget that is kept for the lock order.
+const FOR_ORDER: f64 = 0.25;
+
+/// The nanoseconds of a run that may be spent when a risk class is done. Weaker evidence leaves a margin for what the model does not see.
+fn limit(context: &Context<'_>, risk: Risk) -> f64 {
+    let (percent, baseline) = (context.options.max_overhead, context.execution.cpu_ns);
+    let share = |share: f64| percent * (share * baseline / 100.0).max(TRIFLE_NS / DEFAULT_OVERHEAD);
     match risk {
-        Risk::Implicated | Risk::Race => 1.0,
-        Risk::Opportunity => 0.5,
-        Risk::UnrunWrite => 0.1,
+        Risk::Implicated => f64::MAX,
+        Risk::Race => percent * one_percent(baseline),
+        Risk::Opportunity => share(0.5),
+        Risk::UnrunWrite => share(0.1),
     }
 }
 
@@ -38,41 +47,56 @@ struct Locks {
 
 /// Chooses the locks, in lock order, and refuses the candidates that are over budget. Also says which calls the order covers.
 pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candidates: &mut [Candidate]) -> (Vec<Group>, Paths) {
-    let budget = context.options.max_overhead * one_percent(context.execution.cpu_ns);
-    if let Some(groups) = everything(context, program_locks, candidates, budget.min(UNNOTICED_NS)) {
+    let budget = limit(context, Risk::Race);
+    if let Some(groups) = everything(context, program_locks, candidates, limit(context, Risk::UnrunWrite)) {
         return (groups, Paths::Possible);
     }
     let nesting = Nesting::of(context, program_locks, Paths::Executed);
     let other_locks = context.executed_calls(
         |call| matches!(&call.callee, Callee::Direct(name) if name.starts_with("pthread_rwlock") || name.starts_with("pthread_spin")),
     );
-    let keys =
-        |candidate: &Candidate| if splits_critical_section(context, candidate, &other_locks) { Keys::Mutex } else { Keys::TypeOrObject };
-    let (mut locks, mut purse) = (Locks::default(), Purse { limit: 0.0, spent: 0.0 });
+    let keys = |candidate: &Candidate| match crosses_mutex(context, candidate) {
+        _ if splits_critical_section(context, candidate, &other_locks) => Keys::Mutex,
+        true => Keys::Type,
+        false => Keys::TypeOrObject,
+    };
+    let keys: Vec<Keys> = candidates.iter().map(keys).collect();
+    let (mut groups, mut spent) = (Vec::new(), 0.0);
     for risk in Risk::ALL {
-        let class = (0..candidates.len()).filter(|&n| candidates[n].risk == risk && candidates[n].region.is_ok());
-        let mut class: Vec<(f64, usize)> = class.map(|n| (locks.offer(context, candidates, n, keys(&candidates[n])).2, n)).collect();
-        class.sort_by(|a, b| candidates[b.1].suspected.cmp(&candidates[a.1].suspected).then(a.0.total_cmp(&b.0)));
         // Pairs that cost next to nothing are not refused, even if riskier pairs have used up this class's share.
-        purse.limit = (budget * share(risk)).max(purse.spent + budget / 100.0).min(budget);
-        // A pair gets cheaper once its neighbors are locked, so those that were too dear have a second turn.
-        for _ in 0..2 {
-            class.retain_mut(|(cost, n)| {
-                let (known, more, extra) = locks.offer(context, candidates, *n, keys(&candidates[*n]));
-                *cost = extra;
-                let is_paid = purse.pay(extra, risk);
-                if is_paid {
-                    locks.add(context, &known, more);
-                }
-                !is_paid
-            });
+        let limit = limit(context, risk).max((spent + budget / 50.0).min(budget));
+        loop {
+            let (mut locks, mut purse) = (Locks::of(groups.clone()), Purse { limit: limit - FOR_ORDER * (limit - spent), spent });
+            let unpaid = locks.buy(context, candidates, &keys, risk, &mut purse);
+            purse.limit = limit;
+            let ordered = nesting.resolve(locks.into_groups(), &mut purse);
+            let futile: Vec<usize> = ordered.iter().flat_map(|group| futile(group, candidates, &keys, risk)).collect();
+            futile.iter().for_each(|&n| candidates[n].region = Err(Refusal::HoistOverBudget));
+            if futile.is_empty() {
+                unpaid.into_iter().for_each(|(cost, n)| {
+                    candidates[n].region = Err(Refusal::OverBudget(100.0 * cost / context.execution.cpu_ns.max(1.0)))
+                });
+                // Implicated pairs are enforced at any cost, so they leave some of the budget for the rest of their bug.
+                (groups, spent) = (ordered, if risk == Risk::Implicated { purse.spent.min(budget / 2.0) } else { purse.spent });
+                break;
+            }
         }
-        for (cost, n) in class {
-            candidates[n].region = Err(Refusal::OverBudget(100.0 * cost / context.execution.cpu_ns.max(1.0)));
-        }
-        locks = Locks::of(nesting.resolve(locks.into_groups(), &mut purse));
     }
-    (locks.into_groups(), Paths::Executed)
+    (groups, Paths::Executed)
+}
+
+/// Whether a region takes a mutex under which its own variables are accessed. Unless its lock is hoisted, any contention is a cycle.
+fn crosses_mutex(context: &Context<'_>, candidate: &Candidate) -> bool {
+    let takes_mutex = candidate.region.iter().flat_map(Region::points).any(|point| context.execution.at(point).sections > 0.0);
+    takes_mutex && !candidate.counts.is_locked() && candidate.sites().any(|site| context.totals.is_locked(&site))
+}
+
+/// The candidates of one class to leave out because their lock could not be hoisted: those that need it, or all if a riskier one does.
+fn futile(group: &Group, candidates: &[Candidate], keys: &[Keys], risk: Risk) -> Vec<usize> {
+    let (own, riskier): (Vec<usize>, Vec<usize>) =
+        group.candidates.iter().filter(|_| group.lacks_hoists).partition(|&&n| candidates[n].risk == risk);
+    let harms_riskier = riskier.iter().any(|&n| keys[n] == Keys::Type);
+    own.into_iter().filter(|&n| harms_riskier || keys[n] == Keys::Type).collect()
 }
 
 /// Locks for all candidates, by type and without any cycle, if they cost no more than `limit`.
@@ -94,8 +118,7 @@ fn everything(context: &Context<'_>, program_locks: &ProgramLocks, candidates: &
 fn splits_critical_section(context: &Context<'_>, candidate: &Candidate, other_locks: &BTreeSet<Point>) -> bool {
     let function = candidate.frontier.function;
     let has_only_mutexes = other_locks.range((function, NodeId(0))..=(function, NodeId(u32::MAX))).next().is_none();
-    let is_locked =
-        |site: &Site| context.totals.sites.get(site).and_then(|seen| seen.locks.as_ref()).is_some_and(|locks| !locks.is_empty());
+    let is_locked = |site: &Site| context.totals.is_locked(site);
     has_only_mutexes && candidate.risk != Risk::UnrunWrite && candidate.firsts.iter().all(is_locked) && candidate.has_locked_rivals(context)
 }
 
@@ -115,6 +138,26 @@ impl Locks {
         self.groups.into_iter().filter(|group| !group.candidates.is_empty()).collect()
     }
 
+    /// Adds the candidates of one class while the purse pays. Returns the others with their costs.
+    fn buy(&mut self, context: &Context<'_>, candidates: &[Candidate], keys: &[Keys], risk: Risk, purse: &mut Purse) -> Vec<(f64, usize)> {
+        let class = (0..candidates.len()).filter(|&n| candidates[n].risk == risk && candidates[n].region.is_ok());
+        let mut class: Vec<(f64, usize)> = class.map(|n| (self.offer(context, candidates, n, keys[n]).2, n)).collect();
+        class.sort_by(|a, b| candidates[b.1].suspected.cmp(&candidates[a.1].suspected).then(a.0.total_cmp(&b.0)));
+        // A pair gets cheaper once its neighbors are locked, so those that were too dear have a second turn.
+        for _ in 0..2 {
+            class.retain_mut(|(cost, n)| {
+                let (known, more, extra) = self.offer(context, candidates, *n, keys[*n]);
+                *cost = extra;
+                let is_paid = purse.pay(extra);
+                if is_paid {
+                    self.add(context, &known, more);
+                }
+                !is_paid
+            });
+        }
+        class
+    }
+
     /// What enforcing a candidate takes: the locks that become one, what is added to them, and the extra cost.
     fn offer(&self, context: &Context<'_>, candidates: &[Candidate], n: usize, keys: Keys) -> (BTreeSet<usize>, Group, f64) {
         let (candidate, by_mutex) = (&candidates[n], keys == Keys::Mutex);
@@ -132,6 +175,7 @@ impl Locks {
         }
         candidate.sites().filter(|site| !by_mutex || candidate.firsts.contains(site)).for_each(|site| more.add_access(context, site));
         if let Ok(region) = &candidate.region {
+            more.regions.push(region.clone());
             more.add_region(context, region, |point| by_mutex || candidate.is_written_at(context, point));
         }
         let cost = extra_cost(context, &known.iter().map(|&lock| &self.groups[lock]).collect::<Vec<_>>(), &more);

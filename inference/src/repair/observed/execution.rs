@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::Blocking;
+use model::external::{Blocking, SyncOp};
 use model::ids::{FunctionId, SiteKey};
 use model::observation::{Activity, Observations, Observed, Outcome};
 use model::operation::entry_of;
@@ -29,6 +29,10 @@ pub(crate) struct Behavior {
     pub(crate) count: f64,
     /// Nanoseconds of one, callees included.
     pub(crate) time: f64,
+    /// Locks of the program that one takes, callees included.
+    pub(crate) sections: f64,
+    /// Whether it is a call that led back to its own function.
+    pub(crate) recursive: bool,
     /// The share of executions that waited.
     pub(crate) waits: f64,
     /// The share of its accesses that followed a conflicting one by another thread.
@@ -171,7 +175,12 @@ impl Execution {
             self.cpu_ns = measured + self.events * unit;
             self.wall_ns = self.cpu_ns / 2.0;
         }
-        points.iter().for_each(|point| self.at_mut(*point).time += unit * weight(point));
+        for point in points {
+            self.at_mut(point).time += unit * weight(&point);
+            let locks =
+                code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock, _))));
+            self.at_mut(point).sections = f64::from(u8::from(locks));
+        }
     }
 
     /// Adds callees to calls, bottom up. Functions that call each other count as one.
@@ -179,7 +188,10 @@ impl Execution {
         let edges = code.calls.functions().flat_map(|callee| self.callers(callee).iter().map(move |(caller, _)| (caller.0, callee.0)));
         for component in kosaraju_scc(&DiGraph::<(), ()>::from_edges(edges)) {
             let members: Set<FunctionId> = component.into_iter().map(|index| FunctionId::new(index.index())).collect();
-            let total: f64 = members.iter().flat_map(|f| &self.nodes[f.index()]).map(|node| node.count * node.time).sum();
+            let total = |of: fn(&Behavior) -> f64| {
+                members.iter().flat_map(|f| &self.nodes[f.index()]).map(|node| node.count * of(node)).sum::<f64>()
+            };
+            let (time, sections) = (total(|node| node.time), total(|node| node.sections));
             let calls: Vec<(Point, f64)> = members
                 .iter()
                 .flat_map(|f| self.callers(f).iter().map(move |&call| (call, f)))
@@ -190,7 +202,15 @@ impl Execution {
             let all: f64 = members.iter().filter_map(|f| self.nodes[f.index()].first()).map(|entry| entry.count).sum();
             let is_recursive = calls.iter().any(|((caller, _), _)| members.contains(*caller));
             let entries = if is_recursive && entries > 0.0 { entries } else { all };
-            calls.iter().filter(|_| entries > 0.0).for_each(|&(call, each)| self.at_mut(call).time += each * total / entries);
+            for &(call, each) in calls.iter().filter(|_| entries > 0.0) {
+                let node = self.at_mut(call);
+                node.time += each * time / entries;
+                node.recursive |= members.contains(call.0);
+                // A call of a lock's wrapper has counted already.
+                if code.call(call).is_some_and(|call| call.sync.is_none()) {
+                    node.sections += each * sections / entries;
+                }
+            }
         }
     }
 

@@ -64,7 +64,7 @@ impl Shared {
             shared.conflict(a, b, meeting).into_iter().for_each(|site| shared.conflicts.entry(site).or_default().races |= races);
         }
         // An order that is made by chance hides a race. But it also passes objects through queues, so it must look like a missing lock.
-        let is_locked = |site: &Site| totals.sites.get(site).and_then(|seen| seen.locks.as_ref()).is_some_and(|locks| !locks.is_empty());
+        let is_locked = |site: &Site| totals.is_locked(site);
         let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
         for (a, b) in totals.weakly_ordered.iter().filter(|(a, b)| is_cold(a) && is_cold(b)) {
             let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
@@ -114,7 +114,7 @@ impl Shared {
     /// A thread that comes late sees only the other thread's last accesses. Those before them would have conflicted too.
     fn add_hidden(&mut self, totals: &Totals, may_be_hidden: impl Fn(&Site) -> bool) {
         let mut before: BTreeMap<Site, Vec<Site>> = BTreeMap::new();
-        for (pair, _) in totals.pairs.iter().filter(|(pair, counts)| counts.waited < counts.seen && may_be_hidden(&pair.first)) {
+        for pair in totals.pairs.keys().filter(|pair| may_be_hidden(&pair.first)) {
             before.entry(pair.second).or_default().push(pair.first);
         }
         let mut work: Vec<Site> = self.conflicts.keys().copied().collect();

@@ -34,6 +34,7 @@ pub(crate) struct Counts {
     pub(crate) shared: u64,
     pub(crate) near: u64,
     pub(crate) waited: u64,
+    /// 0 where threads are not counted.
     pub(crate) threads: u32,
     pub(crate) runs: u32,
     /// Whether it was seen outside a single critical section: on private memory, and on shared memory.
@@ -58,6 +59,8 @@ pub(crate) type Remotes = BTreeMap<Site, Interleaved>;
 pub(crate) struct Totals {
     pub(crate) runs: BTreeMap<Outcome, usize>,
     pub(crate) sites: BTreeMap<Site, SiteEvidence>,
+    /// In how many runs each site ran.
+    pub(crate) site_runs: BTreeMap<Site, u32>,
     pub(crate) pairs: BTreeMap<Pair, Counts>,
     /// With whether the second access went through the pointer that the first loaded.
     pub(crate) links: BTreeMap<Pair, (Counts, bool)>,
@@ -115,8 +118,14 @@ impl Totals {
         self.runs.get(&outcome).copied().unwrap_or_default()
     }
 
+    /// Whether a site held some lock whenever it accessed shared memory.
+    pub(crate) fn is_locked(&self, site: &Site) -> bool {
+        self.sites.get(site).and_then(|seen| seen.locks.as_ref()).is_some_and(|locks| !locks.is_empty())
+    }
+
     fn add_run(&mut self, code: &Code<'_>, run: &Run) {
         for (site, seen) in run.sites.iter().filter_map(|(key, seen)| Some((code.site(*key)?, seen))) {
+            *self.site_runs.entry(site).or_default() += 1;
             self.sites.entry(site).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
         }
         for (pair, seen) in run.pairs.iter().filter_map(|(key, seen)| Some((pair(code, key)?, seen))) {
@@ -139,7 +148,7 @@ impl Totals {
         for (key, &Link { unlocked, locked, dereferences }) in &observed.links {
             let Some(pair) = pair(code, key) else { continue };
             let (counts, through_pointer) = self.links.entry(pair).or_default();
-            counts.add_run(&Counts { seen: unlocked + locked, threads: 1, unlocked: [unlocked > 0; 2], ..Counts::default() });
+            counts.add_run(&Counts { seen: unlocked + locked, unlocked: [unlocked > 0; 2], ..Counts::default() });
             *through_pointer |= dereferences;
         }
         for ((victim, remote), &count) in &observed.interleavings {

@@ -51,6 +51,8 @@ pub(crate) enum Refusal {
     Excused(usize),
     /// The predicted overhead in percent.
     OverBudget(f64),
+    /// Its lock must be taken before a mutex of the program everywhere, and that is over budget.
+    HoistOverBudget,
     /// Lock operations in one run.
     OverVariableBudget(f64),
     Threshold(&'static str),
@@ -148,9 +150,12 @@ impl fmt::Display for Refusal {
             Self::Waits => f.write_str("the thread waits between the two accesses"),
             Self::RunsLong(ns) => write!(f, "the region runs long (about {:.0} µs), so a lock would serialize the threads", ns / 1000.0),
             Self::SpansIterations => f.write_str("it spans iterations of a loop, so it is not one unit of work"),
-            Self::SpansJob => f.write_str("it follows a completed update and encloses work that threads do in parallel"),
+            Self::SpansJob => f.write_str("it encloses work that threads do in parallel"),
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),
             Self::OverBudget(percent) => write!(f, "over the time budget: its lock would add {percent:.2}% (--max-overhead)"),
+            Self::HoistOverBudget => {
+                f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")
+            }
             Self::OverVariableBudget(count) => write!(f, "over budget: {count:.0} lock operations a run on its variable (--budget)"),
             Self::Threshold(option) => write!(f, "it is below the threshold of {option}"),
         }

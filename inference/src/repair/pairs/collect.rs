@@ -97,7 +97,8 @@ fn at_one_node(context: &Context<'_>, unit: Unit, (function, node): Point, sites
     let mut candidate = Candidate::new(unit, Frontier { function, head: node, tail: node });
     for &site in sites {
         let mut counts = Counts::default();
-        (counts.seen, counts.threads, counts.runs) = (context.totals.sites.get(&site).map_or(0, |seen| seen.seen), 1, 1);
+        counts.seen = context.totals.sites.get(&site).map_or(0, |seen| seen.seen);
+        counts.runs = context.totals.site_runs.get(&site).copied().unwrap_or_default();
         candidate.add(context, [site; 2], context.shared.of_site(site), &counts);
         candidate.add_remotes(context.totals.torn.get(&site));
     }

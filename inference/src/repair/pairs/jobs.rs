@@ -12,6 +12,8 @@ use super::loops::Loops;
 use crate::repair::context::Context;
 use crate::repair::observed::code::Point;
 
+/// More critical sections than this are a phase of the program, not one operation.
+const MOST_SECTIONS: f64 = 24.0;
 /// A region that runs so often in one run is in some caller's work loop.
 const REPEATED: f64 = 256.0;
 
@@ -54,6 +56,12 @@ pub(super) fn is_straight(context: &Context<'_>, region: &Region) -> bool {
 /// Whether a candidate reaches from a completed update over a job.
 pub(super) fn spans_job(context: &Context<'_>, loops: &Loops, candidate: &Candidate, region: &Region) -> bool {
     let (code, function) = (&context.code, region.frontier.function);
+    let at = |node| context.execution.at((function, node));
+    let sections: f64 = region.executions.iter().map(|&(node, count)| count * at(node).sections).sum();
+    let recurses = region.executions.iter().any(|&(node, _)| at(node).recursive && at(node).sections > 0.0);
+    if candidate.risk != Risk::Race && (recurses || sections > MOST_SECTIONS * at(region.frontier.head).count) {
+        return true;
+    }
     let rank = |point: &Point| code.flow(function).rank(point.1);
     let Some(update) = region.points().filter(|point| context.shared.writers.contains(point)).map(|point| rank(&point)).min() else {
         return false;

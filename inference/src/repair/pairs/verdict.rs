@@ -10,7 +10,7 @@ use model::observation::Outcome;
 use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Unit};
-use super::jobs::spans_job;
+use super::jobs::{is_straight, spans_job};
 use super::loops::Loops;
 use super::region::Span;
 use crate::repair::context::Context;
@@ -20,7 +20,7 @@ use crate::repair::observed::totals::Interleaved;
 const MOST_IMPLICATED: usize = 4;
 /// So many harmless interleavings are no luck, however few the runs.
 const ROUTINE: u64 = 256;
-/// Passing runs that excuse an interleaving after a completed update.
+/// Passing runs that excuse an interleaving after a completed update, where a lock would cover other work too.
 const ENOUGH_RUNS: usize = 3;
 /// No region is longer than this, in nanoseconds, unless it is implicated.
 const LONG_NS: f64 = 2_000_000.0;
@@ -110,7 +110,7 @@ pub(super) fn objection(context: &Context<'_>, loops: &Loops, candidate: &Candid
     }
     let is_excused = |seen: &Interleaved| {
         let is_routine = seen.harmless >= ROUTINE && (!seen.undisturbed.is_empty() || context.totals.runs(Outcome::Undisturbed) == 0);
-        is_routine || (follows_update && seen.undisturbed.len() + seen.perturbed.len() >= ENOUGH_RUNS)
+        is_routine || (follows_update && !is_straight(context, region) && seen.undisturbed.len() + seen.perturbed.len() >= ENOUGH_RUNS)
     };
     let excused: BTreeSet<_> = candidate.remotes.iter().filter(|(_, seen)| is_excused(seen)).map(|(remote, _)| remote.point).collect();
     // A lock cannot keep one rival out and let the pair overlap with itself.

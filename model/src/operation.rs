@@ -87,16 +87,7 @@ pub fn is_standard_library(name: &str) -> bool {
 /// Whether a function of the standard library synchronizes its own accesses, so that they are no concern of its caller.
 #[must_use]
 pub fn is_self_synchronized(name: &str) -> bool {
-    const PARTS: [&str; 8] = [
-        "16_Sp_counted_base",
-        "__exchange_and_add",
-        "__atomic_add",
-        "__is_single_threaded",
-        "_State_baseV2",
-        "__atomic_futex",
-        "__waiter",
-        "St5ctypeI",
-    ];
+    const PARTS: [&str; 5] = ["__is_single_threaded", "_State_baseV2", "__atomic_futex", "__waiter", "St5ctypeI"];
     PARTS.iter().any(|part| name.contains(part))
 }
 

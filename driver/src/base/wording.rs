@@ -126,19 +126,18 @@ fn closing(text: &str) -> usize {
 /// How many functions are named that are left alone for the same reason.
 const NAMED: usize = 4;
 
-/// What is not covered: each reason, and what it holds for. Functions of one reason, of which there may be many, stand together.
+/// What is not covered: each reason, and what it holds for. Those of one reason, of which there may be many, stand together.
 pub fn not_covered<'a>(uncovered: impl IntoIterator<Item = &'a Uncovered>) -> Vec<(&'a str, String)> {
-    let (functions, others): (Vec<_>, Vec<_>) = uncovered.into_iter().partition(|one| one.gap == Gap::Function);
-    let mut reasons: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for one in functions {
-        reasons.entry(&one.why).or_default().push(&one.what);
+    let mut reasons: BTreeMap<(Gap, &str), Vec<&str>> = BTreeMap::new();
+    for one in uncovered {
+        reasons.entry((one.gap, &one.why)).or_default().push(&one.what);
     }
-    let named = |(why, names): (_, Vec<&str>)| {
-        let more = names.len().saturating_sub(NAMED);
-        let more = if more > 0 { format!(" and {}", counted(more, "more function")) } else { String::new() };
+    let named = |((gap, why), names): (_, Vec<&str>)| {
+        let (more, noun) = (names.len().saturating_sub(NAMED), if gap == Gap::Function { "more function" } else { "more file" });
+        let more = if more > 0 { format!(" and {}", counted(more, noun)) } else { String::new() };
         (why, names[..names.len().min(NAMED)].join(", ") + &more)
     };
-    reasons.into_iter().map(named).chain(others.into_iter().map(|one| (one.why.as_str(), one.what.clone()))).collect()
+    reasons.into_iter().map(named).collect()
 }
 
 #[cfg(test)]
@@ -187,8 +186,7 @@ mod tests {
         let functions = ["a", "b", "c", "d", "e"].map(|name| uncovered(name, "setjmp", Gap::Function));
         let others = ["one.so", "two.so"].map(|name| uncovered(name, "a shared library", Gap::Library));
         let all: Vec<Uncovered> = functions.into_iter().chain([uncovered("f", "naked", Gap::Function)]).chain(others).collect();
-        let expected =
-            [("naked", "f"), ("setjmp", "a, b, c, d and 1 more function"), ("a shared library", "one.so"), ("a shared library", "two.so")];
+        let expected = [("naked", "f"), ("setjmp", "a, b, c, d and 1 more function"), ("a shared library", "one.so, two.so")];
         assert_eq!(not_covered(&all), expected.map(|(why, names)| (why, names.to_owned())));
     }
 

@@ -17,7 +17,7 @@ const SCOPE_NS: f64 = 10.0;
 /// Locking an address in a scope.
 const KEYED_NS: f64 = 10.0;
 /// A scope with the reservation of a mutex.
-const RESERVATION_NS: f64 = 40.0;
+const RESERVATION_NS: f64 = 80.0;
 /// Threads run the same phases at the same time, so acquisitions lie this much closer than if they were spread evenly.
 const BURSTS: f64 = 4.0;
 /// A lock by object cannot be certified, so it must save at least this much, and a third.

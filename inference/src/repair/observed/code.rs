@@ -70,6 +70,16 @@ impl<'a> Code<'a> {
         if let Callee::Direct(name) = &self.call(point)?.callee { Some(name) } else { None }
     }
 
+    /// Whether a site is the use count of a `shared_ptr`: an atomic access by a library call that is not on an atomic of the user's.
+    pub(crate) fn is_use_count(&self, site: Site) -> bool {
+        site.effect.is_atomic() && self.callee(site.point).is_some_and(|name| is_standard_library(name) && !name.contains("atomic"))
+    }
+
+    /// Whether a site tells the user's code such a count, which is then a check like any other.
+    pub(crate) fn tests_use_count(&self, site: Site) -> bool {
+        self.callee(site.point).is_some_and(|name| ["7expiredEv", "9use_countEv", "6uniqueEv"].iter().any(|member| name.ends_with(member)))
+    }
+
     pub(crate) fn flow(&self, function: FunctionId) -> &Flow {
         &self.flows[function.index()]
     }

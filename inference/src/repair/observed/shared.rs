@@ -59,14 +59,19 @@ impl Shared {
         let mut shared = Self::default();
         let is_cold = |site: &Site| execution.at(site.point).count < COLD;
         let is_global = |site: &Site| matches!(operands.of_site(code, *site)[..], [memory] if is_global(operands, memory));
-        for (&(a, b), &meeting) in &totals.conflicts {
+        let counts_matter = totals.sites.keys().any(|&site| code.tests_use_count(site));
+        let matters = |&(a, b): &(Site, Site)| match (code.is_use_count(a), code.is_use_count(b)) {
+            (true, true) => counts_matter,
+            (one, other) => !one && !other,
+        };
+        for (&(a, b), &meeting) in totals.conflicts.iter().filter(|(sites, _)| matters(sites)) {
             let races = meeting == Meeting::Unordered && !(a.effect.is_atomic() && b.effect.is_atomic());
             shared.conflict(a, b, meeting).into_iter().for_each(|site| shared.conflicts.entry(site).or_default().races |= races);
         }
         // An order that is made by chance hides a race. But it also passes objects through queues, so it must look like a missing lock.
         let is_locked = |site: &Site| totals.is_locked(site);
         let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
-        for (a, b) in totals.weakly_ordered.iter().filter(|(a, b)| is_cold(a) && is_cold(b)) {
+        for (a, b) in totals.weakly_ordered.iter().filter(|sites @ (a, b)| is_cold(a) && is_cold(b) && matters(sites)) {
             let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
             if is_global(a) || is_global(b) || lacks_lock {
                 shared.conflict(*a, *b, Meeting::Unordered);

@@ -176,5 +176,7 @@ fn both(code: &Code<'_>, &(a, b): &(SiteKey, SiteKey)) -> Option<(Site, Site)> {
 fn pair(code: &Code<'_>, key: &PairKey) -> Option<Pair> {
     let ((function, head), (other, tail)) = code.point(key.head).zip(code.point(key.tail))?;
     let (first, second) = both(code, &(key.first, key.second))?;
-    (function == other).then_some(Pair { frontier: Frontier { function, head, tail }, first, second })
+    // The library keeps use counts consistent by itself.
+    let is_internal = (code.is_use_count(first) || code.is_use_count(second)) && !code.tests_use_count(first);
+    (function == other && !is_internal).then_some(Pair { frontier: Frontier { function, head, tail }, first, second })
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::Blocking;
 use model::ids::VariableId;
+use model::observation::Outcome;
 use model::plan::confidence;
 use model::repair::Risk;
 
@@ -22,8 +23,8 @@ pub(crate) fn candidates(context: &Context<'_>) -> Vec<Candidate> {
     let mut found = on_one_address(context, &loops);
     found.extend(library_calls(context, &loops));
     found.extend(walks(context, &loops));
-    continue_into_loops(context, &loops, &mut found);
     implicate(context, &mut found);
+    continue_into_loops(context, &loops, &mut found);
     judge(context, &loops, &mut found);
     let mut across = links(context, &loops, &found);
     judge(context, &loops, &mut across);
@@ -67,17 +68,20 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
 
 /// A short loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.
 fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
+    // A loop that fills under a mutex looks like any producer, so it takes a failure that nothing else explains.
+    let is_explained = candidates.iter().any(|candidate| candidate.risk == Risk::Implicated);
+    let is_suspect = context.totals.runs(Outcome::Failed) > 0 && !is_explained;
     let mut begun: BTreeSet<(Point, VariableId)> = BTreeSet::new();
     for candidate in candidates.iter().filter(|candidate| candidate.region.is_ok()) {
         let Frontier { function, head, tail } = candidate.frontier;
         let Some((header, body)) = context.code.loop_around(function, tail, tail).filter(|(_, body)| !body.contains(head)) else {
             continue;
         };
-        let fills = candidate.risk == Risk::Race
+        let fills = (candidate.risk == Risk::Race || is_suspect)
             && candidate.is_written_at(context, candidate.head())
             && body.iter().any(|node| candidate.is_written_at(context, (function, node)));
         let scans = only_reads(context, function, body) && is_counted(context, (function, header));
-        if (fills || scans) && !loops.work.contains(&(function, header)) {
+        if (fills || scans) && (is_suspect || !loops.work.contains(&(function, header))) {
             begun.extend(candidate.variables.iter().map(|&id| ((function, header), id)));
         }
     }

@@ -75,7 +75,14 @@ pub(super) fn spans_job(context: &Context<'_>, loops: &Loops, candidate: &Candid
         }
         other => other,
     };
-    let most = region.points().filter(|point| rank(point) > update).map(within).max().unwrap_or(Work::None);
+    // The header of a loop around the second access only leads to it.
+    let leads_in = |point: &Point| code.loops(function).get(&point.1).is_some_and(|body| body.contains(region.frontier.tail));
+    let most = region
+        .points()
+        .filter(|point| (rank(point) > update || rank(point) < rank(&candidate.head())) && !leads_in(point))
+        .map(within)
+        .max()
+        .unwrap_or(Work::None);
     let is_repeated = context.execution.at(candidate.head()).count >= REPEATED;
     let in_work_loop =
         code.loops(function).iter().any(|(&header, body)| body.contains(region.frontier.head) && loops.work.contains(&(function, header)));
@@ -89,7 +96,9 @@ pub(super) fn spans_job(context: &Context<'_>, loops: &Loops, candidate: &Candid
         let between_calls = [candidate.head(), candidate.tail()].into_iter().all(|end| code.call(end).is_some());
         let is_job = |node| !context.shared.writers.contains(&(function, node)) && work(context, (function, node)) >= Work::Code;
         let in_loop = code.loop_around(function, region.frontier.head, region.frontier.tail).is_some();
-        return candidate.head() != candidate.tail() && between_calls && updates_twice && in_loop && region.interior.iter().any(is_job);
+        let runs_task = candidate.unit == Unit::Link && most == Work::Callback && in_work_loop;
+        return runs_task
+            || (candidate.head() != candidate.tail() && between_calls && updates_twice && in_loop && region.interior.iter().any(is_job));
     }
     most == Work::Callback || (most == Work::Code && (in_work_loop || is_repeated)) || (most >= Work::Library && brackets)
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
+use model::pair::Rw;
 
 use crate::base::sets::Set;
 use crate::repair::context::Context;
@@ -100,11 +101,15 @@ pub(crate) fn iterations(context: &Context<'_>, function: FunctionId, header: No
     entries.map_or(1.0, |entries| (own / entries).max(1.0))
 }
 
-/// Whether a site retries an atomic update in a loop that does nothing else.
-fn is_spin_lock(context: &Context<'_>, Site { point: (function, node), effect }: Site) -> bool {
+/// Whether a site retries an atomic update in a loop that does nothing else, until another thread stores. A lock-free update has
+/// no such store.
+fn is_spin_lock(context: &Context<'_>, site @ Site { point: (function, node), effect }: Site) -> bool {
     let calls_user_code = |node: NodeId| !context.execution.at((function, node)).callees.is_empty();
     let is_bare = |(header, body): (NodeId, &Set<NodeId>)| {
         body.len() <= SPIN_LOOP && !is_counted(context, (function, header)) && !body.iter().any(calls_user_code)
     };
-    effect == Effect::AtomicWrite && context.code.loop_around(function, node, node).is_some_and(is_bare)
+    let stores = |rival: &Site| context.totals.sites.get(rival).is_some_and(|seen| seen.rw == Rw::Write);
+    effect == Effect::AtomicWrite
+        && context.shared.conflicts(site).rivals.iter().any(stores)
+        && context.code.loop_around(function, node, node).is_some_and(is_bare)
 }

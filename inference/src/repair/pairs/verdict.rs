@@ -24,6 +24,8 @@ const ROUTINE: u64 = 256;
 const ENOUGH_RUNS: usize = 3;
 /// No region is longer than this, in nanoseconds, unless it is implicated.
 const LONG_NS: f64 = 2_000_000.0;
+/// The accesses of a link are close to each other, so a longer region is mostly the other work of its frontier calls.
+const LINK_NS: f64 = 200_000.0;
 /// A region that begins with a completed update and is longer than this encloses work that threads do in parallel.
 pub(super) const WORK_NS: f64 = 50_000.0;
 
@@ -98,7 +100,12 @@ pub(super) fn objection(context: &Context<'_>, loops: &Loops, candidate: &Candid
     let follows_update = candidate.unit != Unit::Call && candidate.is_written_at(context, candidate.head());
     let passes: BTreeSet<&usize> = candidate.remotes.values().flat_map(|seen| seen.undisturbed.iter().chain(&seen.perturbed)).collect();
     let encloses_work = follows_update && !candidate.suspected && (candidate.risk != Risk::Race || passes.len() >= ENOUGH_RUNS);
-    if region.length > if encloses_work { WORK_NS } else { LONG_NS } {
+    let longest = match candidate.unit {
+        _ if encloses_work => WORK_NS,
+        Unit::Link => LINK_NS,
+        _ => LONG_NS,
+    };
+    if region.length > longest {
         return Some(Refusal::RunsLong(region.length));
     }
     if !candidate.suspected && spans_job(context, loops, candidate, region) {

@@ -9,7 +9,7 @@ use support::{Case, infer_checked, operations, parse, place};
 /// Infers with the defaults; gives the lines of the plan's operations and the reasons for which pairs were refused.
 #[track_caller]
 fn outcome(case: &Case) -> (Vec<String>, Vec<String>) {
-    let inferred = support::infer_with(&case, &Config::default());
+    let inferred = support::infer_with(case, &Config::default());
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     let refused = inferred.plan.refused.iter().map(|refused| refused.why.clone()).collect();
     (operations(case, &inferred.plan), refused)

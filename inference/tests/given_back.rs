@@ -21,7 +21,7 @@ const SEEN: &str = "
 const MET: &str = "met closer 1 user 2 unordered";
 
 fn infer(case: &Case) -> inference::Inferred {
-    let inferred = support::infer_with(&case, &Config::default());
+    let inferred = support::infer_with(case, &Config::default());
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     inferred
 }

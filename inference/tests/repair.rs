@@ -144,3 +144,10 @@ fn one_budget_pays_for_cheap_pairs_first_and_for_implicated_ones_always() {
     let plan = repair(&case, &[run(&case), interleaved(&case, Failed, key("f", 1, 2), ("f", 2), 1)], &Options::default());
     assert!(plan.refused.is_empty() && plan.predicted_overhead() > Some(5.0), "{:?}", outcome(&plan));
 }
+
+#[test]
+fn a_walk_acquires_once_before_its_loop() {
+    let case = parse("fn f\n1: read n -> 2\n2: - -> 3 4\n3: read x[] -> 2\n4: return\nfn g\n1: write x[] -> 2\n2: return\nran f 3 100");
+    let plan = repair(&case, &[run(&case)], &Options::default());
+    assert_eq!(operations(&case, &plan.plan())[..2], ["f before 1: x[] acquire R", "f 2->4: x[] release 1"]);
+}

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
+use model::repair::Key;
 
 use super::group::{Group, Keys};
 use super::order::Nesting;
@@ -31,11 +32,27 @@ pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
         let (list, _) = functions.entry(frontier.function).or_default();
         list.extend((!list.contains(&constraint)).then_some(constraint));
     }
+    if group.key(context) == Key::Type {
+        for (&function, (list, _)) in &mut functions {
+            let entries: Vec<Constraint> = list.iter().filter_map(|constraint| before_loop(context, function, constraint)).collect();
+            list.extend(entries);
+        }
+    }
     // Outside a region there is no mutex to keep.
     for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && group.keys != Keys::Mutex) {
         functions.entry(point.0).or_default().1.insert(point.1, mode(point));
     }
     functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).collect()
+}
+
+/// Begins a hold that lasts through a loop before that loop, so that no iteration has to acquire. The lock order stays as it is.
+fn before_loop(context: &Context<'_>, function: FunctionId, constraint: &Constraint) -> Option<Constraint> {
+    let (flow, tail) = (context.code.flow(function), constraint.head);
+    let (header, body) = context.code.loop_around(function, tail, tail).filter(|(header, _)| constraint.interior.contains(*header))?;
+    let head = flow.predecessors(header).iter().copied().find(|&from| !body.contains(from))?;
+    let interior: Set<NodeId> = body.iter().filter(|&node| node != tail && constraint.covers(node)).collect();
+    let synchronizes = interior.iter().any(|node| context.code.call((function, node)).is_some_and(|call| call.sync.is_some()));
+    (context.code.call((function, head)).is_none() && !synchronizes).then_some(Constraint { head, tail, interior, ..*constraint })
 }
 
 fn exclusive_points(nesting: &Nesting<'_>, group: &Group, regions: &[(&Region, Origin)]) -> BTreeSet<Point> {

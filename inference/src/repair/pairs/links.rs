@@ -79,7 +79,8 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
         }
         let mut alone = Candidate::new(Unit::Link, pair.frontier);
         alone.add(context, [pair.first, pair.second], &meant, counts);
-        if !meant.is_empty() && !(counts.is_locked() && alone.has_locked_rivals(context)) {
+        let is_guaranteed = counts.is_locked() && alone.has_locked_rivals(context);
+        if !meant.is_empty() && !is_guaranteed {
             let new = || Candidate { region: Ok(region.clone()), ..Candidate::new(Unit::Link, pair.frontier) };
             found.entry(pair.frontier).or_insert_with(new).add(context, [pair.first, pair.second], &meant, counts);
         }

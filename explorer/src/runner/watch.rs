@@ -239,8 +239,9 @@ impl Watched {
             target.set_word(Word::Stop, 1)?;
         }
         if self.stopped.is_some_and(|stopped| stopped.elapsed() > GRACE) {
-            kill(u32::try_from(target.word(Word::Child)).unwrap_or(0));
+            // The engine first, or it would report the death of its execution as the program's failure.
             target.child.kill()?;
+            kill(u32::try_from(target.word(Word::Child)).unwrap_or(0));
         }
         Ok(None)
     }

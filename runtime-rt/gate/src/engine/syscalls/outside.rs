@@ -111,7 +111,8 @@ pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
             return true;
         }
         tries += 1;
-        if (patience == Patience::Short && tries > SHORT) || control::get(Word::Stop) != 0 {
+        // A request to stop does not end the wait, which would look like a deadlock: `atomfix` kills what does not end in time.
+        if patience == Patience::Short && tries > SHORT {
             return false;
         }
         call::pause_for(PAUSE_MICROSECONDS);

@@ -61,7 +61,9 @@ fn heading(CheckedBuild { result, explored, .. }: &CheckedBuild, index: usize) -
 }
 
 fn replay(failure: &Failure) -> String {
-    format!("  to reproduce: atomfix replay {}\n", pasted(failure.schedule.as_ref()))
+    let input = std::fs::read_link("/proc/self/fd/0").ok().filter(|path| path.is_file());
+    let input = input.map(|path| format!(" < {}", pasted(&path))).unwrap_or_default();
+    format!("  to reproduce: atomfix replay {}{input}\n", pasted(failure.schedule.as_ref()))
 }
 
 /// `t1 reads counter`.

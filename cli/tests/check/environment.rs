@@ -1,6 +1,6 @@
 //! What reaches an explored program from outside: its input, and answers that take time.
 
-use crate::sandbox::Sandbox;
+use crate::sandbox::{LOST_UPDATE, Sandbox};
 
 #[test]
 fn a_time_limit_during_a_wait_for_a_child_or_a_client_is_no_deadlock() {
@@ -17,4 +17,22 @@ int main(int count, char **words) {
     sandbox.compile("app.c", source, &[]);
     sandbox.shell("atomfix check ./app --timeout 0.5 -- child").has(0, &["stopped after 0.5 s"]);
     sandbox.shell("atomfix check ./app --timeout 0.5").has(0, &["./app: no result"]);
+}
+
+#[test]
+fn every_execution_reads_the_same_standard_input() {
+    let sandbox = Sandbox::new();
+    let source = LOST_UPDATE.replace("main(void) {", "main(void) { char go; if (read(0, &go, 1) != 1) return 0;");
+    sandbox.compile("app.c", &source, &[]);
+    sandbox.write("input", "y");
+    let replay = "atomfix replay ./app.atomfix/schedules/original-1-assert.schedule < input";
+    for options in ["", "--driver exec", "-j 2 --checkpoint saved"] {
+        let script = format!("atomfix check ./app --strategy dpor {options} < input");
+        sandbox.shell(&script).has(1, &["covering all sequentially consistent schedules\n", replay]);
+    }
+    sandbox.shell(replay).has(1, &["the same failure as recorded"]);
+    sandbox.shell("atomfix check ./app --strategy dpor --checkpoint saved < app.c").has(2, &["another standard input"]);
+    sandbox.shell("atomfix check ./app --require-complete").has(0, &[]);
+    let piped = "mkfifo pipe; exec 3<> pipe; echo y >&3; atomfix check ./app --require-complete <&3";
+    sandbox.shell(piped).has(4, &["standard input is a pipe"]);
 }

@@ -8,6 +8,7 @@ use explorer::parts::file::{self, Unusable};
 use explorer::parts::task::{Division, division};
 use explorer::strategy::config::Name;
 use explorer::target::pool::{self, Workers};
+use explorer::target::process::input_file;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
 use model::wire;
@@ -124,8 +125,12 @@ pub(crate) fn is_whole(name: Name) -> bool {
     division(name) == Division::None
 }
 
+/// What a checkpoint must agree on besides options and arguments: the build, the gate and the standard input.
 fn identity(gated: &Gated) -> String {
-    format!("{} {}", gated.identity, Runtime::Gate.hash())
+    // Input that cannot be opened is reported when the program is started.
+    let hash = |file| Some(format!(" {}", blake3::Hasher::new().update_reader(file).ok()?.finalize()));
+    let input = input_file().ok().flatten().and_then(hash).unwrap_or_default();
+    format!("{} {}{input}", gated.identity, Runtime::Gate.hash())
 }
 
 fn read(path: &Path) -> Result<Campaign, Failure> {
@@ -138,6 +143,7 @@ fn unusable(path: &Path, error: &Unusable) -> Failure {
     let next = match error {
         Unusable::Unfinished => "run the command that wrote it again, to finish it".to_owned(),
         Unusable::MissingShard(shard) => format!("explore it with `--shard {}/{}` and name its file too", shard.index, shard.of),
+        Unusable::OtherBuild => "another standard input counts as another build; name another file, or remove it to start over".to_owned(),
         _ => "name another file, or remove it to start over".to_owned(),
     };
     Failure::usage(format!("{}: {error}", path.display()), next)

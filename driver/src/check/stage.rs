@@ -49,6 +49,8 @@ pub struct CheckedBuild {
 }
 
 /// Explores a program's schedules and stores one for each failure.
+///
+/// If this process's standard input is a regular file, every execution reads it from its start. Otherwise their input is empty.
 pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
     let subject = Subject::open(&options.program, observer)?;
     [&options.json, &options.checkpoint].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))?;

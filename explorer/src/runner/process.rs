@@ -73,7 +73,7 @@ pub fn start(program: &Program, orders: Orders<'_>) -> io::Result<Target> {
     let output = output_file()?;
     let mut command = Command::new(absolute(&program.path)?);
     command.arg0(&program.name).args(&program.arguments);
-    command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+    command.stdin(input_file()?.map_or_else(Stdio::null, Stdio::from)).stdout(output.try_clone()?).stderr(output);
     let descriptor = page.as_raw_fd();
     command.envs(environment(descriptor));
     let descriptors = [Some(descriptor), arena_named, line_named];
@@ -83,6 +83,13 @@ pub fn start(program: &Program, orders: Orders<'_>) -> io::Result<Target> {
     command.process_group(0);
     let child = command.spawn()?;
     Ok(Target { end: end_of(&child), child, page, line })
+}
+
+/// What targets read as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for each
+/// execution.
+pub fn input_file() -> io::Result<Option<File>> {
+    let ours = Path::new("/proc/self/fd/0");
+    ours.is_file().then(|| File::open(ours)).transpose()
 }
 
 /// Starts a debugger that is to start the program with the variables that `command` is given for it. It has the terminal.

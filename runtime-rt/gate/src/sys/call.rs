@@ -96,6 +96,12 @@ pub(crate) fn length(descriptor: i32) -> Result<usize, Errno> {
     unsafe { system_call(libc::SYS_lseek, [word(descriptor), 0, word(libc::SEEK_END), 0, 0, 0]) }
 }
 
+/// Moves the offset of standard input as `lseek` does, and returns it; 0 if it has none.
+pub(crate) fn seek_input(offset: usize, whence: i32) -> usize {
+    // SAFETY: moves a file offset, nothing in memory.
+    unsafe { system_call(libc::SYS_lseek, [0, offset, word(whence), 0, 0, 0]) }.unwrap_or(0)
+}
+
 /// A second descriptor for what another one names, out of the way of the program's own.
 pub(crate) fn duplicate(descriptor: i32) -> Result<i32, Errno> {
     const LOWEST: usize = 900;

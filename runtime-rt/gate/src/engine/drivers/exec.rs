@@ -53,6 +53,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     control::set(Word::Job, (&raw const *job).expose_provenance() as u64);
     let page = alloc::format!("ATOMFIX_CHECK={}\0", descriptors::page_descriptor());
     let environment = environment(own.0, &page);
+    call::seek_input(0, libc::SEEK_SET);
     let child = fork::fork();
     if child == 0 {
         start_anew(own.0, &environment);

@@ -25,6 +25,8 @@ const LEFT_RESULT: i32 = 0;
 /// Runs one execution in a child.
 pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) -> Ended {
     let result: Box<RefCell<Option<Ended>>> = Box::default();
+    // The child shares this offset, and the next one is to read the same input.
+    let input = call::seek_input(0, libc::SEEK_CUR);
     match fork() {
         0 => {
             // Not inherited; where it is missing, calls pass unseen, as has been said.
@@ -38,6 +40,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
             control::set(Word::Child, u64::from(child.unsigned_abs()));
             let status = call::wait_for(child);
             control::set(Word::Child, 0);
+            call::seek_input(input, libc::SEEK_SET);
             engine.come_home();
             if control::get(Word::Phase) == Phase::Broken as u64 {
                 call::exit_process(70);

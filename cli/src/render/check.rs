@@ -3,7 +3,7 @@
 use driver::check::{Checked, CheckedBuild, Options};
 use driver::wording::{about, counted, readable};
 use explorer::compare::{self, Fate};
-use model::report::{CheckResult, Coverage, Estimate};
+use model::report::{CheckResult, Estimate};
 
 use super::paths::relative;
 use super::{Detail, failure};
@@ -64,7 +64,7 @@ fn change(before: &CheckResult, after: &CheckResult) -> String {
 /// Prints all but the verdict: `explained` failures at length, and the notes that were not `told` already.
 fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &[String], detail: Detail) {
     let result = &build.result;
-    println!("  {}: {}, covering {}", result.strategy, counted(result.schedules, "schedule"), coverage(result));
+    println!("  {}: {}, covering {}", result.strategy, counted(result.schedules, "schedule"), compare::coverage(result));
     match result.estimate.filter(|_| !result.coverage.is_complete()) {
         Some(Estimate::Schedules(all)) if all > result.schedules => println!("  estimate: {} schedules in all", about(all)),
         Some(Estimate::Unseen(new)) => println!("  estimate: {:.1}% of further schedules would be of a new equivalence class", 100.0 * new),
@@ -86,15 +86,6 @@ fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &
         say(&if index < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
     }
     show_rest(result.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failure");
-}
-
-fn coverage(result: &CheckResult) -> String {
-    match result.coverage {
-        Coverage::All if !result.complete => format!("{} of the modeled operations only", result.coverage),
-        Coverage::Sampled(_) => "a random sample".to_owned(),
-        Coverage::Partial(_) => "part of the search space".to_owned(),
-        coverage => coverage.to_string(),
-    }
 }
 
 fn show_rest(count: usize, noun: &str) {

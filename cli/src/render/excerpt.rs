@@ -5,13 +5,16 @@ use std::ops::Range;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use driver::SourceFiles;
+use driver::wording::readable;
 
 /// The source lines at these positions (`FILE:LINE` or `FILE:LINE:COLUMN`), each with its label; the first is the primary one.
-/// Positions whose source is not available are left out, so the result may be empty.
+/// Positions in system headers or without available source are left out, so the result may be empty.
 pub(super) fn excerpt(files: &SourceFiles, labels: &[(&str, String)]) -> String {
     let mut by_file: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for (index, (position, label)) in labels.iter().enumerate() {
-        let Some((file, line, column)) = split(position) else { continue };
+        let Some((file, line, column)) = split(position).filter(|(file, ..)| !readable(file).starts_with("/usr/include/")) else {
+            continue;
+        };
         let kind = if index == 0 { AnnotationKind::Primary } else { AnnotationKind::Context };
         by_file.entry(file).or_default().push((kind, line, column, label));
     }

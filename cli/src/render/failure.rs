@@ -68,7 +68,10 @@ fn replay(failure: &Failure) -> String {
 
 /// `t1 reads counter`.
 fn action(step: &Step) -> String {
-    let (thread, operation) = (step.thread, step.operation.as_str());
+    let (thread, operation) = (step.thread, step.operation.trim_start_matches("atomic-"));
+    if operation.starts_with("acquire-") {
+        return format!("{thread} takes an injected lock");
+    }
     let is_verb = matches!(operation, "read" | "write" | "update" | "free" | "delete" | "lock" | "unlock" | "signal" | "start" | "exit");
     match (&step.variable, is_verb) {
         (Some(variable), true) => format!("{thread} {operation}s {variable}"),

@@ -128,7 +128,7 @@ fn a_program_that_forks_is_explored_and_named() {
     sandbox.compile("app.c", source, &[]);
     let said = sandbox.atomfix(&["check", "-v", "./app"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
-    assert!(said.out.contains("the program forks or starts other programs: what they do is not explored"), "{}", said.out);
+    assert!(said.out.contains("the program starts other processes; they are not explored"), "{}", said.out);
     assert!(said.out.contains("driver fork: the program starts processes"), "{}", said.out);
 }
 
@@ -252,7 +252,7 @@ int main(void) {
     sandbox.compile("app.c", source, &[]);
     let said = sandbox.atomfix(&["check", "./app", "--step-timeout", "1", "--max-schedules", "1"]);
     assert!(said.out.contains("failure: step-limit: the program waits for something outside of it"), "{}{}", said.out, said.err);
-    assert!(said.out.contains("note: the program waits for the world outside"), "{}", said.out);
+    assert!(said.out.contains("note: the program waits for external events"), "{}", said.out);
 }
 
 #[test]
@@ -318,7 +318,7 @@ int main(void) { return 0; }
     let said = sandbox.atomfix(&["check", "-v", "./app", "--max-schedules", "3"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.contains("driver exec: a thread was created before main"), "{}", said.out);
-    assert!(said.out.contains("note: a thread was created before main: it runs outside of control"), "{}", said.out);
+    assert!(said.out.contains("note: a thread was created before main; it is not controlled"), "{}", said.out);
 }
 
 #[test]
@@ -329,7 +329,7 @@ fn a_program_that_replaces_itself_ends_there_and_is_named() {
     sandbox.compile("app.c", source, &[]);
     let said = sandbox.atomfix(&["check", "-v", "./app"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
-    assert!(said.out.contains("the program forks or starts other programs: what they do is not explored"), "{}", said.out);
+    assert!(said.out.contains("the program starts other processes; they are not explored"), "{}", said.out);
     assert!(said.out.contains("driver fork: the program starts processes"), "{}", said.out);
 }
 
@@ -365,9 +365,9 @@ fn assembly_that_cannot_be_controlled_is_named() {
         __asm__ volatile(\"rep movsb\" : \"+D\"(to), \"+S\"(from), \"+c\"(n) : : \"memory\");";
     let random = "unsigned v; __asm__ volatile(\"rdrand %0\" : \"=r\"(v));";
     for (body, words) in [
-        (through_register, "assembly synchronizes through memory that no operand names, in orders that are not explored: "),
-        (copying, "assembly reads or writes memory that no operand names, which is not seen: "),
-        (random, "random numbers by instruction differ from execution to execution: "),
+        (through_register, "assembly synchronizes without a memory operand: "),
+        (copying, "assembly accesses memory without a memory operand: "),
+        (random, "a hardware random number differs between executions: "),
     ] {
         for driver in ["restore", "fork"] {
             let sandbox = Sandbox::new();

@@ -63,7 +63,7 @@ int main(void) {
         let said = sandbox.atomfix(&["cc", "-g", "-pthread", "app.c", "-o", "app", "-L.", "-lsignals", "-Wl,-rpath,."]);
         assert_eq!(said.code, 0, "{}", said.err);
         let said = sandbox.atomfix(&["check", "./app", "--require-complete"]);
-        let named = said.out.contains("note: a library that is not instrumented has threads wait for each other by futexes");
+        let named = said.out.contains("note: a library that is not instrumented synchronizes with futexes");
         let claimed = said.out.lines().next().is_some_and(|line| line.ends_with("(complete search)"));
         assert!(named && !claimed && said.code != 0, "{}{}{}", said.code, said.out, said.err);
         // With hooks all is seen: who waits after the other one has come waits for ever.
@@ -135,7 +135,7 @@ int main(void) {
         let said = sandbox.atomfix(&["check", "./app", "--outcomes", "--strategy", "dpor"]);
         assert_eq!(said.code, 0, "{}{}", said.out, said.err);
         assert!(said.out.contains("printed \"0\"") && said.out.contains("printed \"1\""), "{call}: {}", said.out);
-        let named = said.out.contains("note: `add` of libadd.so has no hooks and is handed memory that threads share")
+        let named = said.out.contains("note: shared memory is passed to uninstrumented code, `add` of libadd.so")
             && said.out.contains(": app.c:9:3");
         assert_eq!(named, is_named, "{call}: {}", said.out);
         assert!(said.out.contains("of the modeled operations only"), "{call}: {}", said.out);

@@ -281,6 +281,6 @@ int main(void) {{
         sandbox.compile("app.c", &source("", ""), &[]);
         let said = sandbox.atomfix(&["check", "./app", "--strategy", strategy]);
         assert!(said.out.contains("schedules of the modeled operations only"), "{strategy}: {}{}", said.out, said.err);
-        assert!(said.out.contains("note: copies: what one call or assignment reads or writes is one step"), "{strategy}: {}", said.out);
+        assert!(said.out.contains("note: copies: a bulk access"), "{strategy}: {}", said.out);
     }
 }

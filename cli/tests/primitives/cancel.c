@@ -14,7 +14,7 @@
 // case gone: 3
 // case asynchronous: -1 | 7
 // covers asynchronous: what is seen
-// note asynchronous: a thread asks to be cancelled at any instruction
+// note asynchronous: asynchronous cancellation
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>

@@ -16,7 +16,7 @@
 // case ignored: 0 | 11
 // case requeue: pass
 // covers requeue: what is seen
-// note requeue: the program moves waiters between futexes
+// note requeue: futex requeue
 #include <errno.h>
 #include <limits.h>
 #include <linux/futex.h>

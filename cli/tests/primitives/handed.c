@@ -14,7 +14,7 @@
 // case neighbours: both
 // case state: 70 | 71
 // covers state: what is seen
-// note state: `gmtime` answers in memory that threads share
+// note state: `gmtime` returns shared static storage
 // case get: ab | ba
 // case put: ab | ba
 #include <pthread.h>

@@ -3,13 +3,13 @@
 // case readers: both
 // case random: same
 // covers random: what is seen
-// note random: who draws first is not explored
+// note random: the order of their draws is not explored
 // case answers: 70 | 71
 // covers answers: what is seen
-// note answers: `gmtime` answers in memory that threads share
+// note answers: `gmtime` returns shared static storage
 // case locale: done
 // covers locale: what is seen
-// note locale: `setlocale` tells what other functions do, which is not seen
+// note locale: `setlocale` affects other library functions, which is not modeled
 // case alone: done
 // case input: ab | ba
 // case output: ab | ba

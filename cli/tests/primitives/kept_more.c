@@ -10,7 +10,7 @@
 // case end: ab | ba
 // case heap: done
 // covers heap: what is seen
-// note heap: `mallinfo2` tells of a heap that is not the one in use
+// note heap: `mallinfo2` reports on libc's heap, which exploration replaces
 // case heap-alone: done
 // case heap-full: 1
 // covers heap-full: what is seen

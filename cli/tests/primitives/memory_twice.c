@@ -14,27 +14,27 @@
 // case opened: pass
 // case reached: pass
 // case left: pass
-// note writable: the program has one memory at two addresses
+// note writable: the program has aliased memory
 // covers writable: what is seen
-// note copied: the program has one memory at two addresses
+// note copied: the program has aliased memory
 // covers copied: what is seen
-// note opened: the program has one memory at two addresses
+// note opened: the program has aliased memory
 // covers opened: what is seen
-// note reached: the program has one memory at two addresses
+// note reached: the program has aliased memory
 // covers reached: what is seen
-// note left: the program has one memory at two addresses
+// note left: the program has aliased memory
 // covers left: what is seen
-// note file: the program has one memory at two addresses
+// note file: the program has aliased memory
 // covers file: what is seen
-// note segment: the program has one memory at two addresses
+// note segment: the program has aliased memory
 // covers segment: what is seen
-// note moved: the program has one memory at two addresses
+// note moved: the program has aliased memory
 // covers moved: what is seen
-// note written: the program has one memory at two addresses
+// note written: the program has aliased memory
 // covers written: what is seen
-// note read: the program has one memory at two addresses
+// note read: the program has aliased memory
 // covers read: what is seen
-// note cut: the program has one memory at two addresses
+// note cut: the program has aliased memory
 // covers cut: what is seen
 #define _GNU_SOURCE
 #include <fcntl.h>

@@ -1,16 +1,16 @@
 // Files in `/proc` by which the program looks at itself, beside other threads or alone.
 // case name: pass
 // covers name: what is seen
-// note name: the program looks at itself in `/proc`
+// note name: the program reads its own state from `/proc`
 // case memory: pass
 // covers memory: what is seen
-// note memory: the program looks at itself in `/proc`
+// note memory: the program reads its own state from `/proc`
 // case threads: pass
 // covers threads: what is seen
-// note threads: the program looks at itself in `/proc`
+// note threads: the program reads its own state from `/proc`
 // case opened-before: pass
 // covers opened-before: what is seen
-// note opened-before: the program looks at itself in `/proc`
+// note opened-before: the program reads its own state from `/proc`
 // case alone: pass
 // case descriptors: 0 | 1
 // case elsewhere: pass

@@ -4,12 +4,12 @@
 // case nice: 5
 // case given: pass
 // case unasked: pass
-// note nice: threads are told, or changed, what the kernel keeps for each of them
+// note nice: per-thread kernel state
 // covers nice: what is seen
-// note given: threads are told, or changed, what the kernel keeps for each of them
+// note given: per-thread kernel state
 // covers given: what is seen
 // case slack: pass
-// note slack: what the kernel keeps for each of them
+// note slack: per-thread kernel state
 // covers slack: what is seen
 #define _GNU_SOURCE
 #include <pthread.h>

@@ -2,15 +2,15 @@
 // library, which promises no deadlock, that is left out; in loops of the program's own it is a failure.
 // flags: -std=c++17
 // case scoped: 2
-// note scoped: std::lock and std::scoped_lock: executions in which threads get in each other's way
+// note scoped: std::lock and std::scoped_lock: executions that back off forever
 // case lock: 2
-// note lock: std::lock and std::scoped_lock: executions in which threads get in each other's way
+// note lock: std::lock and std::scoped_lock: executions that back off forever
 // case unlike: 2
-// note unlike: std::lock and std::scoped_lock: executions in which threads get in each other's way
+// note unlike: std::lock and std::scoped_lock: executions that back off forever
 // case three: 3
-// note three: std::lock and std::scoped_lock: executions in which threads get in each other's way
+// note three: std::lock and std::scoped_lock: executions that back off forever
 // case awaited: 2
-// note awaited: std::lock and std::scoped_lock: executions in which threads get in each other's way
+// note awaited: std::lock and std::scoped_lock: executions that back off forever
 // case own: 2 | livelock threads try for ever: each goes on, and none gets anywhere
 // case partly: 2 | livelock threads try for ever: each goes on, and none gets anywhere
 // case tried: 2 | livelock threads try for ever: each goes on, and none gets anywhere

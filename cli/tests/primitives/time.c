@@ -15,7 +15,7 @@
 // case none: 22 22 22 22
 // case no-time: 22 22 22 22 0 22
 // case alarm: pass
-// note work-of-thread: clocks: a thread that looks at one
+// note work-of-thread: clocks: a loop that polls a clock
 // covers work-of-thread: what is seen
 // note alarm: the program sets timers that send signals
 // covers alarm: what is seen

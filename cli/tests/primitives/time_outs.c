@@ -8,8 +8,8 @@
 // options woken-until: --spurious
 // case loop: done
 // covers loop: what is seen
-// note loop: timed waits: a thread comes to one again and again
-// note locks: timed waits: in one place a thread times out three times, and then only once between changes by other threads
+// note loop: timed waits: a repeated wait
+// note locks: timed waits: each times out up to three times, and then only once per change by another thread
 #define _GNU_SOURCE
 #include <pthread.h>
 #include <semaphore.h>

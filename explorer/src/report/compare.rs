@@ -7,7 +7,7 @@ use std::format;
 use std::string::{String, ToString};
 use std::vec::Vec;
 
-use model::report::{CheckResult, FailureKind, Outcome};
+use model::report::{CheckResult, Coverage, FailureKind, Outcome};
 
 /// What became of one class of failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,6 +100,17 @@ fn absent(from: &CheckResult, words: [&'static str; 2]) -> &'static str {
     words[usize::from(!from.complete)]
 }
 
+/// What a result covers, in words that claim nothing about unmodeled operations.
+#[must_use]
+pub fn coverage(result: &CheckResult) -> String {
+    match result.coverage {
+        Coverage::All if !result.complete => format!("{} of the modeled operations only", result.coverage),
+        Coverage::Sampled(_) => "a random sample".into(),
+        Coverage::Partial(_) => "part of the search space".into(),
+        coverage => coverage.to_string(),
+    }
+}
+
 /// The comparison as a table. What was not found in a part of a build's schedules is not said to be gone.
 #[must_use]
 pub fn table(before: &CheckResult, after: &CheckResult) -> String {
@@ -108,7 +119,7 @@ pub fn table(before: &CheckResult, after: &CheckResult) -> String {
     both("", &|result| result.build.to_string());
     both("strategy", &|result| result.strategy.clone());
     both("schedules", &|result| result.schedules.to_string());
-    both("covered", &|result| result.coverage.to_string());
+    both("covered", &|result| coverage(result).replace("sequentially consistent ", ""));
     both("seconds", &|result| format!("{:.2}", result.seconds));
     both("failures", &|result| result.failures.len().to_string());
     let (lost, new) = (absent(after, ["gone", "not found"]), absent(before, ["NEW", "NEW, or not found before"]));
@@ -148,7 +159,7 @@ pub fn table(before: &CheckResult, after: &CheckResult) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::report::{Build, Coverage, Failure};
+    use model::report::{Build, Failure};
 
     fn result(build: Build, failures: &[(FailureKind, &str, u64)]) -> CheckResult {
         let failure = |&(kind, location, count): &(FailureKind, &str, u64)| Failure {

@@ -119,10 +119,7 @@ pub(crate) fn job() -> Option<&'static Job> {
     // SAFETY: the process that asks has put it there and waits.
     let job = unsafe { &*job };
     if job.code != code() {
-        control::unable(
-            "the program is at other addresses in each process, where a fresh one for each execution needs them to be the same",
-            "explore it with `--driver fork`",
-        );
+        control::unable("the exec driver needs fixed addresses, but address randomization is on", "explore it with `--driver fork`");
     }
     Some(job)
 }

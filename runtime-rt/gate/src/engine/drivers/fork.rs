@@ -81,8 +81,8 @@ pub(crate) fn fork() -> libc::pid_t {
 fn died(engine: &Engine, status: i32) -> Failed {
     if !engine.is_at_rest() {
         control::unable(
-            "an execution was killed in the middle of what it shares with others",
-            "see how much memory it needs, and whether anybody else has killed it",
+            "an execution was killed while it updated the scheduler's state",
+            "check its memory use, and whether another process killed it",
         );
     }
     let (thread, site) = (Some(engine.current()), engine.with_current(|fiber| fiber.last_site.get()));

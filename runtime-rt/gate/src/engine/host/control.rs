@@ -156,7 +156,7 @@ pub(crate) fn internal_error(info: &core::panic::PanicInfo<'_>) -> ! {
 
 /// A symbol that every C library has is missing.
 pub(crate) fn missing_symbol() -> ! {
-    unable("the C library lacks a function that the gate stands in front of", "a static executable cannot be explored: link it dynamically")
+    unable("the C library lacks a function that atomfix intercepts", "a static executable cannot be explored: link it dynamically")
 }
 
 pub(crate) fn remark(text: &str) {

@@ -220,10 +220,10 @@ pub(crate) fn name(engine: &Engine, handing: Handing, callee: u64, site: SiteKey
     control::note(Note::Handed);
     let ran = engine.suspend();
     engine.outsiders.name(callee, |name| match kept {
-        Some(Kept::Locale) => format!("`{}` tells what other functions do, which is not seen: {site}", text_at(callee)),
-        Some(Kept::Heap) => format!("`{}` tells of a heap that is not the one in use: {site}", text_at(callee)),
-        Some(_) => format!("`{}` answers in memory that threads share, which is tracked only in part: {site}", text_at(callee)),
-        None => format!("{name} has no hooks and is handed memory that threads share; what it reaches from there is not seen: {site}"),
+        Some(Kept::Locale) => format!("`{}` affects other library functions, which is not modeled: {site}", text_at(callee)),
+        Some(Kept::Heap) => format!("`{}` reports on libc's heap, which exploration replaces: {site}", text_at(callee)),
+        Some(_) => format!("`{}` returns shared static storage, which is tracked only in part: {site}", text_at(callee)),
+        None => format!("shared memory is passed to uninstrumented code, {name}: {site}"),
     });
     engine.go_on(ran);
 }

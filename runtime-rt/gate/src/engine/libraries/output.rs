@@ -60,7 +60,7 @@ impl Endings {
         }
         control::report(&text);
         if self.more > 0 {
-            control::remark(&alloc::format!("{} executions ended in more ways than are told apart", self.more));
+            control::remark(&alloc::format!("{} executions had outputs beyond the limit on distinct outcomes", self.more));
         }
     }
 }

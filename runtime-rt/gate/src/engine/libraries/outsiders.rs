@@ -58,7 +58,7 @@ fn at(address: u64, called: Option<&str>) -> Outsider {
         Some(name) => handed(name, true),
     };
     let words = name.as_deref().map_or_else(|| String::from("a function"), |name| format!("`{name}`"));
-    let words = format!("{words} of {}", file.as_deref().unwrap_or("nobody knows whom"));
+    let words = format!("{words} of {}", file.as_deref().unwrap_or("an unknown library"));
     Outsider { symbol: name, ..Outsider::new(words, handed) }
 }
 

@@ -21,9 +21,9 @@ impl Engine {
         let ran = self.suspend();
         if self.assembly.borrow_mut().insert(site) {
             let what = match what {
-                ASSEMBLY_NUMBERS => "random numbers by instruction differ from execution to execution:",
-                ASSEMBLY_UNSEEN => "assembly reads or writes memory that no operand names, which is not seen:",
-                _ => "assembly synchronizes through memory that no operand names, in orders that are not explored:",
+                ASSEMBLY_NUMBERS => "a hardware random number differs between executions:",
+                ASSEMBLY_UNSEEN => "assembly accesses memory without a memory operand:",
+                _ => "assembly synchronizes without a memory operand:",
             };
             control::remark(&alloc::format!("{what} {site}"));
         }

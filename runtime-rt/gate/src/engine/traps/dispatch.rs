@@ -168,8 +168,8 @@ fn irregular(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> O
             if shares_memory(number, arguments) {
                 if number == libc::SYS_clone {
                     control::unable(
-                        "it makes a thread by the system call `clone`, beside which nothing can be controlled",
-                        "have it made by pthread_create, or leave it out where the program is explored",
+                        "it creates a thread by the system call `clone`, which cannot be controlled",
+                        "create it with pthread_create, or leave it out of the test",
                     );
                 }
                 // The C library's own, for `aio` and its like.
@@ -298,9 +298,9 @@ fn name(number: libc::c_long) -> &'static str {
         }
         libc::SYS_eventfd2 | libc::SYS_epoll_create1 | libc::SYS_poll => "the program waits for descriptors",
         libc::SYS_sched_setaffinity | libc::SYS_sched_setscheduler | libc::SYS_sched_setparam | libc::SYS_setpriority => {
-            "the program says where or how urgently its threads are to run"
+            "the program sets thread affinity or priority"
         }
-        libc::SYS_prctl => "the program has the kernel keep something of a thread, such as its name",
+        libc::SYS_prctl => "the program calls prctl",
         _ => "the program makes system calls that cannot be undone",
     }
 }

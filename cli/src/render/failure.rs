@@ -99,6 +99,9 @@ fn unprotected(why: &Unprotected) -> String {
         Unprotected::NotExcluded(lock) => format!("{lock} covers the pair, but does not exclude this remote access"),
         Unprotected::LearnedAsLegal => "passing runs interleaved this pair too; profile with tests that detect the wrong result".to_owned(),
         Unprotected::NotPlanned => "the pair is in the profile but not in the plan; see `atomfix infer --explain FILE:LINE`".to_owned(),
+        Unprotected::InLibrary => {
+            "the pair is inside the C++ library; run `atomfix infer --explain FILE:LINE` on the calling line".to_owned()
+        }
         Unprotected::NeverObserved => "the pair was never observed in the profile; profile a test that runs this code".to_owned(),
         Unprotected::NoProfile => "the plan does not list this pair, and the profile is missing or unreadable".to_owned(),
     }

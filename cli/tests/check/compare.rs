@@ -107,3 +107,11 @@ fn a_failure_that_is_left_names_the_wait_inside_the_pair() {
     let said = left(&source, "atomfix profile ./app --runs 5 -- fast; atomfix harden ./app -o hard", "lock0 ");
     assert!(said.lines().any(|line| line.contains("not protected") && line.contains("sleep")), "{said}");
 }
+
+#[test]
+fn a_pair_inside_the_cpp_library_is_not_called_unobserved() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", &format!("#include <atomic>\n{}", LOST_UPDATE.replace("int fill", "std::atomic<int> fill")), &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 5; atomfix harden ./app --support 100000 -o hard; atomfix check ./hard");
+    said.has(1, &["not protected: the pair is inside the C++ library"]);
+}

@@ -32,6 +32,8 @@ pub enum Unprotected {
     LearnedAsLegal,
     /// The profile has it, but the plan neither enforces nor refuses it.
     NotPlanned,
+    /// It lies inside the C++ library, whose accesses the profile attributes to calls that a schedule does not show.
+    InLibrary,
     /// No profiling run executed it.
     NeverObserved,
     /// The plan does not list it, and the profile cannot be read.
@@ -78,6 +80,9 @@ impl Protection<'_> {
                 pair.except.clone().map_or(Unprotected::NotExcluded(lock.id), |wait| Unprotected::Excepted(lock.id, wait))
             }
             (None, None) if self.evidence.is_none() => Unprotected::NoProfile,
+            (None, None) if observed.is_empty() && lines.iter().flatten().any(|line| line.contains("/include/c++/")) => {
+                Unprotected::InLibrary
+            }
             (None, None) if observed.is_empty() => Unprotected::NeverObserved,
             (None, None) if observed.iter().any(|(_, (pair, _))| pair.atomicity == Atomicity::None) => Unprotected::LearnedAsLegal,
             (None, None) => Unprotected::NotPlanned,

@@ -5,6 +5,8 @@
 use std::os::unix::fs::FileTypeExt;
 use std::process::Stdio;
 
+use explorer::target::process::input_file;
+
 use super::error::Failure;
 
 /// The input of one run.
@@ -19,9 +21,4 @@ pub(crate) fn unread() -> Option<&'static str> {
     let is_pipe = std::fs::metadata("/proc/self/fd/0").is_ok_and(|input| input.file_type().is_fifo() || input.file_type().is_socket());
     (is_pipe && rustix::io::ioctl_fionread(std::io::stdin()).is_ok_and(|pending| pending > 0))
         .then_some("standard input is a pipe, whose data the program did not get; redirect from a file, or from /dev/null")
-}
-
-fn input_file() -> std::io::Result<Option<std::fs::File>> {
-    let ours = std::path::Path::new("/proc/self/fd/0");
-    ours.is_file().then(|| std::fs::File::open(ours)).transpose()
 }

@@ -1,7 +1,6 @@
 //! One exploration of one build: runs the engine, keeps failing schedules, and says what came of it.
 
 use std::ffi::OsString;
-use std::os::unix::fs::FileTypeExt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -145,11 +144,7 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
 /// Reasons why a search is not complete that the engine cannot notice: a call without pointer arguments shows it nothing of a library's state.
 fn blind_spots(task: &Task<'_>, explored: &Explored) -> Vec<String> {
     let (capture, mut notes) = (&task.subject.capture, Vec::new());
-    // A pipe is not read in advance: it may never end, or be meant for the script around us.
-    let is_pipe = std::fs::metadata("/proc/self/fd/0").is_ok_and(|input| input.file_type().is_fifo() || input.file_type().is_socket());
-    if is_pipe && rustix::io::ioctl_fionread(std::io::stdin()).is_ok_and(|pending| pending > 0) {
-        notes.push("standard input is a pipe, whose data the program did not get; redirect from a file, or from /dev/null".to_owned());
-    }
+    notes.extend(crate::base::stdin::unread().map(str::to_owned));
     if explored.threads > 1 && !capture.uncovered.is_empty() {
         notes.push("the program links uninstrumented code; interleavings inside it are not explored".to_owned());
     }

@@ -32,6 +32,71 @@ pub struct Program {
     /// Why it is not run.
     #[serde(default)]
     pub obstacle: Option<String>,
+
+    // The remaining fields are for callers that build the programs. The table leaves them empty.
+    /// What to compile, below `benchmarks/` of the checkout.
+    #[serde(default)]
+    pub sources: Vec<String>,
+    /// Headers to take through the macro processor.
+    #[serde(default)]
+    pub headers: Vec<String>,
+    /// Folders to include from.
+    #[serde(default)]
+    pub include: Vec<String>,
+    /// Macros to define.
+    #[serde(default)]
+    pub define: Vec<String>,
+    /// Libraries to link.
+    #[serde(default)]
+    pub libraries: Vec<String>,
+    /// What else the linker is told: programs that keep pointers in 32 bits are not position-independent.
+    #[serde(default)]
+    pub link: Vec<String>,
+    /// Definitions for m4, which the sources go through first.
+    #[serde(default)]
+    pub macros: Option<String>,
+    /// Which C it is.
+    #[serde(default)]
+    pub dialect: Dialect,
+    /// Whether its `main` is one that today's compilers take.
+    #[serde(default)]
+    pub main: Main,
+    /// What memory of the stack holds that it does not initialize.
+    #[serde(default)]
+    pub stack: Stack,
+}
+
+/// Which C a program is written in.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "kebab-case")]
+pub enum Dialect {
+    /// Today's.
+    #[default]
+    Modern,
+    /// C89 as it was written then: implicit declarations and conversions.
+    Old,
+}
+
+/// How a program is entered.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "kebab-case")]
+pub enum Main {
+    /// By its own `main`.
+    #[default]
+    Own,
+    /// By a `main` of ours that calls its own one under another name: the types of its parameters are not allowed any more.
+    Renamed,
+}
+
+/// What is on the stack when a program's own `main` begins.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "kebab-case")]
+pub enum Stack {
+    /// Whatever there is; mostly zeros.
+    #[default]
+    AsFound,
+    /// All bits set, by a `main` of ours: the bug is that variables are not initialized, and zeros hide it.
+    Ones,
 }
 
 /// Whether a program has a bug.

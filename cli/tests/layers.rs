@@ -21,10 +21,6 @@ const LAYERED: &[(&str, &[&str])] = &[
 /// The entry point of the plugin. It runs the passes, but is unsafe LLVM code and so must lie in their lowest folder.
 const PLUGIN: [&str; 2] = ["llvm", "plugin"];
 
-/// Folders of the injected locks that still lie in a cycle with files beside them. This list should only shrink.
-const KNOWN_CYCLES: &[(&str, &str)] =
-    &[("runtime-rt/lock", "interpose"), ("runtime-rt/lock", "keyed"), ("runtime-rt/lock", "scopes"), ("runtime-rt/gate", "injected")];
-
 /// The path of a module or an item, without the leading `crate`.
 type ItemPath = Vec<String>;
 
@@ -151,8 +147,7 @@ fn no_folder_lies_in_an_import_cycle() {
     for package in manifest["workspace"]["members"].as_array().expect("a list").iter().filter_map(toml::Value::as_str) {
         let mut modules = modules(package);
         modules.retain(|module, _| *module != PLUGIN);
-        let is_new = |import: &&String| !KNOWN_CYCLES.iter().any(|(of, folder)| *of == package && import.ends_with(&format!(" {folder}")));
-        broken.extend(folder_cycles(&modules).iter().filter(is_new).map(|import| format!("{package}: {import}")));
+        broken.extend(folder_cycles(&modules).iter().map(|import| format!("{package}: {import}")));
     }
     assert!(broken.is_empty(), "these imports close a cycle; move what both sides need to a lower layer: {broken:#?}");
 }

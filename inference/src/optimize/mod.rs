@@ -1,6 +1,6 @@
 //! The optimizations of placed locks, each of which can be turned off, and what each saved.
 //!
-//! The first two are those of seed 002, section 7, the others are ours (`lift`, `sequence`). None changes what is kept; a plan without them is
+//! The first two are those of Weeratunge et al., section 7, the others are ours (`lift`, `sequence`). None changes what is kept; a plan without them is
 //! accepted by the checker all the same. Not here: what is no optimization but part of the rules, such as that an access within a
 //! region takes no lock of its own.
 

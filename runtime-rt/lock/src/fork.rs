@@ -2,11 +2,11 @@
 //!
 //! Not covered: a child made by a raw `clone` or `_Fork`, which run no handlers; waiters there find the old holders' threads dead.
 
+use crate::held::OBJECTS;
 use crate::process::{self, DOMAIN};
 use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
 use crate::protocol::word::{BIASED, OFF, READERS, RESUMES, Word};
-use crate::scopes::held::OBJECTS;
 use crate::table;
 
 /// Has `in_child` run in forked children.

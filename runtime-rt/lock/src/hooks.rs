@@ -10,6 +10,7 @@ use core::sync::atomic::{Ordering, compiler_fence};
 use model::pair::Mode;
 
 use crate::block;
+use crate::held;
 use crate::protocol::enter::{attempt, enter, join, reader_may_stay, take_open, upgrade_alone};
 use crate::protocol::glance::{Glance, glance};
 use crate::protocol::hold::{Bits, Frame, Origin, Place, Ticket};
@@ -18,7 +19,6 @@ use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::RESUMES;
-use crate::scopes::held;
 use crate::{deadlock, options, process};
 
 /// `model::abi::LOCK_ACQUIRE`.

@@ -15,11 +15,11 @@ use core::sync::atomic::{AtomicU32, AtomicU64};
 
 use crate::options;
 use crate::protocol::domain::MAX_THREADS;
+use crate::protocol::entry::Blocker;
 use crate::protocol::graph::{Fate, fate};
 use crate::protocol::hold::{Place, Slot};
-use crate::protocol::keyed::entry::Blocker;
-use crate::protocol::keyed::scope::MAX_ENTRIES;
 use crate::protocol::lock::{Cause, Lock, Me, Obstructor};
+use crate::protocol::scope::MAX_ENTRIES;
 use crate::protocol::thread::MAX_HOLDS;
 use crate::sys;
 use crate::sys::clock::{Nanoseconds, cpu_of, now};

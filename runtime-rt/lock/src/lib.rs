@@ -30,9 +30,13 @@ pub mod block;
 #[cfg(not(feature = "loom"))]
 mod deadlock;
 #[cfg(not(feature = "loom"))]
+mod held;
+#[cfg(not(feature = "loom"))]
 mod inspect;
 #[cfg(not(feature = "loom"))]
 mod lobby;
+#[cfg(not(feature = "loom"))]
+pub mod owner;
 #[cfg(not(feature = "loom"))]
 pub mod process;
 #[cfg(not(feature = "loom"))]

@@ -11,7 +11,7 @@
 use core::ffi::c_void;
 use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering};
 
-use crate::interpose::owner;
+use crate::owner;
 use crate::protocol::domain::{Domain, MAX_THREADS, RESTING};
 use crate::protocol::hold::Slot;
 use crate::protocol::leave::drop_tenure;
@@ -180,7 +180,7 @@ unsafe extern "C" fn on_thread_end(_: *mut c_void) {
 /// Ends everything that a thread has and waits for.
 pub fn end(me: Me) {
     crate::deadlock::unblock(me);
-    crate::scopes::held::close_frames(me, &|_| true);
+    crate::held::close_frames(me, &|_| true);
     for view in me.thread.entries() {
         drop_tenure(me, Lock::at(view.lock));
     }

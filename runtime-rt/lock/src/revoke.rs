@@ -6,7 +6,7 @@
 
 use crate::events;
 use crate::protocol::domain::Domain;
-use crate::protocol::keyed::entry::{Blocker, Entry};
+use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::lock::{Cause, Lock, Obstructor};
 use crate::protocol::wait;
 use crate::protocol::word::{READERS, Word};

@@ -5,7 +5,7 @@ use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
-use super::injected::Hold;
+use super::holds::Hold;
 use super::lock::LockKind;
 use super::readiness::{Fed, Readiness};
 

@@ -16,7 +16,7 @@ use model::pair::Rw;
 
 use super::ask::{Ask, Nanoseconds, Request, Until};
 use super::ends::Ends;
-use super::injected::Holds;
+use super::holds::Holds;
 use super::lock::{Lock, LockKind};
 use super::objects::{Objects, State};
 use super::readiness::Readiness;

@@ -6,7 +6,7 @@ use model::ids::{ObjectId, ThreadId};
 use model::pair::Rw;
 
 use super::ask::{Ask, Nanoseconds, Until};
-use super::injected::RESERVED;
+use super::holds::RESERVED;
 use super::model::{EPOCH, Model};
 use super::thread::{Life, Thread};
 use super::waiting::Once;

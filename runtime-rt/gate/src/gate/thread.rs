@@ -9,7 +9,18 @@ use model::ids::ObjectId;
 
 use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
-use super::injected::{Hold, Lap};
+use super::holds::Hold;
+
+/// One more iteration that a spinning thread makes, to find where in its loop it has the fewest holds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Lap {
+    /// Where it began; `None` once the thread has come back there.
+    pub(super) start: Option<Request>,
+    /// How many changes others had made then.
+    pub(super) others: u64,
+    pub(super) fewest: usize,
+    pub(super) hope: Hope,
+}
 
 /// How far a thread has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

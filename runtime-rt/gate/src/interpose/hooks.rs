@@ -18,7 +18,7 @@ use crate::engine::state::fiber::Fiber;
 use crate::engine::traps::signals;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::compare::{WORD, word};
-use crate::gate::injected::{Hold, Kind};
+use crate::gate::holds::{Hold, Kind};
 use crate::gate::thread::Hope;
 
 fn rw(kind: u32) -> Rw {

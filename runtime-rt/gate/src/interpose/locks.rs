@@ -11,7 +11,7 @@ use crate::engine::liveness::circle;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::fiber::Fiber;
 use crate::gate::ask::{Ask, Request};
-use crate::gate::injected::{Hold, Kind};
+use crate::gate::holds::{Hold, Kind};
 
 /// In a fiber: takes a hold, waiting if necessary. `frame` is where the stack begins, if the call comes straight from the program.
 pub(super) fn take(engine: &Engine, hold: Hold, frame: Option<usize>) {

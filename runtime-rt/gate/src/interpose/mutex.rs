@@ -10,7 +10,7 @@ use crate::engine::host::real::real;
 use crate::engine::points::destroyed;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
-use crate::gate::injected::RESERVED;
+use crate::gate::holds::RESERVED;
 use crate::gate::lock::{Lock, LockKind, Relock, Robustness};
 use crate::gate::objects::State;
 use crate::sys::real::Real;

@@ -26,10 +26,11 @@ pub mod yielding;
 pub mod variadic;
 
 pub mod mutex;
-pub mod owner;
 pub mod program_lock;
 
 pub mod leave;
+
+pub use crate::owner;
 
 use crate::process;
 use crate::protocol::atomic::Ordering;

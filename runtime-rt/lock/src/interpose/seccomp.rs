@@ -3,8 +3,8 @@
 use core::ffi::{c_int, c_long};
 
 use super::next::{Next, interpose};
+use crate::held::OBJECTS;
 use crate::process::DOMAIN;
-use crate::scopes::held::OBJECTS;
 use crate::sys;
 
 /// Before the program's system call of this number, with its first and third arguments.

@@ -16,8 +16,8 @@
 
 use super::atomic::Ordering;
 use super::domain::Domain;
+use super::entry::Blocker;
 use super::hold::Slot;
-use super::keyed::entry::Blocker;
 use super::lock::{Lock, Obstructor, obstructors};
 use super::wait::Waiting;
 

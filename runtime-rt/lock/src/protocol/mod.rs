@@ -3,7 +3,10 @@
 pub mod atomic;
 pub mod word;
 
+pub mod entry;
 pub mod hold;
+pub mod pins;
+pub mod scope;
 pub mod thread;
 
 pub mod domain;

@@ -12,8 +12,8 @@
 use super::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering, array, compiler_fence, constructor};
 use super::cycle::Stall;
 use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, QUICK, Share, Slot, Ticket, View, bit};
-use super::keyed::scope::Scopes;
 use super::lock::Lock;
+use super::scope::Scopes;
 use super::word::Word;
 
 /// How many holds a thread can have at once; more are left out.

@@ -3,15 +3,15 @@
 //! Each handles the most common case itself, without a loop or a stack frame: the thread's only scope, with one entry. The other
 //! cases are `extern "C"` so that they are reached by a jump.
 
-use super::held::{self, OBJECTS};
 use super::wait;
+use crate::held::{self, OBJECTS};
 use crate::hooks::dead_frames;
 use crate::process;
 use crate::protocol::atomic::Ordering;
+use crate::protocol::entry::Entry;
 use crate::protocol::hold::{Bits, Frame, Index, Origin};
-use crate::protocol::keyed::entry::Entry;
-use crate::protocol::keyed::scope::State;
 use crate::protocol::lock::{Cause, Lock, Me};
+use crate::protocol::scope::State;
 use crate::protocol::thread::Thread;
 use crate::protocol::word::OFF;
 

@@ -1,6 +1,5 @@
 //! Object locks and reservations in this process: `protocol::keyed` with a table, futexes and counters.
 
-pub(crate) mod held;
 pub(crate) mod wait;
 
 pub mod hooks;

@@ -6,10 +6,10 @@
 
 use core::sync::atomic::Ordering;
 
-use super::held;
+use crate::held;
 use crate::process::{self, DOMAIN};
+use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Slot;
-use crate::protocol::keyed::entry::{Blocker, Entry};
 use crate::protocol::lock::Me;
 use crate::sys::mutex::Mutex;
 

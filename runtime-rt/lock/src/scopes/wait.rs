@@ -4,10 +4,10 @@
 
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use super::held::{HEAD_START, OBJECTS};
 use crate::block::MOMENT;
+use crate::held::{HEAD_START, OBJECTS};
+use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
-use crate::protocol::keyed::entry::{Blocker, Entry};
 use crate::protocol::keyed::objects::{Outcome, blockers};
 use crate::protocol::lock::Me;
 use crate::revoke::revoke_entry;

@@ -4,8 +4,8 @@ use std::sync::atomic::AtomicUsize;
 
 use atomfix_rt_lock::protocol::atomic::{AtomicU32, Ordering};
 use atomfix_rt_lock::protocol::cycle;
+use atomfix_rt_lock::protocol::entry::{Blocker, Entry};
 use atomfix_rt_lock::protocol::hold::{Bits, Index, Slot};
-use atomfix_rt_lock::protocol::keyed::entry::{Blocker, Entry};
 use atomfix_rt_lock::protocol::keyed::fences::Fences;
 use atomfix_rt_lock::protocol::keyed::objects::{Objects, Outcome};
 use atomfix_rt_lock::protocol::lock::Me;

@@ -7,7 +7,7 @@ use model::abi::LOCK_BYTES;
 use model::ids::LockId;
 
 use super::control;
-use crate::gate::injected::Lost;
+use crate::gate::holds::Lost;
 
 /// The table that relinking a hardened build defines; null in a build without a plan.
 fn table() -> u64 {

@@ -8,27 +8,16 @@ use model::cause::Cause;
 use model::ids::ThreadId;
 use model::pair::Mode;
 
-use super::holds::{Hold, Kind};
-use crate::gate::ask::{Ask, Request};
+use crate::gate::ask::Ask;
+use crate::gate::holds::{Hold, Kind};
 use crate::gate::model::Model;
-use crate::gate::thread::{Hope, Life, Way};
+use crate::gate::thread::{Hope, Lap, Life, Way};
 
 /// Steps for which a hold may keep another thread waiting. It stands for production's inspection interval, and is well below the default
 /// step limit.
 const PATIENCE: u16 = 4000;
 /// How many yields use that up, as in production.
 const YIELDS: u16 = 16;
-
-/// One more iteration that a spinning thread makes, to find where in its loop it has the fewest holds.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Lap {
-    /// Where it began; `None` once the thread has come back there.
-    start: Option<Request>,
-    /// How many changes others had made then.
-    others: u64,
-    fewest: usize,
-    hope: Hope,
-}
 
 impl Model {
     /// The thread spins: it is not enabled until another one changes something, and loses the holds that span its whole loop.

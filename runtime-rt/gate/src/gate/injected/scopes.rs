@@ -9,13 +9,10 @@ use model::cause::Cause;
 use model::ids::ThreadId;
 use model::pair::Mode;
 
-use super::holds::{Hold, Holds, Kind};
 use crate::gate::ask::{Ask, Until};
+use crate::gate::holds::{Hold, Holds, Kind};
 use crate::gate::model::Model;
 use crate::gate::objects::State;
-
-/// The result of a try or timed lock that met another thread's reservation: no error number.
-pub(crate) const RESERVED: i32 = -4;
 
 /// Bytes that share an object lock.
 const LINE: u64 = 64;

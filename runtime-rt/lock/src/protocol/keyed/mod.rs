@@ -4,10 +4,6 @@
 //! `permit` per 64-byte line says who may add an entry, `objects` transfers permits, and `fences` bounds what that costs. For mutexes,
 //! `pins` decides which ones are reserved.
 
-pub mod entry;
-pub mod pins;
-pub mod scope;
-
 pub mod fences;
 pub mod objects;
 pub mod permit;

@@ -7,10 +7,10 @@
 //! A closed permit belongs to nobody: any thread may close it again, which makes the earlier closer start over. So a thread that stops
 //! or dies halfway blocks nobody, and releasing or revoking a hold only clears its entry. Nothing here waits.
 
-use super::entry::{Blocker, Entry, KEYS};
 use super::fences::Fences;
 use super::permit::Permit;
 use crate::protocol::atomic::{AtomicU32, Ordering, compiler_fence, fence, fence_after_swap};
+use crate::protocol::entry::{Blocker, Entry, KEYS};
 use crate::protocol::hold::{Index, Slot};
 use crate::protocol::lock::Me;
 

@@ -9,8 +9,8 @@
 //! | 16-17 | losses | how often it lost `BIASED`, up to 3 |
 //! | 18-31 | extra | if `CLOSED`, the slot of the thread that closed it; else the sampled uses since the owner changed |
 
-use super::entry::Entry;
 use crate::protocol::domain::MAX_THREADS;
+use crate::protocol::entry::Entry;
 use crate::protocol::hold::Slot;
 
 /// The value of a permit.

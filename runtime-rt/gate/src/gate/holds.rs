@@ -13,6 +13,9 @@ use model::event::{Event, EventKind, Range};
 use model::ids::{Label, ThreadId};
 use model::pair::Mode;
 
+/// The result of a try or timed lock that met another thread's reservation: no error number.
+pub(crate) const RESERVED: i32 = -4;
+
 /// Bytes of an injected lock.
 const BYTES: u32 = 64;
 

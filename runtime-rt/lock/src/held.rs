@@ -2,12 +2,12 @@
 
 use core::sync::atomic::AtomicU32;
 
+use crate::protocol::entry::{Entry, KEYS};
 use crate::protocol::hold::{Bits, Frame, Index};
-use crate::protocol::keyed::entry::{Entry, KEYS};
 use crate::protocol::keyed::fences::Fences;
 use crate::protocol::keyed::objects::Objects;
-use crate::protocol::keyed::scope::State;
 use crate::protocol::lock::{Cause, Lock, Me};
+use crate::protocol::scope::State;
 use crate::sys::clock::Nanoseconds;
 use crate::{events, options, sys};
 
@@ -19,7 +19,7 @@ static FENCES: Fences = Fences::new();
 pub(crate) static OBJECTS: Objects = Objects { permits: &PERMITS, fences: &FENCES, wake };
 
 /// How long a thread stands back for an overdue waiter.
-pub(super) const HEAD_START: Nanoseconds = Nanoseconds(50_000);
+pub(crate) const HEAD_START: Nanoseconds = Nanoseconds(50_000);
 
 #[cold]
 #[inline(never)]
@@ -32,7 +32,7 @@ fn wake(cell: &AtomicU32, entry: Entry) {
 
 /// Finds an entry for `lock`, if need be by releasing the oldest.
 #[inline(always)]
-pub(super) fn allocate(me: Me, state: State, lock: &Lock) -> (State, Index) {
+pub(crate) fn allocate(me: Me, state: State, lock: &Lock) -> (State, Index) {
     let index = state.vacancy().unwrap_or_else(|| evict(me));
     (me.thread.scopes.assign(state, index, lock), index)
 }
@@ -46,7 +46,7 @@ fn evict(me: Me) -> Index {
 
 /// Closes the scope at this depth. The last scope of a lock releases its entries.
 #[inline(always)]
-pub(super) fn close(me: Me, state: State, depth: usize) -> State {
+pub(crate) fn close(me: Me, state: State, depth: usize) -> State {
     let scopes = &me.thread.scopes;
     let lock = scopes.scope(depth).lock();
     let mut state = scopes.remove(state, depth);

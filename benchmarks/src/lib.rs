@@ -20,6 +20,7 @@ pub mod mutation;
 pub mod real;
 pub mod robust;
 pub mod scale;
+pub mod score;
 pub mod sct;
 pub mod searches;
 pub mod speed;

@@ -12,7 +12,7 @@ use benchmarks::expect;
 use benchmarks::real::outcome::Outcome;
 use benchmarks::real::{self, Environment, Length};
 use benchmarks::robust::{Earlier, Pass};
-use benchmarks::{agreement, campaign, cost, kernel, locks, machine, mutation, robust, scale, searches, speed, table::Table};
+use benchmarks::{agreement, campaign, cost, locks, machine, mutation, robust, scale, score, searches, speed, table::Table};
 use clap::{Parser, Subcommand};
 
 #[derive(Parser)]
@@ -196,7 +196,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
     match &line.command {
         Command::Kernels { short, seeds, runs, names } => {
             let plain_runs = if *short { 10 } else { 100 };
-            kernels(&atomfix, &kernel::Settings { plain_runs, seeds: *seeds, profile_runs: *runs, ..Default::default() }, names)
+            kernels(&atomfix, &score::Settings { plain_runs, seeds: *seeds, profile_runs: *runs, ..Default::default() }, names)
         }
         Command::Cost(options) => {
             let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
@@ -284,19 +284,19 @@ fn atomfix(named: Option<&Path>) -> Result<PathBuf> {
     std::fs::canonicalize(&path).with_context(|| format!("{}: build it with `cargo build --release -p atomfix`", path.display()))
 }
 
-fn kernels(atomfix: &Path, settings: &kernel::Settings, names: &[String]) -> Result<Vec<String>> {
+fn kernels(atomfix: &Path, settings: &score::Settings, names: &[String]) -> Result<Vec<String>> {
     let mut problems = Vec::new();
     let mut rows = Vec::new();
     for kernel in expect::named(names)? {
         let folder = tempfile::tempdir()?;
-        let examined = kernel::examine(atomfix, &kernel, folder.path(), settings);
+        let examined = score::examine(atomfix, &kernel, folder.path(), settings);
         match &examined {
-            Ok(examined) => problems.extend(kernel::problems(&kernel, examined).iter().map(|p| format!("{}: {p}", kernel.name))),
+            Ok(examined) => problems.extend(score::problems(&kernel, examined).iter().map(|p| format!("{}: {p}", kernel.name))),
             Err(error) => problems.push(format!("{}: {error:#}", kernel.name)),
         }
         rows.push((kernel, examined));
     }
-    println!("{}\n{}", kernel::table(&rows), kernel::summary(&rows));
+    println!("{}\n{}", score::table(&rows), score::summary(&rows));
     Ok(problems)
 }
 

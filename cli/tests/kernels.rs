@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use benchmarks::expect;
-use benchmarks::kernel::{Settings, examine, problems};
+use benchmarks::score::{Settings, examine, problems};
 
 fn check(name: &str) {
     let kernel = expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0);
@@ -62,4 +62,15 @@ kernels! {
     twin_counters,
     two_calls,
     two_stages,
+}
+
+#[test]
+fn a_single_seed_is_scored_with_the_size_of_its_plan() {
+    use benchmarks::kernel;
+    let program = expect::named(&["log_rotation".to_owned()]).expect("a well-formed kernel").remove(0);
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let settings = kernel::Settings { plain_runs: 0, limit: Settings::default().limit, ..kernel::Settings::default() };
+    let examined = kernel::examine(Path::new(env!("CARGO_BIN_EXE_atomfix")), &program, folder.path(), &settings).expect("a result");
+    assert_eq!((examined.locks, examined.sets), (1, 0));
+    assert_eq!(kernel::problems(&program, &examined, &settings), [""; 0]);
 }

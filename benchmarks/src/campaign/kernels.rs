@@ -13,7 +13,7 @@ use super::journal::Journal;
 use super::{Extent, LIMIT, Subject, Tally, examine};
 use crate::child::Child;
 use crate::expect::Kernel;
-use crate::kernel::check;
+use crate::score::check;
 
 /// Ends an exploration that hangs.
 const EXPLORE_LIMIT: Duration = Duration::from_secs(100);

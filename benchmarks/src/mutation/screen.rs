@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use super::build::Tree;
 use super::operators::{self, Mutation, Operator};
 use crate::child::Child;
-use crate::kernel::result;
 use crate::real::session::atomfix;
+use crate::score::result;
 
 /// So that a long section does not outweigh the others.
 const SPLITS_OF_A_SECTION: usize = 2;

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use super::build::Tree;
 use super::operators;
 use super::screen::{Candidate, without_rare_cuts};
-use crate::kernel::{result, words};
 use crate::real::session::shell;
+use crate::score::{result, words};
 use crate::verdict::Verdict;
 
 /// The hardened build is explored for this many times the schedules within which the mutant failed.

@@ -13,7 +13,7 @@ use model::report::{Build, CheckResult, Failure, FailureKind};
 use super::in_process::{self, Patches};
 use super::session::atomfix;
 use super::{Environment, session};
-use crate::kernel::words;
+use crate::score::words;
 use crate::table::Table;
 use crate::verdict::{LEAST_SAMPLE, Verdict};
 

@@ -12,6 +12,7 @@ pub mod memcached;
 pub mod outcome;
 pub mod pbzip2;
 pub mod reload;
+pub mod rwlocks;
 pub mod schedules;
 pub mod session;
 pub mod source;

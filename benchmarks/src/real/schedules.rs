@@ -11,7 +11,7 @@ use model::report::CheckResult;
 
 use super::session::atomfix;
 use super::{Environment, corpus, in_process, pbzip2};
-use crate::kernel::words;
+use crate::score::words;
 use crate::table::Table;
 
 /// Bytes that pbzip2 compresses.

@@ -15,7 +15,7 @@ use model::report::{Build, CheckResult};
 use super::build;
 use super::catalog::{Hardening, Program};
 use crate::child::Child;
-use crate::kernel::words;
+use crate::score::words;
 
 /// What came of one program.
 #[derive(Clone, Debug)]

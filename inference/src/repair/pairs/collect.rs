@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::Blocking;
 use model::ids::VariableId;
-use model::observation::Outcome;
 use model::plan::confidence;
 use model::repair::Risk;
 
@@ -12,7 +11,7 @@ use super::candidate::{Candidate, Refusal, Unit};
 use super::links::links;
 use super::loops::{Loops, is_counted, only_reads};
 use super::region::{Span, single};
-use super::verdict::{WORK_NS, implicate, implicate_loops, objection, spread_suspicion};
+use super::verdict::{WORK_NS, has_unexplained_failure, implicate, implicate_loops, objection, spread_suspicion};
 use crate::repair::context::Context;
 use crate::repair::observed::code::{Point, Site};
 use crate::repair::observed::totals::{Counts, Frontier};
@@ -69,8 +68,7 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
 /// A short loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.
 fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
     // A loop that fills under a mutex looks like any producer, so it takes a failure that nothing else explains.
-    let is_explained = candidates.iter().any(|candidate| candidate.risk == Risk::Implicated);
-    let is_suspect = context.totals.runs(Outcome::Failed) > 0 && !is_explained;
+    let is_suspect = has_unexplained_failure(context, candidates);
     let mut begun: BTreeSet<(Point, VariableId)> = BTreeSet::new();
     for candidate in candidates.iter().filter(|candidate| candidate.region.is_ok()) {
         let Frontier { function, head, tail } = candidate.frontier;

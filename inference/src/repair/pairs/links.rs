@@ -17,6 +17,7 @@ use super::candidate::{Candidate, Refusal, Region, Unit};
 use super::jobs::is_straight;
 use super::loops::Loops;
 use super::region::Span;
+use super::verdict::has_unexplained_failure;
 use crate::repair::context::Context;
 use crate::repair::observed::code::Site;
 use crate::repair::observed::totals::{Counts, Frontier, Pair};
@@ -52,6 +53,7 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
     for free in context.totals.sites.keys().filter(|site| site.effect == Effect::Free) {
         owners.extend(replaced(context, *free, Site { effect: Effect::Write, ..*free }));
     }
+    let is_unexplained = has_unexplained_failure(context, known);
     let mut found: BTreeMap<Frontier, Candidate> = BTreeMap::new();
     for (pair, (counts, dereferences)) in observed {
         let head = (pair.frontier.function, pair.frontier.head);
@@ -72,7 +74,9 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
                 uses.get(&both).into_iter().flatten().filter(|rival| (0..2).all(|n| own.writes[n] || rival.writes[n])).peekable();
             let races = [pair.first, pair.second].into_iter().any(|site| context.shared.conflicts(site).races);
             let only_checks = !context.shared.get(both[0]).writers.contains(&head);
-            let is_unit = races || own.observes || (shares_mutex(context, pair) && (only_checks || is_straight(context, region)));
+            let is_related = is_unexplained || shares_mutex(context, pair);
+            let is_update = (is_related || always_written_together(context, pair)) && is_straight(context, region);
+            let is_unit = races || own.observes || (is_related && only_checks) || is_update;
             if (races && both[0] == both[1]) || (is_unit && rivals.peek().is_some()) || rivals.any(|rival| rival.observes) {
                 meant.extend(both);
             }
@@ -121,6 +125,13 @@ fn replaced<'c>(context: &'c Context<'_>, free: Site, store: Site) -> impl Itera
 /// Whether the user's code frees, and not the destructor of some temporary.
 fn is_own_free(context: &Context<'_>, site: Site) -> bool {
     context.code.call(site.point).is_some_and(|call| call.gives_back())
+}
+
+/// Whether two writes, each under a mutex, run equally often: a table and its log.
+fn always_written_together(context: &Context<'_>, pair: &Pair) -> bool {
+    let sites = [pair.first, pair.second];
+    let [a, b] = sites.map(|site| context.execution.at(site.point).count);
+    a.min(b) >= 0.9 * a.max(b) && sites.iter().all(|site| site.effect.writes() && context.totals.is_locked(site))
 }
 
 fn shares_mutex(context: &Context<'_>, pair: &Pair) -> bool {

@@ -68,6 +68,11 @@ pub(super) fn implicate(context: &Context<'_>, candidates: &mut [Candidate]) {
     candidates.iter_mut().for_each(|candidate| candidate.suspected = candidate.remotes.values().any(is_suspect));
 }
 
+/// Whether some run failed, and no candidate is implicated.
+pub(super) fn has_unexplained_failure(context: &Context<'_>, candidates: &[Candidate]) -> bool {
+    context.totals.runs(Outcome::Failed) > 0 && candidates.iter().all(|candidate| candidate.risk != Risk::Implicated)
+}
+
 /// Blames a pair across iterations where several failing runs show it, and no smaller unit can be the cause.
 pub(super) fn implicate_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
     let units = || candidates.iter().filter(|candidate| candidate.region.is_ok());

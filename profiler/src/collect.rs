@@ -145,6 +145,9 @@ pub fn run(recording: &Recording, symbols: &Symbols, sets: &[CorrelatedSet]) -> 
 
 /// Sites that ran near each other, as far as one of the two touched what several threads use, then or later, and how often each was looked at.
 fn joints(recording: &Recording) -> BTreeMap<(SiteKey, SiteKey), Joint> {
+    if recording.joints.is_empty() {
+        return BTreeMap::new();
+    }
     let all = on_shared_memory(recording);
     let shared = |index: usize| all.contains(&index);
     let kept = || recording.joints.iter().filter(|&&(a, b, _)| a != b && (shared(a) || shared(b)));
@@ -155,16 +158,16 @@ fn joints(recording: &Recording) -> BTreeMap<(SiteKey, SiteKey), Joint> {
 
 /// Sites of memory that several threads used, at whatever time: those seen there, and those seen on one address with such a site.
 pub(crate) fn on_shared_memory(recording: &Recording) -> BTreeSet<usize> {
-    let mut beside: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    let mut beside = vec![Vec::new(); recording.sites.len()];
     let pairs = recording.pairs.iter().filter(|pair| pair.of.is_none()).map(|pair| (pair.sites[2], pair.sites[3]));
     for (a, b) in recording.edges.iter().copied().chain(pairs) {
-        beside.entry(a).or_default().push(b);
-        beside.entry(b).or_default().push(a);
+        beside[a].push(b);
+        beside[b].push(a);
     }
     let mut work: Vec<usize> = (0..recording.sites.len()).filter(|&site| recording.sites[site].shared > 0).collect();
     let mut found: BTreeSet<usize> = work.iter().copied().collect();
     while let Some(site) = work.pop() {
-        let others = beside.get(&site).into_iter().flatten();
+        let others = beside[site].iter();
         work.extend(others.copied().filter(|&other| found.insert(other)));
     }
     found

@@ -9,7 +9,7 @@ use model::ids::{FunctionKey, SiteKey};
 use model::operation::entry_of;
 
 use crate::frame::Serial;
-use crate::pace::Window;
+use crate::pace::{Phase, Window};
 use crate::recorder::Recorder;
 use crate::shadow::Address;
 use crate::sys;
@@ -134,8 +134,24 @@ impl Recorder {
     pub(crate) fn creates_thread(&self, thread: &mut Thread) {
         self.note_stack(thread, Event::Threaded, None);
         if !self.threaded.swap(true, Ordering::Relaxed) && self.by_operation {
-            self.pace.begin();
+            self.pace.begin(Phase::Threaded);
         }
+    }
+
+    /// What is being recorded now. The C library starts some threads unseen, such as those of timers.
+    #[inline]
+    pub(crate) fn phase(&self) -> Phase {
+        match self.by_operation {
+            false => Phase::ByAddress,
+            true if self.threaded.load(Ordering::Relaxed) || self.thread_count() > 1 => Phase::Threaded,
+            true => Phase::Alone,
+        }
+    }
+
+    /// How many threads have been recorded.
+    #[inline]
+    pub(crate) fn thread_count(&self) -> usize {
+        self.threads.load(Ordering::Relaxed) as usize
     }
 
     /// The thread reads, or updates atomically, this address.

@@ -39,7 +39,7 @@ impl Recorder {
         self.order.after_fork();
         self.held.after_fork();
         self.quarantine.after_fork();
-        self.pace.begin();
+        self.pace.begin(self.phase());
         self.pairs.clear_index();
         self.edges.clear_index();
         self.joints.clear_index();

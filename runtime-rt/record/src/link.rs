@@ -9,6 +9,7 @@ use model::ids::SiteKey;
 
 use crate::cell::Access;
 use crate::frame::Serial;
+use crate::pace::Phase;
 use crate::recorder::Recorder;
 use crate::shadow::Address;
 use crate::table::SiteIndex;
@@ -59,7 +60,9 @@ pub(crate) struct Latest {
 impl<const N: usize> Ring<N> {
     #[inline]
     fn find(&self, site: SiteIndex) -> Option<usize> {
-        self.sites.iter().position(|&known| known == site.0 + 1)
+        // Without branches, so that it vectorizes. A site has at most one entry.
+        let number = self.sites.iter().zip(1_u32..).fold(0, |found, (&known, number)| found | if known == site.0 + 1 { number } else { 0 });
+        (number as usize).checked_sub(1)
     }
 
     #[inline]
@@ -85,7 +88,7 @@ impl Recorder {
     pub(crate) fn link(&self, thread: &mut Thread, now: Latest) {
         let loaded = core::mem::take(&mut thread.loaded);
         // Objects on the first thread's stack are commonly shared later; those on other stacks seldom are.
-        if !now.shared && thread.number.0 != 0 && thread.stack.contains(now.address) {
+        if self.phase() == Phase::Alone || (!now.shared && thread.number.0 != 0 && thread.stack.contains(now.address)) {
             return;
         }
         let site = now.access.site;

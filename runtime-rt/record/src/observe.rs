@@ -360,7 +360,12 @@ impl Recorder {
         let entry = self.edges.intern(
             hash,
             |edge| edge.0.iter().zip(ends).all(|(stored, end)| stored.load(Ordering::Relaxed) == end),
-            |edge| edge.0.iter().zip(ends).for_each(|(stored, end)| stored.store(end, Ordering::Relaxed)),
+            |edge| {
+                edge.0.iter().zip(ends).for_each(|(stored, end)| stored.store(end, Ordering::Relaxed));
+                if meeting.is_some() {
+                    self.pace.conflict();
+                }
+            },
         );
         if entry.is_none() {
             self.drop_count(thread, Drop::TableFull);

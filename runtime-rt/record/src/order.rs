@@ -56,6 +56,7 @@ impl Clock {
 
 /// What the last releases of one object published. Free while the address is 0.
 #[derive(Debug)]
+#[repr(C)]
 struct Object {
     address: AtomicUsize,
     lock: Spin,
@@ -76,12 +77,11 @@ impl Order {
         Some(Self { objects: sys::leak(OBJECTS)? })
     }
 
-    /// The thread publishes what it did, at `now`, a serial that no access has yet.
-    pub(crate) fn release(&self, object: Address, clock: &mut Clock, thread: ThreadNumber, now: Serial) {
-        clock.tick(thread, now);
+    /// One of so many threads publishes what it did. Its own entry of `clock` is up to date.
+    pub(crate) fn release(&self, object: Address, clock: &Clock, threads: usize) {
         let Some(object) = self.object(object) else { return };
         let _taken = object.lock.take();
-        for (known, &own) in object.clock.iter().zip(&clock.0) {
+        for (known, &own) in object.clock.iter().zip(&clock.0).take(threads) {
             if known.load(Ordering::Relaxed) < own {
                 known.store(own, Ordering::Relaxed);
             }
@@ -89,10 +89,10 @@ impl Order {
     }
 
     /// The thread learns what was published.
-    pub(crate) fn acquire(&self, object: Address, clock: &mut Clock) {
+    pub(crate) fn acquire(&self, object: Address, clock: &mut Clock, threads: usize) {
         let Some(object) = self.object(object) else { return };
         let _taken = object.lock.take();
-        for (own, known) in clock.0.iter_mut().zip(&object.clock) {
+        for (own, known) in clock.0.iter_mut().zip(&object.clock).take(threads) {
             *own = known.load(Ordering::Relaxed).max(*own);
         }
     }

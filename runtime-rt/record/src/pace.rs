@@ -1,10 +1,9 @@
 //! Pauses: where hot code shows nothing new, recording stops for a while, so that a profiling run ends in bearable time.
 //!
-//! Windows of recording and pauses alternate for the whole process. A window ends when one thread has made `QUIET` accesses, or in later ones `LATER`,
-//! during which no thread met a new key or shared pair, or weakened one. The pause lasts for `PAUSE` of the
-//! process's own time, some times what `LATER` accesses cost to record, so programs that mostly wait hardly pause; it ends at once when
-//! any code runs that was seldom or never seen before: then a new path is recorded from its first step. Each further window without any news
-//! doubles the pause, up to `LONGEST` times: long runs of the same hot code are hardly slower than the hooks.
+//! Windows of recording and pauses alternate for the whole process. A window ends when one thread has used up its allowance of accesses.
+//! News renew the allowance (`Allowance`): a new conflict generously, new code briefly. A pause lasts for `PAUSE` of the process's CPU
+//! time, so programs that mostly wait hardly pause; it ends at once when code runs that was seldom or never seen before, so a new path is
+//! recorded from its first step. Each further window without news doubles the pause, up to `LONGEST` times.
 //! At a window's beginning every thread forgets its activations and does not pair with earlier accesses (`Thread::resume`),
 //! so what a window tells is exact. Locks and allocations are followed through pauses.
 //!
@@ -12,14 +11,17 @@
 //! through a hook (`doors`) leaves the number of the pause when the place's key was met before: so in a pause each place comes here once.
 //! Not exact: an access that is under way when a window opens.
 
+use core::mem::{replace, take};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
 
 use crate::sys;
 
-/// Accesses of one thread without news that end the first window of a process, which so sees what lies far apart, ..
-const QUIET: u32 = 1 << 17;
-/// .. and any later one.
+/// The allowance of the first window, which so sees what lies far apart.
+const FIRST: u32 = 1 << 17;
+/// That of later windows.
 const LATER: u32 = 1 << 12;
+/// That for new code before the first thread is created. A thread looks for news after so many accesses.
+const BRIEF: u32 = 1 << 8;
 /// Executions of each key that are recorded even in a pause, so that rare code is seen in several threads.
 const WAKES: u8 = 3;
 /// A pause, in nanoseconds of the processors' time: twenty times `LATER` accesses at 110 each.
@@ -47,12 +49,35 @@ pub(crate) enum Clock {
     Ignore,
 }
 
+/// What is being recorded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// A whole process by address, for the paper's rules.
+    ByAddress,
+    /// Operations before the first thread is created: nothing can conflict.
+    Alone,
+    /// Operations after that.
+    Threaded,
+}
+
+/// How many more accesses a thread records.
+struct Allowance {
+    /// After new code or a new pair.
+    news: u32,
+    /// After a new conflict.
+    conflict: u32,
+}
+
 /// The process's windows and pauses.
 #[derive(Debug)]
 #[repr(C)]
 pub(crate) struct Pace {
     pub(crate) window: AtomicU32,
     news: AtomicU32,
+    conflicts: AtomicU32,
+    phase: AtomicU8,
+    /// The allowance with which the present window began.
+    initial: AtomicU32,
     resume: AtomicU64,
     /// The news when the last pause began, and how many windows before it had the same.
     last_news: AtomicU32,
@@ -66,11 +91,14 @@ pub(crate) struct Pace {
 // SAFETY: atomic integers.
 unsafe impl sys::Zeroed for Pace {}
 
-/// How long a thread has met nothing new.
-#[derive(Debug)]
+/// One thread's allowance, and the state of the process when it last looked.
+#[derive(Debug, Default)]
 pub(crate) struct Quiet {
     accesses: u32,
+    left: u32,
+    window: u32,
     news: u32,
+    conflicts: u32,
 }
 
 impl Pace {
@@ -79,6 +107,9 @@ impl Pace {
         Self {
             window: AtomicU32::new(1),
             news: AtomicU32::new(0),
+            conflicts: AtomicU32::new(0),
+            phase: AtomicU8::new(Phase::ByAddress as u8),
+            initial: AtomicU32::new(FIRST),
             resume: AtomicU64::new(0),
             last_news: AtomicU32::new(0),
             streak: AtomicU32::new(0),
@@ -87,8 +118,10 @@ impl Pace {
         }
     }
 
-    /// A recording begins: in a forked child, what the parent met is new again.
-    pub(crate) fn begin(&self) {
+    /// A phase begins, or the recording of a forked child: what was met before is new again.
+    pub(crate) fn begin(&self, phase: Phase) {
+        self.phase.store(phase as u8, Ordering::Relaxed);
+        self.initial.store(if phase == Phase::Alone { LATER } else { FIRST }, Ordering::Relaxed);
         self.keys.iter().filter(|word| word.load(Ordering::Relaxed) != 0).for_each(|word| word.store(0, Ordering::Relaxed));
         let window = self.window.load(Ordering::Relaxed);
         let first = window.wrapping_add(1) | 1;
@@ -104,6 +137,12 @@ impl Pace {
     /// Something new was met.
     pub(crate) fn news(&self) {
         self.news.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Two sites conflicted for the first time.
+    pub(crate) fn conflict(&self) {
+        self.conflicts.fetch_add(1, Ordering::Relaxed);
+        self.news();
     }
 
     #[inline]
@@ -131,21 +170,22 @@ impl Pace {
         if known && (clock == Clock::Ignore || sys::processor_time() < self.resume.load(Ordering::Relaxed)) {
             return false;
         }
-        self.open();
+        self.open(if known { LATER } else { self.allowance().news });
         true
     }
 
     /// Ends a pause whose time is up.
     pub(crate) fn look_at_clock(&self) {
         if sys::processor_time() >= self.resume.load(Ordering::Relaxed) {
-            self.open();
+            self.open(LATER);
         }
     }
 
     #[cold]
-    fn open(&self) {
+    fn open(&self, allowance: u32) {
         let window = self.window.load(Ordering::Relaxed);
         if window.is_multiple_of(2) {
+            self.initial.store(allowance, Ordering::Relaxed);
             // Where another thread was faster, it is open.
             let _ = self.window.compare_exchange(window, window.wrapping_add(1), Ordering::AcqRel, Ordering::Relaxed);
         }
@@ -155,26 +195,37 @@ impl Pace {
     #[inline]
     pub(crate) fn count(&self, quiet: &mut Quiet, accesses: u32) -> bool {
         quiet.accesses += accesses;
-        quiet.accesses >= LATER && self.pause(quiet)
+        quiet.accesses >= BRIEF && self.pause(quiet)
     }
 
     #[cold]
     fn pause(&self, quiet: &mut Quiet) -> bool {
-        if quiet.accesses < QUIET && self.window.load(Ordering::Relaxed) == self.first.load(Ordering::Relaxed) {
-            return false;
+        let [window, news, conflicts] = [&self.window, &self.news, &self.conflicts].map(|word| word.load(Ordering::Relaxed));
+        if replace(&mut quiet.window, window) != window {
+            quiet.left = self.initial.load(Ordering::Relaxed);
         }
-        quiet.accesses = 0;
-        let news = self.news.load(Ordering::Relaxed);
-        if news != quiet.news {
-            quiet.news = news;
-            return false;
+        quiet.left = quiet.left.saturating_sub(take(&mut quiet.accesses));
+        if replace(&mut quiet.news, news) != news {
+            quiet.left = quiet.left.max(self.allowance().news);
         }
-        let window = self.window.load(Ordering::Relaxed);
-        if window.is_multiple_of(2) {
+        if replace(&mut quiet.conflicts, conflicts) != conflicts {
+            quiet.left = quiet.left.max(self.allowance().conflict);
+        }
+        if quiet.left > 0 || window.is_multiple_of(2) {
             return false;
         }
         self.resume.store(sys::processor_time() + self.length(news), Ordering::Relaxed);
         self.window.compare_exchange(window, window.wrapping_add(1), Ordering::AcqRel, Ordering::Relaxed).is_ok()
+    }
+
+    fn allowance(&self) -> Allowance {
+        let conflict = if self.window().0 == self.first.load(Ordering::Relaxed) { FIRST } else { 2 * LATER };
+        let news = match self.phase.load(Ordering::Relaxed) {
+            phase if phase == Phase::Alone as u8 => BRIEF,
+            phase if phase == Phase::Threaded as u8 => LATER,
+            _ => conflict,
+        };
+        Allowance { news, conflict }
     }
 
     /// How long the pause is to be that begins with so many news.
@@ -193,18 +244,37 @@ mod tests {
     #[test]
     fn a_window_ends_after_quiet_and_a_new_key_opens_the_next() {
         let pace = Pace::new();
-        let mut quiet = Quiet { accesses: 0, news: 0 };
+        let mut quiet = Quiet::default();
         (0..WAKES).for_each(|_| pace.meet(1));
-        assert!(!pace.count(&mut quiet, QUIET), "there was news");
-        assert!(!pace.count(&mut quiet, QUIET - 1));
-        assert!(pace.count(&mut quiet, 1));
+        assert!(!pace.count(&mut quiet, FIRST), "there was news");
+        assert!(!pace.count(&mut quiet, FIRST - BRIEF));
+        assert!(pace.count(&mut quiet, BRIEF));
         assert!(!pace.window().is_open());
         pace.resume.store(u64::MAX, Ordering::Relaxed);
         assert!(!pace.wakes(1, Clock::Look), "nothing new, and the pause is not over");
         assert!(pace.wakes(2, Clock::Ignore));
         assert!(pace.window().is_open());
-        assert!(!pace.count(&mut quiet, LATER - 1));
-        assert!(pace.count(&mut quiet, 1), "later windows are shorter");
+        assert!(!pace.count(&mut quiet, 2 * LATER - BRIEF));
+        assert!(pace.count(&mut quiet, BRIEF), "later windows are shorter");
+    }
+
+    #[test]
+    fn new_code_is_recorded_briefly_unless_it_conflicts() {
+        let pace = Pace::new();
+        let mut quiet = Quiet::default();
+        let mut window = || (1..).find(|_| pace.count(&mut quiet, 1));
+        pace.begin(Phase::Alone);
+        assert_eq!(window(), Some(LATER));
+        assert!(pace.wakes(1, Clock::Ignore));
+        assert_eq!(window(), Some(BRIEF));
+        pace.begin(Phase::Threaded);
+        pace.news();
+        assert_eq!(window(), Some(FIRST));
+        assert!(pace.wakes(1, Clock::Ignore));
+        assert_eq!(window(), Some(LATER));
+        assert!(pace.wakes(2, Clock::Ignore));
+        pace.conflict();
+        assert_eq!(window(), Some(BRIEF + 2 * LATER));
     }
 
     #[test]
@@ -218,8 +288,8 @@ mod tests {
     fn a_pause_ends_with_time() {
         let pace = Pace::new();
         (0..WAKES).for_each(|_| pace.meet(1));
-        let mut quiet = Quiet { accesses: 0, news: 1 };
-        assert!(pace.count(&mut quiet, QUIET));
+        let mut quiet = Quiet { news: 1, ..Quiet::default() };
+        assert!(pace.count(&mut quiet, FIRST));
         pace.resume.store(0, Ordering::Relaxed);
         assert!(!pace.wakes(1, Clock::Ignore), "the clock is not looked at each time");
         assert!(pace.wakes(1, Clock::Look));

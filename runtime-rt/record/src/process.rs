@@ -241,6 +241,7 @@ fn make() -> Option<&'static Recorder> {
     let (path, identity) = new_recording(settings, slide);
     let mapping = Mapping::create(CStr::from_bytes_until_nul(&path).ok()?, identity)?;
     let recorder = Recorder { by_operation: settings.operations, ..Recorder::new(mapping, executable, slide, &PACE, watch(settings))? };
+    PACE.begin(recorder.phase());
     let place = sys::pages(size_of::<Recorder>())?.cast::<Recorder>();
     // SAFETY: fresh pages of that size.
     unsafe { place.write(recorder) };

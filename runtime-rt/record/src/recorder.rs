@@ -68,7 +68,6 @@ pub(crate) struct Recorder {
 impl Recorder {
     /// Over a fresh recording.
     pub(crate) fn new(mapping: Mapping, executable: Region, slide: usize, pace: &'static Pace, watch: Option<Watch>) -> Option<Self> {
-        pace.begin();
         let recorder = Self {
             mapping,
             sites: Table::new(mapping.sites(), mapping.count_of(Section::Sites))?,

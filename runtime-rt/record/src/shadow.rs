@@ -74,6 +74,8 @@ pub(crate) struct Page {
     owned: Once<OwnedBlock>,
     shared: [Once<SharedBlock>; 4],
     pub(crate) starts: Once<Starts>,
+    /// For a page in which no block begins: 1 + the start that was found below it, or 1 for none.
+    pub(crate) start_below: AtomicUsize,
 }
 
 // SAFETY: atomic integers.
@@ -366,6 +368,7 @@ impl Shadow {
             self.stop_owner(page, owner);
         }
         page.owner.store(0, Ordering::Release);
+        page.start_below.store(0, Ordering::Relaxed);
         self.touched.fetch_sub(usize::from(owner != 0), Ordering::Relaxed);
         if let Some(block) = page.owned.get() {
             page.owned.set(None);

@@ -1,6 +1,6 @@
 //! Where heap blocks begin, and who allocated them: it names the locks in them. And where those lie that `quarantine` keeps.
 //!
-//! Kept by page beside the cells. Not known: blocks of allocators other than the C library's.
+//! Kept by page beside the cells. Not known: blocks that do not come from `malloc` and its kin.
 
 use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
@@ -80,6 +80,20 @@ impl Shadow {
 
     /// Where the last heap block at or below this address begins, within a megabyte, and who allocated it.
     pub(crate) fn find_start(&self, address: Address) -> Option<(Address, Option<SiteIndex>)> {
+        // Deep in a large block the search is long, so the page keeps the result until the block's end resets it.
+        let is_inner = [0, PAGE].iter().all(|ahead| self.find(Address(address.0 + ahead)).is_none_or(|page| page.starts.get().is_none()));
+        let Some(inner) = self.page(address).filter(|_| is_inner) else { return self.search_start(address) };
+        match inner.start_below.load(Ordering::Relaxed).checked_sub(1) {
+            Some(start) => self.search_start(Address(start)),
+            None => {
+                let found = self.search_start(address);
+                inner.start_below.store(1 + found.map_or(0, |(start, _)| start.0), Ordering::Relaxed);
+                found
+            }
+        }
+    }
+
+    fn search_start(&self, address: Address) -> Option<(Address, Option<SiteIndex>)> {
         let mut unit = address.0 / 16;
         let lowest = unit.saturating_sub(1 << 16);
         while unit > lowest {

@@ -14,7 +14,7 @@ use crate::mapping::Lock;
 use crate::order::Clock;
 use crate::recorder::Recorder;
 use crate::shadow::Address;
-use crate::table::{LockIndex, mix};
+use crate::table::{LockIndex, SetIndex, mix};
 use crate::thread::Thread;
 
 /// A lock as far as it can be named.
@@ -47,7 +47,7 @@ impl Recorder {
         let Some(name) = self.lock(self.naming(lock, block_size)) else {
             return self.drop_count(thread, Drop::TableFull);
         };
-        self.order.acquire(lock, &mut thread.clock);
+        self.order.acquire(lock, &mut thread.clock, self.thread_count());
         if !thread.holds.acquire(lock, holding, name, now) {
             self.drop_count(thread, Drop::TooManyHolds);
         }
@@ -65,7 +65,8 @@ impl Recorder {
     pub(crate) fn release(&self, thread: &mut Thread, object: Address) {
         self.settle_wait(thread);
         let now = thread.frames.tick();
-        self.order.release(object, &mut thread.clock, thread.number, now);
+        thread.clock.tick(thread.number, now);
+        self.order.release(object, &thread.clock, self.thread_count());
     }
 
     /// The thread is about to wait for the object (a condition, a semaphore, a thread's end): what follows happens after its
@@ -80,7 +81,7 @@ impl Recorder {
     #[inline]
     pub(crate) fn settle_wait(&self, thread: &mut Thread) {
         if let Some(object) = thread.waited.take() {
-            self.order.acquire(object, &mut thread.clock);
+            self.order.acquire(object, &mut thread.clock, self.thread_count());
             thread.settled = thread.clock;
         }
     }
@@ -91,7 +92,7 @@ impl Recorder {
             let now = thread.frames.tick();
             thread.clock.tick(thread.number, now);
         }
-        self.atomics.access(address, rw, &mut thread.clock, self.threads.load(Ordering::Relaxed) as usize);
+        self.atomics.access(address, rw, &mut thread.clock, self.thread_count());
     }
 
     /// What a thread passes on to one that it creates.
@@ -120,7 +121,10 @@ impl Recorder {
                 history.note(now, set);
             }
         }
-        thread.held = [Protects::Reads, Protects::Writes].map(|protects| self.set(&thread.holds.names_since(now, protects)));
+        thread.held = match thread.holds.is_empty() {
+            true => [SetIndex::EMPTY; 2],
+            false => [Protects::Reads, Protects::Writes].map(|protects| self.set(&thread.holds.names_since(now, protects))),
+        };
     }
 
     fn naming(&self, lock: Address, block_size: impl Fn(Address) -> usize) -> Naming {

@@ -32,6 +32,9 @@ pub(crate) fn abort() -> ! {
 
 /// The first bytes of the program's memory at an address, at most 16, as a number.
 pub(crate) fn peek(address: usize, length: usize) -> u128 {
+    if length == 8 {
+        return peek_word(address) as u128;
+    }
     let mut bytes = [0; 16];
     for (n, byte) in bytes.iter_mut().enumerate().take(length) {
         let place = core::ptr::with_exposed_provenance::<u8>(address + n);
@@ -344,11 +347,11 @@ pub(crate) fn read_memory(address: usize, into: &mut [u8]) -> bool {
     unsafe { call(libc::SYS_process_vm_readv, arguments) }.cast_unsigned() == into.len()
 }
 
-/// The eight bytes that the program is about to load.
+/// The eight bytes that the program is about to access.
 #[inline]
 pub(crate) fn peek_word(address: usize) -> usize {
     let word;
-    // SAFETY: instrumentation passes memory that the program is about to load, so it is mapped.
+    // SAFETY: instrumentation passes memory that the program is about to access, so it is mapped.
     unsafe { asm!("mov {0}, qword ptr [{0}]", inout(reg) address => word, options(nostack, readonly, preserves_flags)) };
     word
 }

@@ -51,6 +51,10 @@ impl SetIndex {
     pub(crate) const EMPTY: Self = Self(0);
 }
 
+/// The first so many entries have a small index of their own. In the large one each would cost a page fault.
+const FEW: u32 = 1 << 14;
+const FEW_SLOTS: usize = 2 * FEW as usize;
+
 /// Entries of type `E`, found by hash.
 #[derive(Debug)]
 pub(crate) struct Table<E: 'static> {
@@ -63,7 +67,7 @@ pub(crate) struct Table<E: 'static> {
 impl<E> Table<E> {
     /// Over entries whose number in use `count` holds.
     pub(crate) fn new(entries: &'static [E], count: &'static AtomicU32) -> Option<Self> {
-        let slots = sys::leak((entries.len() * 2).next_power_of_two())?;
+        let slots = sys::leak(FEW_SLOTS + (entries.len() * 2).next_power_of_two())?;
         Some(Self { entries, count, slots, insertion: Spin::new() })
     }
 
@@ -83,14 +87,19 @@ impl<E> Table<E> {
         self.count.load(Ordering::Acquire)
     }
 
+    /// The slots for a hash in the index that holds the entry with this number.
     #[expect(clippy::cast_possible_truncation, reason = "addresses have 64 bits here")]
-    fn probe(&self, hash: u64) -> impl Iterator<Item = &AtomicU32> {
-        let start = hash as usize;
-        (0..self.slots.len()).map(move |step| &self.slots[start.wrapping_add(step) & (self.slots.len() - 1)])
+    fn probe(&self, hash: u64, number: u32) -> impl Iterator<Item = &AtomicU32> {
+        let slots = if number < FEW { &self.slots[..FEW_SLOTS] } else { &self.slots[FEW_SLOTS..] };
+        (0..slots.len()).map(move |step| &slots[(hash as usize).wrapping_add(step) & (slots.len() - 1)])
     }
 
     fn find(&self, hash: u64, is: &impl Fn(&E) -> bool) -> Option<u32> {
-        self.probe(hash)
+        self.find_beside(0, hash, is).or_else(|| if self.count() > FEW { self.find_beside(FEW, hash, is) } else { None })
+    }
+
+    fn find_beside(&self, number: u32, hash: u64, is: &impl Fn(&E) -> bool) -> Option<u32> {
+        self.probe(hash, number)
             .map(|slot| slot.load(Ordering::Acquire))
             .take_while(|&number| number != 0)
             .map(|number| number - 1)
@@ -113,7 +122,7 @@ impl<E> Table<E> {
         }
         fill(entry);
         self.count.store(number + 1, Ordering::Release);
-        self.probe(hash).find(|slot| slot.load(Ordering::Relaxed) == 0)?.store(number + 1, Ordering::Release);
+        self.probe(hash, number).find(|slot| slot.load(Ordering::Relaxed) == 0)?.store(number + 1, Ordering::Release);
         Some(number)
     }
 
@@ -134,4 +143,21 @@ pub(crate) fn mix(mut bits: u64) -> u64 {
     bits = (bits ^ bits >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     bits = (bits ^ bits >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
     bits ^ bits >> 31
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn entries_are_found_in_both_indices_until_the_table_is_full() {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        let table = Table::<AtomicU32>::new(sys::leak(2 * FEW as usize).expect("memory"), &COUNT).expect("memory");
+        let intern =
+            |n: u32| table.intern(mix(n.into()), |entry| entry.load(Ordering::Relaxed) == n, |entry| entry.store(n, Ordering::Relaxed));
+        for n in (0..2 * FEW).chain(0..2 * FEW) {
+            assert_eq!(intern(n), Some(n));
+        }
+        assert_eq!(intern(2 * FEW), None);
+    }
 }

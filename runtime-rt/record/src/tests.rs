@@ -18,7 +18,7 @@ use crate::change::Effect;
 use crate::frame::StackAddress;
 use crate::hold::Holding;
 use crate::mapping::{Identity, Mapping};
-use crate::pace::Pace;
+use crate::pace::{Pace, Phase};
 use crate::process::Local;
 use crate::quarantine::End;
 use crate::recorder::Recorder;
@@ -87,7 +87,9 @@ impl Names {
 }
 
 fn pace() -> &'static Pace {
-    &sys::leak::<Pace>(1).expect("memory")[0]
+    let pace = &sys::leak::<Pace>(1).expect("memory")[0];
+    pace.begin(Phase::ByAddress);
+    pace
 }
 
 fn recorder() -> Recorder {

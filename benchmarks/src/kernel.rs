@@ -9,9 +9,10 @@ use model::report::CheckResult;
 
 use crate::expect::Kernel;
 use crate::real::session;
+pub use crate::score::check;
 use crate::score::{self, Trial};
-pub use crate::score::{check, words};
 use crate::table::Table;
+pub use crate::verdict::words;
 
 /// How thoroughly a kernel is examined.
 #[derive(Clone, Debug)]

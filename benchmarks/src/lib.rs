@@ -18,6 +18,7 @@ pub mod machine;
 pub mod measure;
 pub mod mutation;
 pub mod real;
+pub mod reload;
 pub mod robust;
 pub mod scale;
 pub mod score;

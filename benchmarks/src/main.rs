@@ -206,7 +206,8 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         }
         Command::Drive { name, executable } => cost::workload::drive(&work, name, executable).map(|()| Vec::new()),
         Command::MemcachedReload { runs, reloads } => {
-            let (table, problems) = real::reload::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, *runs, *reloads)?;
+            let (table, problems) =
+                benchmarks::reload::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, *runs, *reloads)?;
             print!("{table}");
             Ok(problems)
         }

@@ -8,6 +8,16 @@ use serde::{Deserialize, Serialize};
 /// Schedules without a failure that are asked of a small program whose search is not exhaustive.
 pub const LEAST_SAMPLE: u64 = 10_000;
 
+/// The failures of a result, in a few words.
+#[must_use]
+pub fn words(result: &CheckResult) -> String {
+    if result.failures.is_empty() {
+        return "no failure".to_owned();
+    }
+    let each: Vec<String> = result.failures.iter().map(|failure| format!("{} at {}", failure.kind, failure.location)).collect();
+    each.join(", ")
+}
+
 /// What became of a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -106,7 +106,7 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         package: ("libzstd", "1.5.4"),
         build: "make -C programs zstd-compress HAVE_ZLIB=0 HAVE_LZMA=0 HAVE_LZ4=0 CFLAGS=\"$CFLAGS -DZSTD_MULTITHREAD -pthread\"",
         executable: "programs/zstd-compress",
-        arguments: "-q -T{threads} -B1M -c {text}",
+        arguments: "-q -T{threads} --block-size=1M -c {text}",
         size: 6,
         kind: Kind::Filter,
     },

@@ -12,8 +12,9 @@ use super::build::Tree;
 use super::operators;
 use super::screen::{Candidate, without_rare_cuts};
 use crate::real::session::shell;
-use crate::score::{result, words};
+use crate::score::result;
 use crate::verdict::Verdict;
+use crate::verdict::words;
 
 /// The hardened build is explored for this many times the schedules within which the mutant failed.
 const EFFORT: u64 = 5;

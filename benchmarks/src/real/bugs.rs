@@ -13,8 +13,8 @@ use model::report::{Build, CheckResult, Failure, FailureKind};
 use super::in_process::{self, Patches};
 use super::session::atomfix;
 use super::{Environment, session};
-use crate::score::words;
 use crate::table::Table;
+use crate::verdict::words;
 use crate::verdict::{LEAST_SAMPLE, Verdict};
 
 /// A bug and how to see it.

@@ -1,7 +1,7 @@
 //! Real programs, unmodified, from Debian's source packages: build, profile, harden, verify, measure.
 //!
 //! `source` fetches and unpacks, `corpus` makes input data, one file a program knows how that program is built, exercised and
-//! judged, `latency` times single requests, `reload` stresses a published bug in the memcached server,
+//! judged, `latency` times single requests,
 //! `in_process`, `bugs` and `schedules` explore the code of such programs, `outcome` is what they hand back and how it is printed.
 
 pub mod bugs;
@@ -11,7 +11,6 @@ pub mod latency;
 pub mod memcached;
 pub mod outcome;
 pub mod pbzip2;
-pub mod reload;
 pub mod rwlocks;
 pub mod schedules;
 pub mod session;

@@ -11,8 +11,8 @@ use model::report::CheckResult;
 
 use super::session::atomfix;
 use super::{Environment, corpus, in_process, pbzip2};
-use crate::score::words;
 use crate::table::Table;
+use crate::verdict::words;
 
 /// Bytes that pbzip2 compresses.
 const INPUT: u64 = 300_000;

@@ -12,7 +12,7 @@ use model::report::{CheckResult, Coverage, Failure, Outcome};
 use super::run::{Examined, Trial};
 use crate::expect::{self, Kernel, Search};
 use crate::table::Table;
-use crate::verdict::{LEAST_SAMPLE, Verdict};
+use crate::verdict::{LEAST_SAMPLE, Verdict, words};
 
 /// Where the results differ from what was expected; empty if nowhere.
 #[must_use]
@@ -98,16 +98,6 @@ fn expected(kernel: &Kernel, failure: &Failure) -> bool {
     let Some(wanted) = &kernel.expectation.failure else { return false };
     let at = kernel.location.as_ref().is_none_or(|location| failure.location.contains(location.as_str()));
     failure.kind == wanted.kind && at
-}
-
-/// The failures of a result, in a few words.
-#[must_use]
-pub fn words(result: &CheckResult) -> String {
-    if result.failures.is_empty() {
-        return "no failure".to_owned();
-    }
-    let each: Vec<String> = result.failures.iter().map(|failure| format!("{} at {}", failure.kind, failure.location)).collect();
-    each.join(", ")
 }
 
 /// A table of what came out, one kernel a row.

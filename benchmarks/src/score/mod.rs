@@ -5,5 +5,5 @@
 mod judge;
 mod run;
 
-pub use judge::{problems, summary, table, words};
+pub use judge::{problems, summary, table};
 pub use run::{Examined, Settings, Trial, check, examine, result};

@@ -15,7 +15,7 @@ use model::report::{Build, CheckResult};
 use super::build;
 use super::catalog::{Hardening, Program};
 use crate::child::Child;
-use crate::score::words;
+use crate::verdict::words;
 
 /// What came of one program.
 #[derive(Clone, Debug)]

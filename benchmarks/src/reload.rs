@@ -8,10 +8,10 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde::Deserialize;
 
-use super::outcome::Outcome;
-use super::{Environment, session};
 use crate::child::Child;
 use crate::cost::programs::{Compiler, Program};
+use crate::real::outcome::Outcome;
+use crate::real::{Environment, session};
 use crate::table::Table;
 
 const CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/clients/memcached-reload.pl");

@@ -81,7 +81,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
             let inferred = match &options.measure {
                 Some(workload) => within_budget(&inputs, &options.infer, |plan| {
                     observer(Event::Building);
-                    timed(&project, &capture, plan, workload).inspect(|overhead| measured.push(*overhead))
+                    timed(&project, &capture, &inputs, plan, workload).inspect(|overhead| measured.push(*overhead))
                 })?,
                 None => inputs.infer(&options.infer),
             };
@@ -141,7 +141,7 @@ fn within_budget(
 }
 
 /// Builds a plan in a temporary folder and times it.
-fn timed(project: &Project, capture: &Capture, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
+fn timed(project: &Project, capture: &Capture, inputs: &Inputs, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
     let scratch = recordings(project)?;
     let trial = scratch.path().join("hardened");
     variant::build(
@@ -149,7 +149,7 @@ fn timed(project: &Project, capture: &Capture, plan: &Repair, workload: &Workloa
         Variant { plan: Some(plan), hooks: None, runtime: Runtime::Lock, hardened: None, link_args: Vec::new() },
         &trial,
     )?;
-    measure(project, workload, &trial, scratch.path())
+    measure(project, &inputs.program, workload, &trial, scratch.path())
 }
 
 /// No plan is applied that the checker did not accept.

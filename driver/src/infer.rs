@@ -91,7 +91,7 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
 
 /// A program and its profile.
 pub(crate) struct Inputs {
-    program: Program,
+    pub(crate) program: Program,
     observations: Observations,
     build: String,
     /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.

@@ -6,13 +6,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use model::observation::Baseline;
+use model::program::Program;
 use profiler::run::{Ending, Execution, Output, Statuses, execute_timed};
 use profiler::signals::Interrupt;
 use profiler::swap;
 
 use crate::base::error::Failure;
 use crate::base::stdin;
-use crate::profile::failure;
+use crate::profile::{failure, statuses};
 use crate::project::Project;
 
 /// Runs of each build.
@@ -51,15 +52,22 @@ impl Overhead {
 }
 
 /// Runs both builds in turn.
-pub(crate) fn measure(project: &Project, workload: &Workload, hardened: &Path, scratch: &Path) -> Result<Overhead, Failure> {
+pub(crate) fn measure(
+    project: &Project,
+    program: &Program,
+    workload: &Workload,
+    hardened: &Path,
+    scratch: &Path,
+) -> Result<Overhead, Failure> {
+    let statuses = if workload.swap { Statuses::Judged } else { statuses(program) };
     let mut rounds = Vec::new();
     for _ in 0..ROUNDS {
-        let original = run(project, workload, None, scratch)?;
+        let original = run(project, workload, statuses, None, scratch)?;
         if Duration::from_nanos(original.wall_ns) < SHORTEST {
             let what = format!("--measure: the workload took {} ms, too short to time; nothing was written", original.wall_ns / 1_000_000);
             return Err(Failure::usage(what, format!("give a workload that runs for at least {} ms", SHORTEST.as_millis())));
         }
-        rounds.push([original, run(project, workload, Some(hardened), scratch)?]);
+        rounds.push([original, run(project, workload, statuses, Some(hardened), scratch)?]);
     }
     let overhead = |time: fn(&Baseline) -> u64| {
         let [original, hardened] = [0, 1].map(|build| {
@@ -72,7 +80,7 @@ pub(crate) fn measure(project: &Project, workload: &Workload, hardened: &Path, s
     Ok(Overhead { wall: overhead(|time| time.wall_ns), cpu: overhead(|time| time.cpu_ns) })
 }
 
-fn run(project: &Project, workload: &Workload, hardened: Option<&Path>, scratch: &Path) -> Result<Baseline, Failure> {
+fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Option<&Path>, scratch: &Path) -> Result<Baseline, Failure> {
     let original = Path::new(".").join(&project.program);
     let is_program = |word: &OsString| fs::canonicalize(word).is_ok_and(|path| fs::canonicalize(&original).is_ok_and(|own| own == path));
     let (program, arguments) = match workload.arguments.split_first() {
@@ -84,7 +92,7 @@ fn run(project: &Project, workload: &Workload, hardened: Option<&Path>, scratch:
     let swapped = hardened.filter(|_| workload.swap).map(|build| swap::swap(&project.program, build, &project.folder, OsStr::new("")));
     let swapped = swapped.transpose().map_err(failure)?;
     let (output, interrupt) = (Output::Keep { folder: scratch, expected: None }, &workload.interrupt);
-    let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses: Statuses::Judged, output, interrupt };
+    let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses, output, interrupt };
     let timed = execute_timed(&execution, input);
     swapped.map(|swapped| swapped.undo()).transpose().map_err(failure)?;
     let timed = timed.map_err(failure)?;

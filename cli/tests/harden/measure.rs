@@ -38,3 +38,13 @@ fn both_builds_run_in_turn_on_the_same_input() {
     assert!(log.starts_with(&"differs: 0\ndiffers: 1\n".repeat(5)), "{log}");
     assert!(sandbox.succeed("doctor app.hard").contains("certificate "));
 }
+
+#[test]
+fn the_status_of_a_main_that_returns_nothing_is_no_failure() {
+    let sandbox = Sandbox::new();
+    let source = "#include <unistd.h>\nint x;\nint seven(void) { return 7; }\nvoid main(void) { x = 1; usleep(60000); seven(); }\n";
+    fs::write(sandbox.path("old.c"), source).expect("a file");
+    sandbox.succeed("cc -g -w old.c -o old");
+    sandbox.succeed("profile ./old --runs 2");
+    assert!(sandbox.succeed("harden ./old -o old.hard --measure").contains("measured overhead: "));
+}

@@ -11,6 +11,6 @@ mod tally;
 
 pub use correlation::Steps;
 pub use options::Options;
-pub(crate) use runs::failure;
+pub(crate) use runs::{failure, statuses};
 pub use stage::{Profiled, profile};
 pub use tally::Tally;

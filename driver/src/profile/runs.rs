@@ -58,9 +58,14 @@ impl Task<'_> {
     }
 
     pub(super) fn statuses(&self) -> Statuses {
-        let mut mains = self.known.0.functions.iter().filter(|function| function.name == "main" && !function.local);
-        if mains.any(|main| main.signature.starts_with("void")) { Statuses::Undefined } else { Statuses::Judged }
+        statuses(self.known.0)
     }
+}
+
+/// Whether a program's exit status means anything.
+pub(crate) fn statuses(program: &Program) -> Statuses {
+    let mut mains = program.functions.iter().filter(|function| function.name == "main" && !function.local);
+    if mains.any(|main| main.signature.starts_with("void")) { Statuses::Undefined } else { Statuses::Judged }
 }
 
 pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally, Failure> {

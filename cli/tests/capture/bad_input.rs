@@ -142,13 +142,13 @@ fn passes_that_are_missing_or_do_not_work_are_named_with_what_to_do() {
     let sandbox = built();
     fs::copy(env!("CARGO_BIN_EXE_atomfix"), sandbox.path("atomfix")).expect("a copy");
     let infer = || sandbox.run("./atomfix", &["profile", "app", "--runs", "1"]);
-    check(&infer(), TOOLCHAIN, &["$ROOT/work/atomfix-passes: cannot start", "in its own folder", "make install"]);
+    check(&infer(), TOOLCHAIN, &["atomfix-passes: cannot start", "in the same folder", "make install"]);
     // Compiling needs none.
     sandbox.run("./atomfix", &["cc", "-c", "main.c", "-o", "again.o"]).good();
-    for (script, code, part) in [("kill -9 $$", 70, "signal: 9"), ("echo what", TOOLCHAIN, "of another build")] {
+    for (script, code, part) in [("kill -9 $$", 70, "signal: 9"), ("echo what", TOOLCHAIN, "version does not match")] {
         sandbox.write("atomfix-passes", &format!("#!/bin/sh\n{script}\n"));
         fs::set_permissions(sandbox.path("atomfix-passes"), fs::Permissions::from_mode(0o755)).expect("permissions");
-        check(&infer(), code, &["$ROOT/work/atomfix-passes: ", part]);
+        check(&infer(), code, &["atomfix-passes: ", part]);
     }
 }
 

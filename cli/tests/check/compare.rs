@@ -105,7 +105,7 @@ fn a_failure_that_is_left_names_the_wait_inside_the_pair() {
     let source = LOST_UPDATE.replace("at = fill;", "at = fill; if (slow) usleep(1);").replace("int fill;", "int fill, slow;");
     let source = source.replace("main(void) {", "main(int count, char **words) { slow = count == 1;");
     let said = left(&source, "atomfix profile ./app --runs 5 -- fast; atomfix harden ./app -o hard", "lock0 ");
-    assert!(said.lines().any(|line| line.contains("not protected") && line.contains("sleep")), "{said}");
+    assert!(said.lines().any(|line| line.contains("not protected") && line.contains("wait at app.c:7")), "{said}");
 }
 
 #[test]

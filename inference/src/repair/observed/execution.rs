@@ -19,8 +19,8 @@ use crate::base::sets::Set;
 
 /// Nanoseconds of one node where no baseline tells, and the range that a baseline may make of it.
 const NODE_NS: (f64, f64, f64) = (0.7, 0.2, 3.0);
-/// A call that may block counts as at most so much processor time.
-const SYSTEM_CALL_NS: f64 = 20_000.0;
+/// A call that may block counts as at most so much processor time. Its measured time includes waiting, and the peer that it woke.
+const SYSTEM_CALL_NS: f64 = 4_000.0;
 
 /// One node in an average run.
 #[derive(Clone, Debug, Default)]

@@ -151,3 +151,15 @@ fn a_walk_acquires_once_before_its_loop() {
     let plan = repair(&case, &[run(&case)], &Options::default());
     assert_eq!(operations(&case, &plan.plan())[..2], ["f before 1: x[] acquire R", "f 2->4: x[] release 1"]);
 }
+
+#[test]
+fn a_mutex_that_a_call_may_leak_puts_no_lock_around_an_event_loop() {
+    let case = parse(
+        "fn f\n1: read x -> 2\n2: lock m -> 3\n3: unlock m -> 4\n4: write x -> 5\n5: return\npair f 1 4 X
+         fn leak\n1: lock m -> 2\n2: - -> 3 4\n3: unlock m -> 4\n4: return
+         fn events\n1: - -> 2 3 4\n2: call leak -> 1\n3: call f -> 1\n4: return
+         fn hot\n1: read y -> 2\n2: write y -> 3\n3: return\npair hot 1 2 X\nran hot 1 1000000",
+    );
+    let plan = repair(&case, &[run(&case)], &Options::default());
+    assert_eq!(operations(&case, &plan.plan()), ["f before 1: x acquire X", "f 4->5: x release 1"]);
+}

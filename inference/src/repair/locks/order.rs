@@ -133,6 +133,14 @@ impl<'a> Nesting<'a> {
         merged
     }
 
+    /// Whether a critical section begins at a call that merely may return with a mutex, and lasts into the next iteration of a loop.
+    /// Such a path is nearly always infeasible, and a hoist would cover the whole loop.
+    fn is_unlikely_hold(&self, region: &Region) -> bool {
+        let (code, Frontier { function, head, .. }) = (&self.context.code, region.frontier);
+        let iterates = code.loops(function).iter().any(|(&header, body)| body.contains(head) && region.interior.contains(header));
+        iterates && code.call((function, head)).is_some_and(|call| call.sync.is_none())
+    }
+
     /// Takes a lock before each mutex and scope under which it is taken. Returns whether that added anything.
     fn hoist(&self, group: &mut Group, scopes: &[&Region], purse: &mut Purse) -> bool {
         let code = &self.context.code;
@@ -154,6 +162,9 @@ impl<'a> Nesting<'a> {
                 if head != tail && self.context.execution.at((function, tail)).threaded && known.insert(frontier) {
                     let within: Set<NodeId> = arriving.iter().filter(|(_, held)| held.contains_key(hold)).map(|(node, _)| *node).collect();
                     let region = measured(self.context, frontier, code.flow(function).inside(head, tail, &within));
+                    if self.paths == Paths::Executed && self.is_unlikely_hold(&region) {
+                        continue;
+                    }
                     more.add_region(self.context, &region, |point| writers.contains(&point));
                     more.hoists.push(region);
                 }

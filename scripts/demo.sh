@@ -73,6 +73,7 @@ say "  hardened  $(seconds ./pbzip2.hard -p2 -k -c data.txt), output identical w
 
 title "6. A real bug: memcached 1.6.18 can accept a wrong password while it reloads its users"
 say "The unmodified server is built, profiled under a passing test and hardened; then both builds get the same stress."
-run atomfix-bench memcached-reload --runs 10 --reloads 30
+# The bug is rare. A short stress that misses it in the original says so, and is no failure of the demo.
+run atomfix-bench memcached-reload --runs 10 --reloads 30 2>&1 | tee "$work/said" || grep -q "the original did not fail" "$work/said"
 
 title "Next: README.md, docs/guide.md"

@@ -34,9 +34,14 @@ pub(crate) fn find(me: Me) -> Option<Cycle> {
 
 /// Revokes one hold of a cycle.
 pub(crate) fn resolve(me: Me, cycle: Cycle) {
-    match cycle.victim.link {
-        Link::Lock(lock, holder) => revoke(me.domain, Lock::at(lock), holder, Cause::Cycle),
-        Link::Keyed(blocker) => revoke_entry(me.domain, blocker, Cause::Cycle),
+    sever(me, cycle.victim.link, Cause::Cycle);
+}
+
+/// Revokes the hold that one wait is for. Of several threads that find the same cycle at once, one counts it.
+pub(crate) fn sever(me: Me, link: Link, cause: Cause) {
+    match link {
+        Link::Lock(lock, holder) => revoke(me.domain, Lock::at(lock), holder, cause),
+        Link::Keyed(blocker) => revoke_entry(me.domain, blocker, cause),
         Link::Program => {}
     }
 }

@@ -105,8 +105,9 @@ fn begin_lock(blocked: Blocked) -> Option<Me> {
     let me = process::me_or_register()?;
     me.thread.blocked.store(blocked.pack(), Ordering::Release);
     me.thread.stall.begin();
-    if deadlock::find(me).is_some_and(|cycle| cycle.closing.link != Link::Program) {
+    if let Some(cycle) = deadlock::find(me).filter(|cycle| cycle.closing.link != Link::Program) {
         me.thread.stall.end();
+        deadlock::sever(me, cycle.closing.link, Cause::ProgramLock);
         hooks::give_up(me, Cause::ProgramLock);
         me.thread.stall.begin();
     }

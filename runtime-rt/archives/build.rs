@@ -1,7 +1,7 @@
 //! Builds the runtime archives and puts them where the library embeds them from, so that the `atomfix` binary is one file that works.
 //!
-//! Stable cargo passes no archive from one crate to another, so this runs cargo itself, with a target folder of its own under `OUT_DIR`
-//! (a shared one would wait for ever on cargo's lock).
+//! Stable cargo passes no archive from one crate to another, so this runs cargo itself, with a target folder of its own (the outer one
+//! is locked). All profiles and clippy share that folder, since they build the same archives.
 //!
 //! What cargo makes holds all of `core`, `alloc` and whatever else the runtime depends on. Each archive is reduced to one object: what
 //! its doors reach, linked together, with every other symbol hidden, so that it neither fills nor meets the program that it goes into.
@@ -28,11 +28,12 @@ fn main() {
     }
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed={LLVM}");
-    build(&workspace, &out.join("runtime"));
+    let target = out.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file()).unwrap_or(&out).join("atomfix-archives");
+    build(&workspace, &target);
     for archive in ARCHIVES {
         let name = format!("libatomfix_rt_{archive}.a");
         let reduced = out.join(&name);
-        reduce(&out.join("runtime/runtime").join(&name), &reduced);
+        reduce(&target.join("runtime").join(&name), &reduced);
         println!("cargo::rustc-env={}_HASH={:016x}", archive.to_uppercase(), hash(&reduced));
     }
 }

@@ -216,6 +216,18 @@ fn rw(kind: u32) -> Rw {
 }
 
 extern "C" fn begin(address: usize, size: u32, kind: u32, site: u64, met: Met<'_>, stack: usize) -> *const c_void {
+    if kind & KIND_ORDERS == 0 {
+        return record_access(address, size, kind, site, met, stack);
+    }
+    // The place's own word is left alone, so that it comes here in pauses too.
+    let token = record_access(address, size, kind, site, &AtomicU32::new(0), stack);
+    if token.is_null() {
+        with(|recorder, thread, _| recorder.order_unrecorded(thread, Address(address), rw(kind)));
+    }
+    token
+}
+
+fn record_access(address: usize, size: u32, kind: u32, site: u64, met: Met<'_>, stack: usize) -> *const c_void {
     let stack = StackAddress(stack);
     let Some((recorder, local)) = awake(site, met) else { return core::ptr::null() };
     if let Some(orders) = ORDERS.get() {
@@ -262,6 +274,8 @@ fn follow(recorder: &Recorder, thread: &mut Thread, address: Address, kind: u32)
     }
     if kind & KIND_ORDERS != 0 {
         recorder.order_atomically(thread, address, rw(kind));
+        // In a pause, a release does not wait for this access's line.
+        thread.acquired = (rw(kind) != Rw::Write && !recorder.pace.window().is_open()).then_some(address);
     }
     match rw(kind) {
         Rw::Write if thread.stack.contains(address) => {}

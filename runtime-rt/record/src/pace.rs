@@ -5,7 +5,7 @@
 //! time, so programs that mostly wait hardly pause; it ends at once when code runs that was seldom or never seen before, so a new path is
 //! recorded from its first step. Each further window without news doubles the pause, up to `LONGEST` times.
 //! At a window's beginning every thread forgets its activations and does not pair with earlier accesses (`Thread::resume`),
-//! so what a window tells is exact. Locks and allocations are followed through pauses.
+//! so what a window tells is exact. Locks, atomics and allocations are followed through pauses.
 //!
 //! `window` is odd while recording, even in a pause. Instrumented code compares it with a word of the place's own, in which the slow way
 //! through a hook (`doors`) leaves the number of the pause when the place's key was met before: so in a pause each place comes here once.

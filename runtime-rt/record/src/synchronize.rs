@@ -80,6 +80,9 @@ impl Recorder {
     /// If the thread has waited, it learns what was published meanwhile.
     #[inline]
     pub(crate) fn settle_wait(&self, thread: &mut Thread) {
+        if let Some(atomic) = thread.acquired.take() {
+            self.atomics.access(atomic, Rw::Read, &mut thread.clock, self.thread_count());
+        }
         if let Some(object) = thread.waited.take() {
             self.order.acquire(object, &mut thread.clock, self.thread_count());
             thread.settled = thread.clock;
@@ -93,6 +96,21 @@ impl Recorder {
             thread.clock.tick(thread.number, now);
         }
         self.atomics.access(address, rw, &mut thread.clock, self.thread_count());
+    }
+
+    /// The same for an access that is not recorded: memory is also handed over while recording pauses.
+    #[inline]
+    pub(crate) fn order_unrecorded(&self, thread: &mut Thread, address: Address, rw: Rw) {
+        self.settle_wait(thread);
+        if rw.writes() {
+            // A clock that stands still through a pause is published once, so threads do not contend for it.
+            if self.pace.window().is_open() || thread.leave_window() {
+                let now = thread.frames.tick();
+                thread.clock.tick(thread.number, now);
+            }
+            self.atomics.access(address, rw, &mut thread.clock, self.thread_count());
+        }
+        thread.acquired = (rw != Rw::Write).then_some(address);
     }
 
     /// What a thread passes on to one that it creates.

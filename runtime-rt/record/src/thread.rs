@@ -162,6 +162,8 @@ pub(crate) struct Thread {
     pub(crate) counters: Counters,
     /// The object of the last wait, whose end has no event of its own.
     pub(crate) waited: Option<Address>,
+    /// The atomic that it last loaded without being recorded. The hook precedes the load, so the next event learns what was published.
+    pub(crate) acquired: Option<Address>,
     /// The lock that it made last.
     pub(crate) making: Option<Making>,
     pub(crate) holds: Holds,
@@ -210,6 +212,11 @@ impl Thread {
     /// Whether its activations are being followed.
     pub(crate) fn is_recording(&self, window: Window) -> bool {
         window.is_open() && self.window == Some(window)
+    }
+
+    /// Whether it has recorded anything since it was last asked. Only for pauses.
+    pub(crate) fn leave_window(&mut self) -> bool {
+        self.window.take().is_some()
     }
 
     /// Whether an earlier access lies in the same execution of a library call as the present one.

@@ -12,7 +12,7 @@ pub const MAX_THREADS: usize = if cfg!(feature = "loom") {
 } else if cfg!(miri) {
     8
 } else {
-    2048
+    10_240
 };
 
 /// Threads of this process that hold nothing and are blocked, or have ended. A thread leaves the set, with a fence, before it takes

@@ -3,9 +3,9 @@
 //!
 //! | bits | content |
 //! |---|---|
-//! | 0-20 | how often in a row, less one |
-//! | 21-52 | the tenure's ticket |
-//! | 53-63 | the thread's slot |
+//! | 0-17 | how often in a row, less one |
+//! | 18-49 | the tenure's ticket |
+//! | 50-63 | the thread's slot |
 //!
 //! The owner alone writes it, once it owns the word and before any access under it. No value comes back within 2^31 tenures of a
 //! thread: the tickets of two tenures differ, and a tenure that gives the exclusive part up and gets it again is counted again.
@@ -15,7 +15,7 @@ use super::domain::MAX_THREADS;
 use super::hold::{Slot, Ticket};
 use super::lock::{Lock, Me};
 
-const LENGTH_BITS: u32 = 21;
+const LENGTH_BITS: u32 = 18;
 const LENGTH: u64 = (1 << LENGTH_BITS) - 1;
 const SLOT_SHIFT: u32 = LENGTH_BITS + u32::BITS;
 
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn every_tenure_gives_another_value_and_rows_are_counted_by_thread() {
-        let (one, other) = (Slot(0), Slot(2047));
+        let (one, other) = (Slot(0), Slot(10_239));
         let first = Last(0).next(other, Ticket(1));
         assert_eq!(first.0 & LENGTH, 0);
         let second = first.next(other, Ticket(3));

@@ -1,10 +1,9 @@
 // More threads than the table holds: the rest goes without (they wait in a futex call, which is seen), and slots of ended threads are used again.
-// languages: c c++
-// stats: full>=1 meet>=1
+// stats: full>=60 meet>=10000
 #include <linux/futex.h>
 #include <limits.h>
 #include "hooks.h"
-enum { MANY = 2200 };
+enum { MANY = 10300 };
 static volatile int go;
 static int entered;
 static void *body(void *unused) {

@@ -36,7 +36,6 @@ pub struct Options {
 
 /// The default of `profile` without `--swap`.
 const PROFILED_RUNS: u32 = 20;
-const TIMED_PROFILED_RUNS: u32 = 5;
 
 /// How to read the table.
 pub const LEGEND: &str = "\
@@ -85,10 +84,13 @@ impl Report<'_> {
         let original = program.build(self.environment, Compiler::Atomfix)?;
         let small = Workload::profiled(program, &self.environment.work);
         session::forget(&original)?;
-        self.profile(&small, &original, PROFILED_RUNS)?;
+        // Compiles the recording build, which is no more timed than ThreadSanitizer's.
+        self.profile(&small, &original, 1)?;
+        fs::remove_file(original.with_added_extension("atomfix").join("profile"))?;
+        let profiled = self.profile(&small, &original, PROFILED_RUNS)?;
         let hardened = session::harden(self.environment, &original, &mut Outcome::default())?;
         let plan = session::plan(&original)?;
-        let profiling = if self.options.no_tsan { "-".to_owned() } else { self.profiling(&small, &original)? };
+        let profiling = if self.options.no_tsan { "-".to_owned() } else { self.profiling(&small, &profiled)? };
         let [implicated, race, race_free, unrun] = Risk::ALL.map(|risk| share(&plan, risk));
         let predicted = plan.predicted_overhead().map_or_else(|| "-".to_owned(), |percent| format!("{:.2}", 1.0 + percent / 100.0));
         let mut of_program = [predicted, implicated, race, race_free, unrun, profiling];
@@ -155,8 +157,8 @@ impl Report<'_> {
         Ok(words.map(|word| word.as_ref().to_owned()).into())
     }
 
-    /// Times the whole `profile` command, whose recording build exists by now. For a server, both sides include start-up and client.
-    fn profiling(&self, workload: &Workload<'_>, original: &Path) -> Result<String> {
+    /// Compares the whole `profile` command with as many runs under ThreadSanitizer. For a server, both sides include start-up and client.
+    fn profiling(&self, workload: &Workload<'_>, profiled: &Finished) -> Result<String> {
         let sanitized = workload.program.build(self.environment, Compiler::ThreadSanitizer)?;
         let driver = self.driver(workload.program, &sanitized)?;
         let mut run = || match workload.program.kind {
@@ -164,9 +166,7 @@ impl Report<'_> {
             Kind::Batch | Kind::Filter => workload.run(&sanitized).map(Cost::from),
         };
         let tsan = alternate(self.options.rounds.into(), &mut [&mut run])?[0];
-        let runs = TIMED_PROFILED_RUNS;
-        let profiled = self.profile(workload, original, runs)?;
-        Ok(format!("{:.2} ({:.2})", ratio(profiled.wall / runs, tsan.wall), ratio(profiled.cpu / runs, tsan.cpu)))
+        Ok(format!("{:.2} ({:.2})", ratio(profiled.wall / PROFILED_RUNS, tsan.wall), ratio(profiled.cpu / PROFILED_RUNS, tsan.cpu)))
     }
 }
 

@@ -17,7 +17,7 @@ use crate::project::Project;
 
 /// What a checked plan with tiers may claim.
 const CLAIM: &str = "checked: on every path, unwinding included, each enforced pair and listed access is covered and each lock is released.
-certified: the lock is on no cycle of the lock order, and the region reaches no known wait.
+certified: the lock is on no cycle of the lock order, and the region reaches no known wait. This assumes at most 16 holds per thread; the runtime counts others as `full`.
 guarded: a wait or a cycle is possible; the runtime then ends one hold and counts it.";
 
 /// The certificate as every report of ours: `{"schema":1,"results":[..]}`. `tiers` has a list for each of its locks, a tier for each pair.

@@ -8,7 +8,7 @@ use crate::config::{Budget, Config};
 pub const DEFAULT_OVERHEAD: f64 = 5.0;
 
 /// Nanoseconds of a run that nobody notices: the default budget is never smaller, so a short test does not price out its own repair.
-pub const UNNOTICED_NS: f64 = 2_000_000.0;
+pub const UNNOTICED_NS: f64 = 3_000_000.0;
 
 /// The options of [`infer`](super::infer).
 #[derive(Clone, Debug, PartialEq)]

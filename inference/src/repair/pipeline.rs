@@ -61,6 +61,6 @@ fn decide<T>(
     let context = Context::of(&program, &points_to, observations, options);
     let mut candidates = pairs::candidates(&context);
     let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);
-    let (groups, paths) = select(&context, &program_locks, &mut candidates);
-    report(&context, &Nesting::of(&context, &program_locks, paths), &groups, &candidates)
+    let (groups, nesting) = select(&context, &program_locks, &mut candidates);
+    report(&context, &nesting, &groups, &candidates)
 }

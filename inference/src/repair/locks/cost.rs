@@ -1,6 +1,7 @@
 //! The cost model: the time that a lock adds to one run, from how often it is taken and how long it is held.
 //!
-//! The prices are those of `atomfix-bench locks`, rounded up for the optimizations that a call in the middle of the code prevents.
+//! The prices are two to three times those of `atomfix-bench locks`. That is what sampling shows in memcached and redis, where holds nest,
+//! the lock's memory is not in the cache, and a call in the middle of the code prevents optimizations.
 
 use std::ops::{AddAssign, SubAssign};
 
@@ -9,19 +10,19 @@ use model::repair::Key;
 use crate::repair::observed::execution::{Behavior, Execution};
 
 /// An acquisition and release of a lock whose cache line is at hand.
-const UNCONTENDED_NS: f64 = 12.0;
+const UNCONTENDED_NS: f64 = 30.0;
 /// The transfer of the lock's cache line from another core.
-const TRANSFER_NS: f64 = 100.0;
+const TRANSFER_NS: f64 = 180.0;
 /// Opening and closing a scope.
-const SCOPE_NS: f64 = 10.0;
+const SCOPE_NS: f64 = 25.0;
 /// Locking an address in a scope.
-const KEYED_NS: f64 = 10.0;
+const KEYED_NS: f64 = 25.0;
 /// A scope with the reservation of a mutex.
-const RESERVATION_NS: f64 = 80.0;
+const RESERVATION_NS: f64 = 140.0;
 /// Threads run the same phases at the same time, so acquisitions lie this much closer than if they were spread evenly.
 const BURSTS: f64 = 4.0;
 /// A lock by object cannot be certified, so it must save at least this much, and a third.
-const WORTH_KEYING_NS: f64 = 100_000.0;
+const WORTH_KEYING_NS: f64 = 200_000.0;
 
 /// What one node does with one lock in a run.
 #[derive(Clone, Copy, Debug, Default)]

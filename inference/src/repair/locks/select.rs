@@ -20,7 +20,7 @@ use crate::repair::options::{DEFAULT_OVERHEAD, one_percent};
 use crate::repair::pairs::candidate::{Candidate, Refusal, Region};
 
 /// What pairs without a data race may always cost a run, in nanoseconds. It is less than for races, since any program has many of them.
-const TRIFLE_NS: f64 = 300_000.0;
+const TRIFLE_NS: f64 = 700_000.0;
 
 /// The share of a class's budget that is kept for the lock order.
 const FOR_ORDER: f64 = 0.25;
@@ -45,11 +45,15 @@ struct Locks {
     of_variable: BTreeMap<(VariableId, bool), usize>,
 }
 
-/// Chooses the locks, in lock order, and refuses the candidates that are over budget. Also says which calls the order covers.
-pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candidates: &mut [Candidate]) -> (Vec<Group>, Paths) {
+/// Chooses the locks, in lock order, and refuses the candidates that are over budget. Also returns the calls that the order covers.
+pub(crate) fn select<'a>(
+    context: &'a Context<'a>,
+    program_locks: &'a ProgramLocks,
+    candidates: &mut [Candidate],
+) -> (Vec<Group>, Nesting<'a>) {
     let budget = limit(context, Risk::Race);
-    if let Some(groups) = everything(context, program_locks, candidates, limit(context, Risk::UnrunWrite)) {
-        return (groups, Paths::Possible);
+    if let Some(certified) = everything(context, program_locks, candidates, limit(context, Risk::UnrunWrite)) {
+        return certified;
     }
     let nesting = Nesting::of(context, program_locks, Paths::Executed);
     let other_locks = context.executed_calls(
@@ -82,7 +86,7 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candid
             }
         }
     }
-    (groups, Paths::Executed)
+    (groups, nesting)
 }
 
 /// Whether a region takes a mutex under which its own variables are accessed. Unless its lock is hoisted, any contention is a cycle.
@@ -100,7 +104,12 @@ fn futile(group: &Group, candidates: &[Candidate], keys: &[Keys], risk: Risk) ->
 }
 
 /// Locks for all candidates, by type and without any cycle, if they cost no more than `limit`.
-fn everything(context: &Context<'_>, program_locks: &ProgramLocks, candidates: &[Candidate], limit: f64) -> Option<Vec<Group>> {
+fn everything<'a>(
+    context: &'a Context<'a>,
+    program_locks: &'a ProgramLocks,
+    candidates: &[Candidate],
+    limit: f64,
+) -> Option<(Vec<Group>, Nesting<'a>)> {
     let (mut locks, mut purse) = (Locks::default(), Purse { limit: f64::INFINITY, spent: 0.0 });
     for n in (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()) {
         let (known, more, cost) = locks.offer(context, candidates, n, Keys::Type);
@@ -110,8 +119,9 @@ fn everything(context: &Context<'_>, program_locks: &ProgramLocks, candidates: &
         }
         locks.add(context, &known, more);
     }
-    let groups = Nesting::of(context, program_locks, Paths::Possible).resolve(locks.into_groups(), &mut purse);
-    (purse.spent <= limit).then_some(groups)
+    let nesting = Nesting::of(context, program_locks, Paths::Possible);
+    let groups = nesting.resolve(locks.into_groups(), &mut purse);
+    (purse.spent <= limit).then_some((groups, nesting))
 }
 
 /// Whether keeping the program's own mutex from the first access to the second makes the pair atomic.

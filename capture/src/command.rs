@@ -4,11 +4,13 @@
 //! wrote beside its object (dependencies, diagnostics, split debug information, coverage notes), so that no file of the
 //! user's is touched. Warnings were given the first time and are not repeated.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::CaptureError;
+use super::toolchain::{self, Tool};
 
 /// What to leave out: an option alone, with the next argument, or by its beginning.
 const ALONE: &[&str] = &[
@@ -112,6 +114,14 @@ pub(super) fn compile_extra(clang: &Path, bitcode: &[u8], name: &str, object: &P
     let source = object.with_extension("bc");
     fs::write(&source, bitcode).map_err(|error| CaptureError::Write { path: source.clone(), source: error })?;
     run(Command::new(clang).args(["-O2", "-fPIC", "-w", "-c", "-x", "ir"]).arg(&source).arg("-o").arg(object), "clang", name)
+}
+
+/// Compiles, or links, C source of our own to `out` with these arguments of clang.
+pub fn compile_c(text: &str, arguments: &[&OsStr], out: &Path) -> Result<(), CaptureError> {
+    let source = out.with_added_extension("c");
+    fs::write(&source, text).map_err(|error| CaptureError::Write { path: source.clone(), source: error })?;
+    let mut clang = Command::new(toolchain::find(Tool::Clang)?);
+    run(clang.args(["-O2", "-fPIC", "-fcf-protection"]).arg(&source).args(arguments).arg("-o").arg(out), "clang", "support code")
 }
 
 /// Runs a tool to its end; what it says matters only if it fails.

@@ -7,10 +7,11 @@
 //! (`command`) and links once more.
 //!
 //! Objects that clang deletes after a compile-and-link call are kept inside the output itself, in a second section, so
-//! a record needs no cache to stay valid. Not handled: 32-bit and non-ELF outputs (linked, but without a record), and
-//! shared libraries (recorded as such, not covered).
+//! a record needs no cache to stay valid. Not handled: 32-bit and non-ELF outputs (linked, but without a record).
 
+pub mod cache;
 pub mod driver;
+pub mod find;
 pub mod linker;
 pub mod toolchain;
 
@@ -24,13 +25,15 @@ mod bitcode;
 mod command;
 mod coverage;
 mod members;
+mod moved;
 mod open;
 mod own_functions;
 mod record;
 mod relink;
 mod version_script;
 
+pub use command::compile_c;
 pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
-pub use relink::{Relink, relink};
+pub use relink::{Relink, relink, relink_cached};

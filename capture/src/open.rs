@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf};
 use model::program::{Gap, Uncovered};
 use object::{Object, ObjectSection, ObjectSymbol};
 
-use super::record::{Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
+use super::moved::Move;
+use super::record::{Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, RECORD_VERSION};
 use super::{CaptureError, bitcode, command, coverage, members, section};
 
 /// A program, taken apart.
@@ -103,19 +104,17 @@ pub(super) struct Piece {
     bare: Option<&'static str>,
 }
 
-/// Reads a program that `atomfix cc` linked.
+/// Reads a program or shared library that `atomfix cc` linked.
 pub fn open(program: &Path) -> Result<Capture, CaptureError> {
     let content = fs::read(program).map_err(|source| CaptureError::Read { path: program.to_owned(), source })?;
     let file = parse(program, &content)?;
     let data = |name: &str| file.section_by_name(name).or_else(|| file.section_by_name(&section::strippable(name)))?.data().ok();
     let text = data(LINK_SECTION).ok_or_else(|| CaptureError::NotRecorded { path: program.to_owned() })?;
     let record = record(program, text)?;
-    if record.output == OutputKind::Shared {
-        return Err(CaptureError::SharedLibrary { path: program.to_owned() });
-    }
-    let contents = contents(program, &record, data(OBJECTS_SECTION).unwrap_or_default())?;
+    let build = record.hardened.as_ref().map_or_else(|| build(&record), |hardened| hardened.original_hash.clone());
+    let Located { record, contents, moved } = locate(program, record, data(OBJECTS_SECTION).unwrap_or_default())?;
     let linked = bitcode::units_of(&file).unwrap_or_default();
-    let mut capture = Capture { build: build(&record), record, units: Vec::new(), uncovered: Vec::new(), parts: Vec::new() };
+    let mut capture = Capture { build, record, units: Vec::new(), uncovered: Vec::new(), parts: Vec::new() };
     for (index, content) in contents.into_iter().enumerate() {
         let input = capture.record.inputs[index].clone();
         let earlier = capture.record.inputs[..index].iter().position(|earlier| earlier.kept.is_none() && earlier.path == input.path);
@@ -134,7 +133,33 @@ pub fn open(program: &Path) -> Result<Capture, CaptureError> {
         // Nothing tells; then every member counts.
         LinkRecord { linked: None, .. } => {}
     }
+    if let Some(moved) = moved {
+        capture.units.iter_mut().flat_map(|unit| &mut unit.command).for_each(|argument| moved.argument(argument));
+    }
     Ok(capture)
+}
+
+/// A record whose paths lead to its inputs, and what these hold.
+struct Located {
+    record: LinkRecord,
+    contents: Vec<Vec<u8>>,
+    moved: Option<Move>,
+}
+
+/// Finds the inputs where they were, or else where they went together with the program.
+fn locate(program: &Path, record: LinkRecord, objects: &[u8]) -> Result<Located, CaptureError> {
+    let in_place = contents(program, &record, objects);
+    let moves = if in_place.is_ok() && record.folder.is_dir() { Vec::new() } else { Move::candidates(&record, program) };
+    for moved in moves {
+        let record = moved.record(record.clone());
+        let is_there = |input: &Input| input.kept.is_some() || input.giver == Giver::Compiler || record.absolute(&input.path).exists();
+        if record.inputs.iter().all(is_there)
+            && let Ok(contents) = contents(program, &record, objects)
+        {
+            return Ok(Located { record, contents, moved: Some(moved) });
+        }
+    }
+    Ok(Located { record, contents: in_place?, moved: None })
 }
 
 /// Whether a file is a hardened program.

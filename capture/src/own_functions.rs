@@ -17,8 +17,8 @@ pub(super) fn yield_to(content: &[u8], own: &BTreeSet<String>) -> object::Result
     let Some(table) = table.filter(|_| file.is_64()) else { return Ok(changed) };
     for symbol in file.symbols().filter(|symbol| symbol.is_weak() && symbol.name().is_ok_and(|name| own.contains(name))) {
         let entry = table + symbol.index().0 * size_of::<Sym64<Endianness>>();
-        // Section, value and size end the entry, and section 0 means undefined.
-        changed[entry + offset_of!(Sym64<Endianness>, st_shndx)..entry + size_of::<Sym64<Endianness>>()].fill(0);
+        // Visibility, section, value and size end the entry, and section 0 means undefined.
+        changed[entry + offset_of!(Sym64<Endianness>, st_other)..entry + size_of::<Sym64<Endianness>>()].fill(0);
     }
     Ok(changed)
 }

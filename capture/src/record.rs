@@ -151,6 +151,15 @@ impl LinkRecord {
         self.output == OutputKind::Executable && !self.arguments.iter().any(names_linker)
     }
 
+    /// The name by which programs ask for this library, if the link gave it one.
+    #[must_use]
+    pub fn soname(&self) -> Option<&str> {
+        self.arguments.iter().enumerate().find_map(|(at, argument)| match argument.strip_prefix('-')?.trim_start_matches('-') {
+            "soname" | "h" => self.arguments.get(at + 1).map(String::as_str),
+            option => option.strip_prefix("soname="),
+        })
+    }
+
     /// Where an input is now.
     #[must_use]
     pub fn absolute(&self, path: &Path) -> PathBuf {

@@ -21,8 +21,9 @@ use rayon::prelude::*;
 use tempfile::NamedTempFile;
 
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
+use super::cache::{Cache, Entry};
 use super::open::{Capture, Part, Piece, Unit};
-use super::record::{Giver, HARDENED_SECTION, Hardened, LINK_SECTION, OBJECTS_SECTION};
+use super::record::{Giver, HARDENED_SECTION, Hardened, LINK_SECTION, OBJECTS_SECTION, OutputKind};
 use super::toolchain::{self, Tool};
 use super::{CaptureError, command, link_arguments, members, own_functions, section, version_script};
 
@@ -45,18 +46,35 @@ pub struct Relink {
 
 /// Compiles what was transformed and links the program anew.
 pub fn relink(capture: &Capture, relink: &Relink) -> Result<(), CaptureError> {
+    relink_cached(capture, relink, None)
+}
+
+/// The same, without compiling again what the cache has.
+pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) -> Result<(), CaptureError> {
     assert_eq!(capture.units.len(), relink.bitcode.len(), "one entry for each unit");
     claim(&relink.out)?;
     let temporary = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
     let clang = toolchain::find(Tool::Clang)?;
-    let objects = compile_units(capture, relink, &clang, temporary.path())?;
+    let objects = compile_units(capture, relink, cache, &clang, temporary.path())?;
     let extra = compile_extras(relink, &clang, temporary.path())?;
     let replaced = replacements(capture, &objects, temporary.path())?;
     let program = temporary.path().join("program");
-    let own = if relink.hardened.is_some() { version_script::own_symbols(capture) } else { BTreeSet::new() };
+    let own = if relink.hardened.is_some() || capture.record.output == OutputKind::Shared {
+        version_script::own_symbols(capture)
+    } else {
+        BTreeSet::new()
+    };
     let runtime = runtime(&relink.archives, &own, temporary.path())?;
     let mut line = arguments(capture, replaced, &added(relink, &extra, &runtime));
-    let versioned = version_script::open_up(&mut line, capture, &runtime.interposed(), temporary.path())?;
+    let versioned = match (capture.record.output, &relink.hardened) {
+        (OutputKind::Shared, _) => BTreeSet::new(),
+        (OutputKind::Executable, Some(_)) => version_script::open_up(&mut line, capture, &runtime.interposed(), temporary.path())?,
+        (OutputKind::Executable, None) => {
+            // Instrumented libraries call the hooks.
+            let exported = runtime.interposed().into_iter().chain(["__atomfix_*".to_owned()]).collect();
+            version_script::open_up(&mut line, capture, &exported, temporary.path())?
+        }
+    };
     let mut linker = Command::new(&capture.record.linker);
     linker.current_dir(&capture.record.folder).args(line).arg("-o").arg(&program);
     command::run(&mut linker, &capture.record.linker.display().to_string(), &relink.out.display().to_string())?;
@@ -96,13 +114,29 @@ fn publish(program: &Path, path: &Path) -> Result<(), CaptureError> {
 }
 
 /// The new object of each unit that was transformed.
-fn compile_units(capture: &Capture, relink: &Relink, clang: &Path, folder: &Path) -> Result<Vec<Option<PathBuf>>, CaptureError> {
+fn compile_units(
+    capture: &Capture,
+    relink: &Relink,
+    cache: Option<&Cache>,
+    clang: &Path,
+    folder: &Path,
+) -> Result<Vec<Option<PathBuf>>, CaptureError> {
+    let compiler = format!("{:?}", fs::metadata(clang).and_then(|file| file.modified()).ok());
     let work: Vec<_> = capture.units.iter().zip(&relink.bitcode).enumerate().collect();
     work.into_par_iter()
         .map(|(index, (unit, bitcode))| {
             let Some(bitcode) = bitcode else { return Ok(None) };
             let object = fresh(folder, &format!("unit{index}"), "unit.o")?;
-            command::compile(clang, &unit.command, bitcode, &unit.origin, &object)?;
+            let entry =
+                cache.map(|cache| cache.entry(&[compiler.as_bytes(), command::again(&unit.command).join("\0").as_bytes(), bitcode]));
+            if let Some(content) = entry.as_ref().and_then(Entry::read) {
+                store(&object, &content)?;
+            } else {
+                command::compile(clang, &unit.command, bitcode, &unit.origin, &object)?;
+                if let Some((entry, content)) = entry.zip(fs::read(&object).ok()) {
+                    entry.write(&content);
+                }
+            }
             Ok(Some(object))
         })
         .collect()

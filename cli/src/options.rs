@@ -12,9 +12,15 @@ use inference::{Budget, Config, Optimization, Optimizations, Thresholds, repair}
 #[derive(clap::Args)]
 #[command(next_help_heading = "Inference")]
 pub(crate) struct Choices {
-    /// Spend at most this share of the run time on locks, on the riskiest pairs first
-    #[arg(long, value_name = "PERCENT", default_value_t = repair::DEFAULT_OVERHEAD, value_parser = percent, conflicts_with = "paper")]
-    max_overhead: f64,
+    /// Also use this profile: a folder PROGRAM.atomfix, or a build folder profiled with --project; repeatable
+    #[arg(long, value_name = "DIR")]
+    profile: Vec<PathBuf>,
+    /// Read settings from this file [default: the nearest atomfix.toml]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Spend at most this share of the run time on locks, on the riskiest pairs first [default: 5]
+    #[arg(long, value_name = "PERCENT", value_parser = percent, conflicts_with = "paper")]
+    max_overhead: Option<f64>,
     /// Use the paper's rules: one interleaving in a passing run drops a pair, and only certified pairs are enforced
     #[arg(long)]
     paper: bool,
@@ -48,13 +54,42 @@ impl Choices {
             Config { support, confidence, budget: variable_budget.unwrap_or_default(), correlation, optimizations, ..Config::default() };
         let defaults = repair::Options::default();
         let repair = repair::Options {
-            max_overhead: self.max_overhead,
             variable_budget,
             set_support: self.correlation.set_support.unwrap_or(defaults.set_support),
             set_confidence: self.correlation.set_confidence.unwrap_or(defaults.set_confidence),
             config,
+            ..defaults
         };
-        driver::infer::Options { program, repair, paper: self.paper, blocking: self.blocking }
+        driver::infer::Options {
+            program,
+            profiles: self.profile,
+            config: self.config,
+            max_overhead: self.max_overhead,
+            repair,
+            paper: self.paper,
+            blocking: self.blocking,
+        }
+    }
+}
+
+/// Where `profile`, `infer` and `harden` write their result for programs.
+#[derive(clap::Args)]
+pub(crate) struct Json {
+    /// Also write the result as JSON
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+}
+
+impl Json {
+    /// Before the work.
+    pub(crate) fn prepare(&self) -> Result<(), driver::Failure> {
+        self.json.as_deref().map_or(Ok(()), driver::refuse_unwritable)
+    }
+
+    /// After it, in the envelope of all our reports.
+    pub(crate) fn write(&self, result: impl FnOnce() -> serde_json::Value) -> Result<(), driver::Failure> {
+        let Some(path) = &self.json else { return Ok(()) };
+        driver::write(path, format!("{:#}\n", serde_json::json!({ "schema": 1, "results": [result()] })).as_bytes())
     }
 }
 

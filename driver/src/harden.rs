@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use capture::Capture;
 use model::certificate::Certificate;
 use model::plan::PLAN_SCHEMA;
 use model::repair::Repair;
@@ -14,11 +13,11 @@ use crate::base::stdin;
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
-use crate::build::runtime::Runtime;
-use crate::build::variant::{self, Variant};
+use crate::build::variant;
 use crate::infer::{self, Inferred, Inputs};
 use crate::measure::{Overhead, Workload, measure};
-use crate::project::captured::{captured, refuse_to_overwrite};
+use crate::project::captured::refuse_to_overwrite;
+use crate::project::linked::Linked;
 use crate::project::{self, Project, certificate};
 
 /// Plans that `--measure` tries at most.
@@ -59,108 +58,138 @@ pub struct Hardened {
     pub certificate_hash: String,
     /// Where the text of the certificate was stored.
     pub certificate_path: PathBuf,
+    /// Whether the result is a shared library.
+    pub is_library: bool,
+    /// The libraries of `atomfix cc` that it needs, and that are not hardened.
+    pub unhardened: Vec<PathBuf>,
 }
 
 /// Injects the locks of a plan that the checker accepts.
 pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Failure> {
     let project = Project::open(&options.infer.program, observer)?;
-    let original = fs::canonicalize(&project.program)
-        .map_err(|error| Failure::usage(format!("{}: {error}", project.name()), "name a program built with `atomfix cc`"))?;
-    if fs::canonicalize(&options.output).is_ok_and(|output| output == original) {
-        let what = format!("{}: the output would overwrite the program itself", options.output.display());
+    refuse_output(&project, &options.output)?;
+    let linked = Linked::open(&project.program)?;
+    if let Some(path) = &options.plan {
+        let (plan, certificate) = named_plan(&project, &linked, path, observer)?;
+        return inject(&project, &linked, plan, &certificate, &options.output, observer);
+    }
+    let (mut inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
+    let inferred = match &options.measure {
+        Some(workload) => {
+            stdin::unread().into_iter().for_each(|warning| observer(Event::Warning(warning)));
+            // A library has no arguments of its own.
+            let workload = Workload { swap: workload.swap || linked.is_library(), ..workload.clone() };
+            within_budget(&mut inputs, |inputs, plan| {
+                observer(Event::Measuring);
+                timed(&project, &linked, inputs, plan, &workload).inspect(|overhead| measured.push(*overhead))
+            })?
+        }
+        None => inputs.infer(),
+    };
+    Ok(Hardened { measured, ..apply(&project, &linked, inferred, &options.output, observer)? })
+}
+
+/// Refuses an output that cannot be written, or would replace something else than a hardened program.
+pub(crate) fn refuse_output(project: &Project, output: &Path) -> Result<(), Failure> {
+    if fs::canonicalize(output).is_ok_and(|output| fs::canonicalize(&project.program).is_ok_and(|original| original == output)) {
+        let what = format!("{}: the output would overwrite the program itself", output.display());
         return Err(Failure::usage(what, "choose another name with -o"));
     }
-    refuse_to_overwrite(&options.output)?;
-    let capture = captured(&project.program)?;
-    let mut measured = Vec::new();
-    stdin::unread().filter(|_| options.measure.is_some()).into_iter().for_each(|warning| observer(Event::Warning(warning)));
-    let ((plan, certificate), inferred) = match &options.plan {
-        Some(path) => (named_plan(&project, &capture, path, observer)?, None),
-        None => {
-            let inputs = Inputs::read(&project, &capture, &options.infer, observer)?;
-            let inferred = match &options.measure {
-                Some(workload) => within_budget(&inputs, &options.infer, |plan| {
-                    observer(Event::Building);
-                    timed(&project, &capture, &inputs, plan, workload).inspect(|overhead| measured.push(*overhead))
-                })?,
-                None => inputs.infer(&options.infer),
-            };
-            let path = project.store_plan(&inferred.plan)?;
-            refuse_rejected(&path, &project::plan_text(&inferred.plan), &inferred.certificate)?;
-            ((inferred.plan.clone(), inferred.certificate.clone()), Some(inferred))
-        }
-    };
-    let certificate_hash = certificate::hash(&plan, &certificate);
+    refuse_to_overwrite(output)
+}
+
+/// Stores an inferred plan and injects it.
+pub(crate) fn apply(
+    project: &Project,
+    linked: &Linked,
+    inferred: Inferred,
+    output: &Path,
+    observer: Observer<'_>,
+) -> Result<Hardened, Failure> {
+    let path = inferred.store(project, observer)?;
+    if !inferred.certificate.checked {
+        return Err(rejected(&path, &project::plan_text(&inferred.plan), &inferred.certificate));
+    }
+    let hardened = inject(project, linked, inferred.plan.clone(), &inferred.certificate, output, observer)?;
+    Ok(Hardened { inferred: Some(inferred), ..hardened })
+}
+
+fn inject(
+    project: &Project,
+    linked: &Linked,
+    plan: Repair,
+    certificate: &Certificate,
+    output: &Path,
+    observer: Observer<'_>,
+) -> Result<Hardened, Failure> {
+    let certificate_hash = certificate::hash(&plan, certificate);
     let origin = capture::Hardened {
-        original,
-        original_hash: capture.build.clone(),
+        original: linked.path.clone(),
+        original_hash: linked.capture.build.clone(),
         plan: project::plan_text(&plan),
         certificate: Some(certificate_hash.clone()),
     };
     observer(Event::Building);
-    let variant = Variant { plan: Some(&plan), hooks: None, runtime: Runtime::Lock, hardened: Some(origin), link_args: Vec::new() };
-    let operations = variant::build(&capture, variant, &options.output)?.operations;
-    let certificate_path = certificate::store(&project, &plan, &certificate)?;
-    Ok(Hardened { plan, inferred, measured, operations, certificate_hash, certificate_path })
+    let operations = variant::hardened(linked, &plan, Some(origin), &project.cache(), output)?;
+    let certificate_path = certificate::store(project, &plan, certificate)?;
+    let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
+    Ok(Hardened {
+        plan,
+        inferred: None,
+        measured: Vec::new(),
+        operations,
+        certificate_hash,
+        certificate_path,
+        is_library: linked.is_library(),
+        unhardened,
+    })
 }
 
 /// Reads a plan that may have been edited, and checks it.
-fn named_plan(project: &Project, capture: &Capture, path: &Path, observer: Observer<'_>) -> Result<(Repair, Certificate), Failure> {
-    let (plan, text) = project::read_plan(path, &capture.build)?;
-    let mut program = extracted(project, capture, observer)?;
+fn named_plan(project: &Project, linked: &Linked, path: &Path, observer: Observer<'_>) -> Result<(Repair, Certificate), Failure> {
+    let (plan, text) = project::read_plan(path, &linked.capture.build)?;
+    let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
     let _ = program.mark_blocking(&plan.blocking);
     let certificate = match plan.schema {
         PLAN_SCHEMA => inference::check_plan(&program, &project.profile()?.evidence(), &plan.plan()),
         _ => inference::repair::check(&program, &plan),
     };
-    refuse_rejected(path, &text, &certificate)?;
-    Ok((plan, certificate))
+    if certificate.checked { Ok((plan, certificate)) } else { Err(rejected(path, &text, &certificate)) }
 }
 
 /// Lowers the budget by the error of the prediction until the measured overhead holds, or the plan cannot shrink.
-fn within_budget(
-    inputs: &Inputs,
-    options: &infer::Options,
-    mut time: impl FnMut(&Repair) -> Result<Overhead, Failure>,
-) -> Result<Inferred, Failure> {
-    let (mut lowered, mut inferred) = (options.clone(), inputs.infer(options));
+fn within_budget(inputs: &mut Inputs, mut time: impl FnMut(&Inputs, &Repair) -> Result<Overhead, Failure>) -> Result<Inferred, Failure> {
+    let (max_overhead, mut inferred) = (inputs.max_overhead, inputs.infer());
     for attempt in 1..=ATTEMPTS {
-        let share = options.repair.max_overhead / time(&inferred.plan)?.worst().max(f64::MIN_POSITIVE);
+        let share = max_overhead / time(inputs, &inferred.plan)?.worst().max(f64::MIN_POSITIVE);
         if share >= 1.0 || attempt == ATTEMPTS {
             break;
         }
-        let spent = lowered.repair.max_overhead.min(inference::repair::budget_used(&inferred.plan));
-        lowered.repair.max_overhead = 0.8 * share * spent;
-        let smaller = inputs.infer(&lowered);
+        let spent = inputs.max_overhead.min(inference::repair::budget_used(&inferred.plan));
+        inputs.max_overhead = 0.8 * share * spent;
+        let smaller = inputs.infer();
         if smaller.plan.locks == inferred.plan.locks {
             break;
         }
         inferred = smaller;
     }
-    Ok(inferred)
+    Ok(Inferred { max_overhead, ..inferred })
 }
 
 /// Builds a plan in a temporary folder and times it.
-fn timed(project: &Project, capture: &Capture, inputs: &Inputs, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
+fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
     let scratch = recordings(project)?;
     let trial = scratch.path().join("hardened");
-    variant::build(
-        capture,
-        Variant { plan: Some(plan), hooks: None, runtime: Runtime::Lock, hardened: None, link_args: Vec::new() },
-        &trial,
-    )?;
+    variant::hardened(linked, plan, None, &project.cache(), &trial)?;
     measure(project, &inputs.program, workload, &trial, scratch.path())
 }
 
 /// No plan is applied that the checker did not accept.
-fn refuse_rejected(path: &Path, text: &str, certificate: &Certificate) -> Result<(), Failure> {
-    if certificate.checked {
-        return Ok(());
-    }
+fn rejected(path: &Path, text: &str, certificate: &Certificate) -> Failure {
     let wrong = certificate::wrong(text, &path.display().to_string(), certificate);
     let what = format!("{}: the checker rejects this plan:\n  {}", path.display(), readable(&wrong.join("\n  ")));
-    Err(Failure::usage(
+    Failure::usage(
         what,
         "undo the edits that it names, switch the lock off with 'enabled = false', or infer a new plan with 'atomfix infer'",
-    ))
+    )
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use capture::Capture;
 use inference::{Statistics, repair};
 use model::certificate::Certificate;
 use model::ids::SiteKey;
@@ -16,15 +15,23 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
-use crate::project::captured::captured;
-use crate::project::{Project, certificate};
+use crate::project::constraints::Justified;
+use crate::project::linked::Linked;
+use crate::project::settings::Settings;
+use crate::project::{Project, certificate, profiles};
 
 /// The options of [`infer`] and [`explain`].
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The program, built with `atomfix cc` and profiled.
     pub program: PathBuf,
-    /// Thresholds, budget and optimizations.
+    /// Profiles of other programs with the same code: build folders, or folders `PROGRAM.atomfix`.
+    pub profiles: Vec<PathBuf>,
+    /// The settings file; by default the nearest `atomfix.toml`.
+    pub config: Option<PathBuf>,
+    /// The time budget in percent; by default that of the settings, or else of `repair`.
+    pub max_overhead: Option<f64>,
+    /// Thresholds and optimizations.
     pub repair: repair::Options,
     /// Whether to use the algorithm of the paper, with `repair.config`.
     pub paper: bool,
@@ -35,7 +42,15 @@ pub struct Options {
 impl Options {
     /// The defaults of `atomfix infer PROGRAM`.
     pub fn new(program: impl Into<PathBuf>) -> Self {
-        Self { program: program.into(), repair: repair::Options::default(), paper: false, blocking: Vec::new() }
+        Self {
+            program: program.into(),
+            profiles: Vec::new(),
+            config: None,
+            max_overhead: None,
+            repair: repair::Options::default(),
+            paper: false,
+            blocking: Vec::new(),
+        }
     }
 }
 
@@ -50,8 +65,14 @@ pub struct Inferred {
     pub findings: Vec<String>,
     /// Code that was neither recorded nor locked.
     pub uncovered: Vec<Uncovered>,
-    /// The counts of the paper's algorithm, if that was used.
-    pub statistics: Option<Statistics>,
+    /// Counts of pairs, locks and operations.
+    pub statistics: Statistics,
+    /// The time budget that applied, in percent.
+    pub max_overhead: f64,
+    /// Functions that changed since they were profiled, and so lost their protection.
+    pub changed: Vec<String>,
+    /// Settings and constraints that had no effect.
+    pub unused: Vec<String>,
 }
 
 /// The result of [`infer`].
@@ -68,8 +89,8 @@ pub struct Planned {
 /// Infers a plan from the program's profile, and stores it with its certificate.
 pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let inferred = Inputs::read(&project, &captured(&options.program)?, options, observer)?.infer(options);
-    let plan_path = project.store_plan(&inferred.plan)?;
+    let inferred = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer();
+    let plan_path = inferred.store(&project, observer)?;
     let certificate_path = certificate::store(&project, &inferred.plan, &inferred.certificate)?;
     Ok(Planned { inferred, plan_path, certificate_path })
 }
@@ -77,68 +98,142 @@ pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failu
 /// Explains what inference makes of the accesses at `place`: `FILE:LINE`, `FILE:LINE:COLUMN` or a site key. Stores no plan.
 pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result<String, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let inputs = Inputs::read(&project, &captured(&options.program)?, options, observer)?;
+    let inputs = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?;
     let Inputs { program, observations, .. } = &inputs;
     if !inputs.paper {
-        return Ok(readable(&repair::explain(program, observations, &options.repair, &sites_at(program, place, |_| true)?)));
+        return Ok(readable(&repair::explain(program, observations, &inputs.options(), &sites_at(program, place, |_| true)?)));
     }
-    let inferred = inputs.by_paper(options);
+    let inferred = inputs.by_paper();
     Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
         .into_iter()
         .map(|site| readable(&inferred.explain(program, site)))
         .collect())
 }
 
-/// A program and its profile.
+impl Inferred {
+    /// Stores the plan, and reports what had no effect on it.
+    pub(crate) fn store(&self, project: &Project, observer: Observer<'_>) -> Result<PathBuf, Failure> {
+        self.unused.iter().for_each(|unused| observer(Event::Warning(unused)));
+        project.store_plan(&self.plan, observer)
+    }
+}
+
+/// A program, its profile, and what the user and `fix` want of its plan.
 pub(crate) struct Inputs {
     pub(crate) program: Program,
-    observations: Observations,
+    pub(crate) observations: Observations,
+    pub(crate) constraints: Vec<Justified>,
+    /// The time budget in percent.
+    pub(crate) max_overhead: f64,
+    given: Options,
+    settings: Settings,
+    /// Linkage names, from the options and the settings.
+    blocking: Vec<String>,
+    changed: Vec<String>,
     build: String,
     /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.
-    paper: bool,
+    pub(crate) paper: bool,
 }
 
 impl Inputs {
-    pub(crate) fn read(project: &Project, capture: &Capture, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
-        let mut program = extracted(project, capture, observer)?;
-        if let Some(name) = program.mark_blocking(&options.blocking).first() {
+    pub(crate) fn read(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        let settings = Settings::find(options.config.as_deref(), &project.program)?;
+        observer(Event::Reading);
+        let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
+        let blocking = [options.blocking.clone(), linkage_names(&program, &settings, observer)].concat();
+        if let Some(name) = program.mark_blocking(&blocking).first() {
             return Err(Failure::usage(
                 format!("--blocking {name}: nothing in this program calls a function of this name directly"),
                 "write its linkage name; that of a C++ function begins with _Z (nm lists it)",
             ));
         }
-        let observations = project.profile_of(&program, observer)?;
+        let observations = project.profiles(&program, &options.profiles, observer)?;
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }
-        Ok(Self { paper: options.paper || observations.runs.is_empty(), program, observations, build: capture.build.clone() })
+        observer(Event::Inferring);
+        Ok(Self {
+            paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
+            changed: profiles::warn_of_changes(&observations, &program, observer),
+            constraints: project.constraints()?,
+            max_overhead: options.max_overhead.or(settings.max_overhead).unwrap_or(options.repair.max_overhead),
+            given: options.clone(),
+            build: linked.capture.build.clone(),
+            program,
+            observations,
+            settings,
+            blocking,
+        })
     }
 
-    fn by_paper(&self, options: &Options) -> inference::Inferred {
-        inference::infer(&self.program, &self.observations.profile().evidence(), &self.build, &options.repair.config)
+    /// The options of inference. The caller's own rules and constraints come last.
+    fn options(&self) -> repair::Options {
+        let given = self.given.repair.clone();
+        let list = self.settings.rules.iter().map(|(_, rule)| rule.clone()).chain(given.rules.list).collect();
+        let constraints = self.constraints.iter().map(|known| known.enforce.clone()).chain(given.constraints).collect();
+        repair::Options { max_overhead: self.max_overhead, rules: repair::Rules { list, readable }, constraints, ..given }
     }
 
-    pub(crate) fn infer(&self, options: &Options) -> Inferred {
-        let (mut plan, mut certificate, mut findings, statistics) = if self.paper {
-            let inferred = self.by_paper(options);
-            (inferred.plan.into(), inferred.certificate, inferred.findings, Some(inferred.statistics))
+    fn by_paper(&self) -> inference::Inferred {
+        inference::infer(&self.program, &self.observations.profile().evidence(), &self.build, &self.given.repair.config)
+    }
+
+    fn unused(&self, decision: &repair::Decision) -> Vec<String> {
+        let rules = decision.unused_rules.iter().filter_map(|&n| self.settings.rules.get(n));
+        let rules = rules.map(|(place, _)| format!("{place}: unused entry: it matches no pair of this program that can be interleaved"));
+        let constraints = decision.unenforced.iter().filter_map(|&n| self.constraints.get(n));
+        let lost = |known: &Justified| format!("a constraint no longer applies, so run `atomfix fix` again: {}", known.summary);
+        rules.chain(constraints.map(lost)).collect()
+    }
+
+    pub(crate) fn infer(&self) -> Inferred {
+        let (mut plan, mut certificate, mut findings, statistics, unused) = if self.paper {
+            let inferred = self.by_paper();
+            let has_more = !self.settings.rules.is_empty() || !self.constraints.is_empty();
+            let unused =
+                has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
+            (inferred.plan.into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let (plan, certificate) = repair::infer(&self.program, &self.observations, &self.build, &options.repair);
-            let findings = certificate.limits.clone();
-            (plan, certificate, findings, None)
+            let decision = repair::infer(&self.program, &self.observations, &self.build, &self.options());
+            let (findings, unused) = (decision.certificate.limits.clone(), self.unused(&decision));
+            let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
+            (decision.plan, decision.certificate, findings, statistics, unused)
         };
-        if self.paper && !options.paper {
+        if self.paper && !self.given.paper {
             findings.push("the profile has no timings, so the paper's algorithm was used and --max-overhead does not apply; `atomfix profile` adds them".to_owned());
         }
-        plan.blocking.clone_from(&options.blocking);
+        plan.blocking.clone_from(&self.blocking);
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.
         certificate.refused.clone_from(&plan.refused);
         for grounds in &mut certificate.locks {
             grounds.pairs = plan.locks[grounds.lock.index()].pairs.iter().cloned().map(Into::into).collect();
         }
-        Inferred { plan, certificate, findings, uncovered: self.program.uncovered.clone(), statistics }
+        Inferred {
+            plan,
+            certificate,
+            findings,
+            uncovered: self.program.uncovered.clone(),
+            statistics,
+            max_overhead: self.max_overhead,
+            changed: self.changed.clone(),
+            unused,
+        }
     }
+}
+
+/// The called functions that the settings name as blocking, by source or linkage name.
+fn linkage_names(program: &Program, settings: &Settings, observer: Observer<'_>) -> Vec<String> {
+    let mut found = Vec::new();
+    for (place, name) in &settings.blocking {
+        let called: BTreeSet<&str> = program.functions.iter().flat_map(|function| &function.nodes).flat_map(callees).collect();
+        let before = found.len();
+        found.extend(called.into_iter().filter(|callee| callee == name || readable(callee) == *name).map(str::to_owned));
+        if found.len() == before {
+            observer(Event::Warning(&format!("{place}: unused entry: this program calls no external function {name}")));
+        }
+    }
+    found
 }
 
 /// Demangles what nobody but people reads. In schema 1 the variable of a lock is not among it: it is compared when the plan is applied.
@@ -147,7 +242,8 @@ fn name_as_in_source(plan: &mut Repair) {
         let pairs = lock.pairs.iter_mut().flat_map(|pair| [&mut pair.from, &mut pair.to]);
         let operations = lock.operations.iter_mut().map(|operation| &mut operation.source);
         let variable = (plan.schema != model::plan::PLAN_SCHEMA).then_some(&mut lock.variable);
-        pairs.chain(operations).chain(variable).for_each(|text| *text = readable(text));
+        let order = lock.order.iter_mut().map(|point| &mut point.source);
+        pairs.chain(operations).chain(order).chain(variable).for_each(|text| *text = readable(text));
     }
     let refused = plan.refused.iter_mut().flat_map(|pair| [&mut pair.why, &mut pair.variable, &mut pair.from, &mut pair.to]);
     refused.for_each(|text| *text = readable(text));

@@ -33,6 +33,7 @@ pub mod replay;
 
 pub use base::error::{Cause, Failure};
 pub use base::event::{Event, Observer};
+pub use base::input::write;
 pub use base::wording;
 pub use build::source_files::SourceFiles;
 pub use build::units::{PASSES, passes};
@@ -40,4 +41,5 @@ pub use check::check;
 pub use harden::harden;
 pub use infer::infer;
 pub use profile::profile;
+pub use project::captured::refuse_unwritable;
 pub use replay::replay;

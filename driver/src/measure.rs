@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use model::observation::Baseline;
 use model::program::Program;
-use profiler::run::{Ending, Execution, Output, Statuses, execute_timed};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, execute_timed};
 use profiler::signals::Interrupt;
 use profiler::swap;
 
 use crate::base::error::Failure;
 use crate::base::stdin;
-use crate::profile::{failure, statuses};
+use crate::profile::statuses;
 use crate::project::Project;
 
 /// Runs of each build.
@@ -59,7 +59,7 @@ pub(crate) fn measure(
     hardened: &Path,
     scratch: &Path,
 ) -> Result<Overhead, Failure> {
-    let statuses = if workload.swap { Statuses::Judged } else { statuses(program) };
+    let statuses = statuses(program, workload.swap);
     let mut rounds = Vec::new();
     for _ in 0..ROUNDS {
         let original = run(project, workload, statuses, None, scratch)?;
@@ -90,12 +90,12 @@ fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Opt
     };
     let input = stdin::for_run()?;
     let swapped = hardened.filter(|_| workload.swap).map(|build| swap::swap(&project.program, build, &project.folder, OsStr::new("")));
-    let swapped = swapped.transpose().map_err(failure)?;
+    let swapped = swapped.transpose()?;
     let (output, interrupt) = (Output::Keep { folder: scratch, expected: None }, &workload.interrupt);
     let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses, output, interrupt };
-    let timed = execute_timed(&execution, input);
-    swapped.map(|swapped| swapped.undo()).transpose().map_err(failure)?;
-    let timed = timed.map_err(failure)?;
+    let timed = execute_timed(&execution, input, Stop::Kill);
+    swapped.map(|swapped| swapped.undo()).transpose()?;
+    let timed = timed?;
     if timed.finished.ending != Ending::Passed {
         let build = if hardened.is_some() { "hardened" } else { "original" };
         let what = format!(

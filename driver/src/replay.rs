@@ -4,14 +4,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::found::TakenStep;
+use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::process::Program as Process;
-use explorer::target::setup::{Debug, MostSteps, Sequel, Setup};
+use explorer::target::setup::{Debug, Setup};
 use explorer::target::watch::{Explored, Limits};
 use explorer::timeline::timeline;
-use model::event::EventKind;
 use model::report::FailureKind;
 use model::schedule::{self, Schedule};
 
@@ -22,6 +19,7 @@ use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
+use crate::check::callers::Callers;
 use crate::check::exploration::{self, Task};
 
 /// The options of [`replay`].
@@ -104,14 +102,15 @@ pub enum Age {
 pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
     let schedule = read(&options.schedule)?;
     let program = options.program.clone().unwrap_or_else(|| PathBuf::from(&schedule.program));
-    let subject = Subject::open(&program, observer)?;
-    if subject.named() != schedule.variant {
+    let program_arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
+    let subject = Subject::open(&program, &program_arguments, observer)?;
+    // A program with a hardened library is its own original.
+    if subject.name(schedule.variant) != program || subject.named() < schedule.variant {
         return Err(stale(options, &program, ""));
     }
     let age = if subject.identity(schedule.variant) == schedule.build { Age::Current } else { Age::OfAnotherBuild };
-    let sources = Sources::of(&subject.capture, observer);
+    let sources = Sources::of(&subject, observer);
     let gated = subject.gated(schedule.variant, observer)?;
-    let program_arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
     let setup = setup(&schedule, &options.schedule)?;
     let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
     let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, observer };
@@ -122,12 +121,15 @@ pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Fai
     }
     let critical = schedule.failure.as_ref().and_then(|failure| failure.critical);
     let stop = critical.unwrap_or(schedule.len()).max(1);
+    let callers = Callers::of(&task, &setup, explored.found.failures.first().and_then(|found| found.site), &sources);
+    let mut shown = Schedule { failure: None, runs: Vec::new(), ..schedule.clone() };
+    callers.steps(setup.replay.as_deref().unwrap_or_default()).iter().for_each(|step| shown.push(exploration::to_schedule(step)));
     Ok(Replayed {
-        verdict: judge(&schedule, &explored, &sources, age),
+        verdict: judge(&schedule, &explored, &sources, &callers, age),
         age,
-        timeline: timeline(&Schedule { failure: None, ..schedule }, &sources),
+        timeline: timeline(&shown, &sources),
         critical,
-        files: SourceFiles::of(&subject.project.program, &subject.capture),
+        files: SourceFiles::of(&subject.project.program, &subject.linked),
         process: subject.process(&gated, &program_arguments),
         debug: Setup { debug: Some(Debug { stop, habits: explored.habits, threads: explored.threads }), ..setup },
     })
@@ -138,7 +140,7 @@ fn stale(options: &Options, program: &Path, how: &str) -> Failure {
     Failure::usage(what, format!("find schedules of this build with `atomfix check {}`", pasted(program)))
 }
 
-fn read(path: &Path) -> Result<Schedule, Failure> {
+pub(crate) fn read(path: &Path) -> Result<Schedule, Failure> {
     const MOST_MEBIBYTES: u64 = 64;
     const MOST_STEPS: u64 = 2_000_000;
     let text = input::read_text(path, MOST_MEBIBYTES)
@@ -163,50 +165,35 @@ fn damaged(path: &Path, why: &str) -> Failure {
     Failure::usage(format!("{}: {why}", path.display()), "find the failure again with `atomfix check`")
 }
 
-fn setup(schedule: &Schedule, path: &Path) -> Result<Setup, Failure> {
+pub(crate) fn setup(schedule: &Schedule, path: &Path) -> Result<Setup, Failure> {
     let steps: Option<Vec<TakenStep>> = schedule.steps().map(exploration::from_schedule).collect();
     let steps = steps.ok_or_else(|| damaged(path, "a step has an invalid access number"))?;
-    let strategy = Config { name: Name::DepthFirst, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
-    // Of a wait with a time limit, it is chosen whether it ends by that or without a cause.
-    let is_for_nothing = |step: &TakenStep| {
-        step.kind == EventKind::WaitSpurious { by: None }.code()
-            || step.kind == EventKind::WaitTimeout { by: None }.code() && !step.picks.is_empty()
-    };
-    let spurious = steps.iter().any(is_for_nothing);
-    let is = |kind| schedule.failure.as_ref().is_some_and(|failure| failure.kind == kind);
-    let races = is(FailureKind::DataRace);
-    // What follows the schedule's last step is bounded too; one that was cut goes no further.
-    let limit = steps.len() as u64 + if is(FailureKind::StepLimit) { 0 } else { 20_000 };
-    Ok(Setup {
-        steps: MostSteps::Number(limit),
-        races,
-        spurious,
-        habits: schedule.habits,
-        sequel: Sequel::Nothing,
-        replay: Some(steps),
-        ..Setup::exploring(strategy)
-    })
+    Ok(exploration::replaying(steps, schedule.failure.as_ref().map(|failure| failure.kind), schedule.habits))
 }
 
 /// Compares the end with what the schedule says.
-fn judge(schedule: &Schedule, explored: &Explored, sources: &Sources<'_>, age: Age) -> Verdict {
+fn judge(schedule: &Schedule, explored: &Explored, sources: &Sources<'_>, callers: &Callers, age: Age) -> Verdict {
     if let Some(divergence) = &explored.found.divergence {
         return Verdict::Diverged(sources.resolve(divergence));
     }
-    let Some(found) = explored.found.failures.first() else {
+    let is_same = |found: &&FoundFailure| {
+        let location = exploration::location(found, sources);
+        // Lines move as a program is built anew.
+        let same_place = |of: &str| if age == Age::Current { of == location } else { file_of(of) == file_of(&location) };
+        schedule.failure.as_ref().is_some_and(|failure| failure.kind == found.kind && same_place(&failure.location))
+    };
+    let same = explored.found.failures.iter().find(is_same);
+    let Some(found) = same.or(explored.found.failures.first()).map(|found| callers.failure(found)) else {
         return match (&schedule.failure, age) {
             (None, _) => Verdict::Passed,
             (Some(_), Age::OfAnotherBuild) => Verdict::Fixed,
             (Some(_), Age::Current) => Verdict::NotReproduced,
         };
     };
-    let location = exploration::location(found, sources);
-    // Lines move as a program is built anew.
-    let same_place = |of: &str| if age == Age::Current { of == location } else { file_of(of) == file_of(&location) };
-    let same = schedule.failure.as_ref().is_some_and(|failure| failure.kind == found.kind && same_place(&failure.location));
+    let location = exploration::location(&found, sources);
     let details = found.details.iter().map(|detail| sources.resolve(detail)).collect();
     let observed = Observed { kind: found.kind, message: sources.resolve(&found.message), location, details };
-    if same { Verdict::Reproduced(observed) } else { Verdict::Different(observed) }
+    if same.is_some() { Verdict::Reproduced(observed) } else { Verdict::Different(observed) }
 }
 
 /// The file that a location (`FILE:LINE` or `FILE:LINE:COLUMN`) is in.

@@ -85,6 +85,8 @@ pub const GATE_READ: Hook = hook("__atomfix_gate_read", Pointer, &[Pointer, U64,
 pub const GATE_HANDED: Hook = hook("__atomfix_gate_handed", Void, &[Pointer, U64, Pointer, U64], &[Archive::Gate]);
 /// `call(site)`: the next modelled library call of this thread stands at `site`.
 pub const GATE_CALL: Hook = hook("__atomfix_gate_call", Void, &[U64, U32], &[Archive::Gate]);
+/// `enter(site)`: code of the user's is about to call, at `site`, a function of its own module. Only traces take note.
+pub const GATE_ENTER: Hook = hook("__atomfix_gate_enter", Void, &[U64], &[Archive::Gate]);
 /// `assembly(what, site)`: the thread is about to run inline assembly at `site` that cannot be controlled: `ASSEMBLY_..`.
 pub const GATE_ASSEMBLY: Hook = hook("__atomfix_gate_assembly", Void, &[U32, U64], &[Archive::Gate]);
 /// `locks_begin(frame)`: an activation begins of a library's function that takes several locks by trying and backing off.
@@ -118,6 +120,9 @@ pub const SCOPE_LOCK: Hook = hook("__atomfix_scope_lock", Void, &[Pointer, Point
 /// `scope_pin(lock)`: program mutexes that the thread holds now stay reserved for it if it unlocks them while a scope of `lock` is open.
 pub const SCOPE_PIN: Hook = hook("__atomfix_scope_pin", Void, &[Pointer], &[Archive::Lock, Archive::Gate]);
 
+/// `order(lock, role)`: performs an `order::Role` on the counter in this entry of the table.
+pub const ORDER: Hook = hook("__atomfix_order", Void, &[Pointer, U32], &[Archive::Lock, Archive::Gate]);
+
 /// A bit of `LOCK_ACQUIRE`'s `mode`: if a condition wait ends the hold, it is taken again, before the mutex, when the wait ends.
 pub const MODE_RESUMES: u32 = 1 << 8;
 
@@ -149,6 +154,8 @@ pub const HOOKS: &[Hook] = &[
     SCOPE_CLOSE,
     SCOPE_LOCK,
     SCOPE_PIN,
+    GATE_ENTER,
+    ORDER,
 ];
 
 /// The bit of `kind` that marks an atomic instruction.
@@ -173,6 +180,9 @@ pub const LOCK_TABLE: &str = "__atomfix_locks";
 pub const LOCK_COUNT: &str = "__atomfix_lock_count";
 /// Beside it: an array of pointers to their names, zero-terminated, for statistics.
 pub const LOCK_NAMES: &str = "__atomfix_lock_names";
+
+/// What ends the name of a folder of instrumented shared libraries. The gate takes their code for the program's own.
+pub const LIBRARY_FOLDER: &str = ".atomfix-libraries";
 
 /// Environment: where a recording process puts its recording (a folder), and how (`seed=..:delay=..:sets=..:wanted=..`).
 pub const ENV_RECORD: &str = "ATOMFIX_RECORD";

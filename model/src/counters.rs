@@ -55,10 +55,12 @@ pub enum Event {
     WeaklyOrdered,
     /// (access): another thread had made a conflicting access to the address since this thread's last one.
     Migrated,
+    /// (): the process called `exit` with status 0.
+    Succeeded,
 }
 
 impl Event {
-    const ALL: [Self; 15] = [
+    const ALL: [Self; 16] = [
         Self::Ran,
         Self::Skipped,
         Self::Threaded,
@@ -74,6 +76,7 @@ impl Event {
         Self::Dereferenced,
         Self::WeaklyOrdered,
         Self::Migrated,
+        Self::Succeeded,
     ];
 }
 

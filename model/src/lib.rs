@@ -32,6 +32,9 @@ pub mod recording;
 pub mod wanted;
 
 pub mod certificate;
+#[cfg(feature = "serde")]
+pub mod constraint;
+pub mod order;
 pub mod plan;
 #[cfg(feature = "serde")]
 pub mod repair;
@@ -39,6 +42,7 @@ pub mod repair;
 pub mod event;
 pub mod report;
 pub mod schedule;
+pub mod trace;
 
 pub mod abi;
 pub mod cause;

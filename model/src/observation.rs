@@ -4,10 +4,11 @@
 //! [`Observations::paper`] alone.
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{RunId, SiteKey};
+use crate::ids::{FunctionKey, RunId, SiteKey};
 use crate::profile::{PairKey, Profile, Run};
 use crate::wire::Kind;
 
@@ -21,6 +22,8 @@ pub struct Observations {
     pub paper: Profile,
     /// Runs that were recorded by operation.
     pub runs: BTreeMap<RunId, Observed>,
+    /// The functions that shared memory with other threads, as `NAME (FILE)`: a key alone cannot say which function an edit changed.
+    pub functions: BTreeMap<FunctionKey, String>,
 }
 
 /// One process that was recorded by operation.
@@ -118,10 +121,36 @@ impl Activity {
     }
 }
 
+impl Observed {
+    /// Drops what is about other code.
+    fn restrict(&mut self, has: impl Fn(&SiteKey) -> bool) {
+        let has_pair = |key: &PairKey| [key.head, key.first, key.second].iter().all(&has);
+        let has_both = |(a, b): &(SiteKey, SiteKey)| has(a) && has(b);
+        self.run.sites.retain(|site, _| has(site));
+        self.run.pairs.retain(|key, _| has_pair(key));
+        self.run.together.retain(has_both);
+        self.run.met.retain(|sites, _| has_both(sites));
+        self.activity.retain(|site, _| has(site));
+        self.calls.retain(|sites, _| has_both(sites));
+        self.interleavings.retain(|(_, remote), _| has(remote));
+        self.waited.retain(|key, _| has_pair(key));
+        self.links.retain(|key, _| has_pair(key));
+        self.weakly_ordered.retain(has_both);
+    }
+}
+
 impl Observations {
+    /// Keeps what is about these sites, and the processes that ran any of them.
+    pub fn restrict(&mut self, has: impl Fn(&SiteKey) -> bool) {
+        self.runs.values_mut().for_each(|observed| observed.restrict(&has));
+        self.runs.retain(|_, observed| !observed.run.sites.is_empty());
+        self.paper.runs.retain(|_, run| run.sites.keys().any(&has));
+    }
+
     /// Set union.
     pub fn merge(&mut self, other: Self) {
         self.paper.merge(other.paper);
+        self.functions.extend(other.functions);
         for (id, run) in other.runs {
             self.runs.entry(id).or_insert(run);
         }

@@ -11,8 +11,9 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{FunctionKey, LockId, NodeId};
+use crate::order::Role;
 use crate::pair::{Atomicity, Rw};
-use crate::plan::{self, Operation, Plan, PlannedPair, Refused, Saving};
+use crate::plan::{self, At, Operation, Plan, PlannedPair, Refused, Saving};
 
 /// The schema of plans whose locks list their accesses.
 pub const REPAIR_SCHEMA: u32 = 2;
@@ -34,6 +35,9 @@ pub struct Repair {
     /// Processor time of one run without locks, in nanoseconds; 0 if unknown.
     #[serde(default, skip_serializing_if = "is_default")]
     pub baseline_ns: u64,
+    /// What interposing the program's own locks is predicted to add to it, whatever the plan.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub fixed_ns: u64,
     /// What became of the pairs of each risk class.
     #[serde(default, rename = "share", skip_serializing_if = "Vec::is_empty")]
     pub shares: Vec<Share>,
@@ -80,6 +84,25 @@ pub struct Lock {
     /// What to inject.
     #[serde(default, rename = "operation")]
     pub operations: Vec<Operation>,
+    /// If it is an injected order, and so has no operations: where it signals and waits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub order: Vec<OrderPoint>,
+}
+
+/// One place of an injected order.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct OrderPoint {
+    /// Its function.
+    pub function: FunctionKey,
+    /// Where in it.
+    pub at: At,
+    /// What it does.
+    #[serde(rename = "do")]
+    pub role: Role,
+    /// `file:line (function)`.
+    #[serde(default)]
+    pub source: String,
 }
 
 /// What a lock is keyed by.
@@ -162,6 +185,8 @@ pub enum Tier {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Risk {
+    /// The user or a failing schedule asks for it.
+    Required,
     /// Failing runs interleave it much more often than passing runs.
     Implicated,
     /// One of its accesses is in a data race.
@@ -198,6 +223,15 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
+impl Lock {
+    /// The functions that it names, with repeats.
+    pub fn functions(&self) -> impl Iterator<Item = FunctionKey> {
+        let (pairs, accesses) = (self.pairs.iter().map(|pair| pair.function), self.accesses.iter().map(|access| access.function));
+        let order = self.order.iter().map(|point| point.function);
+        self.operations.iter().map(|operation| operation.function).chain(order).chain(pairs).chain(accesses)
+    }
+}
+
 impl Repair {
     /// Its operations and pairs. Injected as it stands, this takes every lock as one of [`Key::Type`].
     #[must_use]
@@ -214,7 +248,7 @@ impl Repair {
     /// The time that the enabled locks are predicted to add to one profiled run, in nanoseconds.
     #[must_use]
     pub fn predicted_ns(&self) -> u64 {
-        self.locks.iter().filter(|lock| lock.enabled).fold(0, |sum, lock| sum.saturating_add(lock.predicted_ns))
+        self.locks.iter().filter(|lock| lock.enabled).fold(self.fixed_ns, |sum, lock| sum.saturating_add(lock.predicted_ns))
     }
 }
 
@@ -232,7 +266,19 @@ impl From<Plan> for Repair {
     fn from(Plan { schema, build, blocking, endings, locks, refused, savings }: Plan) -> Self {
         let lock = |plan::Lock { id, enabled, variable, cost, pairs, operations }| {
             let pairs = pairs.into_iter().map(Pair::from).collect();
-            Lock { id, enabled, variable, by: Key::Type, resumes: false, cost, predicted_ns: 0, pairs, accesses: Vec::new(), operations }
+            Lock {
+                id,
+                enabled,
+                variable,
+                by: Key::Type,
+                resumes: false,
+                cost,
+                predicted_ns: 0,
+                pairs,
+                accesses: Vec::new(),
+                operations,
+                order: Vec::new(),
+            }
         };
         Self { schema, build, blocking, endings, locks: locks.into_iter().map(lock).collect(), refused, savings, ..Self::default() }
     }
@@ -253,12 +299,19 @@ impl From<PlannedPair> for Pair {
 
 impl Risk {
     /// All, strongest first.
-    pub const ALL: [Self; 4] = [Self::Implicated, Self::Race, Self::Opportunity, Self::UnrunWrite];
+    pub const ALL: [Self; 5] = [Self::Required, Self::Implicated, Self::Race, Self::Opportunity, Self::UnrunWrite];
+
+    /// Whether its pairs are enforced at any cost.
+    #[must_use]
+    pub fn ignores_budget(self) -> bool {
+        self <= Self::Implicated
+    }
 }
 
 impl fmt::Display for Risk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
+            Self::Required => "required",
             Self::Implicated => "implicated by failing runs",
             Self::Race => "data race",
             Self::Opportunity => "race-free, can be interleaved",

@@ -165,6 +165,7 @@ fn change<'m>(
     if let (true, Some(frame)) = (several, frame) {
         begin_locks(body.function, frame, &builder, declared)?;
     }
+    inject::insert_orders(&operations, &builder, declared);
     if let Some(frame) = frame {
         inject::apply((body, &operations), glances, frame, &builder, declared);
     }

@@ -30,6 +30,8 @@ pub struct Process {
     pub observed: Observed,
     /// Where it used memory that another thread had freed. It has then failed, however it ended.
     pub used_after_free: Option<SiteKey>,
+    /// Whether it called `exit` with status 0.
+    pub succeeded: bool,
 }
 
 /// Reads the recordings of a run with this outcome. `frees` are the sites that deallocate.
@@ -38,8 +40,14 @@ pub fn observe(folder: &Path, symbols: &Symbols, frees: &BTreeSet<SiteKey>, outc
     each_recording(folder, |id, recording, bytes| {
         let used_after_free = recording.used_after_free.map(|site| recording.sites[site].key);
         let outcome = if used_after_free.is_some() { Outcome::Failed } else { outcome };
-        let counted = counted(recording, &counters::decode(bytes, recording.sites.len())?, frees);
-        processes.push(Process { id, observed: Observed { outcome, run: run(recording, symbols, &[]), ..counted }, used_after_free });
+        let counters = counters::decode(bytes, recording.sites.len())?;
+        let (counted, succeeded) = (counted(recording, &counters, frees), counters.iter().any(|counter| counter.event == Event::Succeeded));
+        processes.push(Process {
+            id,
+            observed: Observed { outcome, run: run(recording, symbols, &[]), ..counted },
+            used_after_free,
+            succeeded,
+        });
         Ok(())
     })?;
     Ok(processes)
@@ -58,6 +66,7 @@ fn counted(recording: &Recording, counters: &[Counter], frees: &BTreeSet<SiteKey
         let pair = || PairKey { head: site(0), tail: site(1), first: site(2), second: site(3) };
         let matters = |n: usize| shared.contains(&arguments[n]) || frees.contains(&site(n));
         match event {
+            Event::Succeeded => {}
             Event::Ran => observed.activity.entry(site(0)).or_default().ran = count,
             Event::Skipped => observed.activity.entry(site(0)).or_default().skipped = count,
             Event::Waited => observed.activity.entry(site(0)).or_default().waited = count,

@@ -114,8 +114,21 @@ const COMPLAINT: usize = 2000;
 
 /// Runs it with empty input. `Err` when it does not even start.
 pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
-    execute_timed(execution, Stdio::null()).map(|timed| timed.finished)
+    execute_timed(execution, Stdio::null(), Stop::Kill).map(|timed| timed.finished)
 }
+
+/// What an interrupt does to a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stop {
+    /// It is killed, and ends as `Interrupted`.
+    Kill,
+    /// It is shut down like a server, and passes unless it crashes. The same happens after this time.
+    ShutDown(Option<Duration>),
+}
+
+/// How long a program has to react to each of `SHUTDOWN`.
+const GRACE: Timespec = Timespec { tv_sec: 3, tv_nsec: 0 };
+const SHUTDOWN: [Signal; 3] = [Signal::INT, Signal::TERM, Signal::KILL];
 
 /// A finished run with its duration.
 #[derive(Clone, Debug)]
@@ -126,10 +139,12 @@ pub struct Timed {
     pub time: Baseline,
     /// Whether it was ended before its time limit because all its threads were blocked.
     pub deadlocked: bool,
+    /// Whether it was shut down.
+    pub shut_down: bool,
 }
 
 /// As [`execute`], with this standard input and the time that the run took.
-pub fn execute_timed(execution: &Execution<'_>, input: Stdio) -> Result<Timed, ProfileError> {
+pub fn execute_timed(execution: &Execution<'_>, input: Stdio, stop: Stop) -> Result<Timed, ProfileError> {
     let mut command = Command::new(execution.program);
     command.args(execution.arguments).envs(execution.environment.iter().map(|(name, value)| (name, value as &OsStr)));
     command.stdin(input).process_group(0);
@@ -145,33 +160,35 @@ pub fn execute_timed(execution: &Execution<'_>, input: Stdio) -> Result<Timed, P
     };
     let start = |error| ProfileError::Start { path: execution.program.to_owned(), error };
     let child = command.spawn().map_err(start)?;
-    let Timed { mut finished, time, deadlocked } = wait(child, execution)?;
+    let mut timed = wait(child, execution, stop)?;
+    let finished = &mut timed.finished;
 
     if let Some((out, complaints, expected)) = files {
         finished.complaint = tail(&complaints).map_err(ProfileError::read(&complaints))?;
-        if let (Ending::Passed, Some(expected)) = (finished.ending, expected) {
+        if let (Ending::Passed, Some(expected), false) = (finished.ending, expected, timed.shut_down) {
             let found = fs::read(&out).map_err(ProfileError::read(&out))?;
             finished.ending = compare(&found, expected);
-            finished.complaint = crate::difference::describe(&found, expected).unwrap_or(finished.complaint);
+            finished.complaint = crate::difference::describe(&found, expected).unwrap_or_else(|| finished.complaint.clone());
         }
         // Both lie in a folder that is removed as a whole.
         let _ = fs::remove_file(&out);
         let _ = fs::remove_file(&complaints);
     }
-    Ok(Timed { finished, time, deadlocked })
+    Ok(timed)
 }
 
 /// Waits for the end, the time limit, or the user, and leaves nothing of the group running.
-fn wait(child: Child, execution: &Execution<'_>) -> Result<Timed, ProfileError> {
+fn wait(child: Child, execution: &Execution<'_>, stop: Stop) -> Result<Timed, ProfileError> {
     let control = |error: io::Error| ProfileError::Control { error };
     let group = Pid::from_child(&child);
     let process = pidfd_open(group, PidfdFlags::empty()).map_err(|error| control(error.into()))?;
     let begun = Instant::now();
     let (mut watchdog, mut deadlocked) = (Watchdog::default(), false);
+    let duration = if let Stop::ShutDown(duration) = stop { duration } else { None };
     let early = loop {
         // A signal that comes just before the wait must not be slept over.
         let mut slice = Duration::from_millis(500);
-        if let Some(limit) = execution.limit {
+        for limit in [execution.limit, duration].into_iter().flatten() {
             slice = slice.min(limit.saturating_sub(begun.elapsed()));
         }
         let timeout = Timespec { tv_sec: 0, tv_nsec: i64::from(slice.subsec_nanos()) };
@@ -180,21 +197,31 @@ fn wait(child: Child, execution: &Execution<'_>) -> Result<Timed, ProfileError> 
             Ok(0) | Err(rustix::io::Errno::INTR) => {}
             Err(error) => return Err(control(error.into())),
         }
-        if execution.interrupt.requested() {
+        if execution.interrupt.requested() || duration.is_some_and(|duration| begun.elapsed() >= duration) {
             break Some(Ending::Interrupted);
         }
-        deadlocked = watchdog.is_deadlocked(child.id());
+        // An idle server may wait for nothing but its signal.
+        deadlocked = duration.is_none() && watchdog.is_deadlocked(child.id());
         if deadlocked || execution.limit.is_some_and(|limit| begun.elapsed() >= limit) {
             break Some(Ending::TimedOut);
         }
     };
+    let shut_down = early == Some(Ending::Interrupted) && stop != Stop::Kill;
+    for signal in SHUTDOWN.into_iter().filter(|_| shut_down) {
+        let _ = kill_process_group(group, signal);
+        if rustix::io::retry_on_intr(|| poll(&mut [PollFd::new(&process, PollFlags::IN)], Some(&GRACE))) != Ok(0) {
+            break;
+        }
+    }
     // What it left running ends with it; a group without processes is an error that does not matter.
     let _ = kill_process_group(group, Signal::KILL);
     let used = child.wait4().map_err(control)?;
     let [cpu_ns, wall_ns] =
         [used.rusage.utime + used.rusage.stime, begun.elapsed()].map(|time| u64::try_from(time.as_nanos()).unwrap_or(u64::MAX));
+    let crash = used.status.signal().filter(|signal| !SHUTDOWN.map(Signal::as_raw).contains(signal));
+    let early = if shut_down { Some(crash.map_or(Ending::Passed, Ending::Signal)) } else { early };
     let finished = Finished { ending: early.unwrap_or_else(|| ending(used.status, execution.statuses)), complaint: String::new() };
-    Ok(Timed { finished, time: Baseline { cpu_ns, wall_ns }, deadlocked })
+    Ok(Timed { finished, time: Baseline { cpu_ns, wall_ns }, deadlocked, shut_down })
 }
 
 fn ending(status: ExitStatus, statuses: Statuses) -> Ending {

@@ -36,6 +36,17 @@ fn main() {
         reduce(&target.join("runtime").join(&name), &reduced);
         println!("cargo::rustc-env={}_HASH={:016x}", archive.to_uppercase(), hash(&reduced));
     }
+    for_libraries(&out.join("libatomfix_rt_lock.o"), &out.join("libatomfix_rt_lock_hidden.a"));
+}
+
+/// The lock runtime for shared libraries: it exports nothing, and has no `.preinit_array`, which only executables may have.
+fn for_libraries(from: &Path, to: &Path) {
+    let object = to.with_extension("o");
+    run(tool("llvm-objcopy")
+        .args(["--wildcard", "--remove-section=*.preinit_array", "--set-symbol-visibility=__*atomfix_*=hidden"])
+        .arg(format!("--set-symbols-visibility={}=hidden", from.with_extension("doors").display()))
+        .args([from, &object]));
+    pack(&object, to);
 }
 
 /// Made here, so that the command need not read all of an archive each time it runs.
@@ -96,8 +107,12 @@ fn reduce(from: &Path, to: &Path) {
         .arg(format!("--keep-global-symbols={}", kept.display()))
         .arg("--weaken")
         .arg(&object));
+    pack(&object, to);
+}
+
+fn pack(object: &Path, to: &Path) {
     let _ = fs::remove_file(to);
-    run(tool("llvm-ar").arg("qcS").arg(to).arg(&object));
+    run(tool("llvm-ar").arg("qcS").arg(to).arg(object));
     run(tool("llvm-ar").arg("s").arg(to));
 }
 

@@ -22,7 +22,7 @@ use crate::table::Table;
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
     /// Take the median of this many alternating runs
-    #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(long, default_value_t = 15, value_parser = clap::value_parser!(u16).range(1..))]
     rounds: u16,
     /// Measure with these numbers of threads
     #[arg(long, value_delimiter = ',', default_value = "1,2,8", value_parser = clap::value_parser!(u32).range(1..))]
@@ -91,7 +91,7 @@ impl Report<'_> {
         let hardened = session::harden(self.environment, &original, &mut Outcome::default())?;
         let plan = session::plan(&original)?;
         let profiling = if self.options.no_tsan { "-".to_owned() } else { self.profiling(&small, &profiled)? };
-        let [implicated, race, race_free, unrun] = Risk::ALL.map(|risk| share(&plan, risk));
+        let [_, implicated, race, race_free, unrun] = Risk::ALL.map(|risk| share(&plan, risk));
         let predicted = plan.predicted_overhead().map_or_else(|| "-".to_owned(), |percent| format!("{:.2}", 1.0 + percent / 100.0));
         let mut of_program = [predicted, implicated, race, race_free, unrun, profiling];
         for &threads in &self.options.threads {

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use driver::harden::Options;
 use driver::measure::Workload;
 
-use crate::options::Choices;
+use crate::options::{Choices, Json};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -21,7 +21,7 @@ const EXAMPLES: &str = "Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The program, built with `atomfix cc` and profiled
+    /// The program or shared library, built with `atomfix cc` and profiled
     program: PathBuf,
     /// Write the hardened program to this file
     #[arg(short, long, value_name = "OUT")]
@@ -29,6 +29,8 @@ pub(crate) struct Arguments {
     /// Use this plan instead of inferring one
     #[arg(long, value_name = "FILE")]
     plan: Option<PathBuf>,
+    #[command(flatten)]
+    json: Json,
     /// The workload of --measure: the program's arguments; with --swap, a command and its arguments
     #[arg(last = true, value_name = "WORKLOAD", requires = "measure")]
     workload: Vec<OsString>,
@@ -44,10 +46,12 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+    arguments.json.prepare()?;
     let interrupt = arguments.measure.then(interruption::catch).transpose()?;
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
     let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
     let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
+    arguments.json.write(|| render::json::hardened(&options, &hardened))?;
     render::harden::show(&options, &hardened, detail);
     Ok(Exit::Clean.into())
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::options::Choices;
+use crate::options::{Choices, Json};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::progress;
@@ -16,25 +16,29 @@ const EXAMPLES: &str = "Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The program, built with `atomfix cc` and profiled
+    /// The program or shared library, built with `atomfix cc` and profiled
     program: PathBuf,
     /// Explain the accesses at FILE:LINE, FILE:LINE:COLUMN or a site key, and write no plan
-    #[arg(long, value_name = "SITE")]
+    #[arg(long, value_name = "SITE", conflicts_with = "json")]
     explain: Option<String>,
     /// Print counts of pairs, locks and lock operations
     #[arg(long)]
     stats: bool,
+    #[command(flatten)]
+    json: Json,
     #[command(flatten)]
     choices: Choices,
 }
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+    arguments.json.prepare()?;
     let options = arguments.choices.options(arguments.program);
     if let Some(place) = &arguments.explain {
         print!("{}", progress::shown(|observer| driver::infer::explain(&options, place, observer))?);
     } else {
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
+        arguments.json.write(|| render::json::planned(&options, &planned))?;
         render::infer::show(&options, &planned, if arguments.stats { Detail::Full } else { detail });
     }
     Ok(Exit::Clean.into())

@@ -7,12 +7,13 @@ mod check;
 mod doctor;
 mod harden;
 mod infer;
+mod manuals;
 mod profile;
 mod replay;
 
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 
 use crate::render::Detail;
 use crate::terminal::exit::Exit;
@@ -65,6 +66,9 @@ enum Command {
     Check(check::Arguments),
     /// Reproduce a failure from its schedule file
     Replay(replay::Arguments),
+    /// Write man pages and shell completions, for packaging
+    #[command(hide = true)]
+    Manuals(manuals::Arguments),
 }
 
 /// Runs the command that the process's arguments name.
@@ -90,5 +94,6 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Harden(arguments) => harden::run(arguments, detail),
         Command::Check(arguments) => check::run(arguments, detail),
         Command::Replay(arguments) => replay::run(arguments, detail),
+        Command::Manuals(arguments) => manuals::run(&arguments, CommandLine::command()),
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use driver::Failure;
 use driver::profile::Options;
 
-use crate::options::SetChoices;
+use crate::options::{self, Json, SetChoices};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::interruption;
@@ -17,19 +17,30 @@ use crate::terminal::progress;
 
 const EXAMPLES: &str = "Examples:
   atomfix profile ./app -- input.txt           Run ./app input.txt 20 times
-  atomfix profile ./app --swap -- make check   Profile every ./app that the test suite starts";
+  atomfix profile ./app --swap -- make check   Profile every ./app that the test suite starts
+  atomfix profile --project . -- ctest         Profile all programs and libraries of a build";
 
 /// The command line of `profile`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The program, built with `atomfix cc`
-    program: PathBuf,
-    /// The program's arguments; with --swap, a command and its arguments
+    /// The program or shared library, built with `atomfix cc`
+    #[arg(required_unless_present = "project")]
+    program: Option<PathBuf>,
+    /// The program's arguments; with --swap, --project or a library, a command and its arguments
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<OsString>,
 
-    /// Run the program N times [default: 20; 1 with --swap]
+    #[command(flatten)]
+    json: Json,
+
+    /// Record every program and library in this folder while the command after `--` runs
+    #[arg(help_heading = "Runs", long, value_name = "BUILD_DIR", requires = "arguments", conflicts_with_all = ["program", "paper", "expect"])]
+    project: Option<PathBuf>,
+    /// Shut a server down after this time, as Ctrl-C does, and keep what it taught
+    #[arg(help_heading = "Runs", long, value_name = "SECONDS", value_parser = options::seconds, conflicts_with = "expect")]
+    duration: Option<Duration>,
+    /// Run N times [default: 20; 3 with --project or a library; 1 with --swap or --duration]
     #[arg(help_heading = "Runs", long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     runs: Option<u32>,
     /// Run the command after `--` with the recording build in the program's place; the command's exit status decides whether the run passed
@@ -58,8 +69,11 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+    arguments.json.prepare()?;
     let options = Options {
-        program: arguments.program,
+        tree: arguments.project.is_some(),
+        program: arguments.program.or(arguments.project).unwrap_or_default(),
+        duration: arguments.duration,
         arguments: arguments.arguments,
         runs: arguments.runs,
         seed: arguments.seed,
@@ -72,6 +86,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         interrupt: interruption::catch()?,
     };
     let profiled = progress::shown(|observer| driver::profile(&options, observer)).map_err(interruption::explain)?;
+    arguments.json.write(|| render::json::profiled(&options, &profiled))?;
     render::profile::show(&options, &profiled, detail);
     profiled.stored?;
     Ok(Exit::Clean.into())

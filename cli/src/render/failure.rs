@@ -21,7 +21,7 @@ pub(super) fn short(build: &CheckedBuild, index: usize) -> String {
 pub(super) fn long(build: &CheckedBuild, index: usize, detail: Detail) -> String {
     let (failure, diagnosis) = (&build.result.failures[index], &build.diagnoses[index]);
     let pairs = diagnosis.interleavings.as_deref().unwrap_or_default();
-    let mut labels = vec![(failure.location.as_str(), "fails here".to_owned())];
+    let mut labels = vec![(diagnosis.location.as_str(), "fails here".to_owned())];
     for (number, step) in (1..).zip(pairs.iter().take(1).flat_map(|pair| [&pair.first, &pair.remote, &pair.second])) {
         labels.extend(step.position.as_deref().map(|position| (position, format!("({number}) {}", action(step)))));
     }
@@ -48,7 +48,7 @@ pub(super) fn long(build: &CheckedBuild, index: usize, detail: Detail) -> String
     heading(build, index) + &excerpt(&build.files, &labels) + &lines + &replay(failure)
 }
 
-fn heading(CheckedBuild { result, explored, .. }: &CheckedBuild, index: usize) -> String {
+fn heading(CheckedBuild { result, explored, diagnoses, .. }: &CheckedBuild, index: usize) -> String {
     let failure = &result.failures[index];
     let thread = explored.found.failures[index].thread.map(|thread| format!(", thread {thread}")).unwrap_or_default();
     let count = match failure.count {
@@ -57,7 +57,7 @@ fn heading(CheckedBuild { result, explored, .. }: &CheckedBuild, index: usize) -
         count if explored.ending != Ending::Ended => format!("in at least {count} of {} schedules", result.schedules),
         count => format!("in {count} of {} schedules", result.schedules),
     };
-    format!("failure: {}: {}\n  at {}{thread}, {count}\n", failure.kind, failure.message, failure.location)
+    format!("failure: {}: {}\n  at {}{thread}, {count}\n", failure.kind, failure.message, diagnoses[index].location)
 }
 
 fn replay(failure: &Failure) -> String {

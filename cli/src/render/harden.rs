@@ -3,6 +3,7 @@
 use driver::harden::{Hardened, Options};
 use driver::wording::{counted, pasted};
 
+use super::paths::relative;
 use super::{Detail, infer};
 
 /// Prints what was inferred and injected.
@@ -11,7 +12,10 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, detail: Detail) {
         print!("{}", infer::summary(inferred, detail));
     }
     for (n, overhead) in hardened.measured.iter().enumerate() {
-        let verdict = match (overhead.worst() <= options.infer.repair.max_overhead, n + 1 == hardened.measured.len()) {
+        let verdict = match (
+            hardened.inferred.as_ref().is_some_and(|inferred| overhead.worst() <= inferred.max_overhead),
+            n + 1 == hardened.measured.len(),
+        ) {
             (true, _) => "within the budget",
             (false, false) => "over the budget, so the plan was reduced",
             (false, true) => "still over the budget; pairs that failing runs implicate are always enforced",
@@ -22,5 +26,11 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, detail: Detail) {
     let (locks, operations) = (counted(enabled, "lock"), counted(hardened.operations, "operation"));
     println!("{}: {locks}, {operations} injected", options.output.display());
     println!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display());
-    println!("Next: atomfix check {} -- ARGS", pasted(&options.output));
+    for library in &hardened.unhardened {
+        println!("note: a library is hardened by itself: atomfix harden {} -o OUT", relative(&pasted(library)));
+    }
+    match hardened.is_library {
+        true => println!("Next: put it in the original's place, and run `atomfix check` on a program that loads it"),
+        false => println!("Next: atomfix check {} -- ARGS", pasted(&options.output)),
+    }
 }

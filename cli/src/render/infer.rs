@@ -43,8 +43,7 @@ pub(crate) fn summary(inferred: &Inferred, detail: Detail) -> String {
     lines.extend(findings.map(|finding| format!("note: {finding}")));
     lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
     if detail == Detail::Full {
-        let operations = || format!("lock operations: {}", plan.locks.iter().map(|lock| lock.operations.len()).sum::<usize>());
-        lines.push(inferred.statistics.as_ref().map_or_else(operations, |statistics| format!("\n{statistics}")));
+        lines.push(format!("\n{}", inferred.statistics));
     }
     readable(&lines.join("\n")) + "\n"
 }
@@ -58,7 +57,9 @@ fn headline(plan: &Repair) -> String {
     let pairs = || plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| &lock.pairs);
     let (enforced, certified) = (pairs().count(), pairs().filter(|pair| pair.tier == Tier::Certified).count());
     let all = enforced + plan.refused.len();
+    let orders = plan.locks.iter().filter(|lock| lock.enabled && !lock.order.is_empty()).count();
     match (enforced, all) {
+        (0, _) if orders > 0 => format!("enforced {}, and no pair", counted(orders, "order")),
         (_, 0) => "NOTHING IS PROTECTED: the profile shows no pair of accesses that another thread could interleave".to_owned(),
         (0, _) => format!("NOTHING IS PROTECTED: 0 of {} that can be interleaved", counted(all, "pair")),
         _ => format!(
@@ -76,7 +77,7 @@ fn share_line(share: &Share) -> String {
         (share.over_budget, "over budget"),
         (share.waiting, "waiting or long"),
         (share.not_atomic, "not meant to be atomic"),
-        (share.other, "below a threshold"),
+        (share.other, "ignored or below a threshold"),
     ];
     let left: String = left.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!(", {count} {why}")).collect();
     format!("    {}: {} enforced{left}", share.risk, share.enforced)
@@ -104,6 +105,9 @@ fn overhead(plan: &Repair) -> Option<String> {
 }
 
 fn lock_text(plan: &Repair, lock: &Lock, detail: Detail) -> String {
+    if !lock.order.is_empty() {
+        return format!("{} orders {}", lock.id, lock.variable);
+    }
     let by = match lock.by {
         Key::Type => "",
         Key::Object => ", per object",

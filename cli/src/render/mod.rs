@@ -5,6 +5,7 @@ mod excerpt;
 mod failure;
 pub(crate) mod harden;
 pub(crate) mod infer;
+pub(crate) mod json;
 pub(crate) mod paths;
 pub(crate) mod profile;
 pub(crate) mod replay;

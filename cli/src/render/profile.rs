@@ -1,20 +1,21 @@
 //! The output of `atomfix profile`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use driver::profile::{Options, Profiled, Steps, Tally};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
 use model::ids::{FunctionId, NodeId, SiteKey};
+use model::observation::Observations;
 use model::operation::is_standard_library;
 use model::pair::Atomicity;
-use model::profile::Profile;
 use model::program::{NodeKind, Program};
 use model::recording::Drop;
 use model::wanted::Wanted;
 use profiler::run::Statuses;
 
 use super::Detail;
+use super::paths::relative;
 
 /// Unrecorded events that are worth a line without `-v`.
 const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
@@ -26,14 +27,24 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, detail: Detail) {
     if profiled.statuses == Statuses::Undefined {
         println!("note: main returns void, so exit statuses were ignored");
     }
+    if tally.shut_down > 0 {
+        println!("note: {} shut down, which passes unless the program crashes", counted(tally.shut_down, "run"));
+    }
+    if tally.left_out > 0 {
+        println!("note: left out {} of the failed runs that did not exit with 0, and kept the others", counted(tally.left_out, "process"));
+    }
     print!("{}{}", failed_directed(tally, program), used_after_free(tally, program));
     let Ok(processes) = profiled.stored else { return };
     if detail == Detail::Full && !tally.complaint.is_empty() {
         println!("the last failing run wrote: {}", tally.complaint);
     }
-    println!("{}", summary(&tally.observations.profile(), program, detail));
+    println!("{}", summary(&tally.observations, program, detail));
     println!("{}", if options.paper { correlated(profiled.steps, &tally.watched) } else { adequacy(tally) });
-    println!("The profile has {}. Next: atomfix infer {}", counted(processes, "process"), pasted(&options.program));
+    for library in &profiled.libraries {
+        println!("recorded library: {}", relative(&pasted(library)));
+    }
+    let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("infer {}", pasted(&options.program)) };
+    println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
 }
 
 /// Whether the workload made threads meet, and whether more runs of it would teach more.
@@ -94,8 +105,13 @@ fn place_of(program: &Program, sites: &BTreeMap<SiteKey, (FunctionId, NodeId)>, 
 }
 
 /// What was learned, and how much of the program it covers.
-fn summary(profile: &Profile, program: &Program, detail: Detail) -> String {
-    let evidence = profile.evidence();
+fn summary(profile: &Observations, program: &Program, detail: Detail) -> String {
+    let (mut sites, mut pairs, mut dropped) = (HashSet::<&SiteKey>::new(), HashMap::new(), BTreeMap::new());
+    for (_, run) in profile.passing() {
+        sites.extend(run.sites.keys());
+        run.pairs.iter().for_each(|(key, pair)| *pairs.entry(key).or_insert(false) |= pair.shared > 0);
+        run.dropped.iter().for_each(|(cause, count)| *dropped.entry(cause.clone()).or_insert(0) += count);
+    }
     let accesses = program
         .functions
         .iter()
@@ -103,21 +119,19 @@ fn summary(profile: &Profile, program: &Program, detail: Detail) -> String {
         .flat_map(|function| &function.nodes)
         .filter(|node| matches!(node.kind, NodeKind::Access(_)));
     let keys: Vec<_> = accesses.filter_map(|node| node.site).collect();
-    let ran = keys.iter().filter(|site| evidence.sites.contains_key(site)).count();
-    let shared = evidence.pairs.values().filter(|(pair, _)| pair.shared > 0).count();
+    let ran = keys.iter().filter(|site| sites.contains(site)).count();
+    let shared = pairs.values().filter(|&&is_shared| is_shared).count();
     let mut text = format!(
         "{} recorded; {}, {shared} on shared memory; {ran} of {} executed ({}%)",
-        counted(evidence.runs, "process"),
-        counted(evidence.pairs.len(), "pair"),
+        counted(profile.passing().count(), "process"),
+        counted(pairs.len(), "pair"),
         counted(keys.len(), "access"),
         ran * 100 / keys.len().max(1)
     );
     for (why, names) in not_covered(&program.uncovered) {
         text.push_str(&format!("\nnot covered: {} ({why})", readable(&names)));
     }
-    for (cause, count) in
-        evidence.dropped.iter().filter(|(cause, _)| detail == Detail::Full || LOSSES.iter().any(|loss| loss.text() == *cause))
-    {
+    for (cause, count) in dropped.iter().filter(|(cause, _)| detail == Detail::Full || LOSSES.iter().any(|loss| loss.text() == *cause)) {
         text.push_str(&format!("\nnot recorded: {count} {cause}"));
     }
     text

@@ -1,5 +1,6 @@
-//! A stage's events on stderr: warnings always, progress on a terminal only.
+//! A stage's events on stderr: warnings, and progress as a spinner or, in a log, as a line now and then.
 
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use driver::wording::{about, counted};
@@ -8,19 +9,35 @@ use explorer::target::watch::Progress;
 use indicatif::ProgressBar;
 use model::report::Estimate;
 
+/// The time between two lines of progress in a log.
+const INTERVAL: Duration = Duration::from_secs(15);
+
 /// Runs a stage under a spinner, which is gone when this returns.
 pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
     let spinner = ProgressBar::new_spinner();
-    if !spinner.is_hidden() {
+    let (running, ended) = channel::<()>();
+    if spinner.is_hidden() {
+        let spinner = spinner.clone();
+        // Without the thread there is merely no progress.
+        let _ = std::thread::Builder::new().spawn(move || {
+            while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                eprintln!("[{} s] {}", spinner.elapsed().as_secs(), spinner.message());
+            }
+        });
+    } else {
         spinner.enable_steady_tick(Duration::from_millis(100));
     }
     let result = stage(&|event| match event {
         Event::Warning(text) => spinner.suspend(|| eprintln!("atomfix: {text}")),
+        Event::Reading => spinner.set_message("reading bitcode and profiles"),
+        Event::Inferring => spinner.set_message("inferring locks"),
+        Event::Measuring => spinner.set_message("timing both builds"),
         Event::Building => spinner.set_message("building"),
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
         _ => {}
     });
+    drop(running);
     spinner.finish_and_clear();
     result
 }

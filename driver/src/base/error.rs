@@ -4,6 +4,7 @@ use std::fmt;
 
 use capture::CaptureError;
 use model::pass::PassError;
+use profiler::ProfileError;
 
 /// Where the fault lies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,5 +86,21 @@ impl From<PassError> for Failure {
             _ => "",
         };
         Self { cause, what: error.to_string(), next: next.to_owned() }
+    }
+}
+
+impl From<ProfileError> for Failure {
+    fn from(error: ProfileError) -> Self {
+        let next = match &error {
+            ProfileError::Start { .. } => "check that the program is there and may be executed",
+            ProfileError::Read { .. } | ProfileError::Write { .. } => "make it accessible, or free some space, and run this again",
+            ProfileError::NoRoom { .. } => "free some space on the disk, or raise the limit on the size of files, and run this again",
+            ProfileError::Recording { .. } => "run this again; if it happens again, please report it",
+            ProfileError::Symbols { .. } => "`atomfix doctor` checks the toolchain",
+            ProfileError::Journal { .. } => "look whether the program is the original, then delete the journal",
+            ProfileError::Swapped { .. } => "wait until it has ended",
+            ProfileError::Control { .. } => "Linux 5.3 or later is needed",
+        };
+        Self::usage(error.to_string(), next)
     }
 }

@@ -11,6 +11,12 @@ pub type Observer<'a> = &'a dyn Fn(Event<'_>);
 pub enum Event<'a> {
     /// Something that the user should know, and that does not stop the stage.
     Warning(&'a str),
+    /// Bitcode and profiles are being read.
+    Reading,
+    /// A plan is being inferred.
+    Inferring,
+    /// Two builds are being timed.
+    Measuring,
     /// An instrumented or hardened program is being built.
     Building,
     /// A profiling run is about to start.

@@ -7,6 +7,8 @@ use std::io::{self, Read};
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
+use super::error::Failure;
+
 /// The whole content of a file, or of a pipe.
 pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
     refuse_endless(path)?;
@@ -49,6 +51,22 @@ pub(crate) fn help_to_write(error: &io::Error) -> &'static str {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "free some space, or name a file on another disk",
         _ => NAME_ANOTHER,
     }
+}
+
+/// `FILE:LINE` of an offset in a file's text.
+pub(crate) fn place(path: &Path, text: &str, offset: usize) -> String {
+    format!("{}:{}", path.display(), 1 + text.bytes().take(offset).filter(|&byte| byte == b'\n').count())
+}
+
+/// A temporary folder.
+pub(crate) fn scratch() -> Result<tempfile::TempDir, Failure> {
+    tempfile::tempdir().map_err(|error| Failure::usage(format!("no temporary folder: {error}"), "set TMPDIR to a writable folder"))
+}
+
+/// Writes a file that the user named, whole or not at all.
+pub fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
+    model::wire::write_atomically(path, content)
+        .map_err(|error| Failure::usage(format!("{}: cannot write: {error}", path.display()), help_to_write(&error)))
 }
 
 #[cfg(test)]

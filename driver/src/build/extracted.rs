@@ -6,34 +6,39 @@
 use std::fs;
 use std::path::Path;
 
-use capture::Capture;
 use model::ids::fnv1a;
-use model::program::Program;
+use model::program::{Gap, Program, Uncovered};
 use model::wire::{self, PROGRAM};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::build::recorded::own_version;
-use crate::build::units;
+use crate::build::units::{self, own_version};
 use crate::project::Project;
+use crate::project::linked::Linked;
 
 /// Extracts the program, unless that was done before.
-pub(crate) fn extracted(project: &Project, capture: &Capture, observer: Observer<'_>) -> Result<Program, Failure> {
-    let made_from = format!("{} {}", capture.build, own_version());
+pub(crate) fn extracted(project: &Project, linked: &[Linked], observer: Observer<'_>) -> Result<Program, Failure> {
+    let inputs: Vec<_> = linked.iter().map(|linked| (&linked.capture.build, &linked.capture.uncovered)).collect();
+    let made_from = format!("{inputs:?} {}", own_version());
     let path = project.folder.join("build").join(format!("program-{:016x}", fnv1a(made_from.as_bytes())));
     if let Some(program) = kept(&path, observer) {
         return Ok(program);
     }
-    let program = extract(capture)?;
+    let program = extract(project, linked)?;
     keep(&path, &program);
     Ok(program)
 }
 
 /// The program's functions and accesses, from the bitcode of all its units.
-fn extract(capture: &Capture) -> Result<Program, Failure> {
-    let modules = units::extract(capture)?.into_iter().collect::<Result<Vec<_>, _>>()?;
-    let mut program = Program::link(modules);
-    program.uncovered.extend(capture.uncovered.iter().cloned());
+fn extract(project: &Project, linked: &[Linked]) -> Result<Program, Failure> {
+    let mut program = Program::link(units::extract(&units::distinct(linked), &project.cache())?);
+    for uncovered in linked.iter().flat_map(|linked| &linked.capture.uncovered) {
+        program.uncovered.extend((!program.uncovered.contains(uncovered)).then(|| uncovered.clone()));
+    }
+    if linked.iter().all(Linked::is_library) {
+        let (what, why) = ("the callers of this library".to_owned(), "they are linked separately".to_owned());
+        program.uncovered.push(Uncovered { what, why, gap: Gap::Code });
+    }
     Ok(program)
 }
 

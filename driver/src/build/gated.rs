@@ -7,33 +7,35 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use capture::Capture;
+use capture::CaptureError;
 use explorer::target::process::Program as Process;
-use model::ids::{fnv1a, fnv1a_from};
+use model::ids::{LockId, fnv1a, fnv1a_from};
 use model::pass::Hooks;
-use model::program::{Gap, Uncovered};
-use model::repair::Repair;
+use model::program::{Gap, Program, Uncovered};
+use model::repair::{Lock, REPAIR_SCHEMA, Repair};
 use model::report::Build;
 use model::wire;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::build::recorded::own_version;
+use crate::build::extracted::extracted;
+use crate::build::recorded::outputs;
 use crate::build::runtime::Runtime;
-use crate::build::variant::{self, Variant};
-use crate::project::captured::captured;
+use crate::build::variant::Instrumented;
+use crate::project::linked::{self, Linked};
 use crate::project::{self, Project};
 
 /// A program that the user named.
+#[derive(Clone)]
 pub(crate) struct Subject {
     /// As the user named it.
     pub(crate) program: PathBuf,
     /// Where its things are kept: beside the original.
     pub(crate) project: Project,
-    /// How it was built.
-    pub(crate) capture: Capture,
-    /// The plan in it, when it is a hardened one.
+    /// Its libraries, and then itself.
+    pub(crate) linked: Vec<Linked>,
+    /// The plans of those that are hardened, as one.
     pub(crate) plan: Option<Repair>,
 }
 
@@ -52,17 +54,32 @@ pub(crate) struct Gated {
 
 impl Subject {
     /// Opens a program that was built or hardened by atomfix.
-    pub(crate) fn open(program: &Path, observer: Observer<'_>) -> Result<Self, Failure> {
+    pub(crate) fn open(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Self, Failure> {
         let named = Project::open(program, observer)?;
-        let capture = captured(program)?;
-        let (project, plan) = match &capture.record.hardened {
-            None => (named, None),
-            Some(hardened) => {
-                let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", program.display()), &capture.build)?;
-                (Project::of(&hardened.original), Some(plan))
+        let executable = Linked::open(&named.program)?;
+        if executable.is_library() {
+            return Err(CaptureError::SharedLibrary { path: program.to_owned() }.into());
+        }
+        let project = executable.capture.record.hardened.as_ref().map_or(named, |hardened| Project::of(&hardened.original));
+        let mut subject =
+            Self { program: program.to_owned(), project, linked: linked::with_libraries(executable, arguments, observer), plan: None };
+        for Linked { path, capture } in subject.linked.iter().rev() {
+            if let Some(hardened) = &capture.record.hardened {
+                let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", path.display()), &capture.build)?;
+                subject.plan = subject.plan.into_iter().chain([plan]).reduce(joined);
             }
-        };
-        Ok(Self { program: program.to_owned(), project, capture, plan })
+        }
+        Ok(subject)
+    }
+
+    /// Its functions, with those of its libraries.
+    pub(crate) fn extracted(&self, observer: Observer<'_>) -> Result<Program, Failure> {
+        extracted(&self.project, &self.linked, observer)
+    }
+
+    /// What it links that has no bitcode.
+    pub(crate) fn uncovered(&self) -> impl Iterator<Item = &Uncovered> {
+        self.linked.iter().flat_map(|linked| &linked.capture.uncovered)
     }
 
     /// Which build the user named.
@@ -78,7 +95,8 @@ impl Subject {
     /// The identity of a build: of the inputs and the plan.
     pub(crate) fn identity(&self, build: Build) -> String {
         let plan = self.plan(build).map(project::plan_text).unwrap_or_default();
-        format!("{:016x}", fnv1a_from(fnv1a(self.capture.build.as_bytes()), plan.as_bytes()))
+        let inputs: String = self.linked.iter().map(|linked| linked.capture.build.as_str()).collect();
+        format!("{:016x}", fnv1a_from(fnv1a(inputs.as_bytes()), plan.as_bytes()))
     }
 
     fn plan(&self, build: Build) -> Option<&Repair> {
@@ -88,15 +106,15 @@ impl Subject {
     /// Builds it with the gate, unless that was done before.
     pub(crate) fn gated(&self, build: Build, observer: Observer<'_>) -> Result<Gated, Failure> {
         let identity = self.identity(build);
-        let made_from = format!("{identity} {} {}", Runtime::Gate.hash(), own_version());
-        let path = self.project.subfolder("build")?.join(format!("gate-{:016x}", fnv1a(made_from.as_bytes())));
+        let outs = outputs(&self.project, "gate", &format!("{identity} {}", Runtime::Gate.hash()), &self.linked)?;
+        let path = outs.last().expect("a subject has a program").clone();
         let listing = path.with_extension("unseen");
-        if !path.is_file() || !listing.is_file() {
+        if !outs.iter().chain([&listing]).all(|file| file.is_file()) {
             observer(Event::Building);
-            let link_args = ["-Wl,--export-dynamic", "-Wl,-z,now"].map(str::to_owned).to_vec();
-            let variant = Variant { plan: self.plan(build), hooks: Some(Hooks::Gate), runtime: Runtime::Gate, hardened: None, link_args };
-            let built = variant::build(&self.capture, variant, &path)?;
-            let lines: String = built.refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();
+            let instrumented =
+                Instrumented { linked: &self.linked, outs: &outs, plan: self.plan(build), hooks: Hooks::Gate, in_place: false };
+            let refused = instrumented.build(&self.project.cache())?;
+            let lines: String = refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();
             wire::write_atomically(&listing, lines.as_bytes()).map_err(|error| unlisted(&listing, &error))?;
         }
         let lines = std::fs::read_to_string(&listing).map_err(|error| unlisted(&listing, &error))?;
@@ -109,6 +127,16 @@ impl Subject {
     pub(crate) fn process(&self, gated: &Gated, arguments: &[OsString]) -> Process {
         Process { path: gated.path.clone(), name: self.name(gated.build).as_os_str().to_owned(), arguments: arguments.to_vec() }
     }
+}
+
+/// The plans of a program and a library, with one table of locks.
+pub(crate) fn joined(mut plan: Repair, more: Repair) -> Repair {
+    let renumbered = (plan.locks.len()..).zip(more.locks).map(|(n, lock)| Lock { id: LockId::new(n), ..lock });
+    plan.locks.extend(renumbered);
+    plan.blocking.extend(more.blocking);
+    plan.endings.extend(more.endings);
+    plan.refused.extend(more.refused);
+    Repair { schema: REPAIR_SCHEMA, ..plan }
 }
 
 fn unlisted(listing: &Path, error: &std::io::Error) -> Failure {

@@ -7,5 +7,6 @@ pub(crate) mod runtime;
 mod sanitizers;
 pub(crate) mod source_files;
 pub(crate) mod sources;
+pub(crate) mod support;
 pub(crate) mod units;
 pub(crate) mod variant;

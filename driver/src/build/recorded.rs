@@ -1,52 +1,43 @@
-//! The recording build of a program, kept in the project's `build` folder under a hash of all that went into it.
+//! Recording builds, kept in the project's `build` folder under a hash of all that went into them.
 
 use std::path::{Path, PathBuf};
 
-use capture::Capture;
+use model::abi::LIBRARY_FOLDER;
 use model::ids::fnv1a;
 use model::pass::Hooks;
 
+use super::runtime::Runtime;
+use super::units::own_version;
+use super::variant::Instrumented;
 use crate::base::error::Failure;
-use crate::build::runtime::Runtime;
-use crate::build::units;
-use crate::build::variant::{self, Variant};
 use crate::project::Project;
+use crate::project::linked::Linked;
 
-/// Whether the build was there already.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Made {
-    /// Just now.
-    Anew,
-    /// By an earlier command.
-    Before,
-}
-
-/// Builds it, unless that was done before.
-pub(crate) fn recorded(project: &Project, capture: &Capture, hooks: Hooks) -> Result<(PathBuf, Made), Failure> {
-    let path = project.subfolder("build")?.join(format!("record-{:016x}", fnv1a(format!("{} {hooks:?}", made_from(capture)).as_bytes())));
+/// Builds one for each of `linked`, unless that was done before. See [`Instrumented::in_place`].
+pub(crate) fn recorded(project: &Project, linked: &[Linked], hooks: Hooks, in_place: bool) -> Result<Vec<PathBuf>, Failure> {
+    let outs = outputs(project, "record", &format!("{} {hooks:?} {in_place}", Runtime::Record.hash()), linked)?;
     // Another command may be building it, and a file that is still open for writing cannot be executed.
     let _locked = project.lock()?;
-    if path.is_file() {
-        return Ok((path, Made::Before));
+    if !outs.iter().all(|out| out.is_file()) {
+        Instrumented { linked, outs: &outs, plan: None, hooks, in_place }.build(&project.cache())?;
     }
-    let variant = Variant { plan: None, hooks: Some(hooks), runtime: Runtime::Record, hardened: None, link_args: Vec::new() };
-    variant::build(capture, variant, &path)?;
-    Ok((path, Made::Anew))
+    Ok(outs)
 }
 
-/// Inputs, archive, and the instrumenting program itself.
-fn made_from(capture: &Capture) -> String {
-    format!("{} {} {}", capture.build, Runtime::Record.hash(), own_version())
-}
-
-/// What tells this build of atomfix from others.
-pub(crate) fn own_version() -> String {
-    let version = |path: PathBuf| {
-        let file = std::fs::metadata(path).ok()?;
-        Some(format!("{:?} {}", file.modified().ok(), file.len()))
-    };
-    let both = [std::env::current_exe().ok(), Some(units::passes())];
-    both.into_iter().flatten().filter_map(version).collect::<Vec<_>>().join(" ")
+/// Where the instrumented builds of one kind go: libraries into one folder, under the names that the loader looks for.
+pub(super) fn outputs(project: &Project, kind: &str, made_with: &str, linked: &[Linked]) -> Result<Vec<PathBuf>, Failure> {
+    let inputs: Vec<_> = linked.iter().map(|linked| (&linked.capture.build, linked.path.parent())).collect();
+    let name = format!("{kind}-{:016x}", fnv1a(format!("{inputs:?} {made_with} {}", own_version()).as_bytes()));
+    let mut outs: Vec<PathBuf> = Vec::new();
+    for (n, linked) in linked.iter().enumerate() {
+        let out = match linked.is_library() {
+            true => project.subfolder(&format!("build/{name}{LIBRARY_FOLDER}"))?.join(linked.name()),
+            false => project.subfolder("build")?.join(&name),
+        };
+        let out = std::path::absolute(&out).unwrap_or(out);
+        outs.push(if outs.contains(&out) { out.with_added_extension(n.to_string()) } else { out });
+    }
+    Ok(outs)
 }
 
 /// A folder for recordings in the project's, removed at the end; what killed commands left there is removed first.

@@ -2,8 +2,9 @@
 //!
 //! Not here: what they do (`runtime-rt`).
 
-use std::io;
 use std::path::{Path, PathBuf};
+
+use crate::base::error::Failure;
 
 /// One archive to link into a program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,6 +13,8 @@ pub(crate) enum Runtime {
     Record,
     /// Injected locks (harden).
     Lock,
+    /// The same for a shared library.
+    HiddenLock,
     /// The scheduling gate (check).
     Gate,
 }
@@ -21,6 +24,7 @@ impl Runtime {
         match self {
             Self::Record => archives::RECORD,
             Self::Lock => archives::LOCK,
+            Self::HiddenLock => archives::LOCK_HIDDEN,
             Self::Gate => archives::GATE,
         }
     }
@@ -28,7 +32,7 @@ impl Runtime {
     fn file_name(self) -> &'static str {
         match self {
             Self::Record => "libatomfix_rt_record.a",
-            Self::Lock => "libatomfix_rt_lock.a",
+            Self::Lock | Self::HiddenLock => "libatomfix_rt_lock.a",
             Self::Gate => "libatomfix_rt_gate.a",
         }
     }
@@ -39,9 +43,11 @@ impl Runtime {
     }
 
     /// Writes the archive into a folder, for the linker.
-    pub(crate) fn unpack(self, folder: &Path) -> io::Result<PathBuf> {
+    pub(crate) fn unpack(self, folder: &Path) -> Result<PathBuf, Failure> {
         let path = folder.join(self.file_name());
-        model::wire::write_atomically(&path, self.archive().content)?;
+        std::fs::write(&path, self.archive().content).map_err(|error| {
+            Failure::usage(format!("{}: {error}", folder.display()), "free some space, or set TMPDIR to a writable folder")
+        })?;
         Ok(path)
     }
 }

@@ -5,9 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use capture::Capture;
-
 use crate::base::input;
+use crate::project::linked::Linked;
 
 /// Finds source files by the paths that the compiler was given.
 #[derive(Clone, Debug)]
@@ -17,9 +16,11 @@ pub struct SourceFiles {
 }
 
 impl SourceFiles {
-    /// The sources of `program`, which `capture` was read from or hardened from.
-    pub(crate) fn of(program: &Path, capture: &Capture) -> Self {
-        Self { folders: capture.source_folders(), linked: modified(program) }
+    /// The sources of `program`, which the last of `linked` is or was hardened from, and of its libraries.
+    pub(crate) fn of(program: &Path, linked: &[Linked]) -> Self {
+        let libraries = linked.iter().rev().skip(1).map(|linked| &*linked.path);
+        let folders = linked.iter().flat_map(|linked| linked.capture.source_folders()).collect();
+        Self { folders, linked: libraries.chain([program]).filter_map(modified).max() }
     }
 
     /// The text of a file. `None` if it is missing, ambiguous or newer than the program: a wrong excerpt is worse than none.

@@ -3,21 +3,21 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use capture::Capture;
 use explorer::timeline::Words;
 use model::event::KindCode;
 use model::external;
 use model::ids::SiteKey;
+use model::operation::is_standard_library;
 use model::pair::Rw;
 use model::program::{Call, Callee, Node, NodeKind, Place, Program};
 
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
-use crate::build::units;
+use crate::build::gated::Subject;
 
 /// What the source says of a program's sites.
 pub(crate) struct Sources<'a> {
-    capture: &'a Capture,
+    subject: &'a Subject,
     observer: Observer<'a>,
     sites: OnceCell<BTreeMap<SiteKey, Site>>,
 }
@@ -29,21 +29,27 @@ struct Site {
     variable: Option<String>,
     /// The function that it gives a block of the heap back by, if it does.
     gives_back: Option<String>,
+    in_library: bool,
 }
 
 impl<'a> Sources<'a> {
     /// Nothing is read yet.
-    pub(crate) fn of(capture: &'a Capture, observer: Observer<'a>) -> Self {
-        Self { capture, observer, sites: OnceCell::new() }
+    pub(crate) fn of(subject: &'a Subject, observer: Observer<'a>) -> Self {
+        Self { subject, observer, sites: OnceCell::new() }
     }
 
     fn site(&self, site: SiteKey) -> Option<&Site> {
-        self.sites.get_or_init(|| sites(self.capture, self.observer)).get(&site)
+        self.sites.get_or_init(|| sites(self.subject, self.observer)).get(&site)
     }
 
-    /// The position of a site, where that is known. A unit that does not decode has no positions.
+    /// The position of a site, where that is known.
     pub(crate) fn position(&self, site: SiteKey) -> Option<&str> {
         self.site(site)?.position.as_deref()
+    }
+
+    /// Whether a site is in the C++ library's headers.
+    pub(crate) fn is_in_library(&self, site: SiteKey) -> bool {
+        self.site(site).is_some_and(|site| site.in_library)
     }
 
     /// The variable or synchronization object that a site is about, where it has a name.
@@ -81,17 +87,21 @@ impl Words for Sources<'_> {
     }
 }
 
-fn sites(capture: &Capture, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
-    let modules = units::extract(capture).unwrap_or_else(|failure| {
+fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
+    let program = subject.extracted(observer).unwrap_or_else(|failure| {
         observer(Event::Warning(&format!("source positions are not available: {failure}")));
-        Vec::new()
+        Program::default()
     });
-    let program = Program::link(modules.into_iter().flatten().collect());
     let mut sites = BTreeMap::new();
-    for node in program.functions.iter().flat_map(|function| &function.nodes) {
+    for (function, node) in program.functions.iter().flat_map(|function| function.nodes.iter().map(move |node| (function, node))) {
         if let Some(site) = node.site {
             let position = (!node.source.0.is_empty()).then(|| node.source.to_string());
-            sites.entry(site).or_insert_with(|| Site { position, variable: variable(&program, node), gives_back: gives_back(node) });
+            sites.entry(site).or_insert_with(|| Site {
+                position,
+                variable: variable(&program, node),
+                gives_back: gives_back(node),
+                in_library: is_standard_library(&function.name),
+            });
         }
     }
     sites

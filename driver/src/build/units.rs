@@ -2,17 +2,20 @@
 //!
 //! That takes longer than most of what `atomfix` does without it; and what LLVM dies of ends this command with a message.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Seek, Write};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use capture::Capture;
+use capture::Unit;
+use capture::cache::Cache;
 use model::pass::{Answer, Hooks, Order, PassError, Transformed, Work};
 use model::program::Module;
 use model::repair::Repair;
 use serde_bytes::Bytes;
 
 use crate::base::error::Failure;
+use crate::project::linked::Linked;
 use crate::project::plan_text;
 
 /// The name of the executable that runs the LLVM passes.
@@ -26,27 +29,57 @@ pub fn passes() -> PathBuf {
     std::env::current_exe().map_or_else(|_| PASSES.into(), |own| own.with_file_name(PASSES))
 }
 
-/// What is in the units of a program, one after the other.
-pub(crate) fn extract(capture: &Capture) -> Result<Vec<Result<Module, PassError>>, Failure> {
-    match ask(capture, Work::Extract)? {
-        Answer::Extracted(modules) if modules.len() == capture.units.len() => Ok(modules),
-        _ => Err(of_another_build()),
-    }
+/// What tells this build of atomfix from others.
+pub(super) fn own_version() -> String {
+    let version = |path: PathBuf| {
+        let file = std::fs::metadata(path).ok()?;
+        Some(format!("{:?} {}", file.modified().ok(), file.len()))
+    };
+    let both = [std::env::current_exe().ok(), Some(passes())];
+    both.into_iter().flatten().filter_map(version).collect::<Vec<_>>().join(" ")
 }
 
-/// The units of a program with a plan's locks in them, or hooks, or both; and what defines the locks.
-pub(crate) fn transform(
-    capture: &Capture,
+/// The units of some programs and libraries. One that several of them link comes once.
+pub(super) fn distinct(linked: &[Linked]) -> Vec<&Unit> {
+    let mut seen = BTreeSet::new();
+    linked.iter().flat_map(|linked| &linked.capture.units).filter(|unit| seen.insert(&unit.bitcode)).collect()
+}
+
+/// What is in units, one after the other. Only those that the cache does not have are read.
+pub(super) fn extract(units: &[&Unit], cache: &Cache) -> Result<Vec<Module>, Failure> {
+    let version = own_version();
+    let entries: Vec<_> = units.iter().map(|unit| cache.entry(&[version.as_bytes(), &unit.bitcode])).collect();
+    let mut modules: Vec<Option<Module>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
+    let missing: Vec<usize> = (0..units.len()).filter(|&n| modules[n].is_none()).collect();
+    if !missing.is_empty() {
+        let Answer::Extracted(read) = ask(&missing.iter().map(|&n| units[n]).collect::<Vec<_>>(), Work::Extract)? else {
+            return Err(of_another_build());
+        };
+        for (n, module) in missing.into_iter().zip(read) {
+            let module = modules[n].insert(module.map_err(|error| in_unit(error, &units[n].origin))?);
+            entries[n].write(&postcard::to_stdvec(module).expect("a module has a binary form"));
+        }
+    }
+    modules.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
+}
+
+/// Transformed units, by their original bitcode.
+pub(super) type ByOriginal<'u> = BTreeMap<&'u [u8], Transformed>;
+
+/// Units with a plan's locks in them, or hooks, or both; and what defines the locks.
+pub(super) fn transform<'u>(
+    units: &[&'u Unit],
     plan: Option<&Repair>,
     hooks: Option<Hooks>,
-) -> Result<(Vec<Transformed>, Option<Vec<u8>>), Failure> {
-    let answer = ask(capture, Work::Transform { plan: plan.map(plan_text), hooks })?;
-    let Answer::Transformed(units, table) = answer else { return Err(of_another_build()) };
-    if units.len() != capture.units.len() || table.is_some() != plan.is_some() {
+) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+    let answer = ask(units, Work::Transform { plan: plan.map(plan_text), hooks })?;
+    let Answer::Transformed(done, table) = answer else { return Err(of_another_build()) };
+    if done.len() != units.len() || table.is_some() != plan.is_some() {
         return Err(of_another_build());
     }
-    let units = capture.units.iter().zip(units).map(|(unit, done)| done.map_err(|error| in_unit(error, &unit.origin)));
-    Ok((units.collect::<Result<_, _>>()?, table.transpose()?.map(serde_bytes::ByteBuf::into_vec)))
+    let done =
+        units.iter().zip(done).map(|(&unit, done)| done.map(|done| (&*unit.bitcode, done)).map_err(|error| in_unit(error, &unit.origin)));
+    Ok((done.collect::<Result<_, _>>()?, table.transpose()?.map(serde_bytes::ByteBuf::into_vec)))
 }
 
 /// The error, with the unit that it is about.
@@ -55,8 +88,8 @@ fn in_unit(error: PassError, origin: &str) -> Failure {
     Failure { what: format!("{origin}: {}", failure.what), ..failure }
 }
 
-fn ask(capture: &Capture, work: Work) -> Result<Answer, Failure> {
-    let order = Order { work, units: capture.units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect() };
+fn ask(units: &[&Unit], work: Work) -> Result<Answer, Failure> {
+    let order = Order { work, units: units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect() };
     let order = postcard::to_stdvec(&order).expect("an order has a binary form");
     // In a file: a pipe to a process that has died would end this one without a word.
     let file = tempfile::tempfile().and_then(|mut file| file.write_all(&order).and_then(|()| file.rewind()).map(|()| file));

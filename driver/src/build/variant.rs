@@ -1,68 +1,137 @@
-//! Builds a variant of a captured program: a plan's locks in it, or hooks, or both, and the runtime archive that they call.
-//!
-//! Units are transformed in parallel (`units`); their order does not show in the result.
+//! Builds variants of captured programs and libraries: with a plan's locks in them, or hooks, or both, and the runtime that these call.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
-use capture::{Capture, Hardened, Relink, relink};
+use capture::cache::Cache;
+use capture::{Capture, Hardened, Relink, Unit, relink_cached};
+use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::program::{Gap, Uncovered};
 use model::repair::Repair;
 
+use super::runtime::Runtime;
+use super::{sanitizers, support, units};
 use crate::base::error::Failure;
-use crate::build::runtime::Runtime;
-use crate::build::units;
+use crate::base::input::scratch;
+use crate::project::linked::Linked;
 
-/// What to build.
-pub(crate) struct Variant<'a> {
-    /// Locks to inject.
-    pub(crate) plan: Option<&'a Repair>,
-    /// Hooks to call.
-    pub(crate) hooks: Option<Hooks>,
-    /// What defines them.
-    pub(crate) runtime: Runtime,
-    /// What the output's link record says of its origin.
-    pub(crate) hardened: Option<Hardened>,
-    /// More arguments for the link.
-    pub(crate) link_args: Vec<String>,
-}
+const TABLE: &str = "the table of locks";
 
-/// What was built.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Built {
-    /// Sites of all units, inline functions once for each unit that carries them.
-    pub(crate) sites: u64,
-    /// Operations of the plan that were inserted.
-    pub(crate) operations: u64,
-    /// Functions into which nothing was inserted.
-    pub(crate) refused: Vec<Uncovered>,
-}
-
-/// Builds it at `out`, whole or not at all.
-pub(crate) fn build(capture: &Capture, variant: Variant<'_>, out: &Path) -> Result<Built, Failure> {
-    super::sanitizers::refuse_conflict(capture, variant.runtime)?;
-    let (transformed, table) = units::transform(capture, variant.plan, variant.hooks)?;
-    let refused = transformed.iter().flat_map(|unit| &unit.refused);
-    let refused = refused.map(|(what, why)| Uncovered { what: what.clone(), why: why.clone(), gap: Gap::Function });
-    let built = Built {
-        sites: transformed.iter().map(|unit| unit.sites).sum(),
-        operations: transformed.iter().map(|unit| unit.operations).sum(),
-        refused: refused.collect(),
+/// Builds a program or library for production at `out`, whole or not at all. Returns how many operations were inserted.
+pub(crate) fn hardened(linked: &Linked, plan: &Repair, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
+    let (capture, scratch, mut plan) = (&linked.capture, scratch()?, plan.clone());
+    let (runtime, link_args) = if linked.is_library() {
+        plan.blocking.extend(support::UNSEEN_WAITS.into_iter().filter(|name| capture.imports_any(&[name])).map(str::to_owned));
+        (Runtime::HiddenLock, support::hardened_library(scratch.path())?)
+    } else {
+        (Runtime::Lock, Vec::new())
     };
-    let scratch =
-        tempfile::tempdir().map_err(|error| Failure::usage(format!("no temporary folder: {error}"), "set TMPDIR to a writable folder"))?;
-    let archive = variant.runtime.unpack(scratch.path()).map_err(|error| {
-        Failure::usage(format!("{}: {error}", scratch.path().display()), "free some space, or set TMPDIR to a writable folder")
-    })?;
+    let (transformed, table) = units::transform(&planned_units(capture, &plan, cache)?, Some(&plan), None)?;
+    // A unit in which nothing was inserted keeps the object that the user's build made.
+    let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
     let request = Relink {
-        // A unit in which nothing was inserted keeps the object that the user's build made.
-        bitcode: transformed.into_iter().map(|unit| (unit.operations > 0 || variant.hooks.is_some()).then_some(unit.bitcode)).collect(),
-        extra_bitcode: table.map(|table| ("the table of locks".to_owned(), table)).into_iter().collect(),
-        archives: vec![archive],
-        link_args: variant.link_args,
-        hardened: variant.hardened,
+        bitcode: changed.clone().map(|done| Some(done?.bitcode.clone())).collect(),
+        extra_bitcode: table.map(|table| (TABLE.to_owned(), table)).into_iter().collect(),
+        archives: vec![runtime.unpack(scratch.path())?],
+        link_args,
+        hardened: origin,
         out: out.to_owned(),
     };
-    relink(capture, &request)?;
-    Ok(built)
+    relink_cached(capture, &request, Some(cache))?;
+    Ok(changed.flatten().map(|done| done.operations).sum())
+}
+
+/// The units that a plan may change.
+fn planned_units<'c>(capture: &'c Capture, plan: &Repair, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+    let all: Vec<&Unit> = capture.units.iter().collect();
+    if !plan.blocking.is_empty() || !plan.endings.is_empty() {
+        return Ok(all);
+    }
+    let functions: BTreeSet<FunctionKey> = plan.locks.iter().flat_map(|lock| lock.functions()).collect();
+    let modules = units::extract(&all, cache)?.into_iter().zip(all);
+    Ok(modules
+        .filter(|(module, _)| module.functions.iter().any(|function| functions.contains(&function.key)))
+        .map(|(_, unit)| unit)
+        .collect())
+}
+
+/// Programs and libraries that get hooks together. The runtime and the table of locks are in the programs.
+pub(crate) struct Instrumented<'a> {
+    pub(crate) linked: &'a [Linked],
+    /// Where each of them goes, as an absolute path.
+    pub(crate) outs: &'a [PathBuf],
+    pub(crate) plan: Option<&'a Repair>,
+    pub(crate) hooks: Hooks,
+    /// Whether they will take their originals' places. If not, they are linked to find each other where they are.
+    pub(crate) in_place: bool,
+}
+
+impl Instrumented<'_> {
+    /// Builds them in their order, each whole or not at all. Returns the functions that got no hooks.
+    pub(crate) fn build(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
+        let runtime = if self.hooks == Hooks::Gate { Runtime::Gate } else { Runtime::Record };
+        self.linked.iter().try_for_each(|linked| sanitizers::refuse_conflict(&linked.capture, runtime))?;
+        let (transformed, table) = units::transform(&units::distinct(self.linked), self.plan, Some(self.hooks))?;
+        let scratch = scratch()?;
+        let archive = runtime.unpack(scratch.path())?;
+        for (linked, out) in self.linked.iter().zip(self.outs) {
+            let is_program = !linked.is_library();
+            let request = Relink {
+                bitcode: linked.capture.units.iter().map(|unit| Some(transformed[&*unit.bitcode].bitcode.clone())).collect(),
+                extra_bitcode: table.iter().filter(|_| is_program).map(|table| (TABLE.to_owned(), table.clone())).collect(),
+                archives: is_program.then(|| archive.clone()).into_iter().collect(),
+                link_args: self.link_args(linked, out, scratch.path())?,
+                hardened: None,
+                out: out.clone(),
+            };
+            relink_cached(&self.redirected(linked), &request, Some(cache))?;
+        }
+        let refused: BTreeSet<(String, String)> = transformed.into_values().flat_map(|unit| unit.refused).collect();
+        Ok(refused.into_iter().map(|(what, why)| Uncovered { what, why, gap: Gap::Function }).collect())
+    }
+
+    /// The libraries, each with the file that stands in for it.
+    fn replaced(&self) -> impl Iterator<Item = [&Path; 2]> {
+        let libraries = self.linked.iter().zip(self.outs).filter(|(linked, _)| linked.is_library() && !self.in_place);
+        libraries.map(|(linked, out)| [&*linked.path, out])
+    }
+
+    fn link_args(&self, linked: &Linked, out: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
+        let mut arguments = match (linked.is_library(), self.hooks) {
+            (false, Hooks::Gate) => vec!["-Wl,--export-dynamic,-z,now".to_owned()],
+            (false, _) => vec!["--export-dynamic-symbol=__atomfix_*".to_owned()],
+            (true, _) if self.in_place => {
+                let fallback = support::no_recorder(out.parent().unwrap_or(scratch))?;
+                vec!["-Wl,--push-state,--no-as-needed".to_owned(), fallback.display().to_string(), "--pop-state".to_owned()]
+            }
+            (true, _) => Vec::new(),
+        };
+        if self.replaced().next().is_some() && linked.opens_plugins() {
+            arguments.extend(support::plugins(self.replaced(), scratch)?);
+        }
+        Ok(arguments)
+    }
+
+    /// Its link, changed so that the result finds the instrumented libraries, and what lay beside its original.
+    fn redirected(&self, linked: &Linked) -> Capture {
+        let mut capture = linked.capture.clone();
+        let (arguments, origin) = (&mut capture.record.arguments, linked.path.parent().unwrap_or(&linked.path).display().to_string());
+        for argument in arguments.iter_mut() {
+            *argument = argument.replace("${ORIGIN}", &origin).replace("$ORIGIN", &origin);
+        }
+        for (input, path) in linked.needed() {
+            if let Some([_, out]) = self.replaced().find(|[original, out]| *original == path && out.exists()) {
+                arguments[input.argument] = out.display().to_string();
+            }
+        }
+        if let Some(folder) = self.replaced().next().and_then(|[_, out]| out.parent()) {
+            // First among the search paths, and of the old kind, which comes before LD_LIBRARY_PATH.
+            arguments.insert(0, format!("-rpath={}", folder.display()));
+            capture.record.inputs.iter_mut().for_each(|input| input.argument += 1);
+            arguments.push("--disable-new-dtags".to_owned());
+            arguments.extend(["-z", "undefs"].map(str::to_owned).into_iter().filter(|_| linked.is_library()));
+        }
+        capture
+    }
 }

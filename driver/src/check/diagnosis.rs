@@ -10,15 +10,25 @@ use model::ids::ThreadId;
 use model::pair::{Atomicity, Rw};
 use model::report::{Build, FailureKind};
 
+use super::callers::Callers;
+use super::exploration::{self, Task};
 use super::unprotected::{Protection, Unprotected};
-use crate::base::event::Observer;
-use crate::build::extracted::extracted;
-use crate::build::gated::Subject;
 use crate::build::sources::Sources;
+
+/// So many failures are replayed to find the user's calls.
+const MOST_REPLAYED: usize = 10;
+/// A timeline has so many steps on each side of the critical one, and at its end.
+const AROUND: u64 = 40;
 
 /// What is known about a failure beyond its entry in the report.
 #[derive(Clone, Debug)]
 pub struct Diagnosis {
+    /// Where it is; inside the C++ library, the user's call that led there.
+    pub location: String,
+    /// The number of steps in its schedule.
+    pub length: usize,
+    /// The steps around the critical one and at the end, with their numbers from 1.
+    pub timeline: Vec<(usize, Step)>,
     /// From where on the schedule fails, if that was sampled.
     pub critical: Option<Critical>,
     /// Further lines: what each thread of a deadlock waits for, where a block was freed.
@@ -83,16 +93,11 @@ impl Step {
 }
 
 /// One diagnosis for each failure of an exploration.
-pub(super) fn diagnose(
-    subject: &Subject,
-    build: Build,
-    explored: &Explored,
-    sources: &Sources<'_>,
-    observer: Observer<'_>,
-) -> Vec<Diagnosis> {
+pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Vec<Diagnosis> {
+    let (subject, build) = (task.subject, task.gated.build);
     let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
     // `sources` warns if the program cannot be extracted.
-    let program = plan.and_then(|_| extracted(&subject.project, &subject.capture, observer).ok());
+    let program = plan.and_then(|_| subject.extracted(task.observer).ok());
     let protection = plan.zip(program.as_ref()).map(|(plan, program)| Protection {
         plan,
         program,
@@ -100,12 +105,28 @@ pub(super) fn diagnose(
         evidence: subject.project.profile().ok().map(|profile| profile.evidence()),
         early_ends: &explored.early_ends,
     });
-    let diagnosis = |found: &FoundFailure| Diagnosis {
-        critical: critical(found, sources),
-        details: found.details.iter().map(|detail| sources.resolve(detail)).collect(),
-        interleavings: interleavings(found, sources, protection.as_ref()),
+    let diagnosis = |(n, found): (usize, &FoundFailure)| {
+        let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
+        // Replaying a hang would take as long again.
+        let is_worth = n < MOST_REPLAYED && found.kind != FailureKind::StepLimit;
+        let found = &if is_worth { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
+        let steps = found.minimized.as_deref().unwrap_or_default();
+        let is_shown =
+            |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
+        Diagnosis {
+            location: exploration::location(found, sources),
+            length: steps.len(),
+            timeline: (1..)
+                .zip(steps)
+                .filter(|(number, _)| is_shown(*number))
+                .map(|(number, step)| (number, Step::of(step, sources)))
+                .collect(),
+            critical: critical(found, sources),
+            details: found.details.iter().map(|detail| sources.resolve(detail)).collect(),
+            interleavings: interleavings(found, sources, protection.as_ref()),
+        }
     };
-    explored.found.failures.iter().map(diagnosis).collect()
+    explored.found.failures.iter().enumerate().map(diagnosis).collect()
 }
 
 fn interleavings(found: &FoundFailure, sources: &Sources<'_>, protection: Option<&Protection<'_>>) -> Option<Vec<Interleaving>> {

@@ -5,14 +5,18 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::page::{EarlyEnd, NOTES, OUT_OF_SIGHT};
-use explorer::target::setup::Setup;
+use explorer::target::setup::{MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored, Limits};
 use explorer::violation::{Pairs, Violation, violations};
+use model::event::EventKind;
 use model::plan::{Action, Operation};
 use model::report::{CheckResult, Coverage, Failure as Reported, FailureKind};
 use model::schedule::{Schedule, ScheduleFailure, ScheduleStep};
+use model::trace::Entry;
 use model::wire;
 use rustix::process::{Resource, getrlimit};
 
@@ -22,8 +26,10 @@ use crate::base::wording::{counted, not_covered, readable};
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::kept;
+use crate::project::linked::Linked;
 
 /// What to explore, and how.
+#[derive(Clone, Copy)]
 pub(crate) struct Task<'a> {
     /// The program.
     pub(crate) subject: &'a Subject,
@@ -44,9 +50,44 @@ pub(crate) fn run(task: &Task<'_>) -> Result<Explored, Failure> {
     let name = task.subject.name(task.gated.build).display().to_string();
     let process = task.subject.process(task.gated, task.arguments);
     let mut show = |progress| (task.observer)(Event::Exploring { program: &name, progress });
-    let explored = watch::run(&process, task.setup, task.limits, &mut show)
-        .map_err(|error| Failure::usage(format!("{name}: cannot be run: {error}"), "check that it is a program for this machine"))?;
+    let explored = watch::run(&process, task.setup, task.limits, &mut show).map_err(|error| cannot_run(&name, &error))?;
     judge(&name, explored)
+}
+
+/// The same, with the trace of the last execution.
+pub(crate) fn trace(task: &Task<'_>) -> Result<(Explored, Vec<Entry>), Failure> {
+    let name = task.subject.name(task.gated.build).display().to_string();
+    let process = task.subject.process(task.gated, task.arguments);
+    let (explored, trace) = watch::trace(&process, task.setup, task.limits).map_err(|error| cannot_run(&name, &error))?;
+    Ok((judge(&name, explored)?, trace))
+}
+
+fn cannot_run(name: &str, error: &std::io::Error) -> Failure {
+    Failure::usage(format!("{name}: cannot be run: {error}"), "check that it is a program for this machine")
+}
+
+/// The setup that takes these steps again.
+pub(crate) fn replaying(steps: Vec<TakenStep>, failure: Option<FailureKind>, habits: u64) -> Setup {
+    let strategy = Config { name: Name::DepthFirst, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
+    // Of a wait with a time limit, it is chosen whether it ends by that or without a cause.
+    let is_for_nothing = |step: &TakenStep| {
+        step.kind == EventKind::WaitSpurious { by: None }.code()
+            || step.kind == EventKind::WaitTimeout { by: None }.code() && !step.picks.is_empty()
+    };
+    let spurious = steps.iter().any(is_for_nothing);
+    let is = |kind| failure == Some(kind);
+    let races = is(FailureKind::DataRace);
+    // What follows the schedule's last step is bounded too; one that was cut goes no further.
+    let limit = steps.len() as u64 + if is(FailureKind::StepLimit) { 0 } else { 20_000 };
+    Setup {
+        steps: MostSteps::Number(limit),
+        races,
+        spurious,
+        habits,
+        sequel: Sequel::Nothing,
+        replay: Some(steps),
+        ..Setup::exploring(strategy)
+    }
 }
 
 /// Ends that are nobody's failure but the input's, or ours, are errors.
@@ -143,13 +184,16 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
 
 /// Reasons why a search is not complete that the engine cannot notice: a call without pointer arguments shows it nothing of a library's state.
 fn blind_spots(task: &Task<'_>, explored: &Explored) -> Vec<String> {
-    let (capture, mut notes) = (&task.subject.capture, Vec::new());
+    let mut notes = Vec::new();
     notes.extend(crate::base::stdin::unread().map(str::to_owned));
-    if explored.threads > 1 && !capture.uncovered.is_empty() {
+    if explored.threads > 1 && task.subject.uncovered().next().is_some() {
         notes.push("the program links uninstrumented code; interleavings inside it are not explored".to_owned());
     }
-    if explored.threads > 1 && capture.imports_any(&["dlopen", "dlmopen"]) {
-        notes.push("the program can load libraries with dlopen; interleavings inside them are not explored".to_owned());
+    if explored.threads > 1 && task.subject.linked.iter().any(Linked::opens_plugins) {
+        let libraries = task.subject.linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.name().to_string_lossy());
+        let known = libraries.collect::<Vec<_>>().join(", ");
+        let except = if known.is_empty() { known } else { format!(", except in {known}") };
+        notes.push(format!("the program can load libraries with dlopen; interleavings inside them are not explored{except}"));
     }
     notes
 }
@@ -217,7 +261,7 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
         notes.push("the exploration ended early: an execution hung and could not be stopped; use `--driver fork`".to_owned());
     }
     notes.extend(limits(explored));
-    let unseen = not_covered(task.subject.capture.uncovered.iter().chain(&task.gated.unseen));
+    let unseen = not_covered(task.subject.uncovered().chain(&task.gated.unseen));
     if !unseen.is_empty() {
         let names: Vec<String> = unseen.iter().map(|(why, names)| format!("{} ({why})", readable(names))).collect();
         notes.push(format!("not instrumented: {}", names.join(", ")));
@@ -262,7 +306,7 @@ fn early_end(end: &EarlyEnd, task: &Task<'_>) -> String {
     format!("{}{variable}, taken at {place}{}: {why}, {}", end.lock, end.label, counted(end.count, "time"))
 }
 
-fn schedule(task: &Task<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Schedule {
+pub(crate) fn schedule(task: &Task<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Schedule {
     let mut schedule = Schedule {
         program: task.subject.name(task.gated.build).display().to_string(),
         build: task.gated.identity.clone(),
@@ -285,7 +329,7 @@ fn schedule(task: &Task<'_>, explored: &Explored, found: &FoundFailure, sources:
 }
 
 /// A step's accesses are named by their number among the accesses of their thread.
-fn to_schedule(step: &TakenStep) -> ScheduleStep {
+pub(crate) fn to_schedule(step: &TakenStep) -> ScheduleStep {
     ScheduleStep {
         thread: step.thread,
         kind: step.kind,

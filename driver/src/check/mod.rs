@@ -1,5 +1,6 @@
 //! Explores the thread schedules of a program; for a hardened program, those of its original too.
 
+pub(crate) mod callers;
 mod diagnosis;
 pub(crate) mod exploration;
 mod kept;

@@ -10,7 +10,6 @@ use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
 use model::report::{Build, CheckResult, Report};
-use model::wire;
 
 use super::diagnosis::{Diagnosis, diagnose};
 use super::exploration::{self, Concluded, Task};
@@ -20,7 +19,6 @@ use super::parts::{self, Joined, Parts};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::build::extracted::extracted;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
@@ -52,9 +50,9 @@ pub struct CheckedBuild {
 ///
 /// If this process's standard input is a regular file, every execution reads it from its start. Otherwise their input is empty.
 pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
-    let subject = Subject::open(&options.program, observer)?;
+    let subject = Subject::open(&options.program, &options.arguments, observer)?;
     [&options.json, &options.checkpoint].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))?;
-    let other = options.against.as_deref().map(|other| Subject::open(other, observer)).transpose()?;
+    let other = options.against.as_deref().map(|other| Subject::open(other, &options.arguments, observer)).transpose()?;
     let mut builds = Vec::new();
     match &other {
         _ if !options.merge.is_empty() => {}
@@ -66,34 +64,39 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
     let company = if builds.len() > 1 { Company::Another } else { Company::Alone };
     let mut checked = Checked { builds: Vec::new(), finished: Ok(()) };
     for (subject, build) in builds.into_iter().take_while(|_| !(options.stop)()) {
-        let sources = Sources::of(&subject.capture, observer);
+        let sources = Sources::of(subject, observer);
         let explored = if options.merge.is_empty() {
             explore(options, subject, build, &sources, company, observer)
         } else {
             join(options, subject, build, &sources, observer)
         };
-        let (concluded, explored) = match explored {
+        let (build, stored) = match explored {
             Ok(explored) => explored,
             // The signal that asks us to stop also ends the compiler.
             Err(_) if (options.stop)() => break,
             Err(failure) if checked.builds.is_empty() => return Err(failure),
             Err(failure) => return Ok(Checked { finished: Err(failure), ..checked }),
         };
-        let diagnoses = diagnose(subject, build, &explored, &sources, observer);
-        let files = SourceFiles::of(&subject.project.program, &subject.capture);
-        checked.builds.push(CheckedBuild { result: concluded.result, diagnoses, explored, files });
+        checked.builds.push(build);
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());
-        checked.finished = checked.finished.and(concluded.stored).and(write(options, &report));
+        checked.finished = checked.finished.and(stored).and(write(options, &report));
     }
     Ok(checked)
+}
+
+/// An exploration, and whether its files could be stored.
+type Described = (CheckedBuild, Result<(), Failure>);
+
+pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
+    let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
+    (CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files }, stored)
 }
 
 /// Writes what was found so far as JSON, if that is asked for.
 fn write(options: &Options, report: &Report) -> Result<(), Failure> {
     let Some(path) = &options.json else { return Ok(()) };
     let text = serde_json::to_vec_pretty(report).map_err(|error| Failure::internal(error.to_string()))?;
-    wire::write_atomically(path, &text)
-        .map_err(|error| Failure::usage(format!("{}: cannot write: {error}", path.display()), input::help_to_write(&error)))
+    input::write(path, &text)
 }
 
 /// Whether a build is explored to be compared with another.
@@ -110,7 +113,7 @@ fn explore(
     sources: &Sources<'_>,
     company: Company,
     observer: Observer<'_>,
-) -> Result<(Concluded, Explored), Failure> {
+) -> Result<Described, Failure> {
     let gated = subject.gated(build, observer)?;
     let strategy = Config {
         name: options.strategy,
@@ -147,7 +150,7 @@ fn explore(
     if let Some(Shard { index, of }) = options.shard.filter(|shard| shard.of > 1) {
         concluded.result.notes.push(format!("shard {index} of {of}: `atomfix check PROGRAM --merge FILE...` says what all of them cover"));
     }
-    Ok((concluded, explored))
+    Ok(described(&task, concluded, explored, sources))
 }
 
 /// How the exploration is divided, if it is.
@@ -164,13 +167,7 @@ fn in_parts(options: &Options, subject: &Subject, build: Build) -> Option<Parts>
 }
 
 /// What shards of an exploration say together.
-fn join(
-    options: &Options,
-    subject: &Subject,
-    build: Build,
-    sources: &Sources<'_>,
-    observer: Observer<'_>,
-) -> Result<(Concluded, Explored), Failure> {
+fn join(options: &Options, subject: &Subject, build: Build, sources: &Sources<'_>, observer: Observer<'_>) -> Result<Described, Failure> {
     let gated = subject.gated(build, observer)?;
     let campaign = parts::merge(&options.merge, &gated)?;
     let explores = campaign.subject().clone();
@@ -189,7 +186,7 @@ fn join(
     let explored = parts::finish(&task, campaign, &parts)?.explored;
     let mut concluded = exploration::conclude(&task, &explored, sources)?;
     concluded.result.notes.extend(anew.map(str::to_owned));
-    Ok((concluded, explored))
+    Ok(described(&task, concluded, explored, sources))
 }
 
 /// What the plan of a hardened program keeps, of its original as well, for comparison.
@@ -198,5 +195,5 @@ fn kept_pairs(subject: &Subject, observer: Observer<'_>) -> Result<Pairs, Failur
         let what = format!("{}: --kept needs a hardened program", subject.program.display());
         return Err(Failure::usage(what, "name a program that 'atomfix harden' made, or leave out --kept"));
     };
-    Ok(kept::kept(&extracted(&subject.project, &subject.capture, observer)?, &subject.project.profile()?.evidence(), plan))
+    Ok(kept::kept(&subject.extracted(observer)?, &subject.project.profile()?.evidence(), plan))
 }

@@ -8,9 +8,10 @@ mod options;
 mod runs;
 mod stage;
 mod tally;
+mod target;
 
 pub use correlation::Steps;
 pub use options::Options;
-pub(crate) use runs::{failure, statuses};
+pub(crate) use runs::statuses;
 pub use stage::{Profiled, profile};
 pub use tally::Tally;

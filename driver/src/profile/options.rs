@@ -10,11 +10,15 @@ use profiler::signals::Interrupt;
 /// The options of [`profile`](super::profile).
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// The program, built with `atomfix cc`.
+    /// The program or shared library, built with `atomfix cc`; with `tree`, a build folder.
     pub program: PathBuf,
-    /// Its arguments; with `swap`, a command and its arguments.
+    /// Whether to record every program and library in the folder `program` while a command runs.
+    pub tree: bool,
+    /// After this long a run is shut down, and passes unless it crashes.
+    pub duration: Option<Duration>,
+    /// Its arguments; with `swap`, `tree` or a library, a command and its arguments.
     pub arguments: Vec<OsString>,
-    /// The number of runs; by default 20, or 1 with `swap`.
+    /// The number of runs; by default 20, 1 with `swap` or `duration`, and 3 for a tree or library.
     pub runs: Option<u32>,
     /// The seed of the injected delays; by default a random one.
     pub seed: Option<u64>,
@@ -30,7 +34,7 @@ pub struct Options {
     pub paper: bool,
     /// When variables count as correlated, with `paper`.
     pub correlation: Thresholds,
-    /// Stops profiling when requested.
+    /// Shuts the current run down when requested, and keeps what was learned.
     pub interrupt: Interrupt,
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use inference::correlate::Subject;
@@ -14,27 +14,29 @@ use model::operation::Effect;
 use model::profile::Evidence;
 use model::program::{NodeKind, Program};
 use profiler::adapt::Adaptation;
+use profiler::collect;
 use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
-use profiler::run::{Ending, Execution, Output, Statuses, Timed, execute_timed};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_timed};
 use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
-use profiler::{ProfileError, collect, swap};
 
 use super::correlation::{self, Steps};
 use super::options::Options;
 use super::tally::Tally;
+use super::target::{Shape, Target};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::stdin;
-use crate::project::Project;
 
 /// Everything that a run needs.
 pub(super) struct Task<'a> {
     pub(super) options: &'a Options,
-    pub(super) project: &'a Project,
-    /// The recording build.
-    pub(super) program: &'a Path,
+    pub(super) target: &'a Target,
+    /// The recording build of each of its files.
+    pub(super) builds: &'a [PathBuf],
+    /// The recorder as a library, if no program has it.
+    pub(super) preload: Option<PathBuf>,
     pub(super) symbols: &'a Symbols,
     pub(super) recordings: &'a Path,
     /// For files of a run that are not recordings.
@@ -46,7 +48,12 @@ pub(super) struct Task<'a> {
 
 impl Task<'_> {
     pub(super) fn steps(&self) -> Steps {
-        let runs = self.options.runs.unwrap_or(if self.options.swap { 1 } else { 20 });
+        let runs = self.options.runs.unwrap_or(match self.target.shape {
+            _ if self.options.duration.is_some() => 1,
+            Shape::Direct => 20,
+            Shape::Swapped => 1,
+            Shape::Tree | Shape::Library => 3,
+        });
         if self.options.paper { Steps::of(runs, self.known.1.paper.runs.len()) } else { Steps { counting: runs, watching: 0 } }
     }
 
@@ -58,19 +65,19 @@ impl Task<'_> {
     }
 
     pub(super) fn statuses(&self) -> Statuses {
-        statuses(self.known.0)
+        statuses(self.known.0, self.target.shape != Shape::Direct)
     }
 }
 
-/// Whether a program's exit status means anything.
-pub(crate) fn statuses(program: &Program) -> Statuses {
+/// Whether the exit status of a program, or of a command that runs it, means anything.
+pub(crate) fn statuses(program: &Program, by_command: bool) -> Statuses {
     let mut mains = program.functions.iter().filter(|function| function.name == "main" && !function.local);
-    if mains.any(|main| main.signature.starts_with("void")) { Statuses::Undefined } else { Statuses::Judged }
+    if !by_command && mains.any(|main| main.signature.starts_with("void")) { Statuses::Undefined } else { Statuses::Judged }
 }
 
 pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally, Failure> {
     let runs = steps.counting + steps.watching;
-    let mut tally = Tally { baseline: baseline(task, runs)?, ..Tally::default() };
+    let mut tally = Tally::default();
     let (mut adaptation, frees) = (Adaptation::default(), frees(task.known.0));
     let mut watching = Watching::Nothing;
     let mut search = Search::default();
@@ -86,7 +93,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         let evidence = (directed || subject.is_some()).then(|| task.evidence(&tally.observations));
         if let Some((subject, evidence)) = subject.zip(evidence.as_ref()) {
             let thresholds = task.options.correlation;
-            (tally.watched, watching) = correlation::choose(subject, evidence, &thresholds, task.recordings).map_err(failure)?;
+            (tally.watched, watching) = correlation::choose(subject, evidence, &thresholds, task.recordings)?;
         }
         let seed = seed.of_run(number);
         let orders = evidence.filter(|_| directed).map_or_else(Vec::new, |evidence| search.choose(&unseen(&evidence), seed));
@@ -95,25 +102,29 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         if !task.options.paper {
             setting.push(format!(":operations=1:delay={}", delays as u64));
         }
-        let Timed { finished, deadlocked, .. } = run_once(task, setting)?;
-        let outcome = match finished.ending {
-            Ending::Passed if delays == Delays::None && orders.is_empty() => Outcome::Undisturbed,
-            Ending::Passed => Outcome::Perturbed,
-            _ => {
-                tally.complaint = finished.complaint;
-                Outcome::Failed
-            }
+        let Timed { finished, deadlocked, shut_down, .. } = run_once(task, setting)?;
+        let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
+        let has_passed = finished.ending == Ending::Passed;
+        let observed = |outcome| observe(task.recordings, task.symbols, &frees, outcome);
+        let ending = match (task.options.paper, has_passed) {
+            (true, false) => finished.ending,
+            (true, true) => tally.learn(collect::collect(task.recordings, task.symbols, &tally.watched.sets)?),
+            (false, true) => tally.observe(observed(passing)?, finished.ending),
+            (false, false) if task.target.is_in_place() => tally.observe_suite(observed(passing)?, finished.ending),
+            (false, false) => tally.observe(observed(Outcome::Failed)?, finished.ending),
         };
-        let ending = match (task.options.paper, outcome) {
-            (false, _) => tally.observe(observe(task.recordings, task.symbols, &frees, outcome).map_err(failure)?, finished.ending),
-            (true, Outcome::Failed) => finished.ending,
-            (true, _) => tally.learn(collect::collect(task.recordings, task.symbols, &tally.watched.sets).map_err(failure)?),
-        };
+        if !has_passed {
+            tally.complaint = finished.complaint;
+        }
+        tally.shut_down += u32::from(shut_down);
         tally.deadlocked += u32::from(deadlocked);
         adaptation.record(ending);
         search.tried(&orders, ending);
         tally.count(ending, orders);
-        collect::discard(task.recordings).map_err(failure)?;
+        collect::discard(task.recordings)?;
+    }
+    if tally.shut_down == 0 && !task.options.interrupt.requested() {
+        tally.set_baseline(baseline(task, runs)?);
     }
     stdin::unread().into_iter().for_each(|warning| (task.observer)(Event::Warning(warning)));
     Ok(tally)
@@ -128,10 +139,10 @@ fn frees(program: &Program) -> BTreeSet<SiteKey> {
 
 /// Times one uninstrumented run, unless that would add much to a few runs, or a command's time would count for the program's.
 fn baseline(task: &Task<'_>, runs: u32) -> Result<Option<Baseline>, Failure> {
-    if task.options.paper || task.options.swap || runs < 3 {
+    if task.options.paper || task.target.shape != Shape::Direct || runs < 3 {
         return Ok(None);
     }
-    let timed = execute_timed(&execution(task, &Path::new(".").join(&task.project.program), &[]), stdin::for_run()?).map_err(failure)?;
+    let timed = execute_timed(&execution(task, &Path::new(".").join(&task.options.program), &[]), stdin::for_run()?, Stop::Kill)?;
     Ok((timed.finished.ending == Ending::Passed).then_some(timed.time))
 }
 
@@ -140,7 +151,10 @@ fn execution<'a>(task: &Task<'a>, program: &'a Path, environment: &'a [(&'a str,
         program,
         arguments: &task.options.arguments,
         environment,
-        limit: task.options.timeout.or((!task.options.swap).then_some(Duration::from_secs(60))),
+        limit: task
+            .options
+            .timeout
+            .or((task.target.shape == Shape::Direct && task.options.duration.is_none()).then_some(Duration::from_secs(60))),
         statuses: task.statuses(),
         output: Output::Keep { folder: task.scratch, expected: task.options.expected.as_deref() },
         interrupt: &task.options.interrupt,
@@ -148,33 +162,16 @@ fn execution<'a>(task: &Task<'a>, program: &'a Path, environment: &'a [(&'a str,
 }
 
 fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
-    let environment = [(ENV_RECORD, setting)];
-    let input = stdin::for_run()?;
-    let mut execution = execution(task, task.program, &environment);
-    let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.options.swap) else {
-        return execute_timed(&execution, input).map_err(failure);
+    let mut environment = vec![(ENV_RECORD, setting.clone())];
+    if let Some(recorder) = &task.preload {
+        let libraries = [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()];
+        environment.push(("LD_PRELOAD", libraries.join(" ".as_ref())));
+    }
+    let (input, stop) = (stdin::for_run()?, Stop::ShutDown(task.options.duration));
+    let mut execution = execution(task, task.builds.last().expect("a target has a file"), &environment);
+    let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
+        return Ok(execute_timed(&execution, input, stop)?);
     };
     (execution.program, execution.arguments, execution.output) = (Path::new(command), arguments, Output::Pass);
-    execution.statuses = Statuses::Judged;
-    let [(_, setting)] = &environment;
-    let swapped = swap::swap(&task.project.program, task.program, &task.project.folder, setting).map_err(failure)?;
-    let finished = execute_timed(&execution, input);
-    if swapped.undo().map_err(failure)? == swap::Recovery::Replaced {
-        (task.observer)(Event::Warning(&format!("{} was built anew while the command ran; the new one stays", task.project.name())));
-    }
-    finished.map_err(failure)
-}
-
-pub(crate) fn failure(error: ProfileError) -> Failure {
-    let next = match &error {
-        ProfileError::Start { .. } => "check that the program is there and may be executed",
-        ProfileError::Read { .. } | ProfileError::Write { .. } => "make it accessible, or free some space, and run this again",
-        ProfileError::NoRoom { .. } => "free some space on the disk, or raise the limit on the size of files, and run this again",
-        ProfileError::Recording { .. } => "run this again; if it happens again, please report it",
-        ProfileError::Symbols { .. } => "`atomfix doctor` checks the toolchain",
-        ProfileError::Journal { .. } => "look whether the program is the original, then delete the journal",
-        ProfileError::Swapped { .. } => "wait until it has ended",
-        ProfileError::Control { .. } => "Linux 5.3 or later is needed",
-    };
-    Failure::usage(error.to_string(), next)
+    Ok(task.target.swapped(task.builds, &setting, task.observer, || execute_timed(&execution, input, stop))??)
 }

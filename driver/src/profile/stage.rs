@@ -1,8 +1,8 @@
 //! Profiling from start to end: build, run, merge, store.
 
 use std::fs;
+use std::path::PathBuf;
 
-use capture::Capture;
 use model::observation::Observations;
 use model::pass::Hooks;
 use model::program::Program;
@@ -13,15 +13,17 @@ use profiler::symbols::Symbols;
 
 use super::correlation::Steps;
 use super::options::Options;
-use super::runs::{Task, failure, run_all};
+use super::runs::{Task, run_all};
 use super::tally::Tally;
+use super::target::{Shape, Target};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::wording::pasted;
+use crate::base::input;
+use crate::base::wording::counted;
 use crate::build::extracted::extracted;
-use crate::build::recorded;
-use crate::project::Project;
-use crate::project::captured::captured;
+use crate::build::{recorded, support};
+use crate::project::linked::{self, Linked};
+use crate::project::{Project, profiles};
 
 /// The result of [`profile`].
 #[derive(Debug)]
@@ -37,66 +39,79 @@ pub struct Profiled {
     pub tally: Tally,
     /// The program's functions and accesses, to look sites up in.
     pub program: Program,
+    /// The shared libraries that were recorded.
+    pub libraries: Vec<PathBuf>,
+    /// Where the profile is.
+    pub path: PathBuf,
     /// The number of processes in the stored profile; an error if no run passed or the profile could not be written.
     pub stored: Result<usize, Failure>,
 }
 
 /// Runs a program with injected delays and adds the passing runs to its profile.
 pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Failure> {
-    let project = Project::open(&options.program, observer)?;
-    let capture = captured(&options.program)?;
-    refuse_hardened(&project, &capture)?;
-    let program = extracted(&project, &capture, observer)?;
-    let profile = if project.profile_path().exists() { project.profile_of(&program, observer)? } else { Observations::default() };
+    observer(Event::Reading);
+    let target = Target::open(options, observer)?;
+    let Target { project, linked, shape } = &target;
+    let program = extracted(project, linked, observer)?;
+    let profile = if *shape == Shape::Tree { Observations::default() } else { project.own_profile(&program, observer)? };
 
     observer(Event::Building);
-    let (recording_build, _) = recorded::recorded(&project, &capture, if options.paper { Hooks::Record } else { Hooks::RecordInline })?;
-    let folder = recorded::recordings(&project)?;
+    let builds =
+        recorded::recorded(project, linked, if options.paper { Hooks::Record } else { Hooks::RecordInline }, target.is_in_place())?;
+    let folder = recorded::recordings(project)?;
     let (recordings, scratch) = (folder.path().join("recordings"), folder.path().join("scratch"));
     for path in [&recordings, &scratch] {
-        fs::create_dir(path).map_err(|error| failure(ProfileError::Write { path: path.clone(), error }))?;
+        fs::create_dir(path).map_err(|error| ProfileError::Write { path: path.clone(), error })?;
     }
-    let symbols = Symbols::read(&recording_build).map_err(failure)?;
+    // Not in the project's folder: LD_PRELOAD cannot name a path with a blank.
+    let for_host = linked.iter().all(Linked::is_library).then(input::scratch).transpose()?;
+    let symbols = builds.last().filter(|_| !target.is_in_place()).map(|build| Symbols::read(build)).transpose()?.unwrap_or_default();
     let seed = options.seed.map_or_else(Seed::random, Seed);
     let task = Task {
         options,
-        project: &project,
-        program: &recording_build,
+        target: &target,
+        builds: &builds,
+        preload: for_host.as_ref().map(|folder| support::preloaded_recorder(folder.path())).transpose()?,
         symbols: &symbols,
         recordings: &recordings,
         scratch: &scratch,
         observer,
         known: (&program, &profile),
     };
-    let steps = task.steps();
-    let tally = run_all(&task, seed, steps)?;
-    if options.interrupt.requested() {
+    let (steps, statuses) = (task.steps(), task.statuses());
+    let mut tally = run_all(&task, seed, steps)?;
+    if options.interrupt.requested() && tally.observations.passing().next().is_none() {
         return Err(Failure::usage("interrupted; nothing was merged into the profile", ""));
     }
-    let statuses = if options.swap { Statuses::Judged } else { task.statuses() };
-    let stored = store(&project, &tally);
-    Ok(Profiled { seed, statuses, steps, tally, program, stored })
+    if *shape == Shape::Tree {
+        warn_of_latecomers(&target, observer);
+    }
+    tally.observations.functions = profiles::sharing(&tally.observations, &program, &tally.conflicting);
+    let stored = store(&target, &tally, observer);
+    let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
+    Ok(Profiled { seed, statuses, steps, tally, program, libraries, path: project.profile_path(), stored })
 }
 
-fn store(project: &Project, tally: &Tally) -> Result<usize, Failure> {
+/// `make check` builds its tests as it goes.
+fn warn_of_latecomers(target: &Target, observer: Observer<'_>) {
+    let late = linked::paths_in_tree(&target.project.program).len().saturating_sub(target.linked.len());
+    if late > 0 {
+        let files = counted(late, "linked file");
+        observer(Event::Warning(&format!(
+            "{files} of the build folder had no recorder; if the command built tests, profile again to include them"
+        )));
+    }
+}
+
+fn store(target: &Target, tally: &Tally, observer: Observer<'_>) -> Result<usize, Failure> {
+    if tally.observations.passing().next().is_some() {
+        return target.store(&tally.observations, observer);
+    }
     if tally.passed == 0 {
-        return Err(all_failed(project, tally));
+        return Err(all_failed(&target.project, tally));
     }
-    if tally.observations.passing().next().is_none() {
-        let what = format!("{}: the runs passed, but none recorded anything", project.name());
-        return Err(Failure::usage(what, "check that the command really starts this program, and not a copy of it"));
-    }
-    project.add_to_profile(tally.observations.clone())
-}
-
-fn refuse_hardened(project: &Project, capture: &Capture) -> Result<(), Failure> {
-    match &capture.record.hardened {
-        None => Ok(()),
-        Some(hardened) => {
-            let next = format!("profile its original: atomfix profile {}", pasted(&hardened.original));
-            Err(Failure::usage(format!("{}: this is a hardened program", project.name()), next))
-        }
-    }
+    let what = format!("{}: the runs passed, but none recorded anything", target.project.name());
+    Err(Failure::usage(what, "check that the command really starts this program, and not a copy of it"))
 }
 
 fn all_failed(project: &Project, tally: &Tally) -> Failure {
@@ -109,7 +124,7 @@ fn all_failed(project: &Project, tally: &Tally) -> Failure {
         Some(_) => {
             "the program passes without the recorder, which slows it down even when it injects no delays: relax its own time limits, raise --timeout, or give more --runs"
         }
-        None => "profile with arguments for which the program passes; a longer --timeout may help",
+        None => "profile with arguments for which the program passes; a longer --timeout may help, or --duration for a server",
     };
     Failure::usage(what + &complaint, next)
 }

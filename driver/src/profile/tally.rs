@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inference::correlate::Candidates;
 use model::ids::SiteKey;
-use model::observation::{Baseline, Observations, Observed};
+use model::observation::{Baseline, Observations};
 use model::profile::Profile;
 use model::wanted::Wanted;
 use profiler::collect::Collected;
@@ -32,6 +32,10 @@ pub struct Tally {
     pub observations: Observations,
     /// Of the runs that timed out, those that were found deadlocked.
     pub deadlocked: u32,
+    /// Runs that were shut down by an interrupt or at their duration.
+    pub shut_down: u32,
+    /// Processes of failed test suites that were left out, because they did not exit with 0.
+    pub left_out: usize,
     /// The time of the uninstrumented program, if it was run and passed.
     pub baseline: Option<Baseline>,
     /// Sites that conflicted in any run.
@@ -77,15 +81,29 @@ impl Tally {
     /// Adds the processes of a run that was recorded by operation. Returns how the run counts.
     pub(super) fn observe(&mut self, processes: Vec<Process>, ending: Ending) -> Ending {
         let is_stale = !processes.is_empty() && processes.iter().all(|process| process.used_after_free.is_some());
-        let count = processes.len() as u64;
-        for Process { id, observed, used_after_free } in processes {
+        for Process { id, observed, used_after_free, .. } in processes {
             used_after_free.into_iter().for_each(|site| *self.used_after_free.entry(site).or_default() += 1);
             self.conflicting.extend(observed.run.met.keys().flat_map(|&(a, b)| [a, b]));
-            let baseline = self.baseline.map(|all| Baseline { cpu_ns: all.cpu_ns / count, wall_ns: all.wall_ns / count });
-            self.observations.runs.insert(id, Observed { baseline, ..observed });
+            self.observations.runs.insert(id, observed);
         }
         self.growth.push(self.conflicting.len());
         if is_stale && ending == Ending::Passed { Ending::UsedAfterFree } else { ending }
+    }
+
+    /// The same for a test suite that failed. A test that fails says nothing against the others, nor about a cause.
+    pub(super) fn observe_suite(&mut self, processes: Vec<Process>, ending: Ending) -> Ending {
+        let (passed, others): (Vec<_>, Vec<_>) = processes.into_iter().partition(|process| process.succeeded);
+        self.left_out += others.len();
+        self.observe(passed, ending)
+    }
+
+    /// After the last run: divides the time of an uninstrumented run among the processes of a run.
+    pub(super) fn set_baseline(&mut self, baseline: Option<Baseline>) {
+        let count = self.observations.runs.len().div_ceil(self.growth.len().max(1)) as u64;
+        self.baseline = baseline;
+        for observed in self.observations.runs.values_mut() {
+            observed.baseline = baseline.map(|all| Baseline { cpu_ns: all.cpu_ns / count, wall_ns: all.wall_ns / count });
+        }
     }
 
     /// A run ended as it should. It has not passed if all that it taught is what must not be learnt.

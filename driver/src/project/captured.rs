@@ -22,7 +22,7 @@ pub(crate) fn captured(program: &Path) -> Result<Capture, Failure> {
 }
 
 /// Refuses a file that could not be written in the end, before any work is done for it.
-pub(crate) fn refuse_unwritable(path: &Path) -> Result<(), Failure> {
+pub fn refuse_unwritable(path: &Path) -> Result<(), Failure> {
     if path.is_dir() {
         return Err(Failure::usage(format!("{}: cannot write: it is a folder", path.display()), "name a file in it"));
     }

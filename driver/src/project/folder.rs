@@ -5,6 +5,7 @@
 //! | `profile` | `model::observation::Observations`, or a `Profile` if all runs were made with `--paper`; framed, postcard |
 //! | `plan.toml` | `model::repair::Repair` |
 //! | `certificate.json`, `certificate.txt` | what the checker established about the plan (`certificate`) |
+//! | `constraints.toml` | what `fix` added (`constraints`) |
 //! | `schedules/` | failing schedules that `check` found |
 //! | `recordings/` | what runs are recording at this moment |
 //! | `swap.journal`, `swap.lock`, `original` | a swap by `profile --swap` in effect: see `profiler::swap` |
@@ -12,18 +13,17 @@
 //!
 //! Damaged, foreign or stale files are errors that name the file and the offset; nothing is ever ignored in silence.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::io;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-use model::observation::{OBSERVATIONS, Observations};
-use model::operation::Effect;
+use capture::cache::Cache;
+use model::ids::fnv1a;
 use model::plan::PLAN_SCHEMA;
-use model::profile::Profile;
-use model::program::Program;
 use model::repair::{REPAIR_SCHEMA, Repair};
-use model::wire::{self, PROFILE};
-
+use model::wire;
 use profiler::swap::Recovery;
 
 use crate::base::error::Failure;
@@ -39,34 +39,19 @@ pub(crate) struct Project {
     pub(crate) folder: PathBuf,
 }
 
-/// How much of a profile belongs to the program as it is now.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Freshness {
-    /// Sites of the profile that the program has.
-    pub(crate) matching: usize,
-    /// Sites of the profile.
-    pub(crate) mentioned: usize,
-}
-
-impl Freshness {
-    /// The one line that says so, when not everything matches.
-    pub(crate) fn warning(self) -> Option<String> {
-        (self.matching < self.mentioned).then(|| {
-            let per_mille = self.matching * 1000 / self.mentioned.max(1);
-            format!(
-                "profile matches {}.{} % of its sites; the rest belongs to functions that changed since, and is left out",
-                per_mille / 10,
-                per_mille % 10
-            )
-        })
-    }
-}
+/// In a build tree's folder: the files that `profile --project` swaps, each ended by a zero byte.
+const SWAPPED: &str = "swapped";
+/// What begins the last line of a plan that we wrote.
+const CHECKSUM: &str = "# checksum, to notice edits: ";
 
 impl Project {
     /// The project of a program that must exist. Nothing is created yet.
     ///
     /// A swap that a killed `profile --swap` left is undone first.
     pub(crate) fn open(program: &Path, observer: Observer<'_>) -> Result<Self, Failure> {
+        let around = std::path::absolute(program).unwrap_or_default();
+        around.ancestors().skip(1).try_for_each(|tree| Self::of_tree(tree).undo_swaps_of_tree(observer))?;
+        let program = &capture::find::real_file(program);
         undo_swap(&Self::of(program), observer)?;
         if !program.is_file() {
             let what = if program.exists() { "not a regular file" } else { "there is no such program" };
@@ -80,6 +65,11 @@ impl Project {
         let mut folder = program.as_os_str().to_owned();
         folder.push(".atomfix");
         Self { program: program.to_owned(), folder: folder.into() }
+    }
+
+    /// The project of a whole build tree.
+    pub(crate) fn of_tree(tree: &Path) -> Self {
+        Self { program: tree.to_owned(), folder: tree.join("build-tree.atomfix") }
     }
 
     /// The program, for messages.
@@ -102,61 +92,21 @@ impl Project {
         Ok(path)
     }
 
-    /// The profile, if there is one.
-    pub(crate) fn profile(&self) -> Result<Profile, Failure> {
-        Ok(self.observations()?.profile())
+    /// Extracted and compiled units.
+    pub(crate) fn cache(&self) -> Cache {
+        Cache::open(self.folder.join("build/units"))
     }
 
-    /// The profile file in full.
-    pub(crate) fn observations(&self) -> Result<Observations, Failure> {
-        let path = self.profile_path();
-        let bytes = match fs::read(&path) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let next = format!("run `atomfix profile {} -- ARGS` with arguments for which the program passes", pasted(&self.program));
-                return Err(Failure::usage(format!("{}: there is no profile of this program", self.name()), next));
-            }
-            Err(error) => {
-                let next = format!("make it readable, or move what is in its place and profile again: `ls -ld {}`", self.folder.display());
-                return Err(Failure::usage(format!("{}: cannot read: {error}", path.display()), next));
-            }
-        };
-        let again = format!("delete it and profile again: `rm {}`", path.display());
-        let decoded = match wire::unframe(PROFILE, &bytes) {
-            Err(wire::Damage::OtherVersion { .. }) => wire::unframe(OBSERVATIONS, &bytes).map(postcard::from_bytes),
-            body => body.map(|body| postcard::from_bytes(body).map(|paper| Observations { paper, ..Observations::default() })),
-        };
-        decoded
-            .map_err(|damage| Failure::usage(format!("{}: {damage}", path.display()), &again))?
-            .map_err(|error| Failure::usage(format!("{}: its body does not decode: {error}", path.display()), &again))
+    /// For a build tree: notes what is about to be swapped. A recording build has no link record by which to find it.
+    pub(crate) fn list_swaps_of_tree<'p>(&self, files: impl Iterator<Item = &'p Path>) -> Result<(), Failure> {
+        self.store(&self.folder.join(SWAPPED), &files.flat_map(|file| [file.as_os_str().as_bytes(), &[0]].concat()).collect::<Vec<u8>>())
     }
 
-    /// How much of a profile still belongs to the program; an error when it is a profile of something else.
-    ///
-    /// Sites survive the recompiling of unrelated code, so a profile of an older build counts for what has not changed since.
-    pub(crate) fn freshness(&self, program: &Program, profile: &Profile) -> Result<Freshness, Failure> {
-        let known = program.sites();
-        let mentioned = profile.mentioned_sites();
-        let matching = mentioned.iter().filter(|site| Effect::ALL.iter().any(|effect| known.contains_key(&effect.of(**site)))).count();
-        if matching * 2 < mentioned.len() {
-            let what = format!(
-                "{}: this is a profile of another build of {}: only {matching} of its {} sites are in this one",
-                self.profile_path().display(),
-                self.name(),
-                mentioned.len()
-            );
-            return Err(Failure::usage(what, format!("delete it and profile again: `rm {}`", self.profile_path().display())));
-        }
-        Ok(Freshness { matching, mentioned: mentioned.len() })
-    }
-
-    /// The profile, with a warning if part of it belongs to code that has changed.
-    pub(crate) fn profile_of(&self, program: &Program, observer: Observer<'_>) -> Result<Observations, Failure> {
-        let profile = self.observations()?;
-        if let Some(warning) = self.freshness(program, &profile.profile())?.warning() {
-            observer(Event::Warning(&warning));
-        }
-        Ok(profile)
+    /// For a build tree: undoes the swaps that a crash of the machine left.
+    pub(crate) fn undo_swaps_of_tree(&self, observer: Observer<'_>) -> Result<(), Failure> {
+        let listed = fs::read(self.folder.join(SWAPPED)).unwrap_or_default();
+        let mut files = listed.split(|&byte| byte == 0).filter(|file| !file.is_empty());
+        files.try_for_each(|file| undo_swap(&Self::of(Path::new(OsStr::from_bytes(file))), observer))
     }
 
     /// Keeps other commands waiting here until the result is dropped.
@@ -164,22 +114,23 @@ impl Project {
         fs::File::open(&self.folder).and_then(|folder| folder.lock().map(|()| folder)).map_err(|error| cannot_write(&self.folder, &error))
     }
 
-    /// Adds runs to the profile file, under a lock, since other commands may do the same. Returns how many passing processes it has.
-    pub(crate) fn add_to_profile(&self, mut all: Observations) -> Result<usize, Failure> {
-        let _locked = self.lock()?;
-        if self.profile_path().exists() {
-            all.merge(self.observations()?);
+    /// Stores the plan, for people to read and edit. One that was edited is kept under another name.
+    pub(crate) fn store_plan(&self, plan: &Repair, observer: Observer<'_>) -> Result<PathBuf, Failure> {
+        let sealed = |text: &str| format!("{text}{CHECKSUM}{:016x}\n", fnv1a(text.as_bytes()));
+        let (path, text) = (self.plan_path(), plan_text(plan));
+        let old = fs::read(&path).unwrap_or_default();
+        let is_ours = |old: &str| old.is_empty() || old == text || old.rsplit_once(CHECKSUM).is_some_and(|(body, _)| sealed(body) == old);
+        if !str::from_utf8(&old).is_ok_and(is_ours) {
+            let kept = (1_u32..).map(|n| path.with_added_extension(format!("edited-{n}"))).find(|kept| !kept.exists()).unwrap_or_default();
+            self.store(&kept, &old)?;
+            observer(Event::Warning(&format!(
+                "{} was edited, or written by an older atomfix; the new plan does not have those edits\n  \
+                 help: apply them with `atomfix harden --plan {}`, or make them last in atomfix.toml",
+                path.display(),
+                pasted(&kept)
+            )));
         }
-        let (kind, body) =
-            if all.runs.is_empty() { (PROFILE, postcard::to_stdvec(&all.paper)) } else { (OBSERVATIONS, postcard::to_stdvec(&all)) };
-        self.store(&self.profile_path(), &wire::frame(kind, &body.expect("a profile encodes")))?;
-        Ok(all.passing().count())
-    }
-
-    /// Stores the plan, for people to read and edit.
-    pub(crate) fn store_plan(&self, plan: &Repair) -> Result<PathBuf, Failure> {
-        let path = self.plan_path();
-        self.store(&path, plan_text(plan).as_bytes())?;
+        self.store(&path, sealed(&text).as_bytes())?;
         Ok(path)
     }
 
@@ -190,7 +141,7 @@ impl Project {
         Ok(path)
     }
 
-    fn store(&self, path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+    pub(super) fn store(&self, path: &Path, bytes: &[u8]) -> Result<(), Failure> {
         fs::create_dir_all(&self.folder).map_err(|error| cannot_write(&self.folder, &error))?;
         wire::write_atomically(path, bytes).map_err(|error| cannot_write(path, &error))
     }

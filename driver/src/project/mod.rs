@@ -2,6 +2,10 @@
 
 pub(crate) mod captured;
 pub(crate) mod certificate;
+pub(crate) mod constraints;
 mod folder;
+pub(crate) mod linked;
+pub(crate) mod profiles;
+pub(crate) mod settings;
 
 pub(crate) use folder::{Project, parse_plan, plan_text, read_plan};

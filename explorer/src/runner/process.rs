@@ -58,6 +58,11 @@ pub enum Orders<'a> {
 
 /// Starts the program.
 pub fn start(program: &Program, orders: Orders<'_>) -> io::Result<Target> {
+    start_tracing(program, orders, None)
+}
+
+/// The same; the trace of its last execution is written to `trace`.
+pub(super) fn start_tracing(program: &Program, orders: Orders<'_>, trace: Option<&File>) -> io::Result<Target> {
     let (setup, waits) = match orders {
         Orders::Only(setup) => (Some(setup), false),
         Orders::First(setup) => (Some(setup), true),
@@ -76,7 +81,10 @@ pub fn start(program: &Program, orders: Orders<'_>) -> io::Result<Target> {
     command.stdin(input_file()?.map_or_else(Stdio::null, Stdio::from)).stdout(output.try_clone()?).stderr(output);
     let descriptor = page.as_raw_fd();
     command.envs(environment(descriptor));
-    let descriptors = [Some(descriptor), arena_named, line_named];
+    let trace = trace.map(AsRawFd::as_raw_fd);
+    // Always as long, since addresses on the initial stack depend on the environment.
+    command.envs(trace.map(|trace| (model::trace::ENV_TRACE, std::format!("{trace:06}"))));
+    let descriptors = [Some(descriptor), arena_named, line_named, trace];
     // SAFETY: the closure makes only system calls, which is sound between fork and exec.
     unsafe { command.pre_exec(move || prepare(&descriptors)) };
     // Ctrl-C is for who watches, and ends what is explored in good order.
@@ -135,7 +143,7 @@ fn absolute(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// A file in memory, without a name.
-fn memory_file() -> io::Result<File> {
+pub(super) fn memory_file() -> io::Result<File> {
     // SAFETY: the name ends with a zero.
     let descriptor = unsafe { libc::memfd_create(c"atomfix".as_ptr(), libc::MFD_CLOEXEC) };
     if descriptor < 0 {

@@ -1,6 +1,7 @@
 //! Watches a target until it ends: asks it to stop when its time is over, and ends executions in which nothing moves.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, Read, Seek};
 use std::process::ExitStatus;
 use std::string::String;
 use std::time::{Duration, Instant};
@@ -8,8 +9,9 @@ use std::vec::Vec;
 
 use model::event::Range;
 use model::report::Estimate;
+use model::trace::Entry;
 
-use super::process::{Orders, Program, Target, interrupt, kill, rest_beside, start};
+use super::process::{Orders, Program, Target, interrupt, kill, memory_file, rest_beside, start_tracing};
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, Unable};
 use crate::protocol::page::{EarlyEnd, Phase, Word};
@@ -96,7 +98,19 @@ const GRACE: Duration = Duration::from_secs(2);
 
 /// Runs a program under the engine. `show` is called now and then.
 pub fn run(program: &Program, setup: &Setup, limits: Limits, show: &mut dyn FnMut(Progress)) -> io::Result<Explored> {
-    let mut watched = Watched::start(program, Orders::Only(setup), limits)?;
+    to_the_end(Watched::start(program, Orders::Only(setup), limits)?, show)
+}
+
+/// As [`run`], with the trace of the last execution. That is empty if the execution was too long, or did not end in good order.
+pub fn trace(program: &Program, setup: &Setup, limits: Limits) -> io::Result<(Explored, Vec<Entry>)> {
+    let (mut file, mut bytes) = (memory_file()?, Vec::new());
+    let explored = to_the_end(Watched::tracing(program, Orders::Only(setup), limits, Some(&file))?, &mut |_| ())?;
+    file.rewind()?;
+    file.read_to_end(&mut bytes)?;
+    Ok((explored, bytes.as_chunks().0.iter().map_while(Entry::decode).collect()))
+}
+
+fn to_the_end(mut watched: Watched, show: &mut dyn FnMut(Progress)) -> io::Result<Explored> {
     let mut pause = Pause::default();
     loop {
         if let Some(explored) = watched.look()? {
@@ -165,7 +179,11 @@ impl Knowledge {
 impl Watched {
     /// Starts a program under the engine.
     pub fn start(program: &Program, orders: Orders<'_>, limits: Limits) -> io::Result<Self> {
-        let (target, begin) = (start(program, orders)?, Instant::now());
+        Self::tracing(program, orders, limits, None)
+    }
+
+    fn tracing(program: &Program, orders: Orders<'_>, limits: Limits, trace: Option<&File>) -> io::Result<Self> {
+        let (target, begin) = (start_tracing(program, orders, trace)?, Instant::now());
         let knows = match orders {
             Orders::Only(setup) | Orders::First(setup) => Some(Knowledge::of(setup)),
             Orders::Wait => None,

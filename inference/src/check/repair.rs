@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, Part, Unordered};
 use model::ids::{FunctionKey, LockId, NodeId};
+use model::order::Role;
 use model::pair::Mode;
 use model::plan::{Action, At, Plan};
 use model::program::Program;
@@ -46,6 +47,7 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
     for (lock, plain) in repair.locks.iter().zip(&plan.locks) {
         let mut hazards = Hazards::default();
+        wrong.extend(broken_order(lock));
         for key in functions_of(lock) {
             let Some(&index) = keys.get(&key).filter(|&&index| program.functions[index].refused.is_none()) else {
                 let text = format!("{} names {key}, which is not a function of the program that can be instrumented", lock.id);
@@ -56,6 +58,11 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
             let frame = Frame { index, function, lock: plain, places: &places, operations, effects: &effects, early: &early };
             wrong.extend(violations(&frame, lock, &mut hazards));
             find_hazards(&frame, &keyed, &mut asked, &mut hazards);
+        }
+        // An injected order's wait ends holds like any other.
+        let mut awaits = repair.locks.iter().flat_map(|order| &order.order).filter(|point| point.role.is_wait());
+        if awaits.any(|point| hazards.nests || functions_of(lock).contains(&point.function)) {
+            hazards.waiting.extend(0..lock.pairs.len());
         }
         // Keyed locks are in no static order, so beside them only a lock under which nothing else is taken is on no cycle.
         let is_ordered = lock.by == Key::Type && !hazards.upgrades && !is_on_cycle(&order, lock.id) && (keyed.is_empty() || !hazards.nests);
@@ -75,8 +82,17 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
 }
 
 fn functions_of(lock: &Lock) -> BTreeSet<FunctionKey> {
-    let (pairs, accesses) = (lock.pairs.iter().map(|pair| pair.function), lock.accesses.iter().map(|access| access.function));
-    lock.operations.iter().map(|operation| operation.function).chain(pairs).chain(accesses).filter(|_| lock.enabled).collect()
+    lock.functions().filter(|_| lock.enabled).collect()
+}
+
+/// An injected order has all roles of one kind, and is no lock as well.
+fn broken_order(lock: &Lock) -> Option<Finding> {
+    let roles: BTreeSet<Role> = lock.order.iter().map(|point| point.role).collect();
+    let is_whole = roles == [Role::Happened, Role::AwaitFirst].into() || roles == [Role::Expect, Role::Finished, Role::AwaitAll].into();
+    let text =
+        format!("{}: an order needs `happened` and `await-first`, or `expect`, `finished` and `await-all`, and no operations", lock.id);
+    let is_sound = roles.is_empty() || (is_whole && lock.operations.is_empty());
+    (lock.enabled && !is_sound).then_some(Finding { text, lock: Some(lock.id), part: Part::Whole })
 }
 
 fn is_on_cycle(order: &Order, lock: LockId) -> bool {
@@ -89,6 +105,9 @@ fn violations(frame: &Frame<'_>, lock: &Lock, hazards: &mut Hazards) -> BTreeSet
     let mut found = Vec::new();
     for (at, actions) in frame.operations.iter() {
         found.extend(misplaced(frame, at, actions).map(|why| frame.says(&why, Part::Operations(function.key, at))));
+    }
+    for point in lock.order.iter().filter(|point| point.function == function.key) {
+        found.extend(misplaced(frame, point.at, &[]).map(|why| frame.says(&why, Part::Whole)));
     }
     for &at in arriving.keys().filter(|&&at| function.node(at).successors.is_empty() && running(at).any(|hold| hold.is_some())) {
         found.push(frame.says(&format!("still held at the way out {at}"), frame.at(at)));

@@ -6,7 +6,7 @@ use std::fmt;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Atomicity;
 use model::plan::Plan;
-use model::program::Place;
+use model::program::{Place, Program};
 
 use super::emit;
 use crate::admission::pair::Admission;
@@ -18,6 +18,8 @@ pub const REGIONS: &str = "regions";
 /// The row with the mean number of nodes that may run between an acquisition and the release of its hold.
 pub const MEAN_REGION: &str = "mean length of a region, in nodes";
 
+const OPERATIONS: [&str; 5] = ["acquire R", "acquire U", "acquire X", "degrade", "release"];
+
 /// Counts over one inference.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Statistics {
@@ -26,6 +28,23 @@ pub struct Statistics {
 }
 
 impl Statistics {
+    /// The rows that a plan and its program tell, whatever inferred it.
+    #[must_use]
+    pub fn of_plan(program: &Program, plan: &Plan) -> Self {
+        let admitted = |atomicity| plan.locks.iter().flat_map(|lock| &lock.pairs).filter(|pair| pair.atomicity == atomicity).count();
+        let rows = [
+            ("functions", program.functions.len()),
+            ("pairs refused", plan.refused.len()),
+            ("pairs admitted, READ", admitted(Atomicity::Read)),
+            ("pairs admitted, EXCLUSIVE", admitted(Atomicity::Exclusive)),
+            ("locks", plan.locks.len()),
+        ];
+        let counts = emit::count(plan);
+        let operations = OPERATIONS.map(|kind| (kind, counts.get(kind).copied().unwrap_or_default()));
+        let rows = rows.map(|(name, count)| (name, count as u64)).into_iter().chain(operations);
+        Self { rows: rows.map(|(name, count)| (name.to_owned(), count.to_string())).collect() }
+    }
+
     /// Counts.
     #[must_use]
     pub fn of(facts: &Facts<'_>, admission: &Admission, resolution: &Resolution, plan: &Plan, program_locks: usize) -> Self {
@@ -58,7 +77,7 @@ impl Statistics {
         }
         row("locks", plan.locks.len().to_string());
         let counts = emit::count(plan);
-        for kind in ["acquire R", "acquire U", "acquire X", "degrade", "release"] {
+        for kind in OPERATIONS {
             row(kind, counts.get(kind).copied().unwrap_or_default().to_string());
             if kind == "degrade" {
                 row("  before deadlock resolution", resolution.degrades_before.to_string());

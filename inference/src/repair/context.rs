@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use model::constraint::Constraint;
+use model::ids::VariableId;
 use model::observation::Observations;
 use model::program::{Call, Program};
 
@@ -21,6 +23,8 @@ pub(crate) struct Context<'a> {
     pub(crate) execution: Execution,
     pub(crate) operands: Operands<'a>,
     pub(crate) shared: Shared,
+    /// A variable for each of the options' constraints.
+    pub(crate) constrained: Vec<VariableId>,
 }
 
 impl<'a> Context<'a> {
@@ -29,8 +33,10 @@ impl<'a> Context<'a> {
         let totals = Totals::of(&code, observations);
         let execution = Execution::of(&code, observations, &totals);
         let operands = Operands::of(&code, &totals, points_to);
-        let shared = Shared::of(&code, &totals, &execution, &operands);
-        Self { options, code, totals, execution, operands, shared }
+        let mut shared = Shared::of(&code, &totals, &execution, &operands);
+        let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).collect();
+        let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
+        Self { options, code, totals, execution, operands, shared, constrained }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

@@ -8,9 +8,11 @@ use model::plan::Refused;
 use model::repair::{Lock, LockedAccess, Pair, REPAIR_SCHEMA, Repair, Risk, Share, Tier};
 
 use super::context::Context;
+use super::locks::cost::INTERPOSED_NS;
 use super::locks::group::Group;
 use super::locks::order::Nesting;
 use super::locks::place::placements;
+use super::orders::order;
 use super::pairs::candidate::{Candidate, Refusal};
 use crate::output::emit::{Labels, operations_of};
 
@@ -44,14 +46,18 @@ pub(super) fn repair(context: &Context<'_>, nesting: &Nesting<'_>, groups: &[Gro
             pairs: own.into_iter().filter_map(|candidate| pair(context, candidate)).collect(),
             accesses: accesses.collect(),
             operations,
+            order: Vec::new(),
         }
     };
+    let orders = context.options.constraints.iter().filter_map(|constraint| order(&context.code, constraint));
+    let orders = (groups.len()..).zip(orders).map(|(n, order)| Lock { id: LockId::new(n), ..order });
     Repair {
         schema: REPAIR_SCHEMA,
         build: build.to_owned(),
         baseline_ns: whole(context.execution.cpu_ns),
+        fixed_ns: whole(context.execution.sections * INTERPOSED_NS),
         shares: shares(candidates),
-        locks: groups.iter().enumerate().map(lock).collect(),
+        locks: groups.iter().enumerate().map(lock).chain(orders).collect(),
         refused: refused(context, candidates),
         ..Repair::default()
     }
@@ -123,8 +129,8 @@ fn shares(candidates: &[Candidate]) -> Vec<Share> {
             Ok(_) => &mut share.enforced,
             Err(Refusal::OverBudget(_) | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_)) => &mut share.over_budget,
             Err(Refusal::Waits | Refusal::RunsLong(_)) => &mut share.waiting,
-            Err(Refusal::SpansIterations | Refusal::SpansJob | Refusal::Excused(_)) => &mut share.not_atomic,
-            Err(Refusal::Threshold(_)) => &mut share.other,
+            Err(refusal) if is_not_atomic(refusal) => &mut share.not_atomic,
+            Err(_) => &mut share.other,
         } += 1;
     }
     shares.into_values().collect()

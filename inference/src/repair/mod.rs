@@ -3,6 +3,8 @@
 //! It shares pointer analysis, lock placement and the checker with the paper's algorithm (`crate::pipeline`). A module imports only
 //! those declared before it.
 
+mod rules;
+
 mod options;
 
 mod observed;
@@ -13,6 +15,8 @@ mod pairs;
 
 mod locks;
 
+mod orders;
+
 mod emit;
 
 mod explain;
@@ -20,4 +24,5 @@ mod explain;
 mod pipeline;
 
 pub use options::{DEFAULT_OVERHEAD, Options, UNNOTICED_NS, budget_used};
-pub use pipeline::{check, explain, infer};
+pub use pipeline::{Decision, check, enforceable, explain, infer};
+pub use rules::{Rule, Rules, Selector};

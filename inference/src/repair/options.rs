@@ -1,7 +1,9 @@
 //! What a user may choose about the repair.
 
+use model::constraint::Constraint;
 use model::repair::Repair;
 
+use super::rules::Rules;
 use crate::config::{Budget, Config};
 
 /// The default of [`Options::max_overhead`].
@@ -11,7 +13,7 @@ pub const DEFAULT_OVERHEAD: f64 = 5.0;
 pub const UNNOTICED_NS: f64 = 3_000_000.0;
 
 /// The options of [`infer`](super::infer).
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Options {
     /// The time budget of the whole program, in percent of its run time.
     pub max_overhead: f64,
@@ -23,21 +25,28 @@ pub struct Options {
     pub set_confidence: u64,
     /// Of this, `support`, `confidence` and `optimizations` apply.
     pub config: Config,
+    /// Pairs to ignore, require or correlate.
+    pub rules: Rules,
+    /// What failing schedules have shown to be needed.
+    pub constraints: Vec<Constraint>,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { max_overhead: DEFAULT_OVERHEAD, variable_budget: None, set_support: 1, set_confidence: 0, config: Config::default() }
+        Self {
+            max_overhead: DEFAULT_OVERHEAD,
+            variable_budget: None,
+            set_support: 1,
+            set_confidence: 0,
+            config: Config::default(),
+            rules: Rules::default(),
+            constraints: Vec::new(),
+        }
     }
-}
-
-/// The nanoseconds that each percent of the budget allows in a run of this length.
-pub(super) fn one_percent(baseline_ns: f64) -> f64 {
-    (baseline_ns / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)
 }
 
 /// The least [`Options::max_overhead`] that pays for a plan.
 #[must_use]
 pub fn budget_used(plan: &Repair) -> f64 {
-    plan.predicted_ns() as f64 / one_percent(plan.baseline_ns as f64)
+    (plan.predicted_ns() - plan.fixed_ns) as f64 / (plan.baseline_ns as f64 / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)
 }

@@ -55,7 +55,7 @@ pub(crate) fn interleaved(case: &Case, outcome: Outcome, pair: PairKey, (functio
 /// The plan, which the checker must accept with the tiers that it states.
 pub(crate) fn repair(case: &Case, runs: &[Observed], options: &Options) -> Repair {
     let observations = Observations { runs: (0..).map(RunId).zip(runs.iter().cloned()).collect(), ..Observations::default() };
-    let (plan, _) = infer(&case.program, &observations, "test", options);
+    let plan = infer(&case.program, &observations, "test", options).plan;
     assert_eq!(inference::repair::check(&case.program, &plan).wrong, []);
     plan
 }

@@ -2,12 +2,15 @@
 //!
 //! At one place: releases, then degrades, then acquires by ascending lock (`model::plan`).
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::abi::{
-    LOCK_ACQUIRE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_GIVE_UP, LOCK_RELEASE, LOCK_UNWIND, MODE_RESUMES, SCOPE_CLOSE, SCOPE_OPEN,
+    LOCK_ACQUIRE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_GIVE_UP, LOCK_RELEASE, LOCK_UNWIND, MODE_RESUMES, ORDER, SCOPE_CLOSE,
+    SCOPE_OPEN,
 };
 use model::ids::{FunctionKey, LockId};
+use model::order::Role;
 use model::plan::{Action, At};
 use model::repair::{Key, Repair};
 
@@ -33,12 +36,14 @@ pub(super) struct Lock {
 pub(crate) struct PlannedBody {
     pub(super) operations: Vec<(At, Lock, Action)>,
     accesses: BTreeSet<Access>,
+    /// The places of injected orders, signals before waits.
+    orders: BTreeSet<(Role, LockId, At)>,
 }
 
 impl PlannedBody {
     /// How many there are.
     pub(crate) fn len(&self) -> usize {
-        self.operations.len() + self.accesses.len()
+        self.operations.len() + self.accesses.len() + self.orders.len()
     }
 
     /// Whether any of them belongs to an activation.
@@ -63,6 +68,8 @@ pub(crate) fn operations_of(plan: &Repair, bodies: &[Body<'_>]) -> Result<Vec<Pl
             listed.entry(access.function).or_default().insert(Access { node: access.node, lock: lock.id, by: lock.by, rw: access.rw });
         }
     }
+    let orders: Vec<_> =
+        plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| lock.order.iter().map(|point| (lock.id, point))).collect();
     bodies
         .iter()
         .map(|body| {
@@ -70,6 +77,9 @@ pub(crate) fn operations_of(plan: &Repair, bodies: &[Body<'_>]) -> Result<Vec<Pl
             for access in &accesses {
                 rank(body, At::Before(access.node))?;
             }
+            let own = orders.iter().filter(|(_, point)| point.function == body.key);
+            let orders: BTreeSet<_> =
+                own.map(|&(id, point)| rank(body, point.at).map(|_| (point.role, id, point.at))).collect::<Result<_, _>>()?;
             let mut ranked: Vec<(Rank, At, u8, Lock, Action)> = Vec::new();
             for &(at, lock, action, enabled) in wanted.get(&body.key).into_iter().flatten() {
                 let rank = rank(body, at)?;
@@ -77,11 +87,15 @@ pub(crate) fn operations_of(plan: &Repair, bodies: &[Body<'_>]) -> Result<Vec<Pl
                     ranked.push((rank, at, turn(action), lock, action));
                 }
             }
-            if let (Some(refusal), false) = (body.refused, ranked.is_empty() && accesses.is_empty()) {
+            if let (Some(refusal), false) = (body.refused, ranked.is_empty() && accesses.is_empty() && orders.is_empty()) {
                 return Err(PassError::Refused { function: body.function.name(), key: body.key, why: refusal.why.to_owned() });
             }
             ranked.sort_unstable();
-            Ok(PlannedBody { operations: ranked.into_iter().map(|(_, at, _, lock, action)| (at, lock, action)).collect(), accesses })
+            Ok(PlannedBody {
+                operations: ranked.into_iter().map(|(_, at, _, lock, action)| (at, lock, action)).collect(),
+                accesses,
+                orders,
+            })
         })
         .collect()
 }
@@ -95,23 +109,20 @@ fn turn(action: Action) -> u8 {
 }
 
 /// The operations of a body, each with the instruction before which it goes.
-pub(crate) struct Anchored<'m>(Vec<Operation<'m>>);
+pub(crate) struct Anchored<'m>(Vec<Operation<'m>>, Vec<(Instruction<'m>, LockId, Role)>);
 
 /// Finds where the operations go, and splits edges for them. Comes before anything is inserted: what stands first in a
 /// block is to be the program's.
 pub(crate) fn anchored<'m>(body: &Body<'m>, planned: &PlannedBody) -> Result<Anchored<'m>, PassError> {
-    let mut found: Vec<Operation<'m>> = Vec::with_capacity(planned.operations.len());
-    let mut last = None;
-    for &(at, lock, action) in &planned.operations {
-        // An edge is split for its first operation; its others stand at the same instruction.
-        let instruction = match last {
-            Some((place, instruction)) if place == at => instruction,
-            _ => anchor(body, at)?,
-        };
-        last = Some((at, instruction));
-        found.push(Operation { at, before: instruction, lock, action });
+    // An edge is split for its first operation; its others stand at the same instruction.
+    let mut anchors = BTreeMap::new();
+    for at in planned.operations.iter().map(|&(at, ..)| at).chain(planned.orders.iter().map(|&(.., at)| at)) {
+        if let Entry::Vacant(entry) = anchors.entry(at) {
+            entry.insert(anchor(body, at)?);
+        }
     }
-    Ok(Anchored(found))
+    let operations = planned.operations.iter().map(|&(at, lock, action)| Operation { at, before: anchors[&at], lock, action });
+    Ok(Anchored(operations.collect(), planned.orders.iter().map(|&(role, order, at)| (anchors[&at], order, role)).collect()))
 }
 
 /// Calls of functions that the plan lists as ones that may wait, or that never come back.
@@ -155,9 +166,17 @@ pub(crate) fn apply<'m>(
     builder: &Builder<'m>,
     declared: Declared<'m>,
 ) {
-    let reads = if glances == Glances::Yes { single_reads(body, &anchored.0) } else { Vec::new() };
+    let reads = if glances == Glances::Yes && anchored.1.is_empty() { single_reads(body, &anchored.0) } else { Vec::new() };
     let calls: Vec<Instruction<'m>> = anchored.0.iter().map(|&operation| insert(operation, frame, builder, declared)).collect();
     glance_at(&reads, &calls, builder, declared);
+}
+
+/// Inserts the signals and waits of injected orders. Comes before [`apply`], so that a thread waits before it acquires.
+pub(crate) fn insert_orders<'m>(anchored: &Anchored<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+    for &(before, order, role) in &anchored.1 {
+        builder.before(before);
+        builder.call(declared.hook(&ORDER), &[address_of(declared.module(), order), declared.u32(role as u32)]);
+    }
 }
 
 /// Inserts the hooks of a body's listed accesses. Comes after [`apply`].

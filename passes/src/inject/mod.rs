@@ -10,7 +10,7 @@ mod reach;
 mod table;
 
 pub(crate) use apply::{
-    Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, keep_frames_local, listed_calls, operations_of,
+    Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
 };
 pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};
 pub use table::lock_table;

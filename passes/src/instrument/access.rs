@@ -8,7 +8,7 @@
 //! | memory intrinsic, call with ranges in the table | `range` before for what is read, after for what is written | `range` before; `read` for what is read before the last |
 //! | call that gives a heap block back | `range` before | nothing: the gate has a heap of its own |
 //! | call of a function outside the program | `handed` before, for each pointer of which the table says nothing; one through a pointer likewise |
-//! | call of a function | `call` before, unless the callee is quiet | `call` before, unless it is defined in this module |
+//! | call of a function | `call` before, unless the callee is quiet | `call` before; if it is defined in this module, `enter`, in the user's code only |
 //! | inline assembly | nothing | `access` for each operand that is memory; `assembly` when it synchronizes without any, touches memory through a register, or draws random numbers |
 //!
 //! `Hooks::RecordInline` records by operation (`model::operation`): functions of the standard library have no activation and mark their
@@ -59,6 +59,8 @@ pub(crate) struct Bare<'a, 'm> {
 struct Context<'a, 'm> {
     /// Bits that every `kind` in this body has.
     marks: u32,
+    /// Whether the body is no part of the standard library.
+    is_users: bool,
     hooks: Hooks,
     bare: &'a Bare<'a, 'm>,
     frame: Option<Value<'m>>,
@@ -80,7 +82,7 @@ pub(crate) fn instrument_nodes<'m>(
     let marks = if in_library && !is_self_synchronized(&name) { by_operation::KIND_IN_LIBRARY } else { 0 };
     // Library code has no activation, even where injected locks give it a frame.
     let frame = frame.filter(|_| !in_library);
-    let context = Context { marks, hooks, bare, frame, builder, declared };
+    let context = Context { marks, is_users: !is_standard_library(&name), hooks, bare, frame, builder, declared };
     if hooks == Hooks::RecordInline && !in_library {
         context.count_blocks(body);
     }
@@ -163,6 +165,9 @@ impl<'m> Context<'_, 'm> {
         self.builder.before(instruction);
         match (self.hooks, call.target) {
             (Hooks::Gate, Target::Assembly) => self.assembly(instruction, site),
+            (Hooks::Gate, Target::Defined(callee)) if self.is_users && !self.bare.quiet.contains(&callee) => {
+                self.builder.call(self.declared.hook(&abi::GATE_ENTER), &[number]);
+            }
             (_, Target::Assembly | Target::Intrinsic(_)) | (Hooks::Gate, Target::Defined(_)) => {}
             (Hooks::Record | Hooks::RecordInline, Target::Defined(callee)) if self.bare.quiet.contains(&callee) => {}
             (Hooks::Record | Hooks::RecordInline, _) => {

@@ -33,7 +33,13 @@ pub(crate) fn inline_hooks(module: Module<'_>) -> Result<(), PassError> {
     if HOOKS.iter().all(|(hook, _)| module.function(hook.name).is_none()) {
         return Ok(());
     }
-    module.link_text(SHORT_WAYS)?;
+    if module.has_flag("PIC Level") && !module.has_flag("PIE Level") {
+        // It may go into a shared library, while the recorder is in the executable. Lazy binding would not preserve all registers.
+        let text = SHORT_WAYS.replace("external hidden", "external").replace("localexec", "initialexec");
+        module.link_text(&text.replace("cold nounwind", "cold nounwind nonlazybind"))?;
+    } else {
+        module.link_text(SHORT_WAYS)?;
+    }
     let mut ways = HashMap::new();
     for (hook, short) in HOOKS {
         let way = module.function(short).ok_or_else(|| PassError::Internal { what: format!("inline.ll lacks {short}") })?;

@@ -255,6 +255,12 @@ impl<'m> Module<'m> {
         if llvm!(linker::LLVMLinkModules2(self.raw, read)) != 0 { Err(failed()) } else { Ok(()) }
     }
 
+    /// Whether it has this module flag.
+    pub(crate) fn has_flag(self, name: &str) -> bool {
+        // SAFETY: the module is alive, and the name is a readable range of its length.
+        !unsafe { core::LLVMGetModuleFlag(self.raw, name.as_ptr().cast(), name.len()) }.is_null()
+    }
+
     /// Aligns a global variable.
     pub(crate) fn align(self, global: Value<'m>, bytes: u32) {
         llvm!(core::LLVMSetAlignment(global.raw, bytes));

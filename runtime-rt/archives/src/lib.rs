@@ -18,5 +18,9 @@ pub const RECORD: Archive =
 /// Injected locks (`harden`).
 pub const LOCK: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock.a")), hash: env!("LOCK_HASH") };
 
+/// The same for a shared library, which exports none of it.
+pub const LOCK_HIDDEN: Archive =
+    Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.a")), hash: LOCK.hash };
+
 /// The scheduling gate (`check`).
 pub const GATE: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_gate.a")), hash: env!("GATE_HASH") };

@@ -64,7 +64,7 @@ extern "C" fn gated_main(count: i32, arguments: *mut *mut libc::c_char, environm
     let address = MAIN.load(core::sync::atomic::Ordering::Relaxed);
     // SAFETY: the start-up code gave this very function as `main`.
     let function = unsafe { core::mem::transmute::<usize, MainFunction>(address) };
-    match named_descriptor() {
+    match named_descriptor(c"ATOMFIX_CHECK") {
         Some(descriptor) if control::open(descriptor) => {
             PAGE.store(descriptor, core::sync::atomic::Ordering::Relaxed);
             take_over(Main { function, count, arguments, environment })
@@ -74,16 +74,16 @@ extern "C" fn gated_main(count: i32, arguments: *mut *mut libc::c_char, environm
 }
 
 /// The descriptor that the environment names, which is then taken out of it: the program is to see its own environment.
-fn named_descriptor() -> Option<i32> {
+fn named_descriptor(name: &core::ffi::CStr) -> Option<i32> {
     // SAFETY: before `main`, no thread of the program runs.
-    let value = unsafe { libc::getenv(c"ATOMFIX_CHECK".as_ptr()) };
+    let value = unsafe { libc::getenv(name.as_ptr()) };
     if value.is_null() {
         return None;
     }
     // SAFETY: the environment's strings end with a zero.
     let text = unsafe { core::ffi::CStr::from_ptr(value) };
     let descriptor = text.to_str().ok()?.parse().ok()?;
-    for ours in [c"ATOMFIX_CHECK", c"GLIBC_TUNABLES", c"LD_BIND_NOW"] {
+    for ours in [name, c"GLIBC_TUNABLES", c"LD_BIND_NOW"] {
         // SAFETY: as above.
         unsafe { libc::unsetenv(ours.as_ptr()) };
     }
@@ -159,6 +159,7 @@ extern "C" fn on_own_stack() -> ! {
     signals::install(engine.active_address() + FLAG_BYTES);
     vdso::redirect();
     clock::take();
+    engine.trace_file.set(named_descriptor(c"ATOMFIX_TRACE").or(engine.trace_file.get()));
     if let Some(job) = exec::job() {
         close_descriptors();
         job.run(engine);

@@ -5,7 +5,7 @@
 //! | its thread is dead | `dead-thread` |
 //! | waits for something unknown, directly or not | `blocked` |
 //! | used the processor for an interval since it was first watched | `spinning` |
-//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown |
+//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown; at the 3rd in a library |
 //!
 //! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
 //! Inspections are counted, not seconds, so stopping the whole process revokes nothing. Cycles are found earlier, in `deadlock`.
@@ -24,8 +24,10 @@ use crate::protocol::thread::MAX_HOLDS;
 use crate::sys;
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 
-const PATIENCE: u32 = 50;
+pub(crate) const PATIENCE: u32 = 50;
 const PATIENCE_WITHOUT_CLOCK: u32 = 5;
+/// A library's runtime does not see waits in the host's code, so it must take a holder that stands still for blocked.
+const PATIENCE_IN_LIBRARY: u32 = 3;
 
 /// What is known about one hold.
 struct Watch {
@@ -92,6 +94,7 @@ fn verdict(me: Me, holder: Slot, watch: &Watch, hold: u32) -> Option<Cause> {
         (Fate::Blocked, _) => Some(Cause::Blocked),
         (Fate::Runs, Some(ran)) if ran >= options::inspection() => Some(Cause::Spinning),
         (Fate::Runs, None) if inspections >= PATIENCE_WITHOUT_CLOCK => Some(Cause::Timeout),
+        _ if sys::linkage::is_library() => (inspections >= PATIENCE_IN_LIBRARY).then_some(Cause::Timeout),
         _ => (inspections >= PATIENCE).then_some(Cause::Timeout),
     }
 }

@@ -54,6 +54,8 @@ pub mod hooks;
 #[cfg(not(feature = "loom"))]
 pub mod interpose;
 #[cfg(not(feature = "loom"))]
+pub mod order;
+#[cfg(not(feature = "loom"))]
 mod resume;
 #[cfg(not(feature = "loom"))]
 pub mod scopes;

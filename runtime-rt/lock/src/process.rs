@@ -146,7 +146,7 @@ pub(crate) fn vacate(slot: Slot) {
 /// Sees to it that `on_thread_end` runs.
 fn arrange_end(thread: &'static Thread) {
     let Some(key) = key() else { return };
-    // SAFETY: the key was made by `key` and is never deleted.
+    // SAFETY: the value is only passed to `on_thread_end`; glibc refuses a key that does not exist.
     let _ = unsafe { libc::pthread_setspecific(key, core::ptr::from_ref(thread).cast()) };
 }
 
@@ -165,6 +165,14 @@ pub fn key() -> Option<libc::pthread_key_t> {
     match KEY.compare_exchange(0, key + 1, Ordering::AcqRel, Ordering::Acquire) {
         Ok(_) => Some(key),
         Err(first) => first.checked_sub(1),
+    }
+}
+
+/// Stops watching for the ends of threads. What is left is no valid key, so setting it fails.
+pub(crate) fn delete_key() {
+    if let Some(key) = KEY.swap(u32::MAX, Ordering::AcqRel).checked_sub(1) {
+        // SAFETY: the call takes no pointers.
+        unsafe { libc::pthread_key_delete(key) };
     }
 }
 

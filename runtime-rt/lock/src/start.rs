@@ -39,6 +39,24 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
     fork::arrange();
 }
 
+/// The first constructor of a hardened shared library.
+///
+/// # Safety
+/// As [`start`], but `environment` may be null.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub unsafe extern "C" fn __atomfix_library_start(environment: *const *const c_char) {
+    sys::linkage::enter_library();
+    let none = [core::ptr::null()];
+    // SAFETY: the caller's array, or an empty one.
+    unsafe { start(0, none.as_ptr(), if environment.is_null() { none.as_ptr() } else { environment }) };
+}
+
+/// Its last destructor: after `dlclose`, a thread that ends must not call into it.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_library_stop() {
+    process::delete_key();
+}
+
 fn apply(setting: Setting<'static>) {
     match setting {
         Setting::Off(off) => table::locks().iter().for_each(|lock| switch(lock, off)),

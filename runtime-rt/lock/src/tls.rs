@@ -1,7 +1,7 @@
-//! Two words of thread-local storage, in the executable's own block, so that reading one is one instruction and calls nothing.
+//! Two words of thread-local storage, in the static block, so that reading one calls nothing.
 //!
-//! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. Local-exec access binds the
-//! archive to executables, which is what it is made for: a shared library cannot be linked with it.
+//! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. Initial-exec access works in shared libraries
+//! too, and the linker makes a constant of it in executables.
 
 use core::arch::{asm, global_asm};
 use core::ptr::NonNull;
@@ -26,7 +26,7 @@ pub fn record() -> Option<&'static Thread> {
     let record: *const Thread;
     // SAFETY: reads eight bytes of this thread's own block, which lives as long as the thread.
     unsafe {
-        asm!("mov {}, qword ptr fs:[__atomfix_lock_self@TPOFF]", out(reg) record, options(nostack, preserves_flags, readonly));
+        asm!("mov {0}, qword ptr [rip + __atomfix_lock_self@GOTTPOFF]", "mov {0}, qword ptr fs:[{0}]", out(reg) record, options(nostack, preserves_flags, readonly));
     }
     // SAFETY: the word is only ever set, by `set_record`, to a record of the static table, or to null.
     NonNull::new(record.cast_mut()).map(|record| unsafe { record.as_ref() })
@@ -38,7 +38,7 @@ pub fn set_record(record: Option<&'static Thread>) {
     let record = record.map_or(core::ptr::null(), core::ptr::from_ref);
     // SAFETY: writes eight bytes of this thread's own block, which only this module knows.
     unsafe {
-        asm!("mov qword ptr fs:[__atomfix_lock_self@TPOFF], {}", in(reg) record, options(nostack, preserves_flags));
+        asm!("mov {0}, qword ptr [rip + __atomfix_lock_self@GOTTPOFF]", "mov qword ptr fs:[{0}], {1}", out(reg) _, in(reg) record, options(nostack, preserves_flags));
     }
 }
 
@@ -80,7 +80,7 @@ fn word() -> *mut *const Thread {
     let word: *mut *const Thread;
     // SAFETY: computes an address in this thread's own block.
     unsafe {
-        asm!("mov {0}, qword ptr fs:[0]", "lea {0}, [{0} + __atomfix_lock_self@TPOFF]", out(reg) word, options(nostack, preserves_flags, readonly));
+        asm!("mov {0}, qword ptr [rip + __atomfix_lock_self@GOTTPOFF]", "add {0}, qword ptr fs:[0]", out(reg) word, options(nostack, readonly));
     }
     word
 }

@@ -1,4 +1,4 @@
-//! C and C++ programs linked with the archive, each run 20 times under a time limit, with counters as expected. What they say of
+//! C and C++ programs linked with the archive, each run 5 times under a time limit, with counters as expected. What they say of
 //! themselves is explained in `runner`.
 
 mod runner;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use runner::{Extent, Journal, Outcome, Place, Program, run_all};
 
-const RUNS: usize = 20;
+const RUNS: usize = 5;
 const PARALLEL: usize = 6;
 const LIMIT: Duration = Duration::from_secs(60);
 

@@ -10,6 +10,7 @@ use core::mem::offset_of;
 use core::sync::atomic::{AtomicU32, Ordering};
 
 use model::abi::{KIND_ATOMIC, LENGTH_BLOCK, LENGTH_STRING};
+use model::counters::Event;
 use model::ids::{FunctionKey, SiteKey};
 use model::operation::{Effect, KIND_IN_LIBRARY, KIND_ORDERS, LENGTH_PASSED, LENGTH_STATE, LENGTH_WAIT};
 use model::pair::Rw;
@@ -27,7 +28,6 @@ use crate::thread::Thread;
 global_asm!(
     // What the short ways compare their words with.
     ".globl __atomfix_record_window",
-    ".hidden __atomfix_record_window",
     ".set __atomfix_record_window, {pace}",
     // A function that keeps the general registers but `r11`, which is the caller's stack pointer to what is called with nine words
     // pushed; `rax` is kept by those that give no result.
@@ -346,6 +346,23 @@ fn string_length(address: *const u8) -> u64 {
     }
     // SAFETY: instrumentation passes a string that the program is about to read, or has just written.
     unsafe { libc::strlen(address.cast()) as u64 + 1 }
+}
+
+#[used]
+#[unsafe(link_section = ".init_array")]
+static AT_START: extern "C" fn() = watch_exit_status;
+
+/// A test suite may fail as a whole, so each process says whether it passed.
+extern "C" fn watch_exit_status() {
+    unsafe extern "C" {
+        safe fn on_exit(handler: extern "C" fn(i32, usize), argument: usize) -> i32;
+    }
+    extern "C" fn exits(status: i32, _: usize) {
+        if status == 0 {
+            with(|recorder, thread, _| recorder.note(thread, Event::Succeeded, []));
+        }
+    }
+    on_exit(exits, 0);
 }
 
 #[used]

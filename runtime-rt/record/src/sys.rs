@@ -239,7 +239,6 @@ impl Drop for Taken<'_> {
 global_asm!(
     ".macro atomfix_word name size",
     ".globl \\name",
-    ".hidden \\name",
     ".type \\name,@object",
     ".size \\name,\\size",
     "\\name:",
@@ -248,6 +247,7 @@ global_asm!(
     ".pushsection .tbss,\"awT\",@nobits",
     ".balign 8",
     "atomfix_word __atomfix_record_thread 8",
+    ".hidden __atomfix_record_thread",
     "atomfix_word __atomfix_record_entries 2",
     "atomfix_word __atomfix_record_caller 8",
     ".popsection",

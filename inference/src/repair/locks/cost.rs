@@ -18,7 +18,10 @@ const SCOPE_NS: f64 = 25.0;
 /// Locking an address in a scope.
 const KEYED_NS: f64 = 25.0;
 /// A scope with the reservation of a mutex.
-const RESERVATION_NS: f64 = 140.0;
+const RESERVATION_NS: f64 = 60.0;
+/// What the runtime adds to a critical section of the program's own: always, and within a reservation's scope.
+pub(crate) const INTERPOSED_NS: f64 = 10.0;
+const TRACKED_NS: f64 = 60.0;
 /// Threads run the same phases at the same time, so acquisitions lie this much closer than if they were spread evenly.
 const BURSTS: f64 = 4.0;
 /// A lock by object cannot be certified, so it must save at least this much, and a third.
@@ -48,6 +51,8 @@ pub(crate) struct Load {
     weighted: [f64; 2],
     accesses: f64,
     migrations: f64,
+    /// Critical sections of the program within the regions.
+    sections: f64,
 }
 
 impl Usage {
@@ -70,6 +75,7 @@ impl Load {
         load.acquisitions[mode] = if usage.acquires { (node.count - usage.inherited).max(0.0) } else { 0.0 };
         load.held_ns[mode] = usage.held * node.time;
         load.weighted[mode] = load.held_ns[mode] * usage.length;
+        load.sections = usage.held * node.sections;
         if usage.accesses {
             (load.accesses, load.migrations) = (node.count, node.count * node.migrates);
         }
@@ -93,7 +99,8 @@ impl Load {
             // Every user of the mutex waits, not only the other regions.
             Key::Mutex => {
                 let contended = (2.0 * self.migrations / self.accesses.max(1.0)).clamp(0.1, 1.0);
-                all * RESERVATION_NS + self.migrations * TRANSFER_NS + waiting.max(contended * self.held_ns[1])
+                let own = all * RESERVATION_NS + self.accesses * KEYED_NS + self.sections * TRACKED_NS;
+                own + self.migrations * TRANSFER_NS + waiting.max(contended * self.held_ns[1])
             }
         };
         cost.max(0.0)
@@ -120,6 +127,7 @@ impl Load {
             self.held_ns[mode] += factor * other.held_ns[mode];
             self.weighted[mode] += factor * other.weighted[mode];
         }
+        self.sections += factor * other.sections;
         self.accesses += factor * other.accesses;
         self.migrations += factor * other.migrations;
     }

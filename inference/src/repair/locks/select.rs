@@ -16,8 +16,8 @@ use super::order::{Nesting, Paths};
 use crate::calls::program_lock::ProgramLocks;
 use crate::repair::context::Context;
 use crate::repair::observed::code::{Point, Site};
-use crate::repair::options::{DEFAULT_OVERHEAD, one_percent};
-use crate::repair::pairs::candidate::{Candidate, Refusal, Region};
+use crate::repair::options::{DEFAULT_OVERHEAD, UNNOTICED_NS};
+use crate::repair::pairs::candidate::{Candidate, Refusal, Region, Unit};
 
 /// What pairs without a data race may always cost a run, in nanoseconds. It is less than for races, since any program has many of them.
 const TRIFLE_NS: f64 = 700_000.0;
@@ -28,12 +28,13 @@ const FOR_ORDER: f64 = 0.25;
 /// The nanoseconds of a run that may be spent when a risk class is done. Weaker evidence leaves a margin for what the model does not see.
 fn limit(context: &Context<'_>, risk: Risk) -> f64 {
     let (percent, baseline) = (context.options.max_overhead, context.execution.cpu_ns);
-    let share = |share: f64| percent * (share * baseline / 100.0).max(TRIFLE_NS / DEFAULT_OVERHEAD);
+    // The processes of one run share its minimum, or a suite of many short tests would have no budget to keep.
+    let share = |share: f64, least: f64| percent * (share * baseline / 100.0).max(least / DEFAULT_OVERHEAD / context.execution.processes);
     match risk {
-        Risk::Implicated => f64::MAX,
-        Risk::Race => percent * one_percent(baseline),
-        Risk::Opportunity => share(0.5),
-        Risk::UnrunWrite => share(0.1),
+        Risk::Required | Risk::Implicated => f64::MAX,
+        Risk::Race => share(1.0, UNNOTICED_NS),
+        Risk::Opportunity => share(0.5, TRIFLE_NS),
+        Risk::UnrunWrite => share(0.1, TRIFLE_NS),
     }
 }
 
@@ -60,6 +61,7 @@ pub(crate) fn select<'a>(
         |call| matches!(&call.callee, Callee::Direct(name) if name.starts_with("pthread_rwlock") || name.starts_with("pthread_spin")),
     );
     let keys = |candidate: &Candidate| match crosses_mutex(context, candidate) {
+        _ if candidate.unit == Unit::Constraint => Keys::Type,
         _ if splits_critical_section(context, candidate, &other_locks) => Keys::Mutex,
         true => Keys::Type,
         false => Keys::TypeOrObject,
@@ -81,7 +83,7 @@ pub(crate) fn select<'a>(
                     candidates[n].region = Err(Refusal::OverBudget(100.0 * cost / context.execution.cpu_ns.max(1.0)))
                 });
                 // Implicated pairs are enforced at any cost, so they leave some of the budget for the rest of their bug.
-                (groups, spent) = (ordered, if risk == Risk::Implicated { purse.spent.min(budget / 2.0) } else { purse.spent });
+                (groups, spent) = (ordered, if risk.ignores_budget() { purse.spent.min(budget / 2.0) } else { purse.spent });
                 break;
             }
         }

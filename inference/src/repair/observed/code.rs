@@ -57,6 +57,11 @@ impl<'a> Code<'a> {
         self.site(key).map(|site| site.point)
     }
 
+    /// The same if code can be inserted there.
+    pub(crate) fn open_point(&self, key: SiteKey) -> Option<Point> {
+        self.point(key).filter(|&(function, _)| self.program.function(function).refused.is_none())
+    }
+
     pub(crate) fn node(&self, (function, node): Point) -> &'a Node {
         self.program.function(function).node(node)
     }

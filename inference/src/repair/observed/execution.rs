@@ -63,13 +63,20 @@ pub(crate) struct Execution {
     pub(crate) wall_ns: f64,
     /// Executions of all nodes.
     pub(crate) events: f64,
+    /// Critical sections of the program's own locks.
+    pub(crate) sections: f64,
+    /// How many processes a run of the workload has. All other figures are of an average process.
+    pub(crate) processes: f64,
 }
 
 impl Execution {
     pub(crate) fn of(code: &Code<'_>, observations: &Observations, totals: &Totals) -> Self {
         let passing: Vec<&Observed> = observations.runs.values().filter(|run| run.outcome != Outcome::Failed).collect();
         let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
-        let mut execution = Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0 };
+        let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).collect();
+        let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
+        let mut execution =
+            Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
         let work = execution.count(code, &passing);
         totals.sites.keys().for_each(|site| execution.at_mut(site.point).ran = true);
         execution.spread_over_blocks(code);
@@ -180,6 +187,7 @@ impl Execution {
             let locks =
                 code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock, _))));
             self.at_mut(point).sections = f64::from(u8::from(locks));
+            self.sections += self.at(point).count * self.at(point).sections;
         }
     }
 
@@ -215,9 +223,14 @@ impl Execution {
     }
 
     /// Whatever follows a node that ran among threads may do so too, and so may a function that never ran and whose address is taken.
+    /// In a library, or a program whose `main` was not profiled, any exported function may.
     fn mark_threaded(&mut self, code: &Code<'_>) {
         let entry = |function: FunctionId| code.points(function).next();
-        let taken = code.calls.functions().filter(|&f| code.program.taken.contains(&code.program.function(f).call_name()));
+        let is_main = |&f: &FunctionId| code.program.function(f).name == "main";
+        let is_open = !code.functions().filter(is_main).filter_map(entry).any(|point| self.at(point).ran);
+        let is_exported = |f: FunctionId| is_open && !code.program.function(f).local && !code.is_library(f);
+        let taken =
+            code.calls.functions().filter(|&f| is_exported(f) || code.program.taken.contains(&code.program.function(f).call_name()));
         let mut work: Vec<Point> = taken.filter_map(entry).filter(|&point| !self.at(point).ran).collect();
         for point in code.functions().flat_map(|f| code.points(f)) {
             work.extend(std::mem::take(&mut self.at_mut(point).threaded).then_some(point));

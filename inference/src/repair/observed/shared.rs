@@ -184,6 +184,12 @@ impl Shared {
         }
     }
 
+    /// Adds a variable that stands for the mutual exclusion of the code at these points.
+    pub(crate) fn add_exclusion(&mut self, code: &Code<'_>, writers: BTreeSet<Point>) -> VariableId {
+        let name = writers.first().map_or_else(String::new, |&point| format!("the region at {}", code.node(point).source));
+        self.push(Variable { name, writers, ..Variable::default() })
+    }
+
     fn push(&mut self, variable: Variable) -> VariableId {
         self.variables.push(variable);
         VariableId::new(self.variables.len() - 1)

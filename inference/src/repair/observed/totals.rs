@@ -126,7 +126,7 @@ impl Totals {
     fn add_run(&mut self, code: &Code<'_>, run: &Run) {
         for (site, seen) in run.sites.iter().filter_map(|(key, seen)| Some((code.site(*key)?, seen))) {
             *self.site_runs.entry(site).or_default() += 1;
-            self.sites.entry(site).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
+            self.sites.entry(site).and_modify(|known| absorb(known, seen)).or_insert_with(|| seen.clone());
         }
         for (pair, seen) in run.pairs.iter().filter_map(|(key, seen)| Some((pair(code, key)?, seen))) {
             let unlocked = [true, seen.shared > 0].map(|counts| counts && seen.locks.is_empty());
@@ -166,6 +166,16 @@ impl Totals {
             runs.insert(number);
             known.harmless += harmless;
         }
+    }
+}
+
+/// Locks in libraries, on stacks and in other test programs have other names in each process, so a site stays locked if it is in each.
+fn absorb(known: &mut SiteEvidence, seen: &SiteEvidence) {
+    let is_renamed = known.locks.as_ref().zip(seen.locks.as_ref()).is_some_and(|(a, b)| !b.is_empty() && a.is_disjoint(b));
+    let kept = is_renamed.then(|| known.locks.clone());
+    known.absorb(seen);
+    if let Some(kept) = kept {
+        known.locks = kept;
     }
 }
 

@@ -22,6 +22,8 @@ pub(crate) enum Unit {
     Walk,
     /// Two accesses to correlated variables.
     Link,
+    /// A region that a failing schedule asks for.
+    Constraint,
 }
 
 /// The code over which a lock is held.
@@ -56,6 +58,7 @@ pub(crate) enum Refusal {
     /// Lock operations in one run.
     OverVariableBudget(f64),
     Threshold(&'static str),
+    Ignored,
 }
 
 /// All accesses of some variables under one frontier.
@@ -157,6 +160,7 @@ impl fmt::Display for Refusal {
                 f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")
             }
             Self::OverVariableBudget(count) => write!(f, "over budget: {count:.0} lock operations a run on its variable (--budget)"),
+            Self::Ignored => f.write_str("atomfix.toml says to ignore it"),
             Self::Threshold(option) => write!(f, "it is below the threshold of {option}"),
         }
     }

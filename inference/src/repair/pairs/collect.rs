@@ -12,6 +12,7 @@ use super::links::links;
 use super::loops::{Loops, is_counted, only_reads};
 use super::region::{Span, single};
 use super::verdict::{WORK_NS, has_unexplained_failure, implicate, implicate_loops, objection, spread_suspicion};
+use super::{constrained, ruled};
 use crate::repair::context::Context;
 use crate::repair::observed::code::{Point, Site};
 use crate::repair::observed::totals::{Counts, Frontier};
@@ -30,12 +31,16 @@ pub(crate) fn candidates(context: &Context<'_>) -> Vec<Candidate> {
     found.extend(across);
     implicate_loops(context, &loops, &mut found);
     spread_suspicion(&mut found);
+    found.extend(constrained::candidates(context, &loops));
     found
 }
 
 fn judge(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
     for candidate in candidates {
-        if let Some(refusal) = objection(context, loops, candidate).or_else(|| below_threshold(context, candidate)) {
+        ruled::apply(context, candidate);
+        if candidate.risk != Risk::Required
+            && let Some(refusal) = objection(context, loops, candidate).or_else(|| below_threshold(context, candidate))
+        {
             candidate.region = Err(refusal);
         }
     }

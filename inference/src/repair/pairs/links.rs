@@ -17,6 +17,7 @@ use super::candidate::{Candidate, Refusal, Region, Unit};
 use super::jobs::is_straight;
 use super::loops::Loops;
 use super::region::Span;
+use super::ruled::are_correlated;
 use super::verdict::has_unexplained_failure;
 use crate::repair::context::Context;
 use crate::repair::observed::code::Site;
@@ -77,7 +78,11 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
             let is_related = is_unexplained || shares_mutex(context, pair);
             let is_update = (is_related || always_written_together(context, pair)) && is_straight(context, region);
             let is_unit = races || own.observes || (is_related && only_checks) || is_update;
-            if (races && both[0] == both[1]) || (is_unit && rivals.peek().is_some()) || rivals.any(|rival| rival.observes) {
+            if are_correlated(context, both)
+                || (races && both[0] == both[1])
+                || (is_unit && rivals.peek().is_some())
+                || rivals.any(|rival| rival.observes)
+            {
                 meant.extend(both);
             }
         }

@@ -2,13 +2,17 @@
 
 pub(super) mod candidate;
 
-mod loops;
+pub(super) mod loops;
 
 pub(super) mod region;
 
 mod jobs;
 
 mod verdict;
+
+pub(super) mod ruled;
+
+pub(super) mod constrained;
 
 mod links;
 

@@ -23,7 +23,7 @@ const ROUTINE: u64 = 256;
 /// Passing runs that excuse an interleaving after a completed update, where a lock would cover other work too.
 const ENOUGH_RUNS: usize = 3;
 /// No region is longer than this, in nanoseconds, unless it is implicated.
-const LONG_NS: f64 = 2_000_000.0;
+pub(super) const LONG_NS: f64 = 2_000_000.0;
 /// The accesses of a link are close to each other, so a longer region is mostly the other work of its frontier calls.
 const LINK_NS: f64 = 200_000.0;
 /// A region that begins with a completed update and is longer than this encloses work that threads do in parallel.

@@ -255,3 +255,6 @@ pub(crate) struct Request {
     /// Where.
     pub(crate) site: Option<SiteKey>,
 }
+
+/// The futex bitset by which a wait for an injected order is told from the program's own waits.
+pub(crate) const ORDER_BITS: u32 = 0xa70f_1c5e;

@@ -102,7 +102,7 @@ pub(crate) struct Holds {
     /// Locks of holds that ended or weakened and were not asked for yet.
     dropped: Vec<(ThreadId, u64)>,
     /// Holds that ended early and were not asked for yet.
-    lost: Vec<Lost>,
+    pub(in crate::gate) lost: Vec<Lost>,
     /// Whether any hold was taken, strengthened, weakened or ended since this was last reset.
     pub(in crate::gate) changed: bool,
 }

@@ -3,13 +3,15 @@
 use explorer::races::Party;
 use model::abi::{KIND_ATOMIC, LENGTH_STRING, MODE_RESUMES};
 use model::cause::Cause;
-use model::event::Range;
+use model::event::{EventKind, Range};
 use model::external::Unseen;
 use model::external::handed::Handing;
 use model::ids::{Label, SiteKey};
+use model::order::Role;
 use model::pair::{Mode, Rw};
+use model::trace;
 
-use super::{export, locks};
+use super::{export, locks, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::liveness::circle;
 use crate::engine::points::{interrupts, lifetime};
@@ -99,6 +101,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
         fiber.ask_for(ordinal, ask);
     } else if rw.writes() && !is_local {
         engine.rounds.disturb();
+    }
+    if !stops {
+        engine.trace(me, || trace::Kind::Done(EventKind::Access { rw, atomic }.code()), Some(site), Some(range));
     }
     // Nobody runs between here and the instruction.
     lifetime::look(engine, range.address, Some(site), if rw.writes() { "memory is written" } else { "memory is read" });
@@ -231,6 +236,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
         if engine.with_current(|fiber| fiber.is_full(frame)) {
             signals::end_full(engine, site);
         }
+        engine.trace(engine.current(), || trace::Kind::Call, Some(site), None);
         if unseen != Unseen::Nothing as u32 {
             note_unseen(engine, unseen);
         }
@@ -280,6 +286,18 @@ extern "C" fn scope_lock(lock: u64, address: u64, bits: u32, _: u64, frame: usiz
 }
 
 export! {
+    fn __atomfix_gate_enter(site: u64) {
+        if let Some(engine) = running() {
+            engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);
+        }
+    }
+
+    fn __atomfix_order(order: u64, role: u32) {
+        if let Some(role) = Role::from_abi(role) {
+            orders::perform(order, role);
+        }
+    }
+
     fn __atomfix_scope_open(lock: u64, bits: u32, label: u32, frame: u64) {
         if let Some((engine, mode)) = running().zip(mode(bits)) {
             engine.model.borrow_mut().holds.open(Hold::new(engine.current(), lock, mode, Label(label), frame));

@@ -15,6 +15,7 @@ mod locks;
 pub(crate) mod mutex;
 pub(crate) mod named;
 pub(crate) mod once;
+mod orders;
 pub(crate) mod process;
 pub(crate) mod rwlock;
 pub(crate) mod semaphore;

@@ -7,6 +7,9 @@ use core::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// The first is the program itself. Empty ones begin and end at 0.
 static KNOWN: [Code; 16] = [const { Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) } }; 16];
 
+/// The code of the program's instrumented libraries.
+static OWN: [Code; 64] = [const { Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) } }; 64];
+
 /// Memory that never changes, of all objects: their code, and what they are only to read.
 static CONSTANT: [Code; 256] = [const { Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) } }; 256];
 
@@ -63,7 +66,9 @@ unsafe extern "C" fn look_at(object: *mut libc::dl_phdr_info, _: usize, at: *mut
         }
     }
     let name = file_name(object);
-    if *at > 0 && !is_known(name) {
+    let is_own =
+        path(object).rsplit(|&byte| byte == b'/').nth(1).is_some_and(|folder| folder.ends_with(model::abi::LIBRARY_FOLDER.as_bytes()));
+    if *at > 0 && !is_known(name) && !is_own {
         return 0;
     }
     let data = headers.iter().rfind(|header| header.p_type == libc::PT_LOAD && header.p_memsz > header.p_filesz);
@@ -73,21 +78,26 @@ unsafe extern "C" fn look_at(object: *mut libc::dl_phdr_info, _: usize, at: *mut
         LIBC_BSS.end.store(begin + data.p_memsz, Relaxed);
     }
     let code = headers.iter().find(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_X != 0);
-    if let (Some(known), Some(code)) = (KNOWN.get(*at), code) {
+    let vacant = if is_own { OWN.iter().find(|own| own.end.load(Relaxed) == 0) } else { KNOWN.get(*at) };
+    if let (Some(known), Some(code)) = (vacant, code) {
         let begin = object.dlpi_addr.wrapping_add(code.p_vaddr);
         known.begin.store(begin, Relaxed);
         known.end.store(begin.saturating_add(code.p_memsz), Relaxed);
-        *at += 1;
+        *at += usize::from(!is_own);
     }
     0
 }
 
-fn file_name(object: &libc::dl_phdr_info) -> &[u8] {
+fn path(object: &libc::dl_phdr_info) -> &[u8] {
     if object.dlpi_name.is_null() {
         return &[];
     }
     // SAFETY: the dynamic linker's names end with a zero.
-    let path = unsafe { CStr::from_ptr(object.dlpi_name) }.to_bytes();
+    unsafe { CStr::from_ptr(object.dlpi_name) }.to_bytes()
+}
+
+fn file_name(object: &libc::dl_phdr_info) -> &[u8] {
+    let path = path(object);
     path.rsplit(|&byte| byte == b'/').next().unwrap_or(path)
 }
 
@@ -104,7 +114,7 @@ pub(crate) fn is_known(name: &[u8]) -> bool {
 /// Whether this is an address of the program's code.
 #[inline]
 pub(crate) fn is_code(word: u64) -> bool {
-    KNOWN[0].contains(word)
+    KNOWN[0].contains(word) || OWN.iter().take_while(|own| own.end.load(Relaxed) != 0).any(|own| own.contains(word))
 }
 
 /// Whether what is there never changes, or is no memory at all: small numbers are handed on as pointers.
@@ -160,5 +170,5 @@ pub(crate) fn address(name: &CStr) -> Option<u64> {
 
 /// Whether code there is a library's that may have threads meet in ways of its own.
 pub(crate) fn is_foreign(address: u64) -> bool {
-    !KNOWN.iter().any(|code| code.contains(address))
+    !is_code(address) && !KNOWN.iter().any(|code| code.contains(address))
 }

@@ -4,7 +4,7 @@
 //! timed locks: a delay is a schedule of the original program, a failure might not be.
 
 use core::ffi::c_int;
-use core::sync::atomic::{AtomicU8, Ordering};
+use core::sync::atomic::Ordering;
 
 use super::next::{Next, interpose, original};
 use super::{begin_lock, end_lock};
@@ -42,11 +42,6 @@ pub(super) static C11: Family = Family {
     timed_out: 4,
 };
 
-unsafe extern "C" {
-    /// Not 0 until the process starts its second thread.
-    safe static __libc_single_threaded: AtomicU8;
-}
-
 #[inline(always)]
 fn call(function: &Next, mutex: Mutex) -> c_int {
     // SAFETY: each function of a family takes a live mutex and nothing else.
@@ -59,7 +54,7 @@ impl Family {
     pub(super) fn lock(&self, mutex: Mutex) -> c_int {
         let blocking = move || call(self.lock, mutex);
         // With one thread, glibc's lock needs no atomic instruction, but its trylock does.
-        if __libc_single_threaded.load(Ordering::Relaxed) != 0 {
+        if crate::sys::thread::is_alone() {
             return blocking();
         }
         let tried = if mutex.can_be_tried() { call(self.try_lock, mutex) } else { self.busy };

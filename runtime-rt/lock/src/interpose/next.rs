@@ -72,13 +72,15 @@ impl Next {
 
     /// Its address, which is kept, or 0.
     fn find(&self) -> usize {
-        let versioned = self.version.map(|version| {
+        // A library's functions are hidden, and go on to whatever its calls would have reached: perhaps a hardened executable's.
+        let from = if crate::sys::linkage::is_library() { libc::RTLD_DEFAULT } else { libc::RTLD_NEXT };
+        let versioned = self.version.filter(|_| from == libc::RTLD_NEXT).map(|version| {
             // SAFETY: both names are zero-terminated.
             unsafe { libc::dlvsym(libc::RTLD_NEXT, self.name.as_ptr(), version.as_ptr()) }
         });
         let found = versioned.filter(|found| !found.is_null()).unwrap_or_else(|| {
             // SAFETY: the name is zero-terminated.
-            unsafe { libc::dlsym(libc::RTLD_NEXT, self.name.as_ptr()) }
+            unsafe { libc::dlsym(from, self.name.as_ptr()) }
         });
         self.address.store(found.addr(), Ordering::Relaxed);
         found.expose_provenance()

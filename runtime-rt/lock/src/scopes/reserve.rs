@@ -13,6 +13,14 @@ use crate::protocol::hold::Slot;
 use crate::protocol::lock::Me;
 use crate::sys::mutex::Mutex;
 
+/// The bit of a hint that a library's runtime wrote. Its calls pass through a hardened executable's, which must leave the hint alone.
+const OF_LIBRARY: u16 = 1 << 15;
+
+#[inline(always)]
+fn author() -> u16 {
+    if crate::sys::linkage::is_library() { OF_LIBRARY } else { 0 }
+}
+
 /// This thread, if it has to track its mutex operations.
 #[inline(always)]
 pub(crate) fn pinned() -> Option<Me> {
@@ -22,7 +30,8 @@ pub(crate) fn pinned() -> Option<Me> {
 /// Another thread's reservation of a mutex that this thread has just locked.
 #[inline(always)]
 pub(crate) fn of_another_thread(mutex: Mutex) -> Option<Blocker> {
-    let slot = Slot(mutex.spare().load(Ordering::Relaxed).checked_sub(1)?);
+    let hint = Some(mutex.spare().load(Ordering::Relaxed) ^ author()).filter(|&hint| hint < OF_LIBRARY)?;
+    let slot = Slot(hint.checked_sub(1)?);
     if process::me().is_some_and(|me| me.slot() == slot) { None } else { look_up(mutex, slot) }
 }
 
@@ -47,7 +56,7 @@ pub(crate) fn before_unlock(me: Me, mutex: Mutex) {
             (state, index) = held::allocate(me, state, lock);
             scopes.cell(index).store(wanted.0, Ordering::Release);
         }
-        mutex.spare().store(me.slot().0 + 1, Ordering::Relaxed);
+        mutex.spare().store((me.slot().0 + 1) | author(), Ordering::Relaxed);
     }
     scopes.commit(state);
 }

@@ -4,6 +4,7 @@ pub mod call;
 pub mod clock;
 pub(crate) mod file;
 pub mod futex;
+pub(crate) mod linkage;
 pub mod membarrier;
 pub mod memory;
 pub(crate) mod mutex;

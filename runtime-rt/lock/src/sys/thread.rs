@@ -26,3 +26,12 @@ pub fn pid() -> u32 {
 pub fn lives(tid: u32) -> bool {
     super::clock::thread_clock(tid).err() != Some(-(libc::EINVAL as isize))
 }
+
+/// Whether the process has never had a second thread.
+#[inline(always)]
+pub(crate) fn is_alone() -> bool {
+    unsafe extern "C" {
+        safe static __libc_single_threaded: core::sync::atomic::AtomicU8;
+    }
+    __libc_single_threaded.load(core::sync::atomic::Ordering::Relaxed) != 0
+}

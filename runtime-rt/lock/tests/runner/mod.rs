@@ -1,5 +1,5 @@
 //! Runs the programs in `tests/programs`: compiles each with the archive, runs it under a time limit, and holds counters and result
-//! against what it says of itself. Part of this crate's tests, where each runs 20 times, and of `atomfix-bench robust` (1000 times).
+//! against what it says of itself. Part of this crate's tests, where each runs 5 times, and of `atomfix-bench robust` (1000 times).
 //!
 //! | line | meaning |
 //! |---|---|

@@ -79,6 +79,7 @@ fn begin(engine: &Engine) {
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
     engine.found_races.borrow_mut().clear();
+    engine.traced.borrow_mut().clear();
     engine.lifetimes.begin();
     engine.rounds.begin();
     engine.pieces.begin();

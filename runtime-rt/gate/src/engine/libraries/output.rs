@@ -8,9 +8,13 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::sync::atomic::Ordering::Relaxed;
 
+use explorer::expectations::{self, Expectation};
+use explorer::target::found::FoundFailure;
 use model::ids::fnv1a;
+use model::report::FailureKind;
 
 use crate::engine::host::control;
+use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::printed::{FILE, Printed};
@@ -65,8 +69,36 @@ impl Endings {
     }
 }
 
+/// The failed expectations of a test framework that are behind an exit status.
+fn expectations(engine: &Engine, failed: &Failed) -> Vec<Failed> {
+    const SEARCHED_BYTES: usize = 1 << 20;
+    if failed.kind != FailureKind::ExitStatus {
+        return Vec::new();
+    }
+    let failure = |Expectation { test, location, lines }: Expectation<'_>| Failed {
+        location: Some(location.into()),
+        details: lines.into_iter().map(String::from).collect(),
+        ..Failed::new(FailureKind::Assert, None, None, &alloc::format!("an expectation of test {test} failed"))
+    };
+    expectations::failed(&String::from_utf8_lossy(&engine.printed.end_of(SEARCHED_BYTES))).into_iter().map(failure).collect()
+}
+
+/// Counts the failure of the execution that has just ended, or each expectation behind it.
+pub(crate) fn count(engine: &Engine, classes: &mut Classes, failed: &Failed) {
+    let (expectations, steps) = (expectations(engine, failed), || engine.recorder.borrow().taken());
+    if expectations.is_empty() {
+        classes.add(failed, || tail(engine), steps);
+    }
+    expectations.iter().for_each(|failed| classes.add(failed, Vec::new, steps));
+}
+
+/// Whether that execution counts for this class.
+pub(crate) fn shows(engine: &Engine, failed: &Failed, class: &FoundFailure) -> bool {
+    failed.same_class(class) || expectations(engine, failed).iter().any(|failed| failed.same_class(class))
+}
+
 /// The last lines.
-pub(crate) fn tail(engine: &Engine) -> Vec<String> {
+fn tail(engine: &Engine) -> Vec<String> {
     let text = String::from_utf8_lossy(&engine.printed.end_of(SHOWN_BYTES)).into_owned();
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(SHOWN)..].iter().map(|line| alloc::format!("output: {line}")).collect()

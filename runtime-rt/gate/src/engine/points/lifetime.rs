@@ -129,6 +129,8 @@ pub(crate) fn access_out_of_sight(engine: &Engine, ordinal: u64, (range, rw): (R
                 engine.request(me, request);
             });
         });
+    } else {
+        engine.trace(me, || model::trace::Kind::Done(model::event::EventKind::Access { rw, atomic: false }.code()), site, Some(range));
     }
 }
 

@@ -122,6 +122,10 @@ pub(crate) struct Engine {
     pub(crate) looks_for_races: Cell<bool>,
     /// The data races of the current execution.
     pub(crate) found_races: RefCell<Vec<Race>>,
+    /// Where the trace of the last execution goes, if anywhere.
+    pub(crate) trace_file: Cell<Option<i32>>,
+    /// The trace of the current execution.
+    pub(crate) traced: RefCell<Vec<model::trace::Entry>>,
     /// What the execution has freed.
     pub(crate) lifetimes: Lifetimes,
     /// What the restore driver puts back.
@@ -206,6 +210,8 @@ impl Engine {
             races: RefCell::default(),
             looks_for_races: Cell::new(false),
             found_races: RefCell::default(),
+            trace_file: Cell::new(None),
+            traced: RefCell::default(),
             lifetimes: Lifetimes::default(),
             printed: Printed::default(),
             outsiders: Outsiders::default(),

@@ -6,3 +6,4 @@ pub(crate) mod heap;
 pub(crate) mod instance;
 mod orders;
 mod rest;
+mod tracing;

@@ -12,6 +12,7 @@ impl Engine {
     /// A step was performed, which may order threads.
     #[inline]
     pub(crate) fn note_step(&self, thread: ThreadId, event: &Event) {
+        self.trace(thread, || model::trace::Kind::Done(event.kind.code()), event.site, event.range);
         if self.looks_for_races.get()
             && let Some(races) = self.races.borrow_mut().as_mut()
         {

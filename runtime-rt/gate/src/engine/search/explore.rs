@@ -83,6 +83,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     };
     control::set(Word::Nanoseconds, now().saturating_sub(begin));
     conclude(&*strategy, &classes);
+    engine.write_trace();
     endings.report();
     report_interleaved(&interleaved);
     if setup.part.is_some() || setup.sequel == Sequel::Nothing {
@@ -172,7 +173,7 @@ fn explore_once(
             return false;
         }
         if let Ended::Failed(failed) | Ended::Cut(failed) = &ended {
-            classes.add(failed, || output::tail(engine), || engine.recorder.borrow().taken());
+            output::count(engine, classes, failed);
         }
         // What an abandoned execution shows, others show too.
         if outcome != Outcome::Abandoned {
@@ -343,9 +344,10 @@ fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Classes) {
             if control::get(Word::Stop) != 0 || !strategy.begin() {
                 return None;
             }
+            engine.printed.clear();
             control::add(Word::Executions, 1);
             match driver::execute(engine, driver, &mut *strategy, limit) {
-                Ended::Failed(failed) if failed.same_class(class) => {
+                Ended::Failed(failed) if output::shows(engine, &failed, class) => {
                     let recorder = engine.recorder.borrow();
                     taken.push((recorder.traced(), recorder.taken()));
                     Some(recorder.traced())
@@ -384,7 +386,7 @@ fn always_fails(engine: &Engine, limit: u64, driver: InUse, class: &FoundFailure
     let limit = if goes_round { limit.min(beginning.len() as u64 + WAY_OUT) } else { limit };
     engine.rounds.ignore(if goes_round { Ignored::All } else { Ignored::Library });
     let always = ends_all(engine, driver, limit, beginning, |failed| {
-        failed.same_class(class) || (goes_round && matches!(failed.kind, FailureKind::StepLimit | FailureKind::Livelock))
+        output::shows(engine, failed, class) || (goes_round && matches!(failed.kind, FailureKind::StepLimit | FailureKind::Livelock))
     });
     engine.rounds.ignore(Ignored::None);
     always
@@ -394,6 +396,7 @@ fn always_fails(engine: &Engine, limit: u64, driver: InUse, class: &FoundFailure
 fn ends_all(engine: &Engine, driver: InUse, limit: u64, beginning: &[Expected], fails: impl Fn(&Failed) -> bool) -> bool {
     let mut ends = Box::new(Prefix::new(beginning.to_vec(), ENDS, 1));
     while control::get(Word::Stop) == 0 && ends.begin() {
+        engine.printed.clear();
         control::add(Word::Executions, 1);
         match driver::execute(engine, driver, &mut *ends, limit) {
             Ended::Failed(failed) if fails(&failed) => {}

@@ -5,11 +5,11 @@
 use alloc::vec::Vec;
 
 use model::cause::Cause;
-use model::ids::ThreadId;
+use model::ids::{Label, ThreadId};
 use model::pair::Mode;
 
-use crate::gate::ask::Ask;
-use crate::gate::holds::{Hold, Kind};
+use crate::gate::ask::{Ask, ORDER_BITS};
+use crate::gate::holds::{Hold, Kind, Lost};
 use crate::gate::model::Model;
 use crate::gate::thread::{Hope, Lap, Life, Way};
 
@@ -66,7 +66,19 @@ impl Model {
 
     /// Threads that injected locks keep waiting, any of which can be let in by taking the lock from others.
     pub(crate) fn kept_waiting(&self) -> Vec<ThreadId> {
-        (0..self.threads.len()).map(ThreadId::new).filter(|&thread| self.blockers(thread).next().is_some()).collect()
+        (0..self.threads.len())
+            .map(ThreadId::new)
+            .filter(|&thread| self.blockers(thread).next().is_some() || self.awaited_order(thread).is_some())
+            .collect()
+    }
+
+    /// The injected order that keeps a thread waiting.
+    fn awaited_order(&self, thread: ThreadId) -> Option<u64> {
+        let entry = &self.threads[thread.index()];
+        match entry.request.ask {
+            Ask::FutexReturn { word, bits: ORDER_BITS, .. } if entry.life == Life::Alive && !entry.woken => Some(word.address),
+            _ => None,
+        }
     }
 
     /// Those of them that wait, through a holder, for themselves.
@@ -78,6 +90,12 @@ impl Model {
 
     /// Takes the lock that a thread waits for from a holder on a cycle; if there is none, from everyone in its way.
     pub(crate) fn revoke_for(&mut self, thread: ThreadId) {
+        if let Some(order) = self.awaited_order(thread) {
+            self.leave_word(thread);
+            self.wake(thread);
+            self.changed = true;
+            self.holds.lost.push(Lost { hold: Hold::new(thread, order, Mode::X, Label(0), 0), why: Cause::Timeout });
+        }
         let why = |holder| if self.is_free(holder) { Cause::Spinning } else { self.verdict(holder, thread) };
         let mut verdicts: Vec<_> = self.blockers(thread).map(|(holder, lock)| (holder, lock, why(holder))).collect();
         if let Some(&on_cycle) = verdicts.iter().find(|&&(.., why)| why == Cause::Cycle) {

@@ -1,0 +1,61 @@
+//! Finding the programs and libraries that `atomfix cc` linked: behind libtool's files, and in a folder.
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use object::{Object, ObjectSection, ReadCache};
+
+use super::record::{LINK_SECTION, LinkRecord, OutputKind};
+use super::section;
+
+/// The file that a name stands for: what libtool's wrapper script runs, or the library behind a `.la` file or symbolic links.
+#[must_use]
+pub fn real_file(path: &Path) -> PathBuf {
+    let path = behind_libtool(path).filter(|real| real.is_file()).unwrap_or_else(|| path.to_owned());
+    let is_library = || record_of(&path).is_some_and(|record| record.output == OutputKind::Shared);
+    if path.is_symlink() && is_library() { path.canonicalize().unwrap_or(path) } else { path }
+}
+
+fn behind_libtool(path: &Path) -> Option<PathBuf> {
+    let mut head = Vec::new();
+    regular(path)?.take(4096).read_to_end(&mut head).ok()?;
+    let (head, folder) = (String::from_utf8_lossy(&head), path.with_file_name(".libs"));
+    if head.starts_with("#!") && head.contains("wrapper script for .libs/") {
+        return Some(folder.join(path.file_name()?));
+    }
+    let name = head.lines().find_map(|line| line.strip_prefix("dlname='")?.strip_suffix('\''))?;
+    (path.extension()? == "la").then(|| folder.join(name))
+}
+
+/// Opening a FIFO would wait.
+fn regular(path: &Path) -> Option<File> {
+    File::open(path.is_file().then_some(path)?).ok()
+}
+
+/// The link record of a file, if it has one. Reads little else, and checks nothing.
+#[must_use]
+pub fn record_of(path: &Path) -> Option<LinkRecord> {
+    let content = ReadCache::new(regular(path)?);
+    let file = object::read::elf::ElfFile64::<object::Endianness, _>::parse(&content).ok()?;
+    let section = file.section_by_name(LINK_SECTION).or_else(|| file.section_by_name(&section::strippable(LINK_SECTION)))?;
+    serde_json::from_slice(section.data().ok()?).ok()
+}
+
+/// The files with a link record in a folder and `depth` levels below, sorted. Links, our own folders and compiler probes are left out.
+#[must_use]
+pub fn linked_below(folder: &Path, depth: usize) -> Vec<(PathBuf, LinkRecord)> {
+    let mut entries: Vec<fs::DirEntry> = fs::read_dir(folder).into_iter().flatten().flatten().collect();
+    entries.sort_by_key(fs::DirEntry::file_name);
+    let mut found = Vec::new();
+    for entry in entries {
+        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        let is_skipped = name.ends_with(".atomfix") || ["CMakeFiles", "meson-private", ".git"].contains(&name.as_str());
+        match entry.file_type() {
+            Ok(kind) if kind.is_dir() && depth > 0 && !is_skipped => found.extend(linked_below(&path, depth - 1)),
+            Ok(kind) if kind.is_file() => found.extend(record_of(&path).map(|record| (path, record))),
+            _ => {}
+        }
+    }
+    found
+}

@@ -1,0 +1,67 @@
+//! Shows what happens inside the C++ library at the user's call that led there.
+
+use std::collections::BTreeMap;
+
+use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::setup::Setup;
+use model::ids::{SiteKey, ThreadId};
+use model::trace::Kind;
+
+use super::exploration::{self, Task};
+use crate::build::sources::Sources;
+
+/// The user's calls in one execution.
+#[derive(Default)]
+pub(crate) struct Callers {
+    /// For each step, by its number from 1.
+    of_step: BTreeMap<u32, SiteKey>,
+    /// For the last time that a thread was at a site of the library.
+    of_site: BTreeMap<(ThreadId, SiteKey), SiteKey>,
+}
+
+impl Callers {
+    /// Replays a schedule, if it leads through the library. Where that fails, positions stay those in the headers.
+    pub(crate) fn of(task: &Task<'_>, replay: &Setup, end: Option<SiteKey>, sources: &Sources<'_>) -> Self {
+        let mut callers = Self::default();
+        if !replay.replay.iter().flatten().filter_map(|step| step.site).chain(end).any(|site| sources.is_in_library(site)) {
+            return callers;
+        }
+        let (mut last, mut steps) = (BTreeMap::new(), 0);
+        for entry in exploration::trace(&Task { setup: replay, ..*task }).map(|(_, trace)| trace).unwrap_or_default() {
+            let is_step = std::mem::replace(&mut steps, entry.steps) < entry.steps;
+            match (entry.site, last.get(&entry.thread)) {
+                (Some(site), Some(&call)) if sources.is_in_library(site) => {
+                    callers.of_site.insert((entry.thread, site), call);
+                    callers.of_step.extend(is_step.then_some((entry.steps, call)));
+                }
+                (Some(site), _) if entry.kind == Kind::Call && !sources.is_in_library(site) => _ = last.insert(entry.thread, site),
+                _ => {}
+            }
+        }
+        callers
+    }
+
+    pub(crate) fn steps(&self, steps: &[TakenStep]) -> Vec<TakenStep> {
+        (1..)
+            .zip(steps)
+            .map(|(number, step)| TakenStep { site: self.of_step.get(&number).copied().or(step.site), ..step.clone() })
+            .collect()
+    }
+
+    /// The failure with the user's calls in place of the library's sites.
+    pub(crate) fn failure(&self, found: &FoundFailure) -> FoundFailure {
+        let caller = |thread: Option<ThreadId>, site: Option<SiteKey>| self.of_site.get(&(thread?, site?)).copied();
+        let detail = |line: &String| {
+            let thread = line.split(' ').find_map(|word| word.strip_prefix('t')?.parse().ok().map(ThreadId));
+            let words =
+                line.split(' ').map(|word| caller(thread, word.parse().ok()).map_or_else(|| word.to_owned(), |call| call.to_string()));
+            words.collect::<Vec<_>>().join(" ")
+        };
+        FoundFailure {
+            site: caller(found.thread, found.site).or(found.site),
+            details: found.details.iter().map(detail).collect(),
+            minimized: Some(self.steps(found.minimized.as_ref().unwrap_or(&found.steps))),
+            ..found.clone()
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! What is profiled: a program with its libraries, one library in any host, or everything in a build tree.
+
+use std::ffi::OsStr;
+use std::path::PathBuf;
+
+use model::observation::Observations;
+use profiler::guardian::Guardian;
+use profiler::swap::{self, Recovery};
+
+use super::options::Options;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::wording::pasted;
+use crate::build::extracted::extracted;
+use crate::project::linked::{self, Linked};
+use crate::project::{Project, profiles};
+
+/// How the recording builds get to run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// The program is started directly.
+    Direct,
+    /// It is in the original's place while a command runs.
+    Swapped,
+    /// So are all programs and libraries of a build tree, and each process is judged by itself.
+    Tree,
+    /// The same for one library.
+    Library,
+}
+
+pub(super) struct Target {
+    /// Where builds and recordings are kept.
+    pub(super) project: Project,
+    pub(super) linked: Vec<Linked>,
+    pub(super) shape: Shape,
+}
+
+impl Target {
+    pub(super) fn open(options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        if options.tree {
+            return Self::of_tree(options, observer);
+        }
+        let project = Project::open(&options.program, observer)?;
+        let named = Linked::open(&project.program)?;
+        if let Some(hardened) = &named.capture.record.hardened {
+            let next = format!("profile its original: atomfix profile {}", pasted(&hardened.original));
+            return Err(Failure::usage(format!("{}: this is a hardened program", project.name()), next));
+        }
+        if named.is_library() && (options.arguments.is_empty() || options.paper) {
+            let next = format!("give a command that loads it, and no --paper: atomfix profile {} -- COMMAND", pasted(&options.program));
+            return Err(Failure::usage(format!("{}: a shared library, which cannot run by itself", project.name()), next));
+        }
+        let shape = match options.swap {
+            _ if named.is_library() => Shape::Library,
+            true => Shape::Swapped,
+            false => Shape::Direct,
+        };
+        let is_alone = options.paper || named.is_library();
+        let linked = if is_alone { vec![named] } else { linked::with_libraries(named, &options.arguments, observer) };
+        Ok(Self { project, linked, shape })
+    }
+
+    fn of_tree(options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        let project = Project::of_tree(&options.program);
+        project.undo_swaps_of_tree(observer)?;
+        let linked = linked::all_of(&linked::paths_in_tree(&options.program), observer);
+        if linked.is_empty() {
+            let what = format!("--project {}: no program or library in this folder was built with `atomfix cc`", project.name());
+            return Err(Failure::usage(what, "name the build folder, and build it first with CC=atomfix-cc CXX=atomfix-c++"));
+        }
+        project.list_swaps_of_tree(linked.iter().map(|linked| &*linked.path))?;
+        Ok(Self { project, linked, shape: Shape::Tree })
+    }
+
+    pub(super) fn is_in_place(&self) -> bool {
+        matches!(self.shape, Shape::Tree | Shape::Library)
+    }
+
+    /// Does something while the recording `builds` are in their originals' places.
+    pub(super) fn swapped<T>(
+        &self,
+        builds: &[PathBuf],
+        setting: &OsStr,
+        observer: Observer<'_>,
+        run: impl FnOnce() -> T,
+    ) -> Result<T, Failure> {
+        let places: Vec<(Project, &PathBuf)> = match self.is_in_place() {
+            true => self.linked.iter().map(|linked| Project::of(&linked.path)).zip(builds).collect(),
+            false => [self.project.clone()].into_iter().zip(builds.last()).collect(),
+        };
+        let guarded = places.iter().map(|(place, build)| [&*place.program, build, &place.folder]);
+        let _guardian = self.is_in_place().then(|| Guardian::of(guarded)).transpose()?;
+        let mut swaps = Vec::new();
+        let placed = places.iter().try_for_each(|(place, build)| {
+            swaps.push((place, swap::swap(&place.program, build, &place.subfolder("")?, setting)?));
+            Ok::<(), Failure>(())
+        });
+        let mut result = placed.map(|()| run());
+        for (place, swap) in swaps {
+            match swap.undo() {
+                Ok(Recovery::Replaced) => {
+                    observer(Event::Warning(&format!("{} was built anew while the command ran; the new one stays", place.name())));
+                }
+                Ok(_) => {}
+                Err(error) => result = Err(error.into()),
+            }
+        }
+        result
+    }
+
+    /// Adds runs to the stored profiles: a program and each of its libraries get their own parts. Returns the largest number of processes.
+    pub(super) fn store(&self, runs: &Observations, observer: Observer<'_>) -> Result<usize, Failure> {
+        if self.is_in_place() || self.linked.len() == 1 {
+            return self.project.add_to_profile(runs);
+        }
+        let mut most = 0;
+        for linked in &self.linked {
+            let part = profiles::about(runs.clone(), &extracted(&self.project, std::slice::from_ref(linked), observer)?);
+            if !linked.is_library() {
+                most = most.max(self.project.add_to_profile(&part)?);
+            } else if !part.runs.is_empty() {
+                // An installed library's folder may not be ours to write.
+                match Project::of(&linked.path).add_to_profile(&part) {
+                    Ok(processes) => most = most.max(processes),
+                    Err(failure) => observer(Event::Warning(&failure.what)),
+                }
+            }
+        }
+        Ok(most)
+    }
+}

@@ -1,0 +1,161 @@
+//! Stored profiles, and what they say about one build. A profile belongs to code: whatever links the same functions can use it.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use model::ids::{FunctionKey, SiteKey};
+use model::observation::Observations;
+use model::operation::{Effect, entry_of, is_standard_library};
+use model::profile::Profile;
+use model::program::{Function, Program};
+use profiler::stored;
+
+use super::Project;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::wording::{counted, pasted, readable};
+
+impl Project {
+    /// The passing runs of its own profile, or else of its build tree's.
+    pub(crate) fn profile(&self) -> Result<Profile, Failure> {
+        let path = Some(self.profile_path()).filter(|own| own.exists()).or_else(|| self.tree_profile());
+        Ok(read(&path.ok_or_else(|| self.no_profile())?)?.profile())
+    }
+
+    /// Whether it, or its build tree, has been profiled.
+    pub(crate) fn is_profiled(&self) -> bool {
+        self.profile_path().exists() || self.tree_profile().is_some()
+    }
+
+    /// What `profile --project` recorded for the nearest folder around the program.
+    fn tree_profile(&self) -> Option<PathBuf> {
+        self.program.canonicalize().ok()?.ancestors().skip(1).map(|tree| Self::of_tree(tree).profile_path()).find(|path| path.is_file())
+    }
+
+    fn no_profile(&self) -> Failure {
+        let next = format!("run `atomfix profile {} -- ARGS` with arguments for which the program passes", pasted(&self.program));
+        Failure::usage(format!("{}: there is no profile of this program", self.name()), next)
+    }
+
+    /// Its own profile, which may be empty. One that mostly belongs to other code is an error.
+    pub(crate) fn own_profile(&self, program: &Program, observer: Observer<'_>) -> Result<Observations, Failure> {
+        let path = self.profile_path();
+        if path.try_exists().is_ok_and(|exists| !exists) {
+            return Ok(Observations::default());
+        }
+        let (profile, known) = (read(&path)?, keys(program));
+        let sites: HashSet<&SiteKey> = profile.passing().flat_map(|(_, run)| run.sites.keys()).collect();
+        let (matching, all) = (sites.iter().filter(|site| known.contains(site)).count(), sites.len());
+        if matching * 2 < all {
+            let (path, name) = (path.display(), self.name());
+            let what = format!("{path}: this is a profile of another build of {name}: only {matching} of its {all} sites are in this one");
+            return Err(Failure::usage(what, format!("delete it and profile again: `rm {path}`")));
+        }
+        if matching < all {
+            let share = (matching * 1000 / all) as f64 / 10.0;
+            let rest = "the rest belongs to functions that changed since, and is left out";
+            observer(Event::Warning(&format!("profile matches {share:.1} % of its sites; {rest}")));
+        }
+        Ok(profile)
+    }
+
+    /// All that is known about a program: from its own profile, and from those `named` or else its build tree's.
+    pub(crate) fn profiles(&self, program: &Program, named: &[PathBuf], observer: Observer<'_>) -> Result<Observations, Failure> {
+        let mut all = self.own_profile(program, observer)?;
+        let mut paths: Vec<PathBuf> = named.iter().map(|place| profile_in(place)).collect::<Result<_, _>>()?;
+        paths.extend(self.tree_profile().filter(|_| named.is_empty()));
+        if paths.is_empty() && !self.profile_path().exists() {
+            return Err(self.no_profile());
+        }
+        for path in paths {
+            let part = about(read(&path)?, program);
+            if part.passing().next().is_none() && (!named.is_empty() || all.passing().next().is_none()) {
+                let what = format!("{}: this profile has no code in common with {}", path.display(), self.name());
+                return Err(Failure::usage(what, "profile tests that link the same sources, compiled with the same options and paths"));
+            }
+            all.merge(part);
+        }
+        Ok(all)
+    }
+
+    /// Adds runs to the profile file, under a lock, since other commands may do the same. Returns how many passing processes it has.
+    pub(crate) fn add_to_profile(&self, more: &Observations) -> Result<usize, Failure> {
+        self.subfolder("")?;
+        let (_locked, path) = (self.lock()?, self.profile_path());
+        let mut merged = path.exists().then(|| read(&path)).transpose()?;
+        merged.iter_mut().for_each(|merged| merged.merge(more.clone()));
+        let all = merged.as_ref().unwrap_or(more);
+        self.store(&path, &stored::encode(all))?;
+        Ok(all.passing().count())
+    }
+}
+
+/// The profile file that a user means by a build tree, a program's folder, a program or the file itself.
+fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
+    let places = [Project::of_tree(place).profile_path(), place.join("profile"), Project::of(place).profile_path(), place.to_owned()];
+    places.into_iter().find(|path| path.is_file()).ok_or_else(|| {
+        let next = "name a folder PROGRAM.atomfix, or a build folder that was profiled with --project";
+        Failure::usage(format!("--profile {}: there is no profile", place.display()), next)
+    })
+}
+
+fn read(path: &Path) -> Result<Observations, Failure> {
+    let bytes = fs::read(path).map_err(|error| {
+        let next =
+            format!("make it readable, or move what is in its place and profile again: `ls -ld {}`", pasted(path.parent().unwrap_or(path)));
+        Failure::usage(format!("{}: cannot read: {error}", path.display()), next)
+    })?;
+    stored::decode(&bytes).map_err(|error| {
+        Failure::usage(format!("{}: {error}", path.display()), format!("delete it and profile again: `rm {}`", pasted(path)))
+    })
+}
+
+/// The keys under which a function's code is recorded.
+fn keys_of(function: &Function) -> impl Iterator<Item = SiteKey> {
+    let sites = function.nodes.iter().filter_map(|node| node.site);
+    sites.flat_map(|site| Effect::ALL.map(|effect| effect.of(site))).chain([entry_of(function.key)])
+}
+
+fn keys(program: &Program) -> HashSet<SiteKey> {
+    program.functions.iter().flat_map(keys_of).collect()
+}
+
+/// The part of a profile that is about a program.
+pub(crate) fn about(mut profile: Observations, program: &Program) -> Observations {
+    let known = keys(program);
+    profile.restrict(|site| known.contains(site));
+    profile
+}
+
+fn label(function: &Function) -> String {
+    format!("{} ({})", function.name, Path::new(&function.module).file_name().unwrap_or_default().display())
+}
+
+/// The functions with a conflicting access, or a pair of them, for `Observations::functions`.
+pub(crate) fn sharing(profile: &Observations, program: &Program, conflicting: &BTreeSet<SiteKey>) -> BTreeMap<FunctionKey, String> {
+    let pairs = profile.runs.values().flat_map(|observed| observed.run.pairs.keys()).filter(|pair| conflicting.contains(&pair.first));
+    let sites: HashSet<SiteKey> = pairs.map(|pair| pair.head).chain(conflicting.iter().copied()).collect();
+    let functions = program.functions.iter().filter(|function| !is_standard_library(&function.name));
+    functions
+        .filter(|function| keys_of(function).any(|site| sites.contains(&site)))
+        .map(|function| (function.key, label(function)))
+        .collect()
+}
+
+/// Names the functions that shared memory when they were profiled, and have not run since they changed.
+pub(crate) fn warn_of_changes(profile: &Observations, program: &Program, observer: Observer<'_>) -> Vec<String> {
+    let labels: BTreeSet<&String> = profile.functions.values().collect();
+    let ran = |function: &Function| profile.runs.values().any(|observed| observed.activity.contains_key(&entry_of(function.key)));
+    let changed = program.functions.iter().filter(|function| !profile.functions.contains_key(&function.key));
+    let changed: Vec<String> =
+        changed.filter(|function| labels.contains(&label(function)) && !ran(function)).map(|function| readable(&label(function))).collect();
+    if !changed.is_empty() {
+        let functions = counted(changed.len(), "function");
+        observer(Event::Warning(&format!(
+            "{functions} changed since profiling and lost protection; profile again: {}",
+            changed.join(", ")
+        )));
+    }
+    changed
+}

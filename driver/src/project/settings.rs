@@ -1,0 +1,96 @@
+//! `atomfix.toml`: what a project wants of every plan. It names code as the source does, so it survives rebuilds.
+
+use std::path::{Path, PathBuf};
+
+use inference::repair::{Rule, Selector};
+use serde::Deserialize;
+use toml::Spanned;
+
+use crate::base::error::Failure;
+use crate::base::input;
+
+const NAME: &str = "atomfix.toml";
+const MOST_MEBIBYTES: u64 = 1;
+const HELP: &str = "docs/reference.md lists the keys of atomfix.toml";
+
+/// The settings. Entries come with their place, as `FILE:LINE`.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Settings {
+    pub(crate) max_overhead: Option<f64>,
+    pub(crate) blocking: Vec<(String, String)>,
+    pub(crate) rules: Vec<(String, Rule)>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+struct File {
+    max_overhead: Option<Spanned<f64>>,
+    blocking: Vec<Spanned<String>>,
+    correlated: Vec<Spanned<Vec<String>>>,
+    ignore: Vec<Spanned<Patterns>>,
+    require: Vec<Spanned<Patterns>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Patterns {
+    file: Option<String>,
+    function: Option<String>,
+    #[serde(rename = "type")]
+    record: Option<String>,
+    variable: Option<String>,
+}
+
+impl Settings {
+    /// Reads the `named` file, or else the nearest one above the program or the working folder.
+    pub(crate) fn find(named: Option<&Path>, program: &Path) -> Result<Self, Failure> {
+        let above = |start: &Path| start.canonicalize().ok()?.ancestors().map(|folder| folder.join(NAME)).find(|path| path.exists());
+        let path: Option<PathBuf> = named.map(Path::to_owned).or_else(|| above(program)).or_else(|| above(Path::new(".")));
+        let Some(path) = path else { return Ok(Self::default()) };
+        let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("{}: {error}", path.display()), HELP))?;
+        Self::parse(&text, &path)
+    }
+
+    fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
+        let place = |start: usize| input::place(path, text, start);
+        let wrong = |start: usize, what: &str| Failure::usage(format!("{}: {what}", place(start)), HELP);
+        let file: File = toml::from_str(text).map_err(|error| wrong(error.span().map_or(0, |span| span.start), error.message()))?;
+        if let Some(budget) = file.max_overhead.as_ref().filter(|budget| !(0.0..=1000.0).contains(budget.get_ref())) {
+            return Err(wrong(budget.span().start, "max-overhead must be a percentage from 0 to 1000"));
+        }
+        let mut rules = Vec::new();
+        for (entries, rule) in [(file.ignore, Rule::Ignore as fn(Selector) -> Rule), (file.require, Rule::Require)] {
+            for entry in entries {
+                let (start, Patterns { file, function, record, variable }) = (entry.span().start, entry.into_inner());
+                let selector = Selector { file, function, record, variable };
+                if selector == Selector::default() {
+                    return Err(wrong(start, "this entry needs `file`, `function`, `type` or `variable`"));
+                }
+                rules.push((place(start), rule(selector)));
+            }
+        }
+        rules.extend(file.correlated.into_iter().map(|set| (place(set.span().start), Rule::Correlate(set.into_inner()))));
+        let blocking = file.blocking.into_iter().map(|name| (place(name.span().start), name.into_inner())).collect();
+        Ok(Self { max_overhead: file.max_overhead.map(Spanned::into_inner), blocking, rules })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_mistake_is_reported_with_its_line() {
+        for (text, expected) in [
+            ("\nbudgett = 3", "atomfix.toml:2: unknown field `budgett`"),
+            ("[[ignore]]\nfile = 'a'\nfunc = 'f'", "atomfix.toml:3: unknown field `func`"),
+            ("\n\n[[require]]", "atomfix.toml:3: this entry needs"),
+            ("max-overhead = nan", "atomfix.toml:1: max-overhead must be"),
+            ("\nblocking = 'f'", "atomfix.toml:2: invalid type"),
+            ("\n[[ignore]\n", "atomfix.toml:2: "),
+        ] {
+            let what = Settings::parse(text, Path::new(NAME)).expect_err(text).what;
+            assert!(what.starts_with(expected), "{what}");
+        }
+    }
+}

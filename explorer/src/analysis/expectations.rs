@@ -1,0 +1,72 @@
+//! The failed expectations in the console output of GoogleTest and Catch2. Both frameworks go on after one and only set the exit status.
+
+use alloc::vec::Vec;
+
+/// So many lines are kept of what a framework says about one expectation.
+const LINES: usize = 12;
+
+/// One failed expectation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Expectation<'a> {
+    /// The name of its test.
+    pub test: &'a str,
+    /// `FILE:LINE`.
+    pub location: &'a str,
+    /// The expression and its values.
+    pub lines: Vec<&'a str>,
+}
+
+/// The failed expectations of an output, each once.
+#[must_use]
+pub fn failed(output: &str) -> Vec<Expectation<'_>> {
+    let lines: Vec<&str> = output.lines().collect();
+    let (mut found, mut test): (Vec<Expectation<'_>>, _) = (Vec::new(), None);
+    for (at, line) in lines.iter().enumerate() {
+        // Catch2 puts the name between two rules, the first of which follows an empty line.
+        let is_heading = at >= 2 && lines[at - 2].is_empty() && is_rule(lines[at - 1], '-');
+        test = line.strip_prefix("[ RUN      ] ").or(is_heading.then_some(*line)).or(test);
+        if let Some((test, location)) = test.zip(location(line))
+            && !found.iter().any(|known| (known.test, known.location) == (test, location))
+        {
+            let own =
+                lines[at + 1..].iter().take_while(|line| !line.is_empty() && !line.starts_with("[  ") && self::location(line).is_none());
+            found.push(Expectation { test, location, lines: own.take(LINES).copied().collect() });
+        }
+    }
+    found
+}
+
+fn is_rule(line: &str, mark: char) -> bool {
+    line.len() >= 40 && line.chars().all(|letter| letter == mark)
+}
+
+fn location(line: &str) -> Option<&str> {
+    let location = line.strip_suffix(": Failure").or_else(|| line.strip_suffix(": FAILED:"))?;
+    (location == "unknown file" || location.rsplit_once(':')?.1.parse::<u32>().is_ok()).then_some(location)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn googletest_expectations_are_told_apart_and_repeats_count_once() {
+        let output = "[ RUN      ] A.b\na.cc:8: Failure\n  n\n    Which is: 1\na.cc:8: Failure\n  n\n[  FAILED  ] A.b\n\
+                      [ RUN      ] A.c\na.cc:14: Failure\nFailed\n[  FAILED  ] A.c\n";
+        let first = Expectation { test: "A.b", location: "a.cc:8", lines: ["  n", "    Which is: 1"].into() };
+        assert_eq!(failed(output), [first, Expectation { test: "A.c", location: "a.cc:14", lines: ["Failed"].into() }]);
+    }
+
+    #[test]
+    fn catch2_names_its_test_between_rules() {
+        let output = "\n%\ncounts\n%\na.cc:5\n...\n\na.cc:9: FAILED:\n  CHECK( n == 2 )\nwith expansion:\n  1 == 2\n\n"
+            .replace('%', &"-".repeat(79));
+        let lines = ["  CHECK( n == 2 )", "with expansion:", "  1 == 2"].into();
+        assert_eq!(failed(&output), [Expectation { test: "counts", location: "a.cc:9", lines }]);
+    }
+
+    #[test]
+    fn other_output_has_none() {
+        assert_eq!(failed("a.cc:8: Failure\n[ RUN      ] A.b\nlogin: Failure\n"), []);
+    }
+}

@@ -1,0 +1,47 @@
+//! The hook of injected orders (`model::order`). The counter is the `stamp` of the order's entry in the table of locks.
+//!
+//! A wait that lasts as long as a hold may is revoked, and switches its order off: a wrong order delays a process once.
+
+use core::sync::atomic::Ordering::{AcqRel, Acquire};
+
+use model::order::Role;
+
+use crate::protocol::lock::{Cause, Lock};
+use crate::protocol::word::OFF;
+use crate::{hooks, inspect, options, process, sys};
+
+/// `model::abi::ORDER`.
+///
+/// # Safety
+/// `order` is an entry of the table of locks that is never acquired.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub unsafe extern "C" fn __atomfix_order(order: &'static Lock, role: u32) {
+    let Some(role) = Role::from_abi(role) else { return };
+    match order.stamp.fetch_update(AcqRel, Acquire, |counter| Some(role.next(counter)).filter(|&next| next != counter)) {
+        Ok(before) if role.wakes(before) => sys::futex::wake_all(&order.stamp),
+        Err(counter) if role.blocks(counter) && !order.word().has(OFF) && !sys::thread::is_alone() => wait(order, role),
+        _ => {}
+    }
+}
+
+#[cold]
+fn wait(order: &Lock, role: Role) {
+    if let Some(me) = process::me() {
+        hooks::give_up(me, Cause::Meet);
+    }
+    let mut inspections = 0;
+    let mut inspected = sys::clock::now();
+    while inspections < inspect::PATIENCE {
+        let counter = order.stamp.load(Acquire);
+        if !role.blocks(counter) || order.word().has(OFF) {
+            return;
+        }
+        sys::futex::wait(&order.stamp, counter, options::inspection());
+        let now = sys::clock::now();
+        if now.since(inspected) >= options::inspection() {
+            (inspections, inspected) = (inspections + 1, now);
+        }
+    }
+    order.set(OFF);
+    order.count(Cause::Timeout);
+}

@@ -165,7 +165,8 @@ impl<'m> Context<'_, 'm> {
         self.builder.before(instruction);
         match (self.hooks, call.target) {
             (Hooks::Gate, Target::Assembly) => self.assembly(instruction, site),
-            (Hooks::Gate, Target::Defined(callee)) if self.is_users && !self.bare.quiet.contains(&callee) => {
+            // Traces are of whole programs: the plugin, which knows no other unit, needs no such hook.
+            (Hooks::Gate, Target::Defined(callee)) if self.is_users && !self.bare.own.is_empty() && !self.bare.quiet.contains(&callee) => {
                 self.builder.call(self.declared.hook(&abi::GATE_ENTER), &[number]);
             }
             (_, Target::Assembly | Target::Intrinsic(_)) | (Hooks::Gate, Target::Defined(_)) => {}

@@ -3,7 +3,7 @@
 ; While `__atomfix_record_window` is odd the process records, and every hook takes the slow way. An even number is a pause: `%met` is the
 ; number of the last pause in which the slow way found this place to be nothing new. All that is left then is to compare the two.
 
-@__atomfix_record_window = external hidden global i32
+@__atomfix_record_window = external dso_local global i32
 @__atomfix_record_entries = external thread_local(localexec) global i16
 @__atomfix_record_caller = external thread_local(localexec) global i64
 

@@ -35,7 +35,7 @@ pub(crate) fn inline_hooks(module: Module<'_>) -> Result<(), PassError> {
     }
     if module.has_flag("PIC Level") && !module.has_flag("PIE Level") {
         // It may go into a shared library, while the recorder is in the executable. Lazy binding would not preserve all registers.
-        let text = SHORT_WAYS.replace("external hidden", "external").replace("localexec", "initialexec");
+        let text = SHORT_WAYS.replace("external dso_local", "external").replace("localexec", "initialexec");
         module.link_text(&text.replace("cold nounwind", "cold nounwind nonlazybind"))?;
     } else {
         module.link_text(SHORT_WAYS)?;

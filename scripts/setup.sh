@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs what building, testing and the programs of the benchmarks need, on Debian 12 or newer. As root it installs;
-# otherwise it prints the command and stops. Does nothing where nothing is missing.
+# otherwise it prints the command and stops. Does nothing where nothing is missing. `--tests` adds what only `make test` needs.
 set -eu
 
 # The compiler and the libraries that atomfix itself is built with; kernels and tests.
@@ -9,6 +9,12 @@ packages="clang-22 llvm-22 llvm-22-dev lld-22 libclang-rt-22-dev g++ make cmake 
 packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 # Kernels that call zlib; leveldb's db_bench, SQLite's amalgamation, x264's assembly, and the load for redis.
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools"
+# The test suites of whole projects.
+packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2"
+if [ "${1:-}" = --tests ]; then
+    packages="$packages shellcheck catch2 chromium python3-jsonschema"
+    command -v npm >/dev/null || packages="$packages npm"
+fi
 
 missing=
 for package in $packages; do
@@ -31,4 +37,10 @@ fi
 if ! command -v cargo >/dev/null; then
     echo "cargo is not installed; install Rust 1.95 or newer with rustup (https://rustup.rs), components rustfmt and clippy included" >&2
     exit 3
+fi
+
+# The accessibility checker for the HTML report.
+tools=${CARGO_TARGET_DIR:-target}/tmp
+if [ "${1:-}" = --tests ] && [ ! -e "$tools/node_modules/axe-core/axe.min.js" ]; then
+    npm install --silent --no-save --no-audit --ignore-scripts --prefix "$tools" axe-core@4.10.3
 fi

@@ -57,6 +57,11 @@ enum Command {
     },
     /// Measure what hardening and profiling cost on eight real programs
     Cost(cost::report::Options),
+    /// Run the test suites of four projects, plain and hardened, and compare each test's result
+    TestSuites {
+        /// Projects to take: libuv, leveldb, xz, memcached; all if none is named
+        names: Vec<String>,
+    },
     /// Run the workload that `cost` profiles
     #[command(hide = true)]
     Drive { name: String, executable: PathBuf },
@@ -202,6 +207,11 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
             let (table, problems) = cost::report::run(&environment, options, &|name| eprintln!("measuring {name}"))?;
             println!("{table}\n{}", cost::report::LEGEND);
+            Ok(problems)
+        }
+        Command::TestSuites { names } => {
+            let (table, problems) = real::test_suites::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, names)?;
+            print!("{table}");
             Ok(problems)
         }
         Command::Drive { name, executable } => cost::workload::drive(&work, name, executable).map(|()| Vec::new()),

@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use object::read::elf::{Dyn, ElfFile64};
 use object::{Object, ObjectSection, ReadCache};
 
 use super::record::{LINK_SECTION, LinkRecord, OutputKind};
@@ -37,7 +38,7 @@ fn regular(path: &Path) -> Option<File> {
 #[must_use]
 pub fn record_of(path: &Path) -> Option<LinkRecord> {
     let content = ReadCache::new(regular(path)?);
-    let file = object::read::elf::ElfFile64::<object::Endianness, _>::parse(&content).ok()?;
+    let file = ElfFile64::<object::Endianness, _>::parse(&content).ok()?;
     let section = file.section_by_name(LINK_SECTION).or_else(|| file.section_by_name(&section::strippable(LINK_SECTION)))?;
     serde_json::from_slice(section.data().ok()?).ok()
 }
@@ -58,4 +59,20 @@ pub fn linked_below(folder: &Path, depth: usize) -> Vec<(PathBuf, LinkRecord)> {
         }
     }
     found
+}
+
+/// The folders in which a file tells the loader to look for its libraries. Installing may have changed them since the link.
+#[must_use]
+pub fn run_path(path: &Path) -> Vec<PathBuf> {
+    let read = || {
+        let cache = ReadCache::new(File::open(path).ok()?);
+        let file = ElfFile64::<object::Endianness, _>::parse(&cache).ok()?;
+        let (sections, endian) = (file.elf_section_table(), file.endian());
+        let (entries, strings) = sections.dynamic(endian, &cache).ok()??;
+        let entry = entries.iter().find(|entry| matches!(entry.tag32(endian), Some(object::elf::DT_RUNPATH | object::elf::DT_RPATH)))?;
+        let text = str::from_utf8(sections.strings(endian, &cache, strings).ok()?.get(entry.val32(endian)?).ok()?).ok()?;
+        let (folders, origin) = (text.split(':').filter(|folder| !folder.is_empty()), path.parent()?.to_str()?);
+        Some(folders.map(|folder| folder.replace("${ORIGIN}", origin).replace("$ORIGIN", origin).into()).collect())
+    };
+    read().unwrap_or_default()
 }

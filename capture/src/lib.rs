@@ -34,6 +34,6 @@ mod version_script;
 
 pub use command::compile_c;
 pub use error::CaptureError;
-pub use open::{Capture, Unit, is_hardened, open};
+pub use open::{Capture, Unit, is_hardened, open, open_any};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
 pub use relink::{Relink, relink, relink_cached};

@@ -14,7 +14,7 @@ use model::program::{Gap, Uncovered};
 use object::{Object, ObjectSection, ObjectSymbol};
 
 use super::moved::Move;
-use super::record::{Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, RECORD_VERSION};
+use super::record::{Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
 use super::{CaptureError, bitcode, command, coverage, members, section};
 
 /// A program, taken apart.
@@ -104,8 +104,14 @@ pub(super) struct Piece {
     bare: Option<&'static str>,
 }
 
-/// Reads a program or shared library that `atomfix cc` linked.
+/// Reads a program that `atomfix cc` linked.
 pub fn open(program: &Path) -> Result<Capture, CaptureError> {
+    let capture = open_any(program)?;
+    if capture.record.output == OutputKind::Shared { Err(CaptureError::SharedLibrary { path: program.to_owned() }) } else { Ok(capture) }
+}
+
+/// Reads a program or a shared library.
+pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
     let content = fs::read(program).map_err(|source| CaptureError::Read { path: program.to_owned(), source })?;
     let file = parse(program, &content)?;
     let data = |name: &str| file.section_by_name(name).or_else(|| file.section_by_name(&section::strippable(name)))?.data().ok();

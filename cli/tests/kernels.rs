@@ -44,13 +44,17 @@ kernels! {
     frame_stamps,
     freed_behind_lock,
     freed_in_use,
+    freed_slots,
     guarded_field,
+    late_bandwidth,
+    late_options,
     log_buffer,
     log_rotation,
     lost_update,
     message_id,
     packet_text,
     probe_cache,
+    queue_teardown,
     recycled_node,
     reset_pointer,
     resume_file,
@@ -62,6 +66,7 @@ kernels! {
     twin_counters,
     two_calls,
     two_stages,
+    wiped_stats,
 }
 
 #[test]

@@ -146,7 +146,12 @@ fn inject(
 }
 
 /// Reads a plan that may have been edited, and checks it.
-fn named_plan(project: &Project, linked: &Linked, path: &Path, observer: Observer<'_>) -> Result<(Repair, Certificate), Failure> {
+pub(crate) fn named_plan(
+    project: &Project,
+    linked: &Linked,
+    path: &Path,
+    observer: Observer<'_>,
+) -> Result<(Repair, Certificate), Failure> {
     let (plan, text) = project::read_plan(path, &linked.capture.build)?;
     let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
     let _ = program.mark_blocking(&plan.blocking);

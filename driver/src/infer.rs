@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use inference::{Statistics, repair};
 use model::certificate::Certificate;
+use model::constraint::Constraint;
 use model::ids::SiteKey;
 use model::observation::Observations;
 use model::program::{Call, Callee, Node, NodeKind, Program, Uncovered};
@@ -187,6 +188,11 @@ impl Inputs {
     }
 
     pub(crate) fn infer(&self) -> Inferred {
+        self.infer_with(&[])
+    }
+
+    /// The plan with further constraints.
+    pub(crate) fn infer_with(&self, more: &[Constraint]) -> Inferred {
         let (mut plan, mut certificate, mut findings, statistics, unused) = if self.paper {
             let inferred = self.by_paper();
             let has_more = !self.settings.rules.is_empty() || !self.constraints.is_empty();
@@ -194,7 +200,9 @@ impl Inputs {
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
             (inferred.plan.into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let decision = repair::infer(&self.program, &self.observations, &self.build, &self.options());
+            let mut options = self.options();
+            options.constraints.extend_from_slice(more);
+            let decision = repair::infer(&self.program, &self.observations, &self.build, &options);
             let (findings, unused) = (decision.certificate.limits.clone(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
             (decision.plan, decision.certificate, findings, statistics, unused)
@@ -205,7 +213,7 @@ impl Inputs {
         plan.blocking.clone_from(&self.blocking);
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.
-        certificate.refused.clone_from(&plan.refused);
+        certificate.refused = plan.plan().refused;
         for grounds in &mut certificate.locks {
             grounds.pairs = plan.locks[grounds.lock.index()].pairs.iter().cloned().map(Into::into).collect();
         }

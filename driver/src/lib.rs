@@ -1,4 +1,4 @@
-//! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`check()`] and [`replay()`].
+//! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`check()`], [`replay()`], [`fix()`] and [`report()`].
 //!
 //! Each function takes options, reports progress to an [`Observer`] and returns data. None prints or installs a signal handler. They work on
 //! programs built with `atomfix cc` and keep their files in `PROGRAM.atomfix/`, as the commands of the same names do.
@@ -31,6 +31,10 @@ pub mod check;
 
 pub mod replay;
 
+pub mod fix;
+
+pub mod report;
+
 pub use base::error::{Cause, Failure};
 pub use base::event::{Event, Observer};
 pub use base::input::write;
@@ -38,8 +42,10 @@ pub use base::wording;
 pub use build::source_files::SourceFiles;
 pub use build::units::{PASSES, passes};
 pub use check::check;
+pub use fix::fix;
 pub use harden::harden;
 pub use infer::infer;
 pub use profile::profile;
 pub use project::captured::refuse_unwritable;
 pub use replay::replay;
+pub use report::report;

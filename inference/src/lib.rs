@@ -36,6 +36,8 @@ pub mod pipeline;
 
 pub mod repair;
 
+pub mod remedy;
+
 pub use admission::{admit, budget, joint, weaken};
 pub use base::{flow, sets};
 pub use calls::{early, ends, program_lock, reach, summary};

@@ -167,7 +167,8 @@ proptest! {
     #[test]
     fn a_cheap_repair_is_certified_and_keeps_its_pairs_without_deadlock(text in cases()) {
         let case = parse(&text);
-        let mut repair = support::observed::repair(&case, &[support::observed::run(&case)], &inference::repair::Options::default());
+        let ample = inference::repair::Options { max_overhead: 1000.0, ..Default::default() };
+        let mut repair = support::observed::repair(&case, &[support::observed::run(&case)], &ample);
         let shown = format!("{text}\n{}", support::operations(&case, &repair.plan()).join("\n"));
         prop_assert!(repair.locks.iter().flat_map(|lock| &lock.pairs).all(|pair| pair.tier == model::repair::Tier::Certified), "{shown}");
         // The oracle knows no region that ends early.

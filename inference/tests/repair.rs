@@ -127,10 +127,10 @@ fn a_field_and_a_global_that_are_used_together_share_a_lock() {
 
 #[test]
 fn a_hot_type_is_locked_by_object_unless_threads_share_the_instance() {
-    let case = parse(&format!("{}ran f 1 100000", INCREMENT.replace('x', "T.8")));
+    let case = parse(&format!("{}ran f 1 50000", INCREMENT.replace('x', "T.8")));
     let mut observed = run(&case);
     expect(&case, &[observed.clone()], &["T::+8 1..2 Object Race guarded"]);
-    observed.activity.entry(site("f", 1)).or_default().migrated = 100_000;
+    observed.activity.entry(site("f", 1)).or_default().migrated = 50_000;
     expect(&case, &[observed], &["T::+8: over the time budget"]);
 }
 

@@ -44,6 +44,12 @@ pub struct Region {
 }
 
 impl Constraint {
+    /// Whether it makes one place wait for another.
+    #[must_use]
+    pub fn is_order(&self) -> bool {
+        !matches!(self, Self::Exclusive(_))
+    }
+
     /// All sites that it names.
     #[must_use]
     pub fn sites(&self) -> Vec<SiteKey> {

@@ -311,6 +311,12 @@ impl EventKind {
 pub struct KindCode(u8);
 
 impl KindCode {
+    /// Whether it is an operation of an injected lock.
+    #[must_use]
+    pub fn is_injected(self) -> bool {
+        (EventKind::Acquire { mode: Mode::R }.code().0..=EventKind::Revoke.code().0).contains(&self.0)
+    }
+
     /// All kinds.
     pub fn all() -> impl Iterator<Item = Self> {
         (0..WORDS.len()).filter_map(|code| u8::try_from(code).ok().map(Self))

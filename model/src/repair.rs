@@ -46,7 +46,7 @@ pub struct Repair {
     pub locks: Vec<Lock>,
     /// Pairs that could be interleaved and get no lock, with the reason.
     #[serde(default)]
-    pub refused: Vec<Refused>,
+    pub refused: Vec<RefusedPair>,
     /// What each optimization saved.
     #[serde(default, rename = "saving")]
     pub savings: Vec<Saving>,
@@ -170,6 +170,25 @@ pub struct Pair {
     pub ends_at: Vec<NodeId>,
 }
 
+/// A pair without a lock: a [`Refused`] with its risk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RefusedPair {
+    /// The reason.
+    pub why: String,
+    /// The evidence that it is in danger.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub risk: Option<Risk>,
+    /// What it accesses.
+    pub variable: String,
+    /// Source of the first end.
+    pub from: String,
+    /// Source of the second end.
+    pub to: String,
+    /// How often it was observed.
+    pub seen: u64,
+}
+
 /// How deadlock is excluded for a pair.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -258,6 +277,10 @@ impl From<Repair> for Plan {
             let pairs = pairs.into_iter().map(PlannedPair::from).collect();
             plan::Lock { id, enabled, variable, cost, pairs, operations }
         };
+        let refused = refused
+            .into_iter()
+            .map(|RefusedPair { why, variable, from, to, seen, .. }| Refused { why, variable, from, to, seen })
+            .collect();
         Self { schema, build, blocking, endings, locks: locks.into_iter().map(lock).collect(), refused, savings }
     }
 }
@@ -280,6 +303,10 @@ impl From<Plan> for Repair {
                 order: Vec::new(),
             }
         };
+        let refused = refused
+            .into_iter()
+            .map(|Refused { why, variable, from, to, seen }| RefusedPair { why, risk: None, variable, from, to, seen })
+            .collect();
         Self { schema, build, blocking, endings, locks: locks.into_iter().map(lock).collect(), refused, savings, ..Self::default() }
     }
 }

@@ -33,6 +33,9 @@ pub struct Options {
     /// Find and build the failing mutants, and repair none
     #[arg(long)]
     screen_only: bool,
+    /// Repair with `atomfix fix` in place of `atomfix harden`
+    #[arg(long)]
+    fix: bool,
     /// Take the subjects whose names begin so: leveldb, memcached, zstd, pbzip2; all if none is named
     names: Vec<String>,
 }
@@ -50,6 +53,7 @@ pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(Strin
     }
     let mut build = DefaultHasher::new();
     build.write(&fs::read(&environment.atomfix)?);
+    build.write_u8(options.fix.into());
     let deadline = Instant::now() + Duration::from_secs(60) * options.minutes;
     let run = Run { environment, options, progress, deadline, build: build.finish() };
     let (mut mutants, mut problems) = (Vec::new(), Vec::new());
@@ -68,7 +72,7 @@ struct Run<'a> {
     options: &'a Options,
     progress: &'a dyn Fn(String),
     deadline: Instant,
-    /// A hash of the `atomfix` executable.
+    /// A hash of the `atomfix` executable and of how it repairs.
     build: u64,
 }
 
@@ -87,7 +91,7 @@ impl Run<'_> {
         for candidate in &candidates {
             let Some(Screened::Fails { test, kind }) = screened.get(&candidate.name) else { continue };
             if !trials.contains_key(&candidate.name) && self.has_time() {
-                trial::prepare(&tree, candidate, test, seed)?;
+                trial::prepare(&tree, candidate, test, seed, self.options.fix)?;
                 if !self.options.screen_only {
                     trials.insert(candidate.name.clone(), trial::run(&tree, candidate)?);
                     save(&journal, &trials)?;

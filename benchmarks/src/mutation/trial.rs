@@ -1,4 +1,4 @@
-//! One failing mutant through `profile`, `harden` and `check`, once and with default flags.
+//! One failing mutant through `profile`, `harden` or `fix`, and `check`, once and with default flags.
 //!
 //! The mutant's folder keeps its diff, its executable, and the commands (`repair.sh`) with their output (`repair.log`).
 
@@ -28,16 +28,17 @@ pub(super) struct Trial {
 }
 
 /// Builds a mutant on its own, and writes its `repair.sh`.
-pub(super) fn prepare(tree: &Tree<'_>, candidate: &Candidate, test: &str, seed: u64) -> Result<()> {
+pub(super) fn prepare(tree: &Tree<'_>, candidate: &Candidate, test: &str, seed: u64, fix: bool) -> Result<()> {
     let text = operators::apply(&tree.read(candidate.file)?, &candidate.mutation);
     let folder = tree.variant(&candidate.name, &[(candidate.file, text)], "")?;
     let (arguments, schedules) = (tree.arguments(test).join(" "), EFFORT * tree.subject.schedules);
+    let repair = if fix { format!("fix ./app -o app.hard -- {arguments} || [ $? = 1 ]") } else { "harden ./app -o app.hard".to_owned() };
     let script = format!(
         "set -ex\n\
          cd \"$(dirname \"$0\")\"\n\
          rm -rf app.atomfix app.hard app.hard.atomfix report.json\n\
          \"${{ATOMFIX:=atomfix}}\" profile ./app --seed {seed} -- {arguments}\n\
-         \"$ATOMFIX\" harden ./app -o app.hard\n\
+         \"$ATOMFIX\" {repair}\n\
          \"$ATOMFIX\" check ./app.hard --until-failure --max-schedules {schedules} --json report.json -- {arguments}\n"
     );
     Ok(fs::write(folder.join("repair.sh"), script)?)

@@ -16,6 +16,7 @@ pub mod schedules;
 pub mod session;
 pub mod source;
 pub mod sqlite;
+pub mod test_suites;
 pub mod zstd;
 
 use std::path::PathBuf;

@@ -76,6 +76,9 @@ pub(crate) struct Arguments {
     /// Also write the result as JSON
     #[arg(help_heading = "Report", long, value_name = "FILE")]
     json: Option<PathBuf>,
+    /// Write the named build's result to this file as JUnit XML
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    junit: Option<PathBuf>,
     /// List the distinct outputs of passing executions
     #[arg(help_heading = "Report", long)]
     outcomes: bool,
@@ -130,6 +133,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         json: arguments.json,
         stop: interruption::requested,
     };
+    arguments.junit.as_deref().map(driver::refuse_unwritable).transpose()?;
     interruption::catch()?;
     let checked = progress::shown(|observer| driver::check(&options, observer))?;
     render::check::show(&options, &checked, detail);
@@ -144,5 +148,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         Some(named) if arguments.require_complete && !named.complete => Exit::Incomplete,
         _ => Exit::Clean,
     };
+    if let Some((path, named)) = arguments.junit.zip(checked.builds.last()) {
+        let error = (exit != Exit::Clean || named.result.schedules == 0).then_some("the search is incomplete");
+        driver::write(&path, report::junit(&named.summary(), error).as_bytes())?;
+    }
     Ok(exit.into())
 }

@@ -78,7 +78,7 @@ fn install(packages: &str) -> String {
 
 /// What a program's link record says of it.
 fn about(program: &Path) -> Result<String, Failure> {
-    let capture = capture::open(program).map_err(Failure::from)?;
+    let capture = capture::open_any(program).map_err(Failure::from)?;
     let Some(hardened) = &capture.record.hardened else {
         return Ok(format!("{}: built by atomfix, {}, not hardened", program.display(), counted(capture.units.len(), "unit")));
     };

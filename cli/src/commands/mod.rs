@@ -5,11 +5,13 @@
 mod cc;
 mod check;
 mod doctor;
+mod fix;
 mod harden;
 mod infer;
 mod manuals;
 mod profile;
 mod replay;
+mod report;
 
 use std::process::ExitCode;
 
@@ -39,12 +41,13 @@ const EPILOG: &str = "Example:
 
 Exit codes (cc and c++ return the compiler's):
     0  success; no failure found
-    1  check, replay: the named build fails
+    1  check, replay, fix: the named build fails
     2  wrong usage or input, or every profiling run failed
     3  a tool is missing or failed; run `atomfix doctor`
-    4  check --require-complete: no failure found, but the search was incomplete
+    4  check --require-complete: no failure found, but the search was incomplete;
+       fix: no schedule ran to its end
    70  a bug in atomfix
-  130  check: interrupted before any failure was found";
+  130  check, fix: interrupted before any failure was found";
 
 #[derive(Subcommand)]
 enum Command {
@@ -66,6 +69,10 @@ enum Command {
     Check(check::Arguments),
     /// Reproduce a failure from its schedule file
     Replay(replay::Arguments),
+    /// Harden and explore in turns, adding locks and orders until no failure is found
+    Fix(fix::Arguments),
+    /// Write the repair as an HTML page, a SARIF log or a source patch
+    Report(report::Arguments),
     /// Write man pages and shell completions, for packaging
     #[command(hide = true)]
     Manuals(manuals::Arguments),
@@ -94,6 +101,8 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Harden(arguments) => harden::run(arguments, detail),
         Command::Check(arguments) => check::run(arguments, detail),
         Command::Replay(arguments) => replay::run(arguments, detail),
+        Command::Fix(arguments) => fix::run(arguments, detail),
+        Command::Report(arguments) => report::run(arguments, detail),
         Command::Manuals(arguments) => manuals::run(&arguments, CommandLine::command()),
     }
 }

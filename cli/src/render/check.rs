@@ -26,7 +26,7 @@ pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
     }
 }
 
-fn say(text: &str) {
+pub(super) fn say(text: &str) {
     print!("{}", relative(&readable(text)));
 }
 
@@ -39,7 +39,7 @@ fn with_relative_paths(result: &CheckResult) -> CheckResult {
     result
 }
 
-fn verdict(result: &CheckResult) -> String {
+pub(super) fn verdict(result: &CheckResult) -> String {
     let verdict = match result.failures.len() {
         0 if result.complete => "no failure found (complete search)".to_owned(),
         0 if result.schedules == 0 => "no result: no schedule ran to its end".to_owned(),
@@ -50,7 +50,7 @@ fn verdict(result: &CheckResult) -> String {
 }
 
 /// What became of the other build's failures. Only a complete search shows that one is gone, or new.
-fn change(before: &CheckResult, after: &CheckResult) -> String {
+pub(super) fn change(before: &CheckResult, after: &CheckResult) -> String {
     let classes = compare::classes(before, after);
     let fates = [
         (Fate::Gone, if after.complete { "gone" } else { "no longer found" }),
@@ -63,6 +63,18 @@ fn change(before: &CheckResult, after: &CheckResult) -> String {
 
 /// Prints all but the verdict: `explained` failures at length, and the notes that were not `told` already.
 fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &[String], detail: Detail) {
+    let result = &build.result;
+    show_search(build, told, detail);
+    show_requested(options, result);
+    for index in (0..result.failures.len()).take(detail.room(FAILURES_SHOWN)) {
+        println!();
+        say(&if index < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
+    }
+    show_rest(result.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failure");
+}
+
+/// Prints what a search covered.
+pub(super) fn show_search(build: &CheckedBuild, told: &[String], detail: Detail) {
     let result = &build.result;
     println!("  {}: {}, covering {}", result.strategy, counted(result.schedules, "schedule"), compare::coverage(result));
     match result.estimate.filter(|_| !result.coverage.is_complete()) {
@@ -80,15 +92,9 @@ fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &
         say(&format!("  note: {note}\n"));
     }
     show_rest(notes.len().saturating_sub(detail.room(NOTES_SHOWN)), "more note");
-    show_requested(options, result);
-    for index in (0..result.failures.len()).take(detail.room(FAILURES_SHOWN)) {
-        println!();
-        say(&if index < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
-    }
-    show_rest(result.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failure");
 }
 
-fn show_rest(count: usize, noun: &str) {
+pub(super) fn show_rest(count: usize, noun: &str) {
     if count > 0 {
         println!("  ... and {} (-v shows all)", counted(count, noun));
     }

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 
 use driver::infer::{Inferred, Options, Planned};
-use driver::wording::{counted, not_covered, pasted, readable};
+use driver::wording::{counted, not_covered, pasted, readable, span};
 use inference::repair::{DEFAULT_OVERHEAD, UNNOTICED_NS};
-use model::plan::{Refused, confidence};
-use model::repair::{Key, Lock, Pair, Repair, Share, Tier};
+use model::plan::confidence;
+use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
 
 use super::Detail;
 
@@ -132,13 +132,8 @@ fn pair_line(pair: &Pair, detail: Detail) -> String {
     format!("{}: {}", span(&pair.from, &pair.to), parts.join("; "))
 }
 
-fn refusal_line(pair: &Refused) -> String {
+fn refusal_line(pair: &RefusedPair) -> String {
     format!("{}, {}: {}", pair.variable, span(&pair.from, &pair.to), pair.why)
-}
-
-/// Both ends, with their function once.
-fn span(from: &str, to: &str) -> String {
-    if from == to { to.to_owned() } else { format!("{} .. {to}", from.split_once(" (").map_or(from, |(place, _)| place)) }
 }
 
 /// The first few entries of a list and how many more there are; all of them with `-v`.

@@ -3,12 +3,14 @@
 pub(crate) mod check;
 mod excerpt;
 mod failure;
+pub(crate) mod fix;
 pub(crate) mod harden;
 pub(crate) mod infer;
 pub(crate) mod json;
 pub(crate) mod paths;
 pub(crate) mod profile;
 pub(crate) mod replay;
+pub(crate) mod report;
 
 /// How much to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -30,10 +30,10 @@ fn sanitizer_builds_are_refused_by_name() {
 }
 
 #[test]
-fn a_race_inside_a_library_or_plugin_leaves_the_search_incomplete() {
+fn a_race_inside_a_foreign_library_or_plugin_leaves_the_search_incomplete() {
     let sandbox = Sandbox::new();
     sandbox.write("bump.c", "int n;\nvoid bump(void) { n++; }\n");
-    sandbox.shell("atomfix cc -shared -fPIC bump.c -o libbump.so; clang-22 -c bump.c").has(0, &[]);
+    sandbox.shell("clang-22 -shared -fPIC bump.c -o libbump.so; clang-22 -c bump.c").has(0, &[]);
     let source = "#include <dlfcn.h>
 #include <pthread.h>
 void bump(void), (*call)(void);

@@ -109,9 +109,9 @@ fn a_failure_that_is_left_names_the_wait_inside_the_pair() {
 }
 
 #[test]
-fn a_pair_inside_the_cpp_library_is_not_called_unobserved() {
+fn a_pair_inside_the_cpp_library_is_explained_at_the_calls() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", &format!("#include <atomic>\n{}", LOST_UPDATE.replace("int fill", "std::atomic<int> fill")), &[]);
     let said = sandbox.shell("atomfix profile ./app --runs 5; atomfix harden ./app --support 100000 -o hard; atomfix check ./hard");
-    said.has(1, &["not protected: the pair is inside the C++ library"]);
+    said.has(1, &["at app.cpp:8:", "not protected: the plan refused this pair"]);
 }

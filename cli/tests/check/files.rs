@@ -77,15 +77,19 @@ fn readers_survive_random_damage() {
     survives_damage(&read(PLAN), |bytes| toml::from_slice::<model::repair::Repair>(bytes).is_ok());
 
     // Framed anew, or the checksum would keep all damage from the reader behind it.
-    let saved = read("saved");
-    let kind = Kind { tag: saved[8..12].try_into().expect("a tag"), version: saved[12].into() };
-    let body = wire::unframe(kind, &saved).expect("a frame");
-    survives_damage(body, |bytes| explorer::parts::file::from_bytes(&wire::frame(kind, bytes)).is_ok());
+    let framed = |file: &[u8], accepts: fn(&[u8]) -> bool| {
+        let kind = Kind { tag: file[8..12].try_into().expect("a tag"), version: file[12].into() };
+        survives_damage(wire::unframe(kind, file).expect("a frame"), |bytes| accepts(&wire::frame(kind, bytes)));
+    };
+    framed(&read("saved"), |bytes| explorer::parts::file::from_bytes(bytes).is_ok());
+    for profile in [&read("app.atomfix/profile")[..], include_bytes!("../harden/golden/profile-6")] {
+        framed(profile, |bytes| profiler::stored::decode(bytes).is_ok());
+    }
 
     let program = read("app");
     let file = object::File::parse(&*program).expect("an ELF file");
     let range = |name| file.section_by_name(name).and_then(|section| section.file_range()).expect("a section");
-    for (start, length) in [range(".atomfix.link"), (0, program.len() as u64)] {
+    for (start, length) in [range(".atomfix.link"), range(".atombc"), (0, program.len() as u64)] {
         let [start, end] = [start, start + length].map(|at| usize::try_from(at).expect("an offset"));
         survives_damage(&program[start..end], |bytes| {
             sandbox.write("damaged", [&program[..start], bytes, &program[end..]].concat());

@@ -29,7 +29,7 @@ fn a_cycle_revokes_a_hold_and_only_the_full_search_is_complete() {
             let result = passes(&sandbox, case, &["--strategy", strategy]);
             let texts: String = result["outcomes"].as_array().expect("a list").iter().filter_map(|end| end["text"].as_str()).collect();
             assert_eq!(texts, expected, "{case} by {strategy}");
-            assert_eq!(result["complete"], strategy == "dfs", "{case} by {strategy}");
+            assert_eq!(result["coverage"] == "all sequentially consistent schedules", strategy == "dfs", "{case} by {strategy}");
             assert!(result["notes"].to_string().contains("revoked (cycle)"), "{result}");
         }
     }

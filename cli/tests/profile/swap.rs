@@ -47,15 +47,15 @@ fn a_suite_that_never_starts_the_program_teaches_nothing() {
 }
 
 #[test]
-fn an_interrupt_puts_the_original_back() {
+fn an_interrupt_keeps_the_profile_and_puts_the_original_back() {
     let sandbox = Sandbox::new();
     sandbox.shell("mkfifo fifo").good();
     for signal in ["INT", "TERM"] {
         let mut atomfix = sandbox.start(&["profile", "./app", "--swap", "--", "./app", "serve", "fifo"]);
         sandbox.shell("read line < fifo").good();
         sandbox.shell(&format!("kill -{signal} {}", atomfix.id())).good();
-        assert_eq!(atomfix.wait().expect("it ended").code(), Some(2), "{signal}");
-        assert!(!sandbox.has_profile());
+        assert_eq!(atomfix.wait().expect("it ended").code(), Some(0), "{signal}");
+        assert!(sandbox.has_profile());
         sandbox.check_original();
     }
 }

@@ -28,6 +28,13 @@ pub enum Event<'a> {
         /// Runs that failed so far.
         failed: u32,
     },
+    /// `fix` is about to explore with one more constraint.
+    Trying {
+        /// What it enforces.
+        constraint: &'a str,
+        /// What it should exclude.
+        failure: &'a str,
+    },
     /// Schedules are being explored. Sent several times a second.
     Exploring {
         /// The name of the program.

@@ -140,6 +140,12 @@ pub fn not_covered<'a>(uncovered: impl IntoIterator<Item = &'a Uncovered>) -> Ve
     reasons.into_iter().map(named).collect()
 }
 
+/// Two places of the form `file:line (function)`, with their function once.
+#[must_use]
+pub fn span(from: &str, to: &str) -> String {
+    if from == to { to.to_owned() } else { format!("{} .. {to}", from.split_once(" (").map_or(from, |(place, _)| place)) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

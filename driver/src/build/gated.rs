@@ -55,11 +55,19 @@ pub(crate) struct Gated {
 impl Subject {
     /// Opens a program that was built or hardened by atomfix.
     pub(crate) fn open(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Self, Failure> {
+        let subject = Self::open_any(program, arguments, observer)?;
+        if subject.own().is_library() { Err(CaptureError::SharedLibrary { path: program.to_owned() }.into()) } else { Ok(subject) }
+    }
+
+    /// The file that the user named.
+    pub(crate) fn own(&self) -> &Linked {
+        self.linked.last().expect("a subject has a program")
+    }
+
+    /// Opens a program, or a library, which cannot be run.
+    pub(crate) fn open_any(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Self, Failure> {
         let named = Project::open(program, observer)?;
         let executable = Linked::open(&named.program)?;
-        if executable.is_library() {
-            return Err(CaptureError::SharedLibrary { path: program.to_owned() }.into());
-        }
         let project = executable.capture.record.hardened.as_ref().map_or(named, |hardened| Project::of(&hardened.original));
         let mut subject =
             Self { program: program.to_owned(), project, linked: linked::with_libraries(executable, arguments, observer), plan: None };

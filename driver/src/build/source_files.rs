@@ -8,6 +8,8 @@ use std::time::SystemTime;
 use crate::base::input;
 use crate::project::linked::Linked;
 
+const MOST_MEBIBYTES: u64 = 64;
+
 /// Finds source files by the paths that the compiler was given.
 #[derive(Clone, Debug)]
 pub struct SourceFiles {
@@ -25,10 +27,14 @@ impl SourceFiles {
 
     /// The text of a file. `None` if it is missing, ambiguous or newer than the program: a wrong excerpt is worse than none.
     pub fn read(&self, file: &str) -> Option<String> {
-        const MOST_MEBIBYTES: u64 = 64;
+        input::read_text(&self.find(file)?, MOST_MEBIBYTES).ok()
+    }
+
+    /// Where a file is, under the same conditions.
+    pub(crate) fn find(&self, file: &str) -> Option<PathBuf> {
         let found: BTreeSet<PathBuf> = self.folders.iter().filter_map(|folder| fs::canonicalize(folder.join(file)).ok()).collect();
-        let path = found.first().filter(|path| found.len() == 1 && path.is_file() && modified(path) <= self.linked)?;
-        input::read_text(path, MOST_MEBIBYTES).ok()
+        let is_source = |path: &Path| fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() <= MOST_MEBIBYTES << 20);
+        found.first().filter(|path| found.len() == 1 && is_source(path) && modified(path) <= self.linked).cloned()
     }
 }
 

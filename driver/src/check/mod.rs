@@ -6,7 +6,8 @@ pub(crate) mod exploration;
 mod kept;
 mod options;
 mod parts;
-mod stage;
+pub(crate) mod stage;
+pub(crate) mod summary;
 mod unprotected;
 
 pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};

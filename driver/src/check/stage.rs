@@ -13,9 +13,9 @@ use model::report::{Build, CheckResult, Report};
 
 use super::diagnosis::{Diagnosis, diagnose};
 use super::exploration::{self, Concluded, Task};
-use super::kept;
 use super::options::Options;
 use super::parts::{self, Joined, Parts};
+use super::{kept, summary};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -89,7 +89,9 @@ type Described = (CheckedBuild, Result<(), Failure>);
 
 pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
     let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
-    (CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files }, stored)
+    let checked = CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files };
+    let stored = stored.and_then(|()| summary::store(task.subject, &checked));
+    (checked, stored)
 }
 
 /// Writes what was found so far as JSON, if that is asked for.

@@ -52,6 +52,7 @@ pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Fa
     observer(Event::Reading);
     let target = Target::open(options, observer)?;
     let Target { project, linked, shape } = &target;
+    project.subfolder("build")?;
     let program = extracted(project, linked, observer)?;
     let profile = if *shape == Shape::Tree { Observations::default() } else { project.own_profile(&program, observer)? };
 

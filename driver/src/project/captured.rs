@@ -12,7 +12,7 @@ use crate::base::input::NAME_ANOTHER;
 
 /// A program that runs with our runtimes in it.
 pub(crate) fn captured(program: &Path) -> Result<Capture, Failure> {
-    let capture = capture::open(program)?;
+    let capture = capture::open_any(program)?;
     // The runtimes stand in front of the C library's functions, which takes a dynamic one.
     if capture.record.is_static() {
         let what = format!("{}: a static executable, which atomfix does not cover", program.display());

@@ -3,12 +3,13 @@
 //! | file | what it is |
 //! |---|---|
 //! | `profile` | `model::observation::Observations`, or a `Profile` if all runs were made with `--paper`; framed, postcard |
-//! | `plan.toml` | `model::repair::Repair` |
+//! | `plan.toml`, `plan.checksum` | `model::repair::Repair`, and its hash as we wrote it |
 //! | `certificate.json`, `certificate.txt` | what the checker established about the plan (`certificate`) |
 //! | `constraints.toml` | what `fix` added (`constraints`) |
 //! | `schedules/` | failing schedules that `check` found |
 //! | `recordings/` | what runs are recording at this moment |
 //! | `swap.journal`, `swap.lock`, `original` | a swap by `profile --swap` in effect: see `profiler::swap` |
+//! | `units/` | extracted and compiled modules; safe to delete |
 //! | `build/` | instrumented builds, and the program's extract, named by what they were made from; safe to delete |
 //!
 //! Damaged, foreign or stale files are errors that name the file and the offset; nothing is ever ignored in silence.
@@ -41,8 +42,8 @@ pub(crate) struct Project {
 
 /// In a build tree's folder: the files that `profile --project` swaps, each ended by a zero byte.
 const SWAPPED: &str = "swapped";
-/// What begins the last line of a plan that we wrote.
-const CHECKSUM: &str = "# checksum, to notice edits: ";
+/// The file by which edits of the plan are noticed.
+const CHECKSUM: &str = "plan.checksum";
 
 impl Project {
     /// The project of a program that must exist. Nothing is created yet.
@@ -94,7 +95,7 @@ impl Project {
 
     /// Extracted and compiled units.
     pub(crate) fn cache(&self) -> Cache {
-        Cache::open(self.folder.join("build/units"))
+        Cache::open(self.folder.join("units"))
     }
 
     /// For a build tree: notes what is about to be swapped. A recording build has no link record by which to find it.
@@ -116,11 +117,10 @@ impl Project {
 
     /// Stores the plan, for people to read and edit. One that was edited is kept under another name.
     pub(crate) fn store_plan(&self, plan: &Repair, observer: Observer<'_>) -> Result<PathBuf, Failure> {
-        let sealed = |text: &str| format!("{text}{CHECKSUM}{:016x}\n", fnv1a(text.as_bytes()));
+        let checksum = |bytes: &[u8]| format!("{:016x}\n", fnv1a(bytes));
         let (path, text) = (self.plan_path(), plan_text(plan));
         let old = fs::read(&path).unwrap_or_default();
-        let is_ours = |old: &str| old.is_empty() || old == text || old.rsplit_once(CHECKSUM).is_some_and(|(body, _)| sealed(body) == old);
-        if !str::from_utf8(&old).is_ok_and(is_ours) {
+        if !old.is_empty() && old != text.as_bytes() && fs::read_to_string(self.folder.join(CHECKSUM)).ok() != Some(checksum(&old)) {
             let kept = (1_u32..).map(|n| path.with_added_extension(format!("edited-{n}"))).find(|kept| !kept.exists()).unwrap_or_default();
             self.store(&kept, &old)?;
             observer(Event::Warning(&format!(
@@ -130,7 +130,8 @@ impl Project {
                 pasted(&kept)
             )));
         }
-        self.store(&path, sealed(&text).as_bytes())?;
+        self.store(&path, text.as_bytes())?;
+        self.store_text(CHECKSUM, &checksum(text.as_bytes()))?;
         Ok(path)
     }
 

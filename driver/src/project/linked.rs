@@ -4,7 +4,7 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use capture::find::{linked_below, record_of};
+use capture::find::{linked_below, record_of, run_path};
 use capture::{Capture, InputKind, LinkRecord, OutputKind};
 
 use super::captured::captured;
@@ -46,7 +46,11 @@ impl Linked {
             let path = self.capture.record.absolute(&input.path);
             let record = record_of(&path)?;
             let name = record.soname().map(Path::new).or(path.file_name().map(Path::new))?;
-            let preferred = search_path().into_iter().map(|folder| folder.join(name)).find(|other| record_of(other).is_some());
+            let preferred = search_path()
+                .into_iter()
+                .chain(run_path(&self.path))
+                .map(|folder| folder.join(name))
+                .find(|other| record_of(other).is_some());
             preferred.unwrap_or(path).canonicalize().ok()
         };
         let shared = self.capture.record.inputs.iter().filter(|input| input.kind == InputKind::Shared);

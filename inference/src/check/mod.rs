@@ -16,5 +16,5 @@ pub mod spin;
 mod verdict;
 mod ways_out;
 
-pub use repair::judge_repair;
+pub use repair::{judge_repair, lock_order};
 pub use verdict::{Verdict, check, judge};

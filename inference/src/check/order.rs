@@ -50,6 +50,25 @@ pub fn order(program: &Program, operations: &ByFunction<'_>, effects: &Effects) 
 struct Rough {
     /// Locks that may be on common circles, first ones first; only locks that have to do with others.
     groups: Vec<BTreeSet<AnyLock>>,
+    /// The successors of each function, twice, and then of each lock.
+    edges: Vec<Vec<usize>>,
+}
+
+/// Each lock with each other one that may be taken while it is held.
+pub(super) fn nested(program: &Program, operations: &ByFunction<'_>, effects: &Effects) -> Vec<(AnyLock, AnyLock)> {
+    let (Rough { edges, .. }, locks) = (Rough::of(program, operations, effects), effects.locks().collect::<Vec<_>>());
+    let (functions, mut found) = (edges.len() - locks.len(), Vec::new());
+    for (start, &held) in (functions..).zip(&locks) {
+        let (mut seen, mut work) = (BTreeSet::from([start]), edges[start].clone());
+        while let Some(vertex) = work.pop() {
+            match (seen.insert(vertex), vertex.checked_sub(functions)) {
+                (false, _) => {}
+                (true, Some(lock)) => found.push((held, locks[lock])),
+                (true, None) => work.extend(&edges[vertex]),
+            }
+        }
+    }
+    found
 }
 
 impl Rough {
@@ -97,7 +116,7 @@ impl Rough {
         for (place, &lock) in locks.iter().enumerate().filter(|(place, _)| reached[functions + place]) {
             groups.entry(std::cmp::Reverse(of[functions + place])).or_default().insert(lock);
         }
-        Self { groups: groups.into_values().collect() }
+        Self { groups: groups.into_values().collect(), edges }
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, Part, Unordered};
+use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, LockTitle, Part, Unordered};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::order::Role;
 use model::pair::Mode;
@@ -17,8 +17,8 @@ use super::calls::{AnyLock, Asked, Effects};
 use super::coverage::{Frame, misplaced, pair_is_covered};
 use super::early::Early;
 use super::machine::{Operations, arriving, by_function, operations};
-use super::order::{Order, order};
-use super::verdict::{grounds, rung};
+use super::order::{Order, nested, order};
+use super::verdict::{grounds, rung, title};
 
 /// What can end a hold of one lock early.
 #[derive(Default)]
@@ -79,6 +79,17 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
         }
     }
     (certificate(plan, &effects, &order, wrong), tiers)
+}
+
+/// The edges of the lock-order graph: the second lock may be taken while the first is held. Keyed locks count as one lock each.
+#[must_use]
+pub fn lock_order(program: &Program, plan: &Plan) -> Vec<[LockTitle; 2]> {
+    let all = operations(plan);
+    let effects = Effects::of(program, &all, &[]);
+    nested(program, &by_function(&all), &effects)
+        .iter()
+        .map(|(held, taken)| [held, taken].map(|lock| title(plan, &effects, lock)))
+        .collect()
 }
 
 fn functions_of(lock: &Lock) -> BTreeSet<FunctionKey> {

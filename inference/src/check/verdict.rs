@@ -153,7 +153,7 @@ fn in_a_circle(program: &Program, plan: &Plan, effects: &Effects, wait: &Wait, f
     Finding { text, lock, part: place.unwrap_or(Part::Whole) }
 }
 
-fn title(plan: &Plan, effects: &Effects, lock: &AnyLock) -> LockTitle {
+pub(super) fn title(plan: &Plan, effects: &Effects, lock: &AnyLock) -> LockTitle {
     match lock {
         AnyLock::Injected(id) => LockTitle::Injected(*id, plan.locks.get(id.index()).map(|lock| lock.variable.clone()).unwrap_or_default()),
         AnyLock::Program(name) => LockTitle::Program(effects.text(*name)),

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
-use model::plan::Refused;
-use model::repair::{Lock, LockedAccess, Pair, REPAIR_SCHEMA, Repair, Risk, Share, Tier};
+use model::repair::{Lock, LockedAccess, Pair, REPAIR_SCHEMA, RefusedPair, Repair, Risk, Share, Tier};
 
 use super::context::Context;
 use super::locks::cost::INTERPOSED_NS;
@@ -101,13 +100,14 @@ fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
 }
 
 /// The refused pairs: those over budget first, by risk.
-fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Refused> {
+fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> {
     let mut all: Vec<(&Candidate, &Refusal)> =
         candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
     all.sort_by_key(|(candidate, why)| {
         (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, !candidate.suspected, candidate.frontier)
     });
-    let refused = |(candidate, why): (&Candidate, &Refusal)| Refused {
+    let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
+        risk: Some(candidate.risk),
         why: why.to_string(),
         variable: name(context, &candidate.variables),
         from: context.code.text(candidate.head()),

@@ -24,5 +24,5 @@ mod explain;
 mod pipeline;
 
 pub use options::{DEFAULT_OVERHEAD, Options, UNNOTICED_NS, budget_used};
-pub use pipeline::{Decision, check, enforceable, explain, infer};
+pub use pipeline::{Decision, check, enforceable, explain, infer, lock_order};
 pub use rules::{Rule, Rules, Selector};

@@ -2,7 +2,7 @@
 
 use std::cell::LazyCell;
 
-use model::certificate::Certificate;
+use model::certificate::{Certificate, LockTitle};
 use model::constraint::Constraint;
 use model::ids::SiteKey;
 use model::observation::Observations;
@@ -71,6 +71,12 @@ pub fn explain(program: &Program, observations: &Observations, options: &Options
     decide(program, observations, options, |context, _, groups, candidates| {
         sites.iter().map(|&site| super::explain::explain(context, groups, candidates, site)).collect()
     })
+}
+
+/// The edges of a plan's lock-order graph.
+#[must_use]
+pub fn lock_order(program: &Program, repair: &Repair) -> Vec<[LockTitle; 2]> {
+    crate::check::lock_order(&analyzed(program).0, &repair.plan())
 }
 
 /// Checks a plan that may have been edited.

@@ -45,8 +45,14 @@ impl Loops {
         };
         let mut barred: Set<NodeId> = all.iter().chain([head, tail]).filter(|&node| Some(node) != own && leaves_unit(node)).collect();
         let within = flow.between(head, tail, &barred).filter(|_| !barred.contains(head) && !barred.contains(tail));
-        let waiting: Vec<NodeId> =
-            within.ok_or(Refusal::SpansIterations)?.iter().filter(|&node| self.waits(context, (function, node))).collect();
+        // Only a gate lock begins at a semaphore, and it keeps the others in its region free.
+        let is_gated =
+            |node: NodeId| [head, node].iter().all(|&at| context.code.call((function, at)).and_then(waits).as_deref() == Some("sem_wait"));
+        let waiting: Vec<NodeId> = within
+            .ok_or(Refusal::SpansIterations)?
+            .iter()
+            .filter(|&node| self.waits(context, (function, node)) && !is_gated(node))
+            .collect();
         barred.extend(waiting.iter().copied());
         let interior = flow.between(head, tail, &barred).ok_or(Refusal::Waits)?;
         let next = interior.iter().chain([head]).flat_map(|node| flow.successors(node)).copied();

@@ -1,0 +1,73 @@
+//! `report --format patch`: patches apply, compile, and pass `check` without any injected lock.
+
+use benchmarks::expect::{self, Verdict};
+
+use crate::sandbox::Sandbox;
+
+/// Locks every pair of the files in the sandbox, and returns what `report` says and the patch, which must repair the program.
+fn repaired(sandbox: &Sandbox, compile: &str, [profiled, checked]: [&str; 2]) -> String {
+    let script = format!(
+        "atomfix {compile} -g -O1 -pthread -o app; atomfix profile ./app --seed 1 -- {profiled}
+        atomfix fix ./app -o fixed --timeout 1200 -- {checked}; atomfix report ./app -o locks.patch
+        patch --binary -p1 <locks.patch; atomfix {compile} -Wall -Werror -pthread -o patched; atomfix check ./patched -- {checked}"
+    );
+    sandbox.shell(&script).has(0, &[" gone", "./patched: no failure found (complete search)"]);
+    sandbox.read("locks.patch")
+}
+
+#[test]
+fn the_patches_of_kernels_repair_them() {
+    let kernels = expect::kernels().expect("kernels");
+    let kernels: Vec<_> = kernels.iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed).collect();
+    assert!(kernels.len() >= 15);
+    for kernel in kernels {
+        let (sandbox, name) = (Sandbox::new(), format!("{}.{}", kernel.name, kernel.source.extension().expect("a suffix").display()));
+        sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
+        let (arguments, compiler) = (&kernel.expectation.arguments, if name.ends_with(".c") { "cc" } else { "c++" });
+        repaired(&sandbox, &format!("{compiler} {name}"), [&arguments.profile.join(" "), &arguments.check.join(" ")]);
+    }
+}
+
+const MAIN: &str = "#include <assert.h>\n#include <pthread.h>\n#include <unistd.h>\nint n;\nvoid add(int);
+static void *run(void *p) { usleep(2000); add(1); return p; }
+int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, run, 0);\n  n++;\n  add(1);\n  pthread_join(t, 0);\n  assert(n == 3);\n}\n";
+
+#[test]
+fn each_shape_of_statement_is_patched_across_files_and_line_ends() {
+    for (body, inserted) in [
+        ("if (k)\n    n++; // counted\n  else\n    n--;", "+  if (k) {\r\n"),
+        ("switch (k) { case 1: if (++n) break; case 2: return; }", "{ HOLD_MUTEX(hold1"),
+        ("int old = n;\n  STORE_AND_LEAVE(old + k);", "HOLD_MUTEX(hold1"),
+        ("int old = n;\n  if (k) add(0);\n  n = old + k;", "PTHREAD_MUTEX_RECURSIVE"),
+    ] {
+        let sandbox = Sandbox::new();
+        sandbox.write("main.c", MAIN);
+        let source = format!("\u{feff}extern int n;\n#define STORE_AND_LEAVE(v) n = v; return\nvoid add(int k) {{\n  {body}\n}}");
+        sandbox.write("add one.c", source.replace('\n', "\r\n"));
+        let patch = repaired(&sandbox, "cc main.c 'add one.c'", [""; 2]);
+        assert!(patch.contains(inserted), "{patch}");
+    }
+}
+
+#[test]
+fn cpp_gets_a_standard_mutex_also_in_a_header() {
+    let sandbox = Sandbox::new();
+    sandbox.write("add.h", "#pragma once\ntemplate <class T> void bump(T &value, T by) {\n  value += by;\n}\n");
+    sandbox.write("main.cpp", format!("#include \"add.h\"\n{MAIN}void add(int k) {{ bump(n, k); }}\n"));
+    assert!(repaired(&sandbox, "c++ main.cpp", [""; 2]).contains("std::unique_lock<std::"));
+}
+
+#[test]
+fn what_is_not_lexical_is_left_out_with_its_reason() {
+    for (body, then, reason) in [
+        ("int old = n; if (k > 1) pthread_join(0, 0); n = old + k;", "", "may wait at"),
+        ("while (n < 0) {} n++;", "", "in the condition of a loop"),
+        ("n++;", "rm app.c;", "the file is missing"),
+    ] {
+        let sandbox = Sandbox::new();
+        sandbox.compile("app.c", &format!("{MAIN}void add(int k) {{ {body} }}"), &[]);
+        let said =
+            sandbox.shell(&format!("atomfix profile ./app --runs 5; atomfix infer ./app; {then} atomfix report ./app -o locks.diff"));
+        said.has(0, &["locks.diff is empty: 0 of 1 lock", reason]);
+    }
+}

@@ -1,0 +1,74 @@
+//! Gathers the traces from which `inference::remedy` proposes constraints.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use explorer::target::found::{FoundFailure, TakenStep};
+use inference::remedy::{self, Execution, UserCode};
+use model::constraint::{Constraint, Region};
+use model::event::EventKind;
+use model::trace::{Entry, Kind};
+
+use super::trial::{Trial, steps};
+use crate::base::error::Failure;
+use crate::base::wording::{readable, span};
+use crate::check::exploration::replaying;
+
+/// Passing executions that an order must hold in, and the random schedules tried to get them.
+const PASSING: usize = 16;
+const SAMPLES: u64 = 128;
+/// So many of the threads that a failure cut short are followed, for so many entries.
+const THREADS_FOLLOWED: usize = 4;
+const ENTRIES_FOLLOWED: usize = 2000;
+
+/// Random executions that pass.
+pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>, time: Duration) -> Result<Vec<Execution>, Failure> {
+    let (scouted, started) = (original.scout(time / 4)?, Instant::now());
+    let traces = (0..SAMPLES).take_while(|_| started.elapsed() < time).filter_map(|seed| original.sample(&scouted, seed).transpose());
+    traces.take(PASSING).map(|trace| Ok(Execution::of(code, &trace?))).collect()
+}
+
+/// The locks and the orders that would exclude a failure's schedule, each with the best first.
+pub(super) fn propose(
+    trial: &Trial<'_>,
+    code: &UserCode<'_>,
+    (found, habits): (&FoundFailure, u64),
+    passing: &[Execution],
+) -> Result<[Vec<Constraint>; 2], Failure> {
+    let (_, trace) = trial.trace(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+    let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
+    let failing = Execution::of(code, &trace);
+    let continued = Execution::of(code, &continued(trial, steps(found), habits, trace)?);
+    Ok([[remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat(), remedy::orders(&failing, critical, passing)])
+}
+
+/// A failing trace, followed by what each preempted thread would have done next. A reader may fail before the writer's second access.
+fn continued(trial: &Trial<'_>, steps: &[TakenStep], habits: u64, mut trace: Vec<Entry>) -> Result<Vec<Entry>, Failure> {
+    trace.retain(|entry| !matches!(entry.kind, Kind::Pending(_)));
+    let (end, mut seen) = (trace.last().map_or(0, |entry| entry.steps), BTreeSet::new());
+    let last_steps = steps.iter().enumerate().rev().filter(|(_, step)| seen.insert(step.thread)).skip(1);
+    for (last, step) in last_steps.filter(|(_, step)| step.kind != EventKind::Exit.code()).take(THREADS_FOLLOWED) {
+        let (_, other) = trial.trace(&replaying(steps[..=last].to_vec(), None, habits))?;
+        let done = trace.iter().filter(|entry| entry.thread == step.thread).count();
+        let next = other.into_iter().filter(|entry| entry.thread == step.thread).skip(done).take(ENTRIES_FOLLOWED);
+        trace.extend(next.map(|entry| Entry { steps: end, ..entry }));
+    }
+    Ok(trace)
+}
+
+/// A constraint in words.
+pub(super) fn summary(code: &UserCode<'_>, constraint: &Constraint) -> String {
+    let region = |region: &Region| span(&code.place(region.from), &code.place(region.to));
+    let listed = |places: BTreeSet<String>| Vec::from_iter(places).join(" and ");
+    readable(&match constraint {
+        Constraint::Exclusive(regions) => format!("one lock around {}", listed(regions.iter().map(region).collect())),
+        Constraint::First { first, then } => format!("{} waits for {}", code.place(*then), code.place(*first)),
+        Constraint::All { uses, then, .. } => {
+            format!(
+                "{} waits until all threads are past {}",
+                code.place(*then),
+                listed(uses.iter().map(|&site| code.place(site)).collect())
+            )
+        }
+    })
+}

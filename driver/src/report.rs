@@ -1,0 +1,127 @@
+//! Gathers a program's plan, sources and last explorations, and writes them in one of the formats of the `report` crate.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use model::certificate::LockTitle;
+use model::report::Build;
+use report::{SourceFile, line_of};
+
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::input;
+use crate::base::wording::{counted, pasted, readable};
+use crate::build::gated::{Subject, joined};
+use crate::build::source_files::SourceFiles;
+use crate::check::summary;
+use crate::harden::named_plan;
+use crate::project::captured::refuse_unwritable;
+
+/// What to write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// One self-contained page.
+    Html,
+    /// SARIF 2.1.0.
+    Sarif,
+    /// A unified diff.
+    Patch,
+}
+
+/// The options of [`report()`].
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// A program or library: an original with its stored plan, or a hardened one with the plan inside it.
+    pub program: PathBuf,
+    /// The format.
+    pub format: Format,
+    /// The file to write.
+    pub output: PathBuf,
+}
+
+/// The result of [`report()`].
+#[derive(Clone, Debug)]
+pub struct Reported {
+    /// The folder that paths in it are relative to: the top of the current git work tree, or else the current folder.
+    pub root: PathBuf,
+    /// The patch, if that is the format.
+    pub patch: Option<report::Patch>,
+}
+
+/// Writes a report. It runs nothing: failures are those of the last `check` or `fix`.
+pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Failure> {
+    refuse_unwritable(&options.output)?;
+    observer(Event::Reading);
+    let here = std::env::current_dir().unwrap_or_default();
+    let root = here.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(&here).to_owned();
+    let subject = gather(options, &root, observer)?;
+    let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
+    if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {
+        let what = format!("{}: the report would overwrite the program or its source", options.output.display());
+        return Err(Failure::usage(what, "choose another name with -o"));
+    }
+    let mut patch = None;
+    let text = match options.format {
+        Format::Html => report::html(&subject),
+        Format::Sarif => report::sarif(&subject),
+        Format::Patch => patch.insert(report::patch(&subject)).diff.clone(),
+    };
+    input::write(&options.output, text.as_bytes())?;
+    Ok(Reported { root, patch })
+}
+
+fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<report::Subject, Failure> {
+    let mut subject = Subject::open_any(&options.program, &[], observer)?;
+    let (project, own) = (&subject.project, subject.own());
+    if own.capture.record.hardened.is_none() && project.plan_path().exists() {
+        let (plan, _) = named_plan(project, own, &project.plan_path(), observer)?;
+        subject.plan = [plan].into_iter().chain(subject.plan).reduce(joined);
+    }
+    let before = summary::last(&subject, Build::Original);
+    if subject.plan.is_none() && (before.is_none() || options.format == Format::Patch) {
+        let what = format!("{}: there is no plan to report on", options.program.display());
+        return Err(Failure::usage(what, format!("run `atomfix fix {} -o OUT`, or `profile` and `harden`", pasted(&options.program))));
+    }
+    let (mut program, plan) = (subject.extracted(observer)?, subject.plan.clone().unwrap_or_default());
+    let _ = program.mark_blocking(&plan.blocking);
+    let title = |lock| if let LockTitle::Program(name) = &lock { LockTitle::Program(readable(name)) } else { lock };
+    let mut gathered = report::Subject {
+        name: options.program.display().to_string(),
+        lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
+        constraints: project.constraints()?.into_iter().map(|known| [known.summary, known.failure]).collect(),
+        after: subject.plan.as_ref().and_then(|_| summary::last(&subject, Build::Hardened)),
+        before,
+        program,
+        plan,
+        ..report::Subject::default()
+    };
+    add_sources(&mut gathered, &SourceFiles::of(&project.program, &subject.linked), root, observer);
+    Ok(gathered)
+}
+
+/// Reads the files that the plan and the failures name.
+fn add_sources(subject: &mut report::Subject, files: &SourceFiles, root: &Path, observer: Observer<'_>) {
+    let locked: BTreeSet<_> = subject.plan.locks.iter().flat_map(|lock| lock.functions()).collect();
+    let nodes = subject.program.functions.iter().filter(|function| locked.contains(&function.key)).flat_map(|function| &function.nodes);
+    let failures = subject.before.iter().chain(&subject.after).flat_map(|search| &search.failures);
+    let places = failures.flat_map(|failure| failure.timeline.iter().map(|step| &step.location).chain([&failure.location]));
+    let places = places.chain(subject.plan.refused.iter().map(|pair| &pair.from)).filter_map(|place| Some(line_of(place)?.0));
+    let names: BTreeSet<&str> = nodes.flat_map(|node| &node.source.0).map(|position| &*position.file).chain(places).collect();
+    let mut missing = Vec::new();
+    for name in names.into_iter().filter(|name| !name.is_empty()) {
+        let found = files.find(name).and_then(|path| {
+            Some(SourceFile {
+                text: std::fs::read_to_string(&path).ok()?,
+                path: path.strip_prefix(root).unwrap_or(&path).display().to_string(),
+            })
+        });
+        missing.extend(found.is_none().then_some(name));
+        subject.sources.extend(found.map(|source| (name.to_owned(), source)));
+    }
+    if let Some(first) = missing.first() {
+        let count = counted(missing.len(), "source file");
+        observer(Event::Warning(&format!(
+            "{count} left out, such as {first}: missing, not UTF-8, or newer than the program; restore or rebuild"
+        )));
+    }
+}

@@ -1,0 +1,78 @@
+//! Regions that must not overlap.
+//!
+//! If one thread's event conflicts with a later one of another thread, and the reverse holds too, then no serial order of the code
+//! between these events explains the execution. A lock around both regions excludes it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::constraint::{Constraint, Region};
+
+use super::execution::{Event, Execution, Position};
+
+/// So many conflicts nearest to the critical step are paired.
+const MOST_CONFLICTS: usize = 800;
+
+/// A lock for each cycle of conflicts: those around the critical step first, and of these the shortest.
+#[must_use]
+pub fn exclusions(failing: &Execution, critical: u32) -> Vec<Constraint> {
+    let mut conflicts: Vec<&(Event, Event)> = failing.conflicts.iter().collect();
+    conflicts.sort_by_key(|(earlier, later)| earlier.step.abs_diff(critical).min(later.step.abs_diff(critical)));
+    conflicts.truncate(MOST_CONFLICTS);
+    let mut ranks = BTreeMap::new();
+    for (n, (a, b)) in conflicts.iter().enumerate() {
+        let closes = |(c, d): &&&(Event, Event)| (a.thread, a.epoch, b.thread, b.epoch) == (d.thread, d.epoch, c.thread, c.epoch);
+        for (c, d) in conflicts[..n].iter().filter(closes) {
+            let is_apart = !(a.step.min(c.step)..=b.step.max(d.step)).contains(&critical);
+            let length = a.number.abs_diff(d.number) + b.number.abs_diff(c.number);
+            let Some(regions) = between(failing, a, d).zip(between(failing, b, c)).map(<[Region; 2]>::from) else { continue };
+            let rank = (regions.iter().any(|region| region.iterates), is_apart, length);
+            ranks.entry(exclusive(regions)).and_modify(|best| *best = rank.min(*best)).or_insert(rank);
+        }
+    }
+    let ranked: BTreeSet<_> = ranks.into_iter().map(|(constraint, rank)| (rank, constraint)).collect();
+    ranked.into_iter().map(|(_, constraint)| constraint).collect()
+}
+
+/// Gate locks for threads that wait for each other's locks: one from each thread's first acquisition to its second, and one up to its
+/// release. Semaphores may need the longer one, because a thread that blocks on a semaphore loses its injected locks.
+#[must_use]
+pub fn gates(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
+    let (mut short, mut long) = (Vec::new(), Vec::new());
+    for (id, thread) in &failing.threads {
+        let is_wanted =
+            |lock| failing.threads.iter().any(|(other, waiter)| other != id && waiter.wants.is_some_and(|(wanted, _)| wanted == lock));
+        if let Some((&(_, taken), (_, blocked))) = thread.held.iter().find(|(lock, _)| is_wanted(*lock)).zip(thread.wants) {
+            short.extend(region(failing, taken, blocked));
+            for run in passing {
+                let sections = run.threads.values().flat_map(|thread| &thread.sections);
+                long.extend(
+                    sections.filter(|(from, _)| run.sites(*from).eq(failing.sites(taken))).filter_map(|&(from, to)| region(run, from, to)),
+                );
+            }
+        }
+    }
+    let gates = [&short, &long].into_iter().filter(|regions| short.len() > 1 && !regions.is_empty());
+    gates.map(|regions| exclusive(regions.iter().map(|&(region, _)| region))).collect()
+}
+
+fn exclusive(regions: impl IntoIterator<Item = Region>) -> Constraint {
+    Constraint::Exclusive(BTreeSet::from_iter(regions).into_iter().collect())
+}
+
+/// The region between two events of one thread. It may span a loop that walks a structure, but not one that does a thread's jobs.
+fn between(execution: &Execution, one: &Event, other: &Event) -> Option<Region> {
+    let (first, last) = if one.number <= other.number { (one, other) } else { (other, one) };
+    let (region, frame) = region(execution, first.at, last.at)?;
+    let is_work = first.range.overlaps(last.range) || (execution.frames[frame].caller.is_none() && (first.writes || last.writes));
+    (!region.iterates || !is_work).then_some(region)
+}
+
+/// The region in the innermost frame that has both positions, and that frame.
+fn region(execution: &Execution, first: Position, last: Position) -> Option<(Region, usize)> {
+    let (head, tail) =
+        execution.stack(first).find_map(|head| Some((head, execution.stack(last).find(|tail| tail.frame == head.frame)?)))?;
+    let path = execution.frames[head.frame].path.get(head.index..=tail.index)?;
+    let ((from, after), (to, before)) = (path.split_first()?, path.split_last()?);
+    let iterates = to.0 < from.0 || (after.contains(from) && before.contains(to));
+    Some((Region { from: from.1, to: to.1, iterates }, head.frame))
+}

@@ -1,0 +1,11 @@
+//! From the trace of a failing schedule to constraints that exclude it, the weakest first. They are proposals: `atomfix fix` explores each.
+
+mod execution;
+
+mod exclusion;
+
+mod order;
+
+pub use exclusion::{exclusions, gates};
+pub use execution::{Execution, UserCode};
+pub use order::orders;

@@ -1,0 +1,77 @@
+//! Orders that all passing executions have and a failing one lacks.
+
+use std::collections::BTreeSet;
+
+use model::constraint::Constraint;
+use model::ids::{FunctionId, SiteKey};
+
+use super::execution::{Event, Execution};
+
+/// Initialization before use, then last use before teardown, then any other access before a write.
+#[must_use]
+pub fn orders(failing: &Execution, critical: u32, passing: &[Execution]) -> Vec<Constraint> {
+    let (mut ranked, mut seen) = (BTreeSet::new(), BTreeSet::new());
+    for (run, (earlier, later)) in conflicts(passing) {
+        if seen.insert((run.sites(earlier.at).collect::<Vec<_>>(), run.sites(later.at).collect::<Vec<_>>()))
+            && let Some((step, constraint)) = first(run, earlier, later, failing, passing)
+        {
+            ranked.insert((if earlier.writes { 0 } else { 2 }, step.abs_diff(critical), constraint));
+        }
+    }
+    // A teardown is a write after which no passing execution has another thread at that memory.
+    let followed: BTreeSet<SiteKey> =
+        conflicts(passing).filter(|(_, (earlier, _))| earlier.writes).flat_map(|(run, (earlier, _))| run.sites(earlier.at)).collect();
+    let is_teardown = |site: &SiteKey| !followed.contains(site) && passing.iter().any(|run| run.first.contains_key(site));
+    for (write, late) in failing.conflicts.iter().filter(|(earlier, _)| earlier.writes) {
+        if let Some(teardown) = failing.sites(write.at).find(is_teardown) {
+            ranked.extend(all(failing, teardown, write, late, passing).map(|constraint| (1, late.step.abs_diff(critical), constraint)));
+        }
+    }
+    ranked.into_iter().map(|(.., constraint)| constraint).collect()
+}
+
+fn conflicts(runs: &[Execution]) -> impl Iterator<Item = (&Execution, &(Event, Event))> {
+    runs.iter().flat_map(|run| run.conflicts.iter().map(move |conflict| (run, conflict)))
+}
+
+/// The order of two events of a passing run, between the innermost sites that tell the failing run from all passing ones, with the step
+/// that breaks it.
+fn first(run: &Execution, earlier: &Event, later: &Event, failing: &Execution, passing: &[Execution]) -> Option<(u32, Constraint)> {
+    let broken_at = |run: &Execution, (first, then): (SiteKey, SiteKey)| {
+        run.first.get(&then).filter(|&then| run.first.get(&first).is_none_or(|first| first >= then)).map(|&(_, step)| step)
+    };
+    let pairs = run.sites(earlier.at).flat_map(|first| run.sites(later.at).map(move |then| (first, then)));
+    pairs.filter(|&pair| passing.iter().all(|run| broken_at(run, pair).is_none())).find_map(|(first, then)| {
+        Some((broken_at(failing, (first, then))?, Constraint::First { first, then: waiting_place(run, later, then) }))
+    })
+}
+
+/// Where to wait for `site`, which is on the stack of `event`: before the locks that the other thread may need.
+fn waiting_place(run: &Execution, event: &Event, site: SiteKey) -> SiteKey {
+    let mut around = run.stack(event.at).skip_while(|&at| run.site(at) != site);
+    around.find_map(|at| run.stack(event.unlocked).find(|taken| taken.frame == at.frame)).map_or(site, |at| run.site(at))
+}
+
+/// `teardown` waits for the threads that run the same function as the one that came late.
+fn all(failing: &Execution, teardown: SiteKey, write: &Event, late: &Event, passing: &[Execution]) -> Option<Constraint> {
+    let root = failing.frames[failing.stack(late.at).last()?.frame].function;
+    let in_root = |run: &Execution, event: &Event| {
+        run.stack(event.at).last().filter(|at| run.frames[at.frame].function == root).map(|at| run.site(at))
+    };
+    if in_root(failing, write).is_some() {
+        return None;
+    }
+    let in_time = conflicts(passing).filter(|(run, (_, later))| run.sites(later.at).any(|site| site == teardown));
+    let uses: BTreeSet<SiteKey> = in_time.filter_map(|(run, (earlier, _))| in_root(run, earlier)).chain(in_root(failing, late)).collect();
+    let creations = creations(passing.iter().chain([failing]), root)?;
+    Some(Constraint::All { creations, uses: uses.into_iter().collect(), then: waiting_place(failing, write, teardown) })
+}
+
+/// For each thread that runs `root`, the innermost call that creates no other kind of thread.
+fn creations<'a>(runs: impl Iterator<Item = &'a Execution>, root: FunctionId) -> Option<Vec<SiteKey>> {
+    let threads = runs.flat_map(|run| run.threads.values().filter_map(move |thread| Some((thread.root?, run.sites(thread.created?)))));
+    let (own, others): (Vec<_>, Vec<_>) = threads.partition(|(function, _)| *function == root);
+    let shared: BTreeSet<SiteKey> = others.into_iter().flat_map(|(_, sites)| sites).collect();
+    let calls: Option<BTreeSet<SiteKey>> = own.into_iter().map(|(_, mut sites)| sites.find(|site| !shared.contains(site))).collect();
+    Some(calls?.into_iter().collect())
+}

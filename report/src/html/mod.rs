@@ -1,0 +1,105 @@
+//! One self-contained page, without scripts.
+
+mod excerpts;
+mod graph;
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::repair::{Key, Lock, Share, Tier};
+use serde_json::{Value, json};
+
+use crate::input::{Search, Step, Subject};
+use crate::template::render;
+
+/// The page lists so many unprotected pairs of each risk class.
+const MOST_PAIRS: usize = 1000;
+/// Below this run time, costs are given as times and not as shares.
+const TIMED_NS: u64 = 60_000_000;
+
+/// The page.
+#[must_use]
+pub fn html(subject: &Subject) -> String {
+    let plan = &subject.plan;
+    let mut locks: Vec<&Lock> = subject.locks().collect();
+    locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
+    let share = |share: &Share| json!({ "risk": share.risk.to_string(), "counts": share });
+    let values = json!({
+        "name": subject.name,
+        "before": subject.before,
+        "after": subject.after,
+        "failures": failures(subject),
+        "protected": locks.iter().map(|lock| lock.pairs.len()).sum::<usize>(),
+        "pairs": plan.locks.iter().map(|lock| lock.pairs.len()).sum::<usize>() + plan.refused.len(),
+        "cost": cost(subject, plan.predicted_ns()),
+        "shares": plan.shares.iter().map(share).collect::<Value>(),
+        "locks": locks.iter().map(|lock| lock_row(subject, lock)).collect::<Value>(),
+        "constraints": subject.constraints,
+        "files": excerpts::files(subject),
+        "unprotected": unprotected(subject),
+        "graph": graph::graph(&subject.lock_order),
+        "style": include_str!("../../templates/page.css"),
+    });
+    render(include_str!("../../templates/page.html"), &values)
+}
+
+fn cost(subject: &Subject, nanoseconds: u64) -> String {
+    match subject.plan.baseline_ns {
+        0 => "unknown".to_owned(),
+        1..TIMED_NS => format!("{} µs a run", nanoseconds.div_ceil(1000)),
+        baseline => format!("{:.2}%", 100.0 * nanoseconds as f64 / baseline as f64),
+    }
+}
+
+fn lock_row(subject: &Subject, lock: &Lock) -> Value {
+    let kind = match lock.by {
+        _ if !lock.order.is_empty() => "order",
+        Key::Type => "one lock",
+        Key::Object => "per object",
+        Key::Mutex => "keeps the program's mutex",
+    };
+    let certified = lock.pairs.iter().filter(|pair| pair.tier == Tier::Certified).count();
+    json!({
+        "id": lock.id.to_string(), "protects": lock.variable, "kind": kind, "certified": certified, "guarded": lock.pairs.len() - certified,
+        "acquisitions": lock.cost, "cost": cost(subject, lock.predicted_ns),
+    })
+}
+
+/// Each failure of either build once, those that are left first.
+fn failures(subject: &Subject) -> Vec<Value> {
+    let (mut rows, mut seen) = (Vec::new(), BTreeSet::new());
+    let all = [&subject.after, &subject.before].into_iter().flatten().flat_map(|search| &search.failures);
+    for failure in all.filter(|failure| seen.insert((failure.kind, &failure.location))) {
+        let count = |search: &Option<Search>| {
+            search
+                .as_ref()?
+                .failures
+                .iter()
+                .find(|other| (other.kind, &other.location) == (failure.kind, &failure.location))
+                .map(|same| same.count)
+        };
+        let step = |step: &Step| json!([step, subject.code_at(&step.location).map(excerpts::clipped)]);
+        rows.push(json!({
+            "found": failure,
+            "before": count(&subject.before),
+            "after": count(&subject.after),
+            "threads": failure.timeline.iter().map(|step| step.thread).collect::<BTreeSet<_>>(),
+            "steps": failure.timeline.iter().map(step).collect::<Value>(),
+        }));
+    }
+    rows
+}
+
+fn unprotected(subject: &Subject) -> Vec<Value> {
+    let mut classes: BTreeMap<_, Vec<[&str; 4]>> = BTreeMap::new();
+    for lock in subject.plan.locks.iter().filter(|lock| !lock.enabled) {
+        for pair in &lock.pairs {
+            classes.entry(pair.risk).or_default().push([&lock.variable, &pair.from, &pair.to, "its lock is disabled in the plan"]);
+        }
+    }
+    for pair in &subject.plan.refused {
+        classes.entry(pair.risk).or_default().push([&pair.variable, &pair.from, &pair.to, &pair.why]);
+    }
+    let classes = classes.iter().map(|(risk, pairs)| (risk.map(|risk| risk.to_string()), pairs));
+    classes.map(|(risk, pairs)| json!({ "risk": risk, "count": pairs.len(), "pairs": pairs[..pairs.len().min(MOST_PAIRS)] })).collect()
+}

@@ -7,7 +7,7 @@ VERIFY = $${CARGO_TARGET_DIR:-target}/verify
 # The bug patterns that `make test` scores; the kernels of published bugs are cargo tests.
 PATTERNS = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
 
-.PHONY: all setup build demo test test-lock-memory bench bench-real bench-repair bench-soak bench-sct install
+.PHONY: all setup build demo test test-lock-memory bench bench-real bench-repair bench-soak bench-sct products install deb fuzz
 all: build
 
 setup:
@@ -20,8 +20,12 @@ demo: build
 	@scripts/demo.sh "$(RELEASE)"
 
 test: setup
+	@scripts/setup.sh --tests
 	cargo fmt --all --check
+	cargo fmt --manifest-path fuzz/Cargo.toml --check
+	shellcheck .ci/run scripts/*.sh packaging/*.sh fuzz/*.sh
 	cargo clippy --profile verify --workspace --all-targets -- -D warnings
+	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
 	cargo test --profile verify --workspace
 	cargo test --release -p atomfix-rt-lock --features loom --test protocol
 	cargo build --profile verify -p atomfix -p atomfix-benchmarks
@@ -50,10 +54,12 @@ bench-repair: build
 	"$(RELEASE)/atomfix-bench" memcached-reload
 	"$(RELEASE)/atomfix-bench" debian-bugs
 	"$(RELEASE)/atomfix-bench" mutants
+	"$(RELEASE)/atomfix-bench" mutants --fix
 
 # Hardened programs under their own test suites and long loads, and inference on SQLite.
 bench-soak: build
 	"$(RELEASE)/atomfix-bench" real
+	"$(RELEASE)/atomfix-bench" test-suites
 	"$(RELEASE)/atomfix-bench" sqlite
 
 # DIR holds SCTBench's programs, already built with `atomfix cc` (docs/measurements.md).
@@ -62,5 +68,21 @@ bench-sct: build
 	"$(RELEASE)/atomfix-bench" sct-harden --dir "$(DIR)"
 	"$(RELEASE)/atomfix-bench" sct-speed --dir "$(DIR)"
 
-install: setup
-	cargo install --path cli
+# Ten minutes for each reader of a stored file.
+fuzz: build
+	cargo fuzz --version || cargo install --locked cargo-fuzz
+	fuzz/run.sh "$(RELEASE)/atomfix"
+
+products: setup
+	cargo build --release -p atomfix -p atomfix-passes-plugin
+
+# Beside cargo's own commands, unless PREFIX says otherwise.
+PREFIX ?= $${CARGO_INSTALL_ROOT:-$${CARGO_HOME:-$$HOME/.cargo}}
+install: products
+	packaging/install.sh "$(RELEASE)" "$(DESTDIR)$(PREFIX)"
+
+deb: products
+	cargo deb --version || cargo install --locked cargo-deb
+	rm -rf "$(RELEASE)/staged"
+	packaging/install.sh "$(RELEASE)" "$(RELEASE)/staged"
+	cargo deb -p atomfix --no-build

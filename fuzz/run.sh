@@ -1,0 +1,24 @@
+#!/bin/sh
+# Usage: run.sh ATOMFIX [SECONDS]. Fuzzes each reader of a stored file, starting from files that ATOMFIX writes and from the golden ones.
+set -eu
+atomfix=$(realpath "$1")
+seconds=${2:-600}
+readers="link-record bitcode profile plan schedule checkpoint"
+cd "$(dirname "$0")"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+for reader in $readers; do mkdir -p "corpus/$reader"; done
+
+export PROGRAM="$work/app"
+"$atomfix" cc -pthread ../benchmarks/programs/lost_update/main.c -o "$PROGRAM"
+"$atomfix" fix "$PROGRAM" -o "$work/fixed" >/dev/null
+objcopy --dump-section .atomfix.link=corpus/link-record/seed --dump-section .atombc=corpus/bitcode/seed "$PROGRAM" "$work/copy"
+cp "$PROGRAM.atomfix/profile" ../cli/tests/harden/golden/profile-* corpus/profile
+cp "$PROGRAM.atomfix/plan.toml" ../cli/tests/harden/golden/plan-* corpus/plan
+sed '$d' ../explorer/tests/golden/version-1.schedule >corpus/schedule/seed
+cp ../explorer/tests/golden/*.checkpoint corpus/checkpoint
+
+# The readers are safe Rust, so they need no sanitizer, and so no nightly compiler.
+cargo fuzz build --fuzz-dir . --sanitizer none
+echo "$readers" | tr ' ' '\n' | xargs -P "$(nproc)" -I @ env READER=@ \
+    cargo fuzz run --fuzz-dir . --sanitizer none readers corpus/@ -- -max_total_time="$seconds" -timeout=30 -verbosity=0 -print_final_stats=1

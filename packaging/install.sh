@@ -1,0 +1,26 @@
+#!/bin/sh
+# Usage: install.sh BUILT PREFIX. Installs what cargo built in the folder BUILT.
+set -eu
+built=$1
+prefix=$2
+top=$(dirname "$0")/..
+
+install -D -t "$prefix/bin" "$built/atomfix" "$built/atomfix-passes"
+ln -sf atomfix "$prefix/bin/atomfix-cc"
+ln -sf atomfix "$prefix/bin/atomfix-c++"
+
+data() { install -D -m 644 "$@"; }
+data -t "$prefix/lib/atomfix" "$built/deps/libatomfix_passes.so"
+data -t "$prefix/share/cmake/Atomfix" "$top"/packaging/*.cmake
+data -t "$prefix/share/doc/atomfix" "$top"/LICENSE-* "$top"/docs/*.md
+for folder in examples internals schemas; do
+    data -t "$prefix/share/doc/atomfix/$folder" "$top/docs/$folder"/*
+done
+
+manuals=$(mktemp -d)
+trap 'rm -rf "$manuals"' EXIT
+"$built/atomfix" manuals "$manuals"
+data -t "$prefix/share/man/man1" "$manuals"/*.1
+data "$manuals/atomfix.bash" "$prefix/share/bash-completion/completions/atomfix"
+data -t "$prefix/share/zsh/vendor-completions" "$manuals/_atomfix"
+data -t "$prefix/share/fish/vendor_completions.d" "$manuals/atomfix.fish"

@@ -13,6 +13,7 @@ use crate::base::input;
 use crate::base::wording::{counted, pasted, readable};
 use crate::build::gated::{Subject, joined};
 use crate::build::source_files::SourceFiles;
+use crate::build::sources::Sources;
 use crate::check::summary;
 use crate::harden::named_plan;
 use crate::project::captured::refuse_unwritable;
@@ -84,7 +85,9 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<repo
     }
     let (mut program, plan) = (subject.extracted(observer)?, subject.plan.clone().unwrap_or_default());
     let _ = program.mark_blocking(&plan.blocking);
-    let title = |lock| if let LockTitle::Program(name) = &lock { LockTitle::Program(readable(name)) } else { lock };
+    let sources = Sources::of(&subject, observer);
+    let named = |name: &str| LockTitle::Program(readable(&sources.resolve(&name.replace(" *", " at "))));
+    let title = |lock| if let LockTitle::Program(name) = &lock { named(name) } else { lock };
     let mut gathered = report::Subject {
         name: options.program.display().to_string(),
         lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),

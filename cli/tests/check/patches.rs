@@ -71,3 +71,12 @@ fn what_is_not_lexical_is_left_out_with_its_reason() {
         said.has(0, &["locks.diff is empty: 0 of 1 lock", reason]);
     }
 }
+
+#[test]
+fn sources_of_a_build_outside_their_folder_are_found() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", format!("{MAIN}void add(int k) {{ n++; }}"));
+    let script = "top=$PWD; mkdir .git out; cd out; atomfix cc -g $top/app.c -o app; atomfix profile ./app --runs 5; atomfix infer ./app
+        atomfix report ./app -o locks.diff; patch -p1 -d .. <locks.diff";
+    sandbox.shell(script).has(0, &["patching file app.c"]);
+}

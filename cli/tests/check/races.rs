@@ -114,3 +114,24 @@ int main(void) {
     assert!(line.ends_with("lost"), "{}", said.out);
     assert!(!said.out.contains("NEW"), "{}", said.out);
 }
+
+#[test]
+fn data_handed_over_by_atomics_has_no_race_in_a_long_profile() {
+    let source = "#include <pthread.h>
+#include <sched.h>
+_Atomic long turn; long data[64];
+void *work(void *me) {
+  for (int round = 0; round < 200; round++) {
+    while (turn != (long)me) sched_yield();
+    for (int i = 0; i < 200000; i++) data[i % 64]++;
+    turn = !me;
+  }
+  return 0;
+}
+int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)1); work(0); pthread_join(t, 0); }
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 4; atomfix infer ./app").has(0, &[]);
+    assert!(!said.out.contains("data race"), "{}", said.out);
+}

@@ -32,7 +32,9 @@ impl SourceFiles {
 
     /// Where a file is, under the same conditions.
     pub(crate) fn find(&self, file: &str) -> Option<PathBuf> {
-        let found: BTreeSet<PathBuf> = self.folders.iter().filter_map(|folder| fs::canonicalize(folder.join(file)).ok()).collect();
+        // clang shortens an absolute path by what it has in common with the folder that it runs in.
+        let nearest = |folder: &PathBuf| folder.ancestors().find_map(|base| fs::canonicalize(base.join(file)).ok());
+        let found: BTreeSet<PathBuf> = self.folders.iter().filter_map(nearest).collect();
         let is_source = |path: &Path| fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() <= MOST_MEBIBYTES << 20);
         found.first().filter(|path| found.len() == 1 && is_source(path) && modified(path) <= self.linked).cloned()
     }

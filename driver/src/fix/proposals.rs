@@ -24,8 +24,10 @@ const ENTRIES_FOLLOWED: usize = 2000;
 /// Random executions that pass.
 pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>, time: Duration) -> Result<Vec<Execution>, Failure> {
     let (scouted, started) = (original.scout(time / 4)?, Instant::now());
+    // What a thread was about to do when the process exited did not happen.
+    let done = |trace: Vec<Entry>| trace.into_iter().filter(|entry| !matches!(entry.kind, Kind::Pending(_))).collect::<Vec<_>>();
     let traces = (0..SAMPLES).take_while(|_| started.elapsed() < time).filter_map(|seed| original.sample(&scouted, seed).transpose());
-    traces.take(PASSING).map(|trace| Ok(Execution::of(code, &trace?))).collect()
+    traces.take(PASSING).map(|trace| Ok(Execution::of(code, &done(trace?)))).collect()
 }
 
 /// The locks and the orders that would exclude a failure's schedule, each with the best first.
@@ -39,7 +41,10 @@ pub(super) fn propose(
     let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
     let failing = Execution::of(code, &trace);
     let continued = Execution::of(code, &continued(trial, steps(found), habits, trace)?);
-    Ok([[remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat(), remedy::orders(&failing, critical, passing)])
+    Ok([
+        [remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat(),
+        remedy::orders([&failing, &continued], critical, passing),
+    ])
 }
 
 /// A failing trace, followed by what each preempted thread would have done next. A reader may fail before the writer's second access.

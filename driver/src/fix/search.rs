@@ -22,10 +22,12 @@ use crate::check::exploration::location;
 use crate::infer::{Inferred, Inputs};
 use crate::project::constraints::Justified;
 
-/// An order forbids more than a lock, so that many locks are tried on a failure before each order.
+/// An order forbids more than a lock, so that many locks are tried before each order.
 const LOCKS_FIRST: usize = 2;
 /// A failure is given up after so many constraints.
 const MOST_TRIED: usize = 24;
+/// To drop a constraint takes so many times the executions that found its failure.
+const EFFORT: u64 = 3;
 
 /// Failures of one kind at one place count as one.
 type Class = (FailureKind, String);
@@ -36,8 +38,8 @@ pub(super) struct Added {
     pub(super) entry: Justified,
     /// The text of its schedule file.
     pub(super) schedule: String,
-    /// Whether the user gave that schedule, so that a search may not find it again.
-    is_given: bool,
+    /// The executions that it took to find its failure; the maximum if the user brought it.
+    found_after: u64,
 }
 
 /// A plan that the checker accepts, explored.
@@ -68,13 +70,14 @@ pub(super) struct Search<'a> {
     sources: Sources<'a>,
     passing: Option<Vec<Execution>>,
     tried: BTreeMap<Constraint, Class>,
+    locks_in_a_row: usize,
     given_up: BTreeMap<Class, Unrepaired>,
 }
 
 impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let (code, sources) = (UserCode::of(&problem.inputs.program), Sources::of(&problem.original.subject, problem.conditions.observer));
-        Self { problem, code, sources, passing: None, tried: BTreeMap::new(), given_up: BTreeMap::new() }
+        Self { problem, code, sources, passing: None, tried: BTreeMap::new(), locks_in_a_row: 0, given_up: BTreeMap::new() }
     }
 
     /// Why a failure of the last state is left.
@@ -126,7 +129,7 @@ impl<'a> Search<'a> {
             && !self.is_over()
             && let Some(next) = self.next(trial, replayed, &replayed.found.failures[0])?
         {
-            self.advance(best, Some(Added { is_given: true, ..next }))?;
+            self.advance(best, Some(Added { found_after: u64::MAX, ..next }))?;
         }
         Ok(!best.added.is_empty())
     }
@@ -147,18 +150,29 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Drops each constraint without which a full search finds no further failure.
+    /// Drops the constraints that are not needed. Each success costs a full search, so likely groups go first.
     pub(super) fn prune(&self, best: &mut State<'a>) -> Result<(), Failure> {
+        let all = best.added.clone();
+        if all.len() > 2 {
+            self.drop_if_needless(best, |added| all.last() != Some(added))?;
+            self.drop_if_needless(best, |added| !added.entry.enforce.is_order())?;
+        }
+        all.iter().try_for_each(|one| self.drop_if_needless(best, |added| added == one))
+    }
+
+    /// Drops some constraints if a search without them finds no further failure.
+    fn drop_if_needless(&self, best: &mut State<'a>, is_dropped: impl Fn(&Added) -> bool) -> Result<(), Failure> {
+        let (dropped, rest): (Vec<Added>, _) = best.added.iter().cloned().partition(is_dropped);
         let classes = |state: &State<'_>| state.explored.found.failures.iter().map(|found| self.class(found)).collect::<BTreeSet<_>>();
-        let mut n = 0;
-        while n < best.added.len() && !self.is_over() {
-            let mut rest = best.added.clone();
-            let is_given = rest.remove(n).is_given;
-            let is_conclusive = |state: &State<'_>| !(self.problem.options.stop)() && (!is_given || state.is_exhausted());
-            match self.explore(rest)?.filter(is_conclusive) {
-                Some(state) if classes(&state).is_subset(&classes(best)) && state.revoked_order().is_none() => *best = state,
-                _ => n += 1,
-            }
+        // A search that was too short to find a failure again says nothing about it.
+        let needed = dropped.iter().map(|added| added.found_after.saturating_mul(EFFORT)).max();
+        if let Some(needed) = needed.filter(|_| !self.is_over())
+            && let Some(state) = self.explore(rest)?.filter(|_| !(self.problem.options.stop)())
+            && (state.is_exhausted() || state.explored.executions >= needed)
+            && classes(&state).is_subset(&classes(best))
+            && state.revoked_order().is_none()
+        {
+            *best = state;
         }
         Ok(())
     }
@@ -175,10 +189,11 @@ impl<'a> Search<'a> {
         };
         let (summary, failure) = (proposals::summary(&self.code, &enforce), format!("{} at {}", class.0, class.1));
         (self.problem.conditions.observer)(Event::Trying { constraint: &summary, failure: &failure });
+        self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
         self.tried.insert(enforce.clone(), class);
         let text = self.schedule(trial, explored, found);
         let schedule = format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes()));
-        Ok(Some(Added { entry: Justified { summary, failure, schedule, enforce }, schedule: text, is_given: false }))
+        Ok(Some(Added { entry: Justified { summary, failure, schedule, enforce }, schedule: text, found_after: found.first }))
     }
 
     fn choose(&mut self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> Result<Result<Constraint, Unrepaired>, Failure> {
@@ -198,7 +213,7 @@ impl<'a> Search<'a> {
             return Ok(Err(Unrepaired::AlwaysFails));
         }
         let [locks, orders] = proposals::propose(trial, &self.code, (found, explored.habits), passing)?;
-        let mut proposed = if tried % (LOCKS_FIRST + 1) < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat();
+        let mut proposed = if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat();
         proposed.retain(|new| !self.tried.contains_key(new) && inputs.constraints.iter().all(|old| old.enforce != *new));
         let enforceable = inference::repair::enforceable(&inputs.program, &inputs.observations, proposed);
         Ok(enforceable.into_iter().next().ok_or(Unrepaired::NoConstraint(tried)))

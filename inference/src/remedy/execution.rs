@@ -112,13 +112,10 @@ impl Execution {
                     execution.thread(ThreadId(created)).created = at;
                     execution.thread(entry.thread).epoch += 1;
                 }
-                (Kind::Done(kind), Some(at)) => {
+                (Kind::Done(kind) | Kind::Pending(kind), Some(at)) => {
                     if let Some(event) = execution.thread(entry.thread).perform(entry, kind, at) {
                         execution.add_conflicts(event, &mut last);
                     }
-                }
-                (Kind::Pending(kind), _) if takes(kind) => {
-                    execution.thread(entry.thread).wants = entry.range.map(|range| range.address).zip(at);
                 }
                 _ => {}
             }
@@ -199,7 +196,9 @@ impl Thread {
             _ => entry.range?,
         };
         let unlocked = self.held.first().map_or(at, |&(_, taken)| taken);
-        if takes(kind) {
+        if entry.kind == Kind::Pending(kind) {
+            self.wants = takes(kind).then_some((range.address, at));
+        } else if takes(kind) {
             self.held.push((range.address, at));
         } else if matches!(kind.word(), "unlock" | "sem-post")
             && let Some(n) = self.held.iter().rposition(|&(lock, _)| lock == range.address)

@@ -7,24 +7,33 @@ use model::ids::{FunctionId, SiteKey};
 
 use super::execution::{Event, Execution};
 
-/// Initialization before use, then last use before teardown, then any other access before a write.
+/// So many uses after a teardown are looked at.
+const MOST_LATE: usize = 16;
+
+/// Initialization before use, then last use before teardown, then any other access before a write. `continued` is the failing
+/// execution with what its threads would have done next.
 #[must_use]
-pub fn orders(failing: &Execution, critical: u32, passing: &[Execution]) -> Vec<Constraint> {
+pub fn orders([failing, continued]: [&Execution; 2], critical: u32, passing: &[Execution]) -> Vec<Constraint> {
     let (mut ranked, mut seen) = (BTreeSet::new(), BTreeSet::new());
     for (run, (earlier, later)) in conflicts(passing) {
         if seen.insert((run.sites(earlier.at).collect::<Vec<_>>(), run.sites(later.at).collect::<Vec<_>>()))
             && let Some((step, constraint)) = first(run, earlier, later, failing, passing)
         {
-            ranked.insert((if earlier.writes { 0 } else { 2 }, step.abs_diff(critical), constraint));
+            ranked.insert((if earlier.writes { 0 } else { 3 }, step.abs_diff(critical), constraint));
         }
     }
     // A teardown is a write after which no passing execution has another thread at that memory.
     let followed: BTreeSet<SiteKey> =
         conflicts(passing).filter(|(_, (earlier, _))| earlier.writes).flat_map(|(run, (earlier, _))| run.sites(earlier.at)).collect();
     let is_teardown = |site: &SiteKey| !followed.contains(site) && passing.iter().any(|run| run.first.contains_key(site));
-    for (write, late) in failing.conflicts.iter().filter(|(earlier, _)| earlier.writes) {
-        if let Some(teardown) = failing.sites(write.at).find(is_teardown) {
-            ranked.extend(all(failing, teardown, write, late, passing).map(|constraint| (1, late.step.abs_diff(critical), constraint)));
+    let tears = |run: &Execution, write: &Event| run.sites(write.at).find(is_teardown).filter(|_| write.writes);
+    for (write, late) in continued.conflicts.iter().filter(|(write, _)| tears(continued, write).is_some()).take(MOST_LATE) {
+        // One wait before a whole teardown spares a search for each of its writes.
+        let is_beside = |other: &&Event| (other.thread, other.epoch) == (write.thread, write.epoch);
+        let beside = continued.conflicts.iter().filter(|(used, _)| used.thread == late.thread).map(|(_, other)| other).filter(is_beside);
+        for (rank, writes) in [(1, beside.chain([write]).collect()), (2, vec![write])] {
+            let teardown: Vec<_> = writes.into_iter().filter_map(|write| Some((write, tears(continued, write)?))).collect();
+            ranked.extend(all(continued, &teardown, late, passing).map(|constraint| (rank, late.step.abs_diff(critical), constraint)));
         }
     }
     ranked.into_iter().map(|(.., constraint)| constraint).collect()
@@ -52,8 +61,10 @@ fn waiting_place(run: &Execution, event: &Event, site: SiteKey) -> SiteKey {
     around.find_map(|at| run.stack(event.unlocked).find(|taken| taken.frame == at.frame)).map_or(site, |at| run.site(at))
 }
 
-/// `teardown` waits for the threads that run the same function as the one that came late.
-fn all(failing: &Execution, teardown: SiteKey, write: &Event, late: &Event, passing: &[Execution]) -> Option<Constraint> {
+/// The first write of a teardown waits for the threads that run the same function as the one that came late.
+fn all(failing: &Execution, teardown: &[(&Event, SiteKey)], late: &Event, passing: &[Execution]) -> Option<Constraint> {
+    let &(write, start) = teardown.iter().min_by_key(|(write, _)| write.number)?;
+    let sites: BTreeSet<SiteKey> = teardown.iter().map(|&(_, site)| site).collect();
     let root = failing.frames[failing.stack(late.at).last()?.frame].function;
     let in_root = |run: &Execution, event: &Event| {
         run.stack(event.at).last().filter(|at| run.frames[at.frame].function == root).map(|at| run.site(at))
@@ -61,10 +72,10 @@ fn all(failing: &Execution, teardown: SiteKey, write: &Event, late: &Event, pass
     if in_root(failing, write).is_some() {
         return None;
     }
-    let in_time = conflicts(passing).filter(|(run, (_, later))| run.sites(later.at).any(|site| site == teardown));
+    let in_time = conflicts(passing).filter(|(run, (_, later))| run.sites(later.at).any(|site| sites.contains(&site)));
     let uses: BTreeSet<SiteKey> = in_time.filter_map(|(run, (earlier, _))| in_root(run, earlier)).chain(in_root(failing, late)).collect();
     let creations = creations(passing.iter().chain([failing]), root)?;
-    Some(Constraint::All { creations, uses: uses.into_iter().collect(), then: waiting_place(failing, write, teardown) })
+    Some(Constraint::All { creations, uses: uses.into_iter().collect(), then: waiting_place(failing, write, start) })
 }
 
 /// For each thread that runs `root`, the innermost call that creates no other kind of thread.

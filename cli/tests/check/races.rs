@@ -135,3 +135,22 @@ int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)1); work(0); p
     let said = sandbox.shell("atomfix profile ./app --runs 4; atomfix infer ./app").has(0, &[]);
     assert!(!said.out.contains("data race"), "{}", said.out);
 }
+
+#[test]
+fn a_signal_handler_that_waits_for_another_thread_does_not_hang_the_recorder() {
+    let source = "#include <pthread.h>
+#include <signal.h>
+#include <unistd.h>
+int ends[2], n; _Atomic int done, caught;
+void wait_for_main(int s) { char c; caught++; read(ends[0], &c, 1); }
+void *work(void *p) { while (!done) n++; return p; }
+int main(void) {
+  pthread_t t; pipe(ends); signal(SIGUSR1, wait_for_main); pthread_create(&t, 0, work, 0);
+  for (int i = 0; i < 8; i++) { usleep(50); pthread_kill(t, SIGUSR1); while (caught == i) usleep(50); n++; write(ends[1], \"\", 1); }
+  done = 1; pthread_join(t, 0);
+}
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    sandbox.shell("atomfix profile ./app --runs 5").has(0, &["5 runs passed"]);
+}

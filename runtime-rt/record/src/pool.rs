@@ -7,7 +7,7 @@ use crate::sys::{self, Once, Spin, Zeroed};
 /// Blocks of one kind to hand out.
 #[derive(Debug)]
 pub(crate) struct Pool<T: 'static> {
-    lock: Spin,
+    lock: Spin<true>,
     count: AtomicUsize,
     free: &'static [Once<T>],
 }

@@ -33,7 +33,7 @@ pub(crate) struct Quarantine([Ring; RINGS]);
 /// Those of some threads, oldest first from `first` on.
 #[derive(Debug)]
 struct Ring {
-    taken: Spin,
+    taken: Spin<true>,
     first: AtomicUsize,
     count: AtomicUsize,
     bytes: AtomicUsize,

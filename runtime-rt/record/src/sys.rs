@@ -179,16 +179,19 @@ pub(crate) enum Barrier {
 }
 
 /// A lock for short work. Signal handlers never take one that the thread they interrupted holds: see `thread::Public::inside`.
+///
+/// But a handler may wait for another thread, which may want the lock. So a waiter goes ahead after a while, at the price of an inexact
+/// record. `STRICT` is for the locks of what must never be handed out twice.
 #[derive(Debug)]
-pub(crate) struct Spin(AtomicU32);
+pub(crate) struct Spin<const STRICT: bool = false>(AtomicU32);
 
 /// Taken as long as it lives.
-pub(crate) struct Taken<'a>(&'a Spin);
+pub(crate) struct Taken<'a>(&'a AtomicU32);
 
 // SAFETY: zero is "free".
-unsafe impl Zeroed for Spin {}
+unsafe impl<const STRICT: bool> Zeroed for Spin<STRICT> {}
 
-impl Spin {
+impl<const STRICT: bool> Spin<STRICT> {
     pub(crate) const fn new() -> Self {
         Self(AtomicU32::new(0))
     }
@@ -202,14 +205,16 @@ impl Spin {
 
     #[cold]
     fn lock_slowly(&self) {
-        loop {
+        const YIELDS: u64 = 1000;
+        const MILLISECONDS: u64 = 250;
+        for turn in (0..).take_while(|&turn| STRICT || turn < YIELDS + MILLISECONDS) {
             for _ in 0..64 {
                 if self.0.load(Ordering::Relaxed) == 0 && self.0.swap(1, Ordering::Acquire) == 0 {
                     return;
                 }
                 core::hint::spin_loop();
             }
-            yield_now();
+            if turn < YIELDS { yield_now() } else { sleep(1_000_000) }
         }
     }
 
@@ -224,13 +229,13 @@ impl Spin {
 
     pub(crate) fn take(&self) -> Taken<'_> {
         self.lock();
-        Taken(self)
+        Taken(&self.0)
     }
 }
 
 impl Drop for Taken<'_> {
     fn drop(&mut self) {
-        self.0.unlock();
+        self.0.store(0, Ordering::Release);
     }
 }
 

@@ -257,3 +257,14 @@ int main(void) {
     let again = sandbox.atomfix(&["replay", schedule]);
     assert!(again.out.starts_with("reproduced: "), "{}{}", again.out, again.err);
 }
+
+#[test]
+fn a_static_destructor_beside_a_running_thread_leaves_the_search_incomplete() {
+    for object in ["std::vector<int> table(1);", "struct T { int v; int at(int) { return v; } ~T() { v = 1; } } table;"] {
+        for (end, code, text) in [("detach", 4, "a static destructor or exit handler"), ("join", 0, "(complete search)")] {
+            let (sandbox, main) = (Sandbox::new(), format!("int main() {{ std::thread([] {{ return table.at(0); }}).{end}(); }}"));
+            sandbox.compile("app.cpp", &format!("#include <thread>\n#include <vector>\n{object}\n{main}"), &[]);
+            sandbox.shell("atomfix check ./app --require-complete").has(code, &[text]);
+        }
+    }
+}

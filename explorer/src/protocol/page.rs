@@ -241,6 +241,8 @@ pub enum Note {
     HeldTimeouts = 30,
     /// An allocation failed for which the program alone might have found memory.
     HeapFull = 31,
+    /// An exit handler wrote shared memory while other threads were alive.
+    WrittenAtExit = 32,
 }
 
 /// All notes, with what they say to people.
@@ -285,6 +287,7 @@ pub const NOTES: &[(Note, &str)] = &[
     (Note::UnseenAtomics, "a library that is not instrumented synchronizes with futexes; its atomic accesses are not explored"),
     (Note::Outside, "the program waits for external events; their timing is not explored"),
     (Note::RawThreads, "the program creates threads with raw system calls; they are not controlled"),
+    (Note::WrittenAtExit, "a static destructor or exit handler changes shared memory while threads are alive; they are not run beside it"),
     (Note::RandomAddresses, "address randomization could not be switched off: executions may differ"),
 ];
 
@@ -295,6 +298,7 @@ pub const OUT_OF_SIGHT: &[Note] = &[
     Note::RawThreads,
     Note::UnseenAtomics,
     Note::HeapFull,
+    Note::WrittenAtExit,
     Note::HeldTimeouts,
     Note::LateTime,
     Note::Luck,

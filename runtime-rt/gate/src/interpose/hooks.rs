@@ -94,6 +94,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     fiber.last_site.set(Some(site));
     // A thread that goes round in a circle stops here in a replay too, whether or not it ever goes on.
     let stops = asks || found;
+    if shared && rw.writes() && !atomic {
+        lifetime::note_write_at_exit(engine);
+    }
     if stops {
         locks::end_dead_frames(engine, fiber, frame);
         circle::stand(engine, fiber, place.site, frame);

@@ -9,12 +9,14 @@ use alloc::format;
 use alloc::string::String;
 
 use explorer::races::Party;
+use explorer::target::page::Note;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 use model::report::FailureKind;
 
 use super::{destroyed, endings};
+use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::runtime::heap::{self, Standing};
 use crate::engine::runtime::instance::Engine;
@@ -107,6 +109,9 @@ pub(crate) fn announce(engine: &Engine, block: Range, site: Option<SiteKey>) {
     });
     engine.rounds.disturb();
     let shared = engine.shadow.borrow_mut().touch_all(me, block);
+    if shared {
+        note_write_at_exit(engine);
+    }
     let Some(site) = site else { return };
     access_out_of_sight(engine, ordinal, (block, Rw::Write), Some(site), shared);
     engine.note_end(Party { thread: me, site, rw: Rw::Write, atomic: false }, block);
@@ -141,4 +146,13 @@ pub(crate) fn begin(engine: &Engine, block: *mut u8) {
         engine.shadow.borrow_mut().mark(extent, false);
     }
     engine.note_allocation(extent);
+}
+
+/// Shared memory is written or freed. During exit handlers, other threads run only while the exiting one is blocked.
+#[inline]
+pub(crate) fn note_write_at_exit(engine: &Engine) {
+    let model = engine.model.borrow();
+    if model.is_exiting() && !model.is_alone() {
+        control::note(Note::WrittenAtExit);
+    }
 }

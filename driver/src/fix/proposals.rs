@@ -69,11 +69,7 @@ pub(super) fn summary(code: &UserCode<'_>, constraint: &Constraint) -> String {
         Constraint::Exclusive(regions) => format!("one lock around {}", listed(regions.iter().map(region).collect())),
         Constraint::First { first, then } => format!("{} waits for {}", code.place(*then), code.place(*first)),
         Constraint::All { uses, then, .. } => {
-            format!(
-                "{} waits until all threads are past {}",
-                code.place(*then),
-                listed(uses.iter().map(|&site| code.place(site)).collect())
-            )
+            format!("{} waits until all threads are past {}", code.place(*then), code.last_place(uses))
         }
     })
 }

@@ -18,6 +18,7 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Subject, joined};
 use crate::build::sources::Sources;
+use crate::check::CheckedBuild;
 use crate::check::exploration::location;
 use crate::infer::{Inferred, Inputs};
 use crate::project::constraints::Justified;
@@ -57,7 +58,7 @@ pub(super) struct Problem<'a> {
     pub(super) inputs: &'a Inputs,
     pub(super) original: &'a Trial<'a>,
     /// The exploration of the original.
-    pub(super) before: &'a Explored,
+    pub(super) before: &'a CheckedBuild,
     pub(super) conditions: Conditions<'a>,
     /// The time for one exploration.
     pub(super) round: Duration,
@@ -187,7 +188,10 @@ impl<'a> Search<'a> {
                 return Ok(None);
             }
         };
-        let (summary, failure) = (proposals::summary(&self.code, &enforce), format!("{} at {}", class.0, class.1));
+        // The diagnosis has the user's call where the failure is inside the C++ library.
+        let mut known = self.problem.before.explored.found.failures.iter().zip(&self.problem.before.diagnoses);
+        let place = known.find(|(same, _)| self.class(same) == class).map_or(&class.1, |(_, diagnosis)| &diagnosis.location);
+        let (summary, failure) = (proposals::summary(&self.code, &enforce), format!("{} at {place}", class.0));
         (self.problem.conditions.observer)(Event::Trying { constraint: &summary, failure: &failure });
         self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
         self.tried.insert(enforce.clone(), class);
@@ -209,7 +213,7 @@ impl<'a> Search<'a> {
             Some(passing) => passing,
             None => self.passing.insert(proposals::passing(original, &self.code, round)?),
         };
-        if passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
+        if passing.is_empty() && before.result.outcomes.is_empty() && explored.found.outcomes.is_empty() {
             return Ok(Err(Unrepaired::AlwaysFails));
         }
         let [locks, orders] = proposals::propose(trial, &self.code, (found, explored.habits), passing)?;
@@ -222,8 +226,8 @@ impl<'a> Search<'a> {
     /// A schedule of a failure; if possible one of the original, because the builds in between are not kept.
     fn schedule(&self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> String {
         let Problem { original, before, .. } = self.problem;
-        match before.found.failures.iter().find(|same| self.class(same) == self.class(found)) {
-            Some(same) => original.schedule(before, same, &self.sources),
+        match before.explored.found.failures.iter().find(|same| self.class(same) == self.class(found)) {
+            Some(same) => original.schedule(&before.explored, same, &self.sources),
             None => trial.schedule(explored, found, &self.sources),
         }
     }

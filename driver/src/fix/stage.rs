@@ -62,8 +62,7 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
 
     let started = Instant::now();
     let before = original.conclude(original.search(End::Strategy, round / 2)?, round / 2)?;
-    let mut search =
-        Search::new(Problem { options, inputs: &inputs, original: &original, before: &before.explored, conditions, round, started });
+    let mut search = Search::new(Problem { options, inputs: &inputs, original: &original, before: &before, conditions, round, started });
     let mut best = search.explore(Vec::new())?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
     let excluded = given.as_ref().map_or(Ok(true), |(trial, replayed)| search.exclude(&mut best, trial, replayed));
     let finished = excluded.clone().and_then(|_| search.grow(&mut best)).and_then(|()| search.prune(&mut best));

@@ -29,6 +29,12 @@ impl<'a> UserCode<'a> {
         Self { program, sites }
     }
 
+    /// The place of the last of some sites of one function.
+    #[must_use]
+    pub fn last_place(&self, sites: &[SiteKey]) -> String {
+        sites.iter().max_by_key(|site| self.sites.get(site)).map(|&site| self.place(site)).unwrap_or_default()
+    }
+
     /// `file:line (function)`.
     #[must_use]
     pub fn place(&self, site: SiteKey) -> String {

@@ -10,7 +10,7 @@ const REPAIRED: &str = "fixed: no failure found (complete search)";
 fn kernel(name: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     let source = std::fs::read_to_string(benchmarks::expect::programs().join(name).join("main.c")).expect("a kernel");
-    sandbox.compile("app.c", &source.replace("6000000", "600"), &[]);
+    sandbox.compile("app.c", &source.replace("6000000", "60000"), &[]);
     sandbox
 }
 

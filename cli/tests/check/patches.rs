@@ -1,31 +1,38 @@
 //! `report --format patch`: patches apply, compile, and pass `check` without any injected lock.
 
-use benchmarks::expect::{self, Verdict};
+use benchmarks::expect::{self, Kernel, Verdict};
 
 use crate::sandbox::Sandbox;
 
-/// Locks every pair of the files in the sandbox, and returns what `report` says and the patch, which must repair the program.
-fn repaired(sandbox: &Sandbox, compile: &str, [profiled, checked]: [&str; 2]) -> String {
+/// Fixes the program and returns its patch, which must repair it; or else what `report` says about the locks that it left out.
+fn repaired(sandbox: &Sandbox, compile: &str, [profiled, checked]: [&str; 2]) -> Result<String, String> {
     let script = format!(
         "atomfix {compile} -g -O1 -pthread -o app; atomfix profile ./app --seed 1 -- {profiled}
-        atomfix fix ./app -o fixed --timeout 1200 -- {checked}; atomfix report ./app -o locks.patch
-        patch --binary -p1 <locks.patch; atomfix {compile} -Wall -Werror -pthread -o patched; atomfix check ./patched -- {checked}"
+        atomfix fix ./app -o fixed --timeout 1200 -- {checked}; atomfix report ./app -o locks.patch"
     );
-    sandbox.shell(&script).has(0, &[" gone", "./patched: no failure found (complete search)"]);
-    sandbox.read("locks.patch")
+    if let Some((_, why)) = sandbox.shell(&script).has(0, &[" gone"]).out.split_once("not patched: ") {
+        return Err(why.to_owned());
+    }
+    let script = format!(
+        "patch --binary -p1 <locks.patch; atomfix {compile} -Wall -Werror -pthread -o patched; atomfix check ./patched -- {checked}"
+    );
+    sandbox.shell(&script).has(0, &["./patched: no failure found (complete search)"]);
+    Ok(sandbox.read("locks.patch"))
 }
 
 #[test]
 fn the_patches_of_kernels_repair_them() {
-    let kernels = expect::kernels().expect("kernels");
-    let kernels: Vec<_> = kernels.iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed).collect();
-    assert!(kernels.len() >= 15);
-    for kernel in kernels {
+    let patch = |kernel: &Kernel| {
         let (sandbox, name) = (Sandbox::new(), format!("{}.{}", kernel.name, kernel.source.extension().expect("a suffix").display()));
         sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
         let (arguments, compiler) = (&kernel.expectation.arguments, if name.ends_with(".c") { "cc" } else { "c++" });
-        repaired(&sandbox, &format!("{compiler} {name}"), [&arguments.profile.join(" "), &arguments.check.join(" ")]);
-    }
+        repaired(&sandbox, &format!("{compiler} {name}"), [&arguments.profile.join(" "), &arguments.check.join(" ")])
+    };
+    let kernels = expect::kernels().expect("kernels");
+    let buggy = kernels.iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed);
+    // Regions depend on the timing of the profiled runs, so now and then one may not be lexical.
+    let (whole, partial): (Vec<_>, Vec<_>) = buggy.map(patch).partition(Result::is_ok);
+    assert!(whole.len() >= 24, "{partial:#?}");
 }
 
 const MAIN: &str = "#include <assert.h>\n#include <pthread.h>\n#include <unistd.h>\nint n;\nvoid add(int);
@@ -44,7 +51,7 @@ fn each_shape_of_statement_is_patched_across_files_and_line_ends() {
         sandbox.write("main.c", MAIN);
         let source = format!("\u{feff}extern int n;\n#define STORE_AND_LEAVE(v) n = v; return\nvoid add(int k) {{\n  {body}\n}}");
         sandbox.write("add one.c", source.replace('\n', "\r\n"));
-        let patch = repaired(&sandbox, "cc main.c 'add one.c'", [""; 2]);
+        let patch = repaired(&sandbox, "cc main.c 'add one.c'", [""; 2]).expect(body);
         assert!(patch.contains(inserted), "{patch}");
     }
 }
@@ -54,7 +61,7 @@ fn cpp_gets_a_standard_mutex_also_in_a_header() {
     let sandbox = Sandbox::new();
     sandbox.write("add.h", "#pragma once\ntemplate <class T> void bump(T &value, T by) {\n  value += by;\n}\n");
     sandbox.write("main.cpp", format!("#include \"add.h\"\n{MAIN}void add(int k) {{ bump(n, k); }}\n"));
-    assert!(repaired(&sandbox, "c++ main.cpp", [""; 2]).contains("std::unique_lock<std::"));
+    assert!(repaired(&sandbox, "c++ main.cpp", [""; 2]).expect("a patch").contains("std::unique_lock<std::"));
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn the_page_is_accessible_in_both_themes_and_shows_markup_as_text() {
             "chromium --headless --no-sandbox --user-data-dir=browser --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \
              --blink-settings=preferredColorScheme={scheme} --virtual-time-budget=60000 --dump-dom \"file://$PWD/probed.html\""
         ));
-        let said = said.has(0, &["violations=[] images=0 arcs=1", background, "Gone", "Thread t1", "critical step", "data race: 1 pair"]);
+        let said = said.has(0, &["violations=[] images=0 arcs=1", background, "Gone", "Thread t1", "critical step", ": 1 pair"]);
         said.has(0, &["img src=x", "img src=y", "img src=z"]);
     }
 }

@@ -54,6 +54,13 @@ pub fn collect(folder: &Path, symbols: &Symbols, sets: &[CorrelatedSet]) -> Resu
     Ok(collected)
 }
 
+/// Whether another process could make its recording, and one more would fit.
+fn had_room(folder: &Path) -> bool {
+    let sizes = fs::read_dir(folder).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.metadata().ok()?.len()));
+    let free = rustix::fs::statvfs(folder).map_or(0, |disk| disk.f_bavail.saturating_mul(disk.f_frsize));
+    sizes.max().is_some_and(|size| (1..=free).contains(&size))
+}
+
 /// Reads each recording of a folder that has anything in it.
 pub(crate) fn each_recording(
     folder: &Path,
@@ -66,6 +73,10 @@ pub(crate) fn each_recording(
         }
         let file = File::open(&path).map_err(ProfileError::read(&path))?;
         if file.metadata().map_err(ProfileError::read(&path))?.len() == 0 {
+            // A process may be killed between creating its file and giving it a size.
+            if had_room(folder) {
+                continue;
+            }
             return Err(ProfileError::NoRoom { folder: folder.to_owned() });
         }
         let (bytes, damaged) = (OnDisk(file), |bad| ProfileError::Recording { path: path.clone(), bad });

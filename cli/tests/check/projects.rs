@@ -139,3 +139,9 @@ fn failed_expectations_are_told_apart() {
             .has(1, &["2 failures found", "at app.cpp:4", "at app.cpp:5", "First", "Second", values]);
     }
 }
+
+#[test]
+fn a_process_that_is_killed_as_it_starts_is_no_full_disk() {
+    let command = "./unit 1; for folder in build-tree.atomfix/recordings/*/recordings; do : >$folder/killed.recording; done";
+    project(SHARED).shell(&format!("atomfix profile --project . -- sh -c '{command}'")).has(0, &["3 runs passed"]);
+}

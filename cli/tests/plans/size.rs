@@ -32,6 +32,7 @@ const WANTED: [&str; 21] = [
     "__register_atfork",
     "pthread_getcpuclockid",
     "pthread_key_create",
+    "pthread_key_delete",
     "pthread_self",
     "pthread_setspecific",
     "stdin",

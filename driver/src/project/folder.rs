@@ -3,13 +3,12 @@
 //! | file | what it is |
 //! |---|---|
 //! | `profile` | `model::observation::Observations`, or a `Profile` if all runs were made with `--paper`; framed, postcard |
-//! | `plan.toml`, `plan.checksum` | `model::repair::Repair`, and its hash as we wrote it |
+//! | `plan.toml` | `model::repair::Repair` |
 //! | `certificate.json`, `certificate.txt` | what the checker established about the plan (`certificate`) |
 //! | `constraints.toml` | what `fix` added (`constraints`) |
 //! | `schedules/` | failing schedules that `check` found |
 //! | `recordings/` | what runs are recording at this moment |
 //! | `swap.journal`, `swap.lock`, `original` | a swap by `profile --swap` in effect: see `profiler::swap` |
-//! | `units/` | extracted and compiled modules; safe to delete |
 //! | `build/` | instrumented builds, and the program's extract, named by what they were made from; safe to delete |
 //!
 //! Damaged, foreign or stale files are errors that name the file and the offset; nothing is ever ignored in silence.
@@ -42,8 +41,8 @@ pub(crate) struct Project {
 
 /// In a build tree's folder: the files that `profile --project` swaps, each ended by a zero byte.
 const SWAPPED: &str = "swapped";
-/// The file by which edits of the plan are noticed.
-const CHECKSUM: &str = "plan.checksum";
+/// The file by which edits of the plan are noticed. Without it, any other plan counts as edited.
+const CHECKSUM: &str = "build/plan.checksum";
 
 impl Project {
     /// The project of a program that must exist. Nothing is created yet.
@@ -95,7 +94,7 @@ impl Project {
 
     /// Extracted and compiled units.
     pub(crate) fn cache(&self) -> Cache {
-        Cache::open(self.folder.join("units"))
+        Cache::open(self.folder.join("build/units"))
     }
 
     /// For a build tree: notes what is about to be swapped. A recording build has no link record by which to find it.
@@ -131,6 +130,7 @@ impl Project {
             )));
         }
         self.store(&path, text.as_bytes())?;
+        self.subfolder("build")?;
         self.store_text(CHECKSUM, &checksum(text.as_bytes()))?;
         Ok(path)
     }

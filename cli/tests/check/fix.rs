@@ -27,11 +27,11 @@ fn unprofiled(code: &str, end: &str) -> Sandbox {
 fn order_violations_and_crossed_semaphores_are_repaired() {
     for (name, constraint) in [
         ("thread_id", "(serve) waits for"),
-        ("late_bandwidth", "(pulse) waits for app.c:40"),
+        ("late_bandwidth", "(pulse) waits for app.c:39"),
         ("late_options", "(deepen) waits for"),
         ("wiped_stats", "(log_events) waits for"),
         ("queue_teardown", "(delete_queue) waits until all threads are past"),
-        ("freed_slots", "app.c:43 (main) waits until all threads are past"),
+        ("freed_slots", "app.c:44 (main) waits until all threads are past"),
         ("crossed_locks", "one lock around app.c:16 .. app.c:17 (both)"),
     ] {
         kernel(name).shell(&format!("{FIX}; ./fixed")).has(0, &[REPAIRED, constraint]);

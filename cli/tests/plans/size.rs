@@ -16,7 +16,7 @@ int main(void) {
 ";
 
 /// What the archive may want of the C library: nothing that allocates, formats, or finds thread-local variables by a call.
-const WANTED: [&str; 21] = [
+const WANTED: [&str; 22] = [
     "__errno_location",
     "__libc_single_threaded",
     "abort",

@@ -331,6 +331,9 @@ pub(crate) fn reallocate(block: *mut u8, bytes: usize) -> *mut u8 {
 mod tests {
     use super::*;
 
+    /// There is one heap, and its first use must come before any second thread.
+    static HEAP: std::sync::Mutex<()> = std::sync::Mutex::new(());
+
     #[test]
     fn a_class_holds_what_it_was_asked_for_and_little_more() {
         for bytes in (1..5000).chain([1 << 20, (1 << 30) + 1]) {
@@ -342,6 +345,7 @@ mod tests {
 
     #[test]
     fn a_block_is_as_long_as_what_it_was_asked_for_whatever_lies_before_it() {
+        let _alone = HEAP.lock();
         for bytes in 1..300 {
             let block = allocate(bytes, 16);
             assert!(usable(block) >= bytes, "{bytes}: {}", usable(block));
@@ -350,6 +354,7 @@ mod tests {
 
     #[test]
     fn a_block_says_whether_it_is_in_use() {
+        let _alone = HEAP.lock();
         for align in [16, 64] {
             let block = allocate(100, align);
             assert_eq!((standing(block), standing(block.wrapping_add(16))), (Standing::InUse, Standing::NoBlock));
@@ -367,6 +372,7 @@ mod tests {
 
     #[test]
     fn blocks_are_aligned_reused_and_keep_their_content() {
+        let _alone = HEAP.lock();
         let first = allocate(100, 16);
         assert!(usable(first) >= 100);
         free(first);

@@ -201,7 +201,9 @@ impl Builder<'_> {
         let builds = self.folder.join("interpreter.atomfix/build");
         // Beside it lies a list of what has no hooks, with an extension.
         let mut entries = fs::read_dir(&builds).with_context(|| builds.display().to_string())?;
-        let is_build = |entry: &std::io::Result<fs::DirEntry>| entry.as_ref().map_or(true, |entry| entry.path().extension().is_none());
+        let is_gated = |name: &str| name.starts_with("gate-") && !name.contains('.');
+        let is_build =
+            |entry: &std::io::Result<fs::DirEntry>| entry.as_ref().map_or(true, |entry| is_gated(&entry.file_name().to_string_lossy()));
         let entry = entries.find(is_build).context("no gated build was made")?;
         Ok(entry?.path())
     }

@@ -9,8 +9,15 @@ use std::path::Path;
 
 /// Modules that declare their children from the bottom layer up, by crate and path.
 const LAYERED: &[(&str, &[&str])] = &[
-    ("model", &["external"]),
+    ("model", &[]),
+    ("model", &["code", "external"]),
     ("inference", &[]),
+    ("inference", &["place"]),
+    ("inference", &["observed"]),
+    ("inference", &["pairs"]),
+    ("inference", &["locks"]),
+    ("inference", &["plan"]),
+    ("inference", &["paper"]),
     ("inference", &["schedules"]),
     ("explorer", &[]),
     ("predictor", &[]),
@@ -25,6 +32,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("driver", &["fix"]),
     ("driver", &["migrate"]),
     ("cli", &[]),
+    ("runtime-rt/record", &[]),
     ("runtime-rt/gate", &[]),
     ("runtime-rt/gate", &["engine"]),
 ];

@@ -1,9 +1,10 @@
-//! From a program and the evidence of its passing runs to a plan. Pure: no LLVM, no files, no clock.
+//! From a program and its profile to a plan: which pairs must be atomic, and which locks keep them so. Pure: no LLVM, files or clock.
 //!
-//! The phases follow seed 002, sections 6 to 9, in the order of the modules below; `pipeline::infer` runs them.
-//! Each takes `&` of what it reads and returns what it makes, so a reader can stop between any two.
-//! A module imports only those declared before it; `check` imports none of them.
+//! `decide` runs the phases: `observed` (what the profile says), `pairs` (what could be interleaved), `locks` (what protects it) and
+//! `plan` (the result), which `check` verifies. Each takes `&` of what it reads and returns what it makes.
+//! A module imports only those declared before it.
 
+// Analyses of the code, which both engines use.
 mod base;
 
 mod config;
@@ -14,42 +15,36 @@ mod variables;
 
 mod calls;
 
-mod evidence;
-
-mod facts;
-
-mod admission;
-
-pub mod placement;
-
-pub mod order;
-
-pub mod optimize;
-
-pub mod resolve;
-
-mod output;
+mod place;
 
 pub mod check;
 
-pub mod pipeline;
+// The default engine.
+mod rules;
 
-pub mod repair;
+mod options;
 
+mod observed;
+
+mod context;
+
+mod pairs;
+
+mod locks;
+
+mod plan;
+
+mod decide;
+
+// The engine behind `--paper`.
+mod paper;
+
+// Inference from the traces of explored schedules.
 pub mod remedy;
 
 pub mod schedules;
 
-pub use admission::{admit, budget, joint, weaken};
-pub use base::{flow, sets};
-pub use calls::{early, ends, program_lock, reach, summary};
+mod compat;
+
+pub use compat::*;
 pub use config::{Budget, Config, Optimization, Optimizations, Reads, Thresholds};
-pub use evidence::{correlate, exposure, meeting};
-pub use optimize::lift;
-pub use order::{hoist, program_cycle};
-pub use output::emit;
-pub use output::statistics::{self, Statistics};
-pub use pipeline::{Inferred, check_plan, infer};
-pub use placement::{constraint, operation};
-pub use pointers::{indirect, points_to, wrapper};
-pub use variables::{access, explain, variable};

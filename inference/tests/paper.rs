@@ -1,4 +1,4 @@
-//! The examples of seed 002, with exact expectations. Where a drawing did not survive in our copy of the paper, the graph is rebuilt
+//! The examples of Weeratunge et al., with exact expectations. Where a drawing did not survive in our copy of the paper, the graph is rebuilt
 //! from its prose, and the test says so.
 
 mod support;

@@ -2,7 +2,7 @@
 //!
 //! Active testing (Sen, PLDI 2008; CTrigger, ASPLOS 2009; TSVD, SOSP 2019): accesses that met, but never so that one came between two of
 //! another thread, are brought together on purpose. Each order has its turns, so one that cannot be keeps no other from its own.
-//! Not here: how a process brings an order about (`runtime-rt/record/src/wanted.rs`).
+//! Not here: how a process brings an order about (`runtime-rt/record/src/control/wanted.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

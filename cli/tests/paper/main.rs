@@ -1,4 +1,4 @@
-//! The examples of seed 002 from C: compiled by `atomfix cc`, extracted from the program, placed with exact expectations.
+//! The examples of Weeratunge et al. from C: compiled by `atomfix cc`, extracted from the program, placed with exact expectations.
 //!
 //! Lines are those of the paper, by `#line`. Pairs are given as the paper gives them; how runs lead to pairs is what the recorder's own tests
 //! and the kernels check. An operation prints as `foo before 3: x acquire X`, on an edge as `foo 4->6: x release 2`, each place by the line of

@@ -1,7 +1,7 @@
 //! Which nodes access which variables, and how surely.
 //!
 //! Only an instruction that certainly touches the one instance of its variable is a *must* access; calls of library
-//! functions, heap classes, array elements and merged variables are *may* accesses. Lemma 1 of seed 002 needs the
+//! functions, heap classes, array elements and merged variables are *may* accesses. Lemma 1 of Weeratunge et al. needs the
 //! difference: a may access never ends a pair. Not here: what calls into the program access (`summary`).
 
 use model::external::Blocking;

@@ -1,6 +1,6 @@
 //! Phase 1: from access sites, run or not, to variables.
 //!
-//! Each `Place` is a class of its own to begin with, so a site that never ran falls to the class of its place: the write of seed 002,
+//! Each `Place` is a class of its own to begin with, so a site that never ran falls to the class of its place: the write of Weeratunge et al.,
 //! Figure 1. Then, for every two sites that a run saw on one address, some variable is made to contain both:
 //! - places that name their memory (globals, fields) are united, unless the memory was plainly used twice, as allocators of a program's
 //!   own do: fields of one record that lie apart, and fields of different records unless one thread accessed them one after the other;

@@ -15,15 +15,15 @@ use model::ids::{FunctionKey, SiteKey};
 use model::operation::{Effect, KIND_IN_LIBRARY, KIND_ORDERS, LENGTH_PASSED, LENGTH_STATE, LENGTH_WAIT};
 use model::pair::Rw;
 
-use crate::change::{self, Before, LONGEST};
-use crate::frame::StackAddress;
+use crate::control::pace::{Clock, Pace};
+use crate::events::recorder::Recorder;
+use crate::events::thread::Thread;
 use crate::interpose::{block_size, give_all_back};
-use crate::pace::{Clock, Pace};
+use crate::memory::change::{self, Before, LONGEST};
+use crate::memory::frame::StackAddress;
+use crate::memory::shadow::{Address, Public};
 use crate::process::{Local, ORDERS, PACE, current, exiting, pass_traps, with, with_at};
-use crate::recorder::Recorder;
-use crate::shadow::{Address, Public};
 use crate::sys;
-use crate::thread::Thread;
 
 global_asm!(
     // What the short ways compare their words with.

@@ -1,11 +1,7 @@
-//! Linked into the program under test for profiling: it watches accesses to memory and aggregates what seed 002, section 6
-//! derives from them into a shared file mapping (`model::recording`).
+//! Linked into the program under test for profiling: it watches accesses to memory and aggregates what Weeratunge et al., section 6,
+//! derive from them into a shared file mapping (`model::recording`).
 //!
-//! Read in this order: `frame` (activations and the frontier), `cell` (the last accesses to one word), `shadow` (from
-//! addresses to cells; ownership; stripes), `hold` and `made` (lock instances, and what to call them), `order` (happens-before), `thread` (what belongs to one thread), `observe` (Fig. 5), `joint` (which sites run near each other), `instance` and `watch` (correlated sets),
-//! `recorder` (events in, observations out; tested as ordinary Rust), `give_back` and `quarantine` (blocks that end, and have ended), `table` and `mapping` (where observations go),
-//! `counter`, `activity`, `link` and `passed` (what is added when operations are recorded),
-//! `pace`, `perturb` and `wanted` (pauses, delays, orders to bring about), `process` (start, fork, end), `doors` and `interpose` (the symbols that the program sees), `sys` (the kernel).
+//! The modules below are layers, from the kernel (`sys`) to the symbols that the program sees (`interpose`, `doors`).
 //!
 //! Silent, keeps `errno`, never calls the allocator, tolerates signals at any instruction. Not handled: static executables,
 //! coroutines that switch stacks, memory that is unmapped and mapped again without `malloc`.
@@ -16,50 +12,25 @@
 #[cfg(any(test, not(panic = "abort")))]
 extern crate std;
 
-mod cache;
-mod cell;
-mod change;
-mod frame;
-mod held;
-mod hold;
-mod instance;
-mod made;
-mod order;
-mod pool;
-mod quarantine;
-mod shadow;
-mod starts;
-mod thread;
+mod sys;
 
-mod activity;
-mod counter;
-mod fork;
-mod give_back;
-mod joint;
-mod link;
-mod observe;
-mod passed;
-mod recorder;
-mod synchronize;
-mod watch;
-mod witness;
+mod output;
 
-mod mapping;
-mod table;
+mod memory;
 
-mod pace;
-mod perturb;
+mod sync;
+
+mod control;
+
+mod events;
+
 mod process;
-mod settings;
-mod trap;
-mod wanted;
 
-#[cfg(not(test))]
-mod doors;
 #[cfg(not(test))]
 mod interpose;
 
-mod sys;
+#[cfg(not(test))]
+mod doors;
 
 #[cfg(test)]
 mod tests;

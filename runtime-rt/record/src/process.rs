@@ -8,19 +8,19 @@ use core::sync::atomic::{AtomicU32, Ordering};
 
 use model::ids::SiteKey;
 
-use crate::change::Effect;
-use crate::frame::StackAddress;
-use crate::mapping::{Identity, Mapping};
-use crate::pace::Pace;
-use crate::perturb::{Delay, Perturbation};
-use crate::recorder::Recorder;
-use crate::settings::{PATH, SETTINGS, Settings, settings};
-use crate::shadow::{Address, Public};
+use crate::control::pace::Pace;
+use crate::control::perturb::{Delay, Perturbation};
+use crate::control::settings::{PATH, SETTINGS, Settings, settings};
+use crate::control::trap::{Armed, Traps};
+use crate::control::wanted::Orders;
+use crate::events::recorder::Recorder;
+use crate::events::thread::{Region, Thread};
+use crate::events::watch::Watch;
+use crate::memory::change::Effect;
+use crate::memory::frame::StackAddress;
+use crate::memory::shadow::{Address, Public};
+use crate::output::mapping::{Identity, Mapping};
 use crate::sys::{self, Once, Spin, Zeroed};
-use crate::thread::{Region, Thread};
-use crate::trap::{Armed, Traps};
-use crate::wanted::Orders;
-use crate::watch::Watch;
 
 /// A thread's state, and what others may see of it.
 #[derive(Debug)]

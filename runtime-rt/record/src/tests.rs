@@ -1,4 +1,4 @@
-//! Traces of events as text, the expected pairs beside them: each rule of seed 002, Fig. 5, and the frontier by activation.
+//! Traces of events as text, the expected pairs beside them: each rule of Weeratunge et al., Fig. 5, and the frontier by activation.
 //!
 //! A trace is a list of `THREAD EVENT ARGUMENTS`, separated by `;` or line ends. Variables and locks are names; `x.hi` is the upper
 //! half of the word `x`. A pair prints as `head tail first second ATOMICITY seen/shared {locks}`.
@@ -14,17 +14,17 @@ use model::ids::{FunctionKey, SiteKey, fnv1a};
 use model::pair::Rw;
 use model::recording::{self, RecordedLock, Recording};
 
-use crate::change::Effect;
-use crate::frame::StackAddress;
-use crate::hold::Holding;
-use crate::mapping::{Identity, Mapping};
-use crate::pace::{Pace, Phase};
+use crate::control::pace::{Pace, Phase};
+use crate::events::recorder::Recorder;
+use crate::events::thread::Region;
+use crate::memory::change::Effect;
+use crate::memory::frame::StackAddress;
+use crate::memory::quarantine::End;
+use crate::memory::shadow::Address;
+use crate::output::mapping::{Identity, Mapping};
 use crate::process::Local;
-use crate::quarantine::End;
-use crate::recorder::Recorder;
-use crate::shadow::Address;
+use crate::sync::hold::Holding;
 use crate::sys;
-use crate::thread::Region;
 
 /// A thread of a trace: its state, and the frames on its pretended stack.
 struct Actor {

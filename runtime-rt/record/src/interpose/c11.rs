@@ -4,8 +4,8 @@ use core::ffi::{c_int, c_void};
 
 use super::lock::{given_up, taken};
 use super::{Next, weak, weak_before};
-use crate::hold::Holding;
 use crate::process::{perturb, perturb_lock};
+use crate::sync::hold::Holding;
 
 static LOCK: Next = Next::new(c"mtx_lock");
 static TRYLOCK: Next = Next::new(c"mtx_trylock");

@@ -4,8 +4,8 @@
 use core::ffi::c_void;
 
 use super::{Next, weak_before};
+use crate::memory::shadow::Address;
 use crate::process::{perturb, with};
-use crate::shadow::Address;
 
 /// The version with which conditions got their present form.
 const VERSION: &core::ffi::CStr = c"GLIBC_2.3.2";

@@ -8,9 +8,9 @@ use core::ffi::{c_int, c_void};
 use core::sync::atomic::{AtomicBool, Ordering};
 
 use super::{Next, weak};
+use crate::memory::quarantine::End;
+use crate::memory::shadow::Address;
 use crate::process::{last_call, unrecorded, with};
-use crate::quarantine::End;
-use crate::shadow::Address;
 
 static MALLOC: Next = Next::new(c"malloc");
 static CALLOC: Next = Next::new(c"calloc");

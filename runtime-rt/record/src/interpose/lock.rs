@@ -3,9 +3,9 @@
 use core::ffi::{c_int, c_void};
 
 use super::{Next, weak, weak_before};
-use crate::hold::Holding;
+use crate::memory::shadow::Address;
 use crate::process::{perturb, perturb_lock, with};
-use crate::shadow::Address;
+use crate::sync::hold::Holding;
 
 /// Wrappers of functions that make one lock.
 macro_rules! makes {

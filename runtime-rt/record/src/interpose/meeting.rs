@@ -3,8 +3,8 @@
 use core::ffi::c_void;
 
 use super::{Next, weak_before};
+use crate::memory::shadow::Address;
 use crate::process::{perturb, with};
-use crate::shadow::Address;
 
 /// Functions that publish what the thread did, or wait for what others did, or both.
 macro_rules! meetings {

@@ -8,10 +8,10 @@ use core::ffi::{c_int, c_void};
 use core::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use super::{Next, weak, weak_before};
-use crate::order::Clock;
-use crate::perturb::Delay;
+use crate::control::perturb::Delay;
+use crate::memory::shadow::Address;
 use crate::process::{perturb, perturb_creation, with};
-use crate::shadow::Address;
+use crate::sync::order::Clock;
 
 static CREATE: Next = Next::new(c"pthread_create");
 static C11_CREATE: Next = Next::new(c"thrd_create");

@@ -7,7 +7,7 @@ use std::vec::Vec;
 use model::counters::{self, Counter, Event};
 
 use super::{play_on, recorder};
-use crate::recorder::Recorder;
+use crate::events::recorder::Recorder;
 
 /// Plays a trace of three threads and compares the counters of one event.
 #[track_caller]

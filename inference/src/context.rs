@@ -1,0 +1,53 @@
+//! What the deciding phases read.
+
+use std::collections::BTreeSet;
+
+use model::constraint::Constraint;
+use model::ids::VariableId;
+use model::observation::Observations;
+use model::program::{Call, Program};
+
+use crate::observed::code::{Code, Point};
+use crate::observed::execution::Execution;
+use crate::observed::operands::Operands;
+use crate::observed::shared::Shared;
+use crate::observed::totals::Totals;
+use crate::options::Options;
+use crate::pointers::points_to::PointsTo;
+
+/// A program and its profile.
+pub(crate) struct Context<'a> {
+    pub(crate) options: &'a Options,
+    pub(crate) code: Code<'a>,
+    pub(crate) totals: Totals,
+    pub(crate) execution: Execution,
+    pub(crate) operands: Operands<'a>,
+    pub(crate) shared: Shared,
+    /// A variable for each of the options' constraints.
+    pub(crate) constrained: Vec<VariableId>,
+}
+
+impl<'a> Context<'a> {
+    pub(crate) fn of(program: &'a Program, points_to: &PointsTo, observations: &Observations, options: &'a Options) -> Self {
+        let code = Code::of(program);
+        let totals = Totals::of(&code, observations);
+        let execution = Execution::of(&code, observations, &totals);
+        let operands = Operands::of(&code, &totals, points_to);
+        let mut shared = Shared::of(&code, &totals, &execution, &operands);
+        let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).collect();
+        let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
+        Self { options, code, totals, execution, operands, shared, constrained }
+    }
+
+    /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.
+    pub(crate) fn executed_calls(&self, is_meant: impl Fn(&Call) -> bool) -> BTreeSet<Point> {
+        let code = &self.code;
+        let is_meant = |point: Point| code.call(point).is_some_and(&is_meant);
+        let library = code.calls.without(|f, node| !code.is_library(f) || code.callee((f, node)).is_none());
+        let library = library.reaching(|f| code.is_library(f) && code.points(f).any(is_meant));
+        let leads =
+            |&point: &Point| is_meant(point) || code.calls.from_node(point.0, point.1).iter().any(|&callee| library.contains(callee));
+        let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| self.execution.at(point).ran);
+        self.execution.with_callers(ran.filter(leads))
+    }
+}

@@ -1,0 +1,142 @@
+//! A lock in the making: its variables, regions and accesses, with its load kept up to date as it grows.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::VariableId;
+use model::repair::{Key, Risk};
+
+use super::cost::{Load, Usage};
+use crate::context::Context;
+use crate::observed::code::{Point, Site};
+use crate::pairs::candidate::Region;
+
+/// Which keys a lock can have; of two locks that become one, the later variant holds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Keys {
+    #[default]
+    TypeOrObject,
+    Type,
+    Mutex,
+}
+
+/// Which accesses of a variable take its lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rivals {
+    Writers,
+    All,
+}
+
+/// One lock, or something to add to one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Group {
+    pub(crate) keys: Keys,
+    pub(crate) variables: BTreeMap<VariableId, Rivals>,
+    /// Its candidates, by number.
+    pub(crate) candidates: Vec<usize>,
+    pub(crate) regions: Vec<Region>,
+    pub(crate) risks: BTreeSet<Risk>,
+    /// Regions that take it before a mutex of the program.
+    pub(crate) hoists: Vec<Region>,
+    /// Whether it needs more of these than the budget paid for.
+    pub(crate) lacks_hoists: bool,
+    pub(crate) usage: BTreeMap<Point, Usage>,
+    pub(crate) load: Load,
+}
+
+impl Group {
+    pub(crate) fn add_access(&mut self, context: &Context<'_>, site: Site) {
+        let (node, writes) = (context.execution.at(site.point), site.effect.writes());
+        if node.ran && !context.operands.has_address(&context.code, site.point) {
+            self.keys = self.keys.max(Keys::Type);
+        }
+        let usage =
+            Usage { acquires: true, accesses: true, writes, exclusive: writes, held: node.count, inherited: 0.0, length: node.time };
+        self.add(context, site.point, usage);
+    }
+
+    /// Adds a region; it is exclusive if `writes` holds for any of its nodes.
+    pub(crate) fn add_region(&mut self, context: &Context<'_>, region: &Region, writes: impl Fn(Point) -> bool) {
+        let (function, head) = (region.frontier.function, region.frontier.head);
+        let within = Usage { exclusive: region.points().any(writes), length: region.length, ..Usage::default() };
+        region.points().for_each(|point| self.add(context, point, Usage { acquires: point.1 == head, ..within }));
+        for &(node, held) in &region.executions {
+            self.add(context, (function, node), Usage { held, inherited: if node == head { 0.0 } else { held }, ..within });
+        }
+    }
+
+    fn add(&mut self, context: &Context<'_>, point: Point, more: Usage) {
+        let (usage, node) = (self.usage.entry(point).or_default(), context.execution.at(point));
+        self.load -= Load::of(*usage, node);
+        *usage = usage.join(more);
+        self.load += Load::of(*usage, node);
+    }
+
+    pub(crate) fn absorb(&mut self, context: &Context<'_>, mut other: Self) {
+        if other.usage.len() > self.usage.len() {
+            std::mem::swap(self, &mut other);
+        }
+        self.keys = self.keys.max(other.keys);
+        for (id, rivals) in other.variables {
+            self.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);
+        }
+        self.candidates.extend(other.candidates);
+        self.regions.extend(other.regions);
+        self.risks.extend(other.risks);
+        self.hoists.extend(other.hoists);
+        other.usage.into_iter().for_each(|(point, usage)| self.add(context, point, usage));
+    }
+
+    pub(crate) fn key(&self, context: &Context<'_>) -> Key {
+        key(context, self.keys, &self.load)
+    }
+
+    pub(crate) fn cost(&self, context: &Context<'_>) -> f64 {
+        self.load.cost(&context.execution, self.key(context))
+    }
+
+    /// The nodes that take the lock.
+    pub(crate) fn acquirers(&self) -> impl Iterator<Item = Point> + '_ {
+        self.usage.iter().filter(|(_, usage)| usage.acquires).map(|(point, _)| *point)
+    }
+}
+
+/// What it would cost to make one lock of `known` and `more`, beyond what `known` cost already.
+pub(crate) fn extra_cost(context: &Context<'_>, known: &[&Group], more: &Group) -> f64 {
+    let mut all: Vec<&Group> = known.iter().copied().chain([more]).collect();
+    all.sort_by_key(|group| std::cmp::Reverse(group.usage.len()));
+    let (mut load, mut changed) = (all[0].load, BTreeMap::new());
+    for (&point, &more) in all[1..].iter().flat_map(|group| &group.usage).filter(|(point, _)| context.execution.at(**point).count > 0.0) {
+        let usage: &mut Usage = changed.entry(point).or_insert_with(|| all[0].usage.get(&point).copied().unwrap_or_default());
+        load -= Load::of(*usage, context.execution.at(point));
+        *usage = usage.join(more);
+        load += Load::of(*usage, context.execution.at(point));
+    }
+    let keys = all.iter().map(|group| group.keys).max().unwrap_or_default();
+    load.cost(&context.execution, key(context, keys, &load)) - known.iter().map(|group| group.cost(context)).sum::<f64>()
+}
+
+fn key(context: &Context<'_>, keys: Keys, load: &Load) -> Key {
+    match keys {
+        Keys::TypeOrObject => load.best_key(&context.execution),
+        Keys::Type => Key::Type,
+        Keys::Mutex => Key::Mutex,
+    }
+}
+
+/// Time that may still be spent, in nanoseconds of one run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Purse {
+    pub(crate) limit: f64,
+    pub(crate) spent: f64,
+}
+
+impl Purse {
+    /// Pays if it can.
+    pub(crate) fn pay(&mut self, cost: f64) -> bool {
+        let can = cost <= 0.0 || self.spent + cost <= self.limit;
+        if can {
+            self.spent += cost;
+        }
+        can
+    }
+}

@@ -1,0 +1,92 @@
+//! The operations of one lock in each function, by the path-sensitive rules of `placement`.
+//!
+//! Regions that touch each other share the strongest mode that any of them, or a call in them, needs. So no hold is upgraded: an
+//! upgrade under a mutex of the program could wait for a reader that wants the mutex.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{FunctionId, NodeId, VariableId};
+use model::pair::Mode;
+use model::repair::Key;
+
+use super::group::{Group, Keys};
+use super::order::Nesting;
+use crate::base::sets::Set;
+use crate::config::Optimization;
+use crate::context::Context;
+use crate::observed::code::Point;
+use crate::pairs::candidate::Region;
+use crate::place::constraint::{Constraint, Constraints, Origin};
+use crate::place::operation::{BetweenWrites, Demand, Placement, place};
+
+/// Places one lock.
+pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
+    let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
+    let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
+    let exclusive = exclusive_points(nesting, group, &regions);
+    let mode = |point: &Point| if exclusive.contains(point) { Mode::X } else { Mode::R };
+    let mut functions: BTreeMap<FunctionId, (Vec<Constraint>, BTreeMap<NodeId, Mode>)> = BTreeMap::new();
+    for &(Region { frontier, interior, .. }, origin) in &regions {
+        let mode = mode(&(frontier.function, frontier.head));
+        let constraint = Constraint { head: frontier.head, tail: frontier.tail, mode, origin, interior: interior.clone() };
+        let (list, _) = functions.entry(frontier.function).or_default();
+        list.extend((!list.contains(&constraint)).then_some(constraint));
+    }
+    if group.key(context) == Key::Type {
+        for (&function, (list, _)) in &mut functions {
+            let entries: Vec<Constraint> = list.iter().filter_map(|constraint| before_loop(context, function, constraint)).collect();
+            list.extend(entries);
+        }
+    }
+    // Outside a region there is no mutex to keep.
+    for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && group.keys != Keys::Mutex) {
+        functions.entry(point.0).or_default().1.insert(point.1, mode(point));
+    }
+    functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).collect()
+}
+
+/// Begins a hold that lasts through a loop before that loop, so that no iteration has to acquire. The lock order stays as it is.
+fn before_loop(context: &Context<'_>, function: FunctionId, constraint: &Constraint) -> Option<Constraint> {
+    let (flow, tail) = (context.code.flow(function), constraint.head);
+    let (header, body) = context.code.loop_around(function, tail, tail).filter(|(header, _)| constraint.interior.contains(*header))?;
+    let head = flow.predecessors(header).iter().copied().find(|&from| !body.contains(from))?;
+    let interior: Set<NodeId> = body.iter().filter(|&node| node != tail && constraint.covers(node)).collect();
+    let synchronizes = interior.iter().any(|node| context.code.call((function, node)).is_some_and(|call| call.sync.is_some()));
+    (context.code.call((function, head)).is_none() && !synchronizes).then_some(Constraint { head, tail, interior, ..*constraint })
+}
+
+fn exclusive_points(nesting: &Nesting<'_>, group: &Group, regions: &[(&Region, Origin)]) -> BTreeSet<Point> {
+    let mut exclusive: BTreeSet<Point> = group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point).collect();
+    let mut shared: Vec<&Region> = regions.iter().map(|(region, _)| *region).collect();
+    loop {
+        let before = shared.len();
+        exclusive.extend(nesting.with_callers(exclusive.iter().copied()));
+        shared.retain(|region| {
+            let is_shared = !region.points().any(|point| exclusive.contains(&point));
+            exclusive.extend(region.points().filter(|_| !is_shared));
+            is_shared
+        });
+        if shared.len() == before {
+            return exclusive;
+        }
+    }
+}
+
+fn in_function(context: &Context<'_>, function: FunctionId, mut list: Vec<Constraint>, accesses: &BTreeMap<NodeId, Mode>) -> Placement {
+    let mut optimizations = context.options.config.optimizations;
+    let waits = |node: NodeId| context.execution.at((function, node)).waits > 0.0;
+    // A wait ends the hold, so where one was observed every later access and head acquires again.
+    if list.iter().any(|constraint| waits(constraint.head) || waits(constraint.tail) || constraint.interior.iter().any(waits)) {
+        optimizations = optimizations.without([Optimization::Acquisitions]);
+        list.extend(accesses.iter().map(|(&head, &mode)| Constraint {
+            head,
+            tail: head,
+            mode,
+            origin: Origin::Pair,
+            interior: Set::default(),
+        }));
+    }
+    let constraints = &Constraints { function, variable: VariableId(0), list };
+    let (flow, calls) = (context.code.flow(function), &BTreeMap::new());
+    place(&Demand { flow, constraints, accesses, calls, between_writes: BetweenWrites::Nobody, optimizations }, &BTreeSet::new())
+}

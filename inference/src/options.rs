@@ -1,0 +1,58 @@
+//! What a user may choose about the repair.
+
+use std::collections::BTreeSet;
+
+use model::constraint::Constraint;
+use model::ids::SiteKey;
+use model::repair::Repair;
+
+use crate::config::{Budget, Config};
+use crate::rules::Rules;
+
+/// The default of [`Options::max_overhead`].
+pub const DEFAULT_OVERHEAD: f64 = 5.0;
+
+/// Nanoseconds of a run that nobody notices: the default budget is never smaller, so a short test does not price out its own repair.
+pub const UNNOTICED_NS: f64 = 3_000_000.0;
+
+/// The options of the default engine.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The time budget of the whole program, in percent of its run time.
+    pub max_overhead: f64,
+    /// A further bound on the lock operations of each variable.
+    pub variable_budget: Option<Budget>,
+    /// Variables that were co-accessed less often are not correlated.
+    pub set_support: u64,
+    /// Nor are those with a smaller share of co-accessed executions, in percent.
+    pub set_confidence: u64,
+    /// Of this, `support`, `confidence` and `optimizations` apply.
+    pub config: Config,
+    /// Pairs to ignore, require or correlate.
+    pub rules: Rules,
+    /// What failing schedules have shown to be needed.
+    pub constraints: Vec<Constraint>,
+    /// The frontiers of pairs whose interleaving has led to a failure.
+    pub implicated: BTreeSet<[SiteKey; 2]>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            max_overhead: DEFAULT_OVERHEAD,
+            variable_budget: None,
+            set_support: 1,
+            set_confidence: 0,
+            config: Config::default(),
+            rules: Rules::default(),
+            constraints: Vec::new(),
+            implicated: BTreeSet::new(),
+        }
+    }
+}
+
+/// The least [`Options::max_overhead`] that pays for a plan.
+#[must_use]
+pub fn budget_used(plan: &Repair) -> f64 {
+    (plan.predicted_ns() - plan.fixed_ns) as f64 / (plan.baseline_ns as f64 / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)
+}

@@ -1,0 +1,150 @@
+//! Collects every pair that another thread could interleave, each with a region or the reason why it has none.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::external::Blocking;
+use model::ids::VariableId;
+use model::plan::confidence;
+use model::repair::Risk;
+
+use super::candidate::{Candidate, Refusal, Unit};
+use super::links::links;
+use super::loops::{Loops, is_counted, only_reads};
+use super::region::{Span, single};
+use super::verdict::{WORK_NS, has_unexplained_failure, implicate, implicate_if_named, implicate_loops, objection, spread_suspicion};
+use super::{constrained, ruled};
+use crate::context::Context;
+use crate::observed::code::{Point, Site};
+use crate::observed::totals::{Counts, Frontier};
+
+/// All candidates. Pairs that the program's own locks make atomic are none.
+pub(crate) fn candidates(context: &Context<'_>) -> Vec<Candidate> {
+    let loops = Loops::of(context);
+    let mut found = on_one_address(context, &loops);
+    found.extend(library_calls(context, &loops));
+    found.extend(walks(context, &loops));
+    implicate(context, &mut found);
+    continue_into_loops(context, &loops, &mut found);
+    judge(context, &loops, &mut found);
+    let mut across = links(context, &loops, &found);
+    judge(context, &loops, &mut across);
+    found.extend(across);
+    implicate_loops(context, &loops, &mut found);
+    spread_suspicion(&mut found);
+    found.extend(constrained::candidates(context, &loops));
+    found
+}
+
+fn judge(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
+    for candidate in candidates {
+        implicate_if_named(context, candidate);
+        ruled::apply(context, candidate);
+        if candidate.risk != Risk::Required
+            && let Some(refusal) = objection(context, loops, candidate).or_else(|| below_threshold(context, candidate))
+        {
+            candidate.region = Err(refusal);
+        }
+    }
+}
+
+fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+    let mut found: BTreeMap<(Frontier, VariableId), Candidate> = BTreeMap::new();
+    for (pair, counts) in &context.totals.pairs {
+        let is_threaded = context.execution.at((pair.frontier.function, pair.frontier.head)).threaded;
+        for &id in context.shared.of_site(pair.first).iter().filter(|id| is_threaded && context.shared.of_site(pair.second).contains(id)) {
+            let candidate = found.entry((pair.frontier, id)).or_insert_with(|| Candidate::new(Unit::Address, pair.frontier));
+            candidate.add(context, [pair.first, pair.second], &[id], counts);
+            candidate.add_remotes(context.totals.interleaved.get(pair));
+        }
+    }
+    // The same accessors serve private objects, under other frontiers.
+    let is_private = |candidate: &Candidate| candidate.counts.shared == 0 && candidate.counts.seen >= 64 * u64::from(candidate.counts.runs);
+    let is_guaranteed = |candidate: &Candidate| candidate.counts.is_locked() && candidate.has_locked_rivals(context);
+    let open = found.into_values().filter(|candidate| !is_private(candidate) && !is_guaranteed(candidate));
+    open.map(|candidate| {
+        let waits = 2 * candidate.counts.waited > candidate.counts.seen;
+        Candidate {
+            region: if waits { Err(Refusal::Waits) } else { loops.region(context, candidate.frontier, Span::OneUnit) },
+            ..candidate
+        }
+    })
+    .collect()
+}
+
+/// A short loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.
+fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
+    // A loop that fills under a mutex looks like any producer, so it takes a failure that nothing else explains.
+    let is_suspect = has_unexplained_failure(context, candidates);
+    let mut begun: BTreeSet<(Point, VariableId)> = BTreeSet::new();
+    for candidate in candidates.iter().filter(|candidate| candidate.region.is_ok()) {
+        let Frontier { function, head, tail } = candidate.frontier;
+        let Some((header, body)) = context.code.loop_around(function, tail, tail).filter(|(_, body)| !body.contains(head)) else {
+            continue;
+        };
+        let fills = (candidate.risk == Risk::Race || is_suspect)
+            && candidate.is_written_at(context, candidate.head())
+            && body.iter().any(|node| candidate.is_written_at(context, (function, node)));
+        let scans = only_reads(context, function, body) && is_counted(context, (function, header));
+        if (fills || scans) && (is_suspect || !loops.work.contains(&(function, header))) {
+            begun.extend(candidate.variables.iter().map(|&id| ((function, header), id)));
+        }
+    }
+    for candidate in candidates.iter_mut().filter(|candidate| matches!(candidate.region, Err(Refusal::SpansIterations))) {
+        let Frontier { function, head, tail } = candidate.frontier;
+        if let Some((header, _)) = context.code.loop_around(function, head, tail)
+            && candidate.variables.iter().any(|&id| begun.contains(&((function, header), id)))
+            && let Some(region) = loops.region(context, candidate.frontier, Span::OwnLoop).ok().filter(|region| region.length <= WORK_NS)
+        {
+            candidate.region = Ok(region);
+        }
+    }
+}
+
+/// A candidate of accesses at one node.
+fn at_one_node(context: &Context<'_>, unit: Unit, (function, node): Point, sites: &[Site]) -> Candidate {
+    let mut candidate = Candidate::new(unit, Frontier { function, head: node, tail: node });
+    for &site in sites {
+        let mut counts = Counts::default();
+        counts.seen = context.totals.sites.get(&site).map_or(0, |seen| seen.seen);
+        counts.runs = context.totals.site_runs.get(&site).copied().unwrap_or_default();
+        candidate.add(context, [site; 2], context.shared.of_site(site), &counts);
+        candidate.add_remotes(context.totals.torn.get(&site));
+    }
+    candidate
+}
+
+/// Calls of library code that race: each is many accesses.
+fn library_calls(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+    let is_call =
+        |site: &Site| context.code.call(site.point).is_some_and(|call| !call.gives_back() && call.blocking != Some(Blocking::Peer));
+    let unlocked = context.shared.conflicting().filter(|(_, conflicts)| conflicts.unlocked_reader || conflicts.unlocked_writer);
+    let sites: Vec<Site> = unlocked.map(|(site, _)| site).filter(|site| is_call(site) && !site.effect.is_atomic()).collect();
+    let candidate = |sites: &[Site]| {
+        let region = if loops.waits(context, sites[0].point) { Err(Refusal::Waits) } else { Ok(single(context, sites[0].point)) };
+        Candidate { region, ..at_one_node(context, Unit::Call, sites[0].point, sites) }
+    };
+    sites.chunk_by(|a, b| a.point == b.point).map(candidate).filter(|candidate| !candidate.variables.is_empty()).collect()
+}
+
+fn walks(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+    let visits = loops.walks.iter().flat_map(|(&(function, _), visits)| visits.iter().map(move |&(node, site)| ((function, node), site)));
+    let found = visits.map(|(point, site)| at_one_node(context, Unit::Walk, point, &[site]));
+    found.map(|candidate| Candidate { region: loops.region(context, candidate.frontier, Span::OneUnit), ..candidate }).collect()
+}
+
+/// The option of the user's that rules a candidate out, if one does.
+fn below_threshold(context: &Context<'_>, candidate: &Candidate) -> Option<Refusal> {
+    let config = &context.options.config;
+    if candidate.counts.seen < config.support {
+        return Some(Refusal::Threshold("--support"));
+    }
+    if confidence(candidate.counts.near) < config.confidence {
+        return Some(Refusal::Threshold("--confidence"));
+    }
+    let budget = context.options.variable_budget?;
+    let of_variable =
+        |&id: &VariableId| context.shared.get(id).sites.iter().map(|site| context.execution.at(site.point).count).sum::<f64>();
+    let operations = candidate.variables.iter().map(of_variable).fold(0.0, f64::max);
+    let is_over = operations > budget.free as f64 && operations * 1000.0 > context.execution.events * budget.per_mille as f64;
+    is_over.then_some(Refusal::OverVariableBudget(operations))
+}

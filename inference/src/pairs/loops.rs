@@ -1,0 +1,115 @@
+//! What kind of loop each one is, as far as shared memory goes.
+//!
+//! A *work loop* synchronizes with other threads in each iteration; a lock around it would serialize the workers. A *spin loop* waits
+//! for another thread. A *walk* visits other memory in each iteration, and is one access to the whole structure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::external::SyncOp;
+use model::ids::{FunctionId, NodeId};
+use model::operation::Effect;
+use model::pair::Rw;
+
+use crate::base::sets::Set;
+use crate::context::Context;
+use crate::observed::code::{Point, Site};
+use crate::observed::totals::Frontier;
+
+/// A loop of at most so many nodes around one atomic update is taken for a spin lock.
+const SPIN_LOOP: usize = 12;
+/// A loop iterates if it makes so many iterations for each entry.
+const ITERATES: f64 = 1.2;
+
+/// The loops of a program by kind.
+#[derive(Default)]
+pub(crate) struct Loops {
+    /// The accesses or calls on which loops spin, and the calls that lead to them.
+    pub(crate) spins: BTreeSet<Point>,
+    /// Headers of work loops, and the calls that lead to them.
+    pub(crate) work: BTreeSet<Point>,
+    /// By header: the nodes of a walk that visit elements, with their accesses.
+    pub(crate) walks: BTreeMap<Point, Vec<(NodeId, Site)>>,
+}
+
+impl Loops {
+    pub(crate) fn of(context: &Context<'_>) -> Self {
+        let Context { code, execution, shared, totals, .. } = context;
+        let (mut loops, mut revisits) = (Self::default(), BTreeSet::new());
+        for (pair, counts) in &totals.pairs {
+            let (Frontier { function, head, tail }, conflicts) = (pair.frontier, shared.conflicts(pair.second));
+            if conflicts.rivals.is_empty() || code.flow(function).rank(head) < code.flow(function).rank(tail) {
+                continue;
+            }
+            let Some((header, body)) = code.loop_around(function, head, tail) else { continue };
+            // A library call also revisits its private iterator.
+            if counts.shared > 0 || code.call(pair.second.point).is_none() {
+                revisits.insert(((function, header), pair.second));
+            }
+            if execution.at(pair.second.point).spun && !is_counted(context, (function, header)) {
+                loops.spins.insert((function, tail));
+            }
+            let mut variables = shared.of_site(pair.second).iter();
+            let writes = variables.any(|&id| body.iter().any(|node| shared.get(id).writers.contains(&(function, node))));
+            if writes && !conflicts.races && !counts.is_locked() && iterations(context, function, header) >= ITERATES {
+                loops.work.insert((function, header));
+            }
+        }
+        loops.spins.extend(shared.conflicting().filter(|(site, _)| is_spin_lock(context, *site)).map(|(site, _)| site.point));
+        loops.find_walks(context, &revisits);
+        Self { spins: execution.with_callers(loops.spins), work: execution.with_callers(loops.work), ..loops }
+    }
+
+    /// A walk races, or it only reads and locks each element by itself, perhaps in an accessor.
+    fn find_walks(&mut self, context: &Context<'_>, revisits: &BTreeSet<(Point, Site)>) {
+        let locking = context.executed_calls(|call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock, _))));
+        for (site, conflicts) in context.shared.conflicting().filter(|(site, _)| site.effect != Effect::Free) {
+            for &point @ (function, node) in [&site.point].into_iter().chain(context.execution.callers(site.point.0)) {
+                let Some((header, body)) = context.code.loop_around(function, node, node) else { continue };
+                let is_exposed = conflicts.unlocked_writer || body.iter().any(|node| locking.contains(&(function, node)));
+                let is_one_access = (conflicts.races && point == site.point) || (is_exposed && only_reads(context, function, body));
+                let moves = !revisits.contains(&((function, header), site)) && iterations(context, function, header) >= ITERATES;
+                if is_one_access && moves && !self.work.contains(&(function, header)) {
+                    self.walks.entry((function, header)).or_default().push((node, site));
+                }
+            }
+        }
+    }
+}
+
+/// Whether some nodes write no shared variable.
+pub(crate) fn only_reads(context: &Context<'_>, function: FunctionId, nodes: &Set<NodeId>) -> bool {
+    !nodes.iter().any(|node| context.shared.writers.contains(&(function, node)))
+}
+
+/// Whether a counter ends the loop with this header, whatever other threads do.
+pub(crate) fn is_counted(context: &Context<'_>, (function, header): Point) -> bool {
+    context.code.program.function(function).counted.iter().any(|counted| counted.header == header)
+}
+
+/// Iterations of a loop for each entry, at least 1. Blocks without sites have no count, so the nearest ones that have stand in.
+pub(crate) fn iterations(context: &Context<'_>, function: FunctionId, header: NodeId) -> f64 {
+    let (flow, loops) = (context.code.flow(function), context.code.loops(function));
+    let count = |node: NodeId| context.execution.at((function, node)).count;
+    let inner: Vec<&Set<NodeId>> =
+        loops.iter().filter(|(other, _)| **other != header && loops[&header].contains(**other)).map(|(_, body)| body).collect();
+    let own = loops[&header].iter().filter(|&node| !inner.iter().any(|body| body.contains(node))).map(count).fold(0.0, f64::max);
+    let earlier = |&node: &NodeId| {
+        flow.predecessors(node).iter().copied().filter(|&from| flow.rank(from) < flow.rank(node)).min_by_key(|&from| flow.rank(from))
+    };
+    let is_beside = |node: &NodeId| loops.values().all(|body| !body.contains(*node) || body.contains(header));
+    let entries = std::iter::successors(earlier(&header), earlier).filter(is_beside).map(count).find(|&count| count > 0.0);
+    entries.map_or(1.0, |entries| (own / entries).max(1.0))
+}
+
+/// Whether a site retries an atomic update in a loop that does nothing else, until another thread stores. A lock-free update has
+/// no such store.
+fn is_spin_lock(context: &Context<'_>, site @ Site { point: (function, node), effect }: Site) -> bool {
+    let calls_user_code = |node: NodeId| !context.execution.at((function, node)).callees.is_empty();
+    let is_bare = |(header, body): (NodeId, &Set<NodeId>)| {
+        body.len() <= SPIN_LOOP && !is_counted(context, (function, header)) && !body.iter().any(calls_user_code)
+    };
+    let stores = |rival: &Site| context.totals.sites.get(rival).is_some_and(|seen| seen.rw == Rw::Write);
+    effect == Effect::AtomicWrite
+        && context.shared.conflicts(site).rivals.iter().any(stores)
+        && context.code.loop_around(function, node, node).is_some_and(is_bare)
+}

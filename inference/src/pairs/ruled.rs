@@ -1,0 +1,56 @@
+//! Applies the project's rules to candidates.
+
+use model::ids::VariableId;
+use model::repair::Risk;
+
+use super::candidate::{Candidate, Refusal, Unit};
+use crate::context::Context;
+use crate::rules::{Rule, Selector, matches_end, matches_owner, matches_variable};
+
+/// Refuses or requires a candidate if a rule says so.
+pub(super) fn apply(context: &Context<'_>, candidate: &mut Candidate) {
+    for rule in &context.options.rules.list {
+        match rule {
+            _ if !selects(context, rule, candidate) => {}
+            Rule::Ignore(_) => candidate.region = Err(Refusal::Ignored),
+            Rule::Require(_) | Rule::Correlate(_) => candidate.risk = Risk::Required,
+        }
+    }
+}
+
+/// The rules, by number, that select no candidate.
+pub(crate) fn unused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<usize> {
+    let rules = &context.options.rules.list;
+    (0..rules.len()).filter(|&n| !candidates.iter().any(|candidate| selects(context, &rules[n], candidate))).collect()
+}
+
+/// Whether a rule correlates two variables.
+pub(super) fn are_correlated(context: &Context<'_>, [x, y]: [VariableId; 2]) -> bool {
+    let correlates = |rule: &Rule| matches!(rule, Rule::Correlate(set) if is_in(context, set, x) && is_in(context, set, y));
+    x != y && context.options.rules.list.iter().any(correlates)
+}
+
+fn name(context: &Context<'_>, id: VariableId) -> String {
+    (context.options.rules.readable)(&context.shared.get(id).name)
+}
+
+fn is_in(context: &Context<'_>, set: &[String], id: VariableId) -> bool {
+    set.iter().any(|pattern| matches_variable(pattern, &name(context, id)))
+}
+
+fn selects(context: &Context<'_>, rule: &Rule, candidate: &Candidate) -> bool {
+    let Selector { file, function, record, variable } = match rule {
+        Rule::Ignore(selector) | Rule::Require(selector) => selector,
+        Rule::Correlate(set) => {
+            return candidate.unit == Unit::Link && candidate.variables.iter().filter(|&&id| is_in(context, set, id)).count() > 1;
+        }
+    };
+    let points = || [candidate.head(), candidate.tail()].into_iter().chain(candidate.sites().map(|site| site.point));
+    let mut files = points().filter_map(|point| context.code.node(point).source.0.first()).map(|position| &position.file);
+    let mut functions = points().map(|(function, _)| (context.options.rules.readable)(&context.code.program.function(function).name));
+    let variables = || candidate.variables.iter().map(|&id| name(context, id));
+    file.as_ref().is_none_or(|pattern| files.any(|file| matches_end(pattern, file, "/")))
+        && function.as_ref().is_none_or(|pattern| functions.any(|function| matches_end(pattern, &function, "::")))
+        && record.as_ref().is_none_or(|pattern| variables().any(|name| matches_owner(pattern, &name)))
+        && variable.as_ref().is_none_or(|pattern| variables().any(|name| matches_variable(pattern, &name)))
+}

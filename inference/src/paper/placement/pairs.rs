@@ -1,0 +1,15 @@
+//! The constraint of an admitted pair.
+
+use model::pair::{Atomicity, Mode};
+
+use crate::paper::admission::pair::AdmittedPair;
+use crate::place::constraint::{Constraint, Constraints, Origin};
+
+impl Constraints {
+    /// Adds a pair's constraint.
+    pub fn add_pair(&mut self, pair: &AdmittedPair) {
+        let Some(mode) = Mode::demanded_by(pair.atomicity).filter(|_| pair.atomicity != Atomicity::None) else { return };
+        let interior = pair.interior.clone();
+        self.list.push(Constraint { head: pair.head, tail: pair.tail, mode, origin: Origin::Pair, interior });
+    }
+}

@@ -1,0 +1,137 @@
+//! From the chosen locks to the plan, with every candidate either enforced or refused.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{LockId, VariableId};
+use model::pair::{Atomicity, Rw};
+use model::repair::{Lock, LockedAccess, Pair, REPAIR_SCHEMA, RefusedPair, Repair, Risk, Share, Tier};
+
+use super::orders::order;
+use crate::context::Context;
+use crate::locks::cost::INTERPOSED_NS;
+use crate::locks::group::Group;
+use crate::locks::order::Nesting;
+use crate::locks::place::placements;
+use crate::pairs::candidate::{Candidate, Refusal};
+use crate::place::actions::{Labels, operations_of};
+
+/// A lock's name lists so many of its variables.
+const NAMED: usize = 4;
+
+/// The plan. All pairs are guarded until the checker has certified them.
+pub(crate) fn repair(context: &Context<'_>, nesting: &Nesting<'_>, groups: &[Group], candidates: &[Candidate], build: &str) -> Repair {
+    let program = context.code.program;
+    let mut labels = Labels::default();
+    let lock = |(n, group): (usize, &Group)| {
+        let placed = placements(context, nesting, group);
+        let mut operations: Vec<_> =
+            placed.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
+        operations.sort();
+        let mut own: Vec<&Candidate> = group.candidates.iter().map(|&n| &candidates[n]).collect();
+        own.sort_by_key(|candidate| (candidate.risk, candidate.frontier));
+        let accesses = group.usage.iter().filter(|(_, usage)| usage.accesses).map(|(&(function, node), usage)| LockedAccess {
+            function: program.function(function).key,
+            node,
+            rw: if usage.writes { Rw::Write } else { Rw::Read },
+        });
+        Lock {
+            id: LockId::new(n),
+            enabled: true,
+            variable: name(context, own.iter().flat_map(|candidate| &candidate.variables)),
+            by: group.key(context),
+            resumes: !group.hoists.is_empty(),
+            cost: whole(group.load.acquisitions()),
+            predicted_ns: whole(group.cost(context)),
+            pairs: own.into_iter().filter_map(|candidate| pair(context, candidate)).collect(),
+            accesses: accesses.collect(),
+            operations,
+            order: Vec::new(),
+        }
+    };
+    let orders = context.options.constraints.iter().filter_map(|constraint| order(&context.code, constraint));
+    let orders = (groups.len()..).zip(orders).map(|(n, order)| Lock { id: LockId::new(n), ..order });
+    Repair {
+        schema: REPAIR_SCHEMA,
+        build: build.to_owned(),
+        baseline_ns: whole(context.execution.cpu_ns),
+        fixed_ns: whole(context.execution.sections * INTERPOSED_NS),
+        shares: shares(candidates),
+        locks: groups.iter().enumerate().map(lock).chain(orders).collect(),
+        refused: refused(context, candidates),
+        ..Repair::default()
+    }
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "an estimate, clamped to what TOML can hold")]
+fn whole(estimate: f64) -> u64 {
+    estimate.round().clamp(0.0, 1e18) as u64
+}
+
+/// The names of the first few variables.
+pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item = &'v VariableId>) -> String {
+    let mut seen = BTreeSet::new();
+    let names: Vec<&str> =
+        variables.into_iter().map(|&id| context.shared.get(id).name.as_str()).filter(|name| seen.insert(*name)).collect();
+    match names.split_at_checked(NAMED) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}
+
+fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
+    let (region, counts) = (candidate.region.as_ref().ok()?, &candidate.counts);
+    let function = candidate.frontier.function;
+    Some(Pair {
+        function: context.code.program.function(function).key,
+        head: candidate.frontier.head,
+        tail: candidate.frontier.tail,
+        atomicity: if candidate.excludes_readers(context) { Atomicity::Exclusive } else { Atomicity::Read },
+        tier: Tier::Guarded,
+        risk: Some(candidate.risk),
+        seen: counts.seen,
+        near: counts.near,
+        threads: counts.threads,
+        runs: counts.runs,
+        from: context.code.text(candidate.head()),
+        to: context.code.text(candidate.tail()),
+        except: region.except.map(|node| format!("the wait at {}", context.code.text((function, node)))),
+        ends_at: region.ends_at.clone(),
+    })
+}
+
+/// The refused pairs: those over budget first, by risk.
+fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> {
+    let mut all: Vec<(&Candidate, &Refusal)> =
+        candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
+    all.sort_by_key(|(candidate, why)| {
+        (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, !candidate.suspected, candidate.frontier)
+    });
+    let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
+        risk: Some(candidate.risk),
+        why: why.to_string(),
+        variable: name(context, &candidate.variables),
+        from: context.code.text(candidate.head()),
+        to: context.code.text(candidate.tail()),
+        seen: candidate.counts.seen,
+    };
+    all.into_iter().map(refused).collect()
+}
+
+fn is_not_atomic(refusal: &Refusal) -> bool {
+    matches!(refusal, Refusal::SpansIterations | Refusal::SpansJob | Refusal::Excused(_))
+}
+
+fn shares(candidates: &[Candidate]) -> Vec<Share> {
+    let mut shares: BTreeMap<Risk, Share> = BTreeMap::new();
+    for &Candidate { risk, ref region, .. } in candidates {
+        let share = shares.entry(risk).or_insert(Share { risk, enforced: 0, over_budget: 0, waiting: 0, not_atomic: 0, other: 0 });
+        *match region {
+            Ok(_) => &mut share.enforced,
+            Err(Refusal::OverBudget(_) | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_)) => &mut share.over_budget,
+            Err(Refusal::Waits | Refusal::RunsLong(_)) => &mut share.waiting,
+            Err(refusal) if is_not_atomic(refusal) => &mut share.not_atomic,
+            Err(_) => &mut share.other,
+        } += 1;
+    }
+    shares.into_values().collect()
+}

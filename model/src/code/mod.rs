@@ -1,0 +1,8 @@
+//! The program as the passes extract it, and what is known of library functions.
+
+pub mod external;
+mod listing;
+pub mod operation;
+pub mod pointer;
+pub mod program;
+pub mod range;

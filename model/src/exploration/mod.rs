@@ -1,0 +1,7 @@
+//! What the controlled scheduler does and reports: events, schedules, traces and results.
+
+pub mod event;
+pub mod prediction;
+pub mod report;
+pub mod schedule;
+pub mod trace;

@@ -1,0 +1,8 @@
+//! What the driver, the passes and the runtimes ask of each other.
+
+pub mod abi;
+pub mod cause;
+#[cfg(feature = "std")]
+pub mod pass;
+#[cfg(feature = "std")]
+pub mod weave;

@@ -1,0 +1,9 @@
+//! What inference decides: plans, their certificates, and the constraints of `fix`.
+
+pub mod certificate;
+#[cfg(feature = "serde")]
+pub mod constraint;
+pub mod order;
+pub mod plan;
+#[cfg(feature = "serde")]
+pub mod repair;

@@ -1,0 +1,4 @@
+//! Where observations go: tables in a file that the process maps.
+
+pub(crate) mod mapping;
+pub(crate) mod table;

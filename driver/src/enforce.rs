@@ -113,7 +113,7 @@ fn origin(Linked { path, capture }: &Linked) -> capture::Hardened {
     capture.record.hardened.clone().unwrap_or_else(|| capture::Hardened {
         original: path.clone(),
         original_hash: capture.build.clone(),
-        plan: project::plan_text(&Repair { schema: REPAIR_SCHEMA, build: capture.build.clone(), ..Repair::default() }),
+        plan: project::plan_text(&Repair { schema: REPAIR_SCHEMA, build: capture.build.clone(), ..Repair::default() }.into()),
         certificate: None,
     })
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use model::certificate::Certificate;
+use model::hardening::Hardening;
 use model::plan::PLAN_SCHEMA;
 use model::repair::Repair;
 
@@ -109,16 +110,16 @@ pub(crate) fn apply(
 ) -> Result<Hardened, Failure> {
     let path = inferred.store(project, observer)?;
     if !inferred.certificate.checked {
-        return Err(rejected(&path, &project::plan_text(&inferred.plan), &inferred.certificate));
+        return Err(rejected(&path, &project::plan_text(&inferred.plan.clone().into()), &inferred.certificate));
     }
-    let hardened = inject(project, linked, inferred.plan.clone(), &inferred.certificate, output, observer)?;
+    let hardened = inject(project, linked, inferred.plan.clone().into(), &inferred.certificate, output, observer)?;
     Ok(Hardened { inferred: Some(inferred), ..hardened })
 }
 
 fn inject(
     project: &Project,
     linked: &Linked,
-    plan: Repair,
+    plan: Hardening,
     certificate: &Certificate,
     output: &Path,
     observer: Observer<'_>,
@@ -135,7 +136,7 @@ fn inject(
     let certificate_path = certificate::store(project, &plan, certificate)?;
     let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
     Ok(Hardened {
-        plan,
+        plan: plan.into(),
         inferred: None,
         measured: Vec::new(),
         operations,
@@ -152,7 +153,7 @@ pub(crate) fn named_plan(
     linked: &Linked,
     path: &Path,
     observer: Observer<'_>,
-) -> Result<(Repair, Certificate), Failure> {
+) -> Result<(Hardening, Certificate), Failure> {
     let (plan, text) = project::read_plan(path, &linked.capture.build)?;
     let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
     let _ = program.mark_blocking(&plan.blocking);
@@ -186,7 +187,7 @@ fn within_budget(inputs: &mut Inputs, mut time: impl FnMut(&Inputs, &Repair) -> 
 fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
     let scratch = recordings(project)?;
     let trial = scratch.path().join("hardened");
-    variant::hardened(linked, plan, None, &project.cache(), &trial)?;
+    variant::hardened(linked, &plan.clone().into(), None, &project.cache(), &trial)?;
     measure(project, &inputs.program, workload, &trial, scratch.path())
 }
 

@@ -115,7 +115,7 @@ impl Inferred {
     /// Stores the plan, and reports what had no effect on it.
     pub(crate) fn store(&self, project: &Project, observer: Observer<'_>) -> Result<PathBuf, Failure> {
         self.unused.iter().for_each(|unused| observer(Event::Warning(unused)));
-        project.store_plan(&self.plan, observer)
+        project.store_plan(&self.plan.clone().into(), observer)
     }
 }
 

@@ -95,7 +95,7 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<repo
         after: subject.plan.as_ref().and_then(|_| summary::last(&subject, Build::Hardened)),
         before,
         program,
-        plan,
+        plan: plan.into(),
         ..report::Subject::default()
     };
     add_sources(&mut gathered, &SourceFiles::of(&project.program, &subject.linked), root, observer);

@@ -38,7 +38,7 @@ fn a_plan_that_is_no_plan_is_refused_with_its_line() {
 #[test]
 fn a_plan_of_another_form_or_build_is_refused() {
     let plan = Sandbox::new().plan();
-    refused(&edited(&plan, "schema = 2", "schema = 99"), "schema 99 is not known to this atomfix, which reads 1 and 2");
+    refused(&edited(&plan, "schema = 2", "schema = 99"), "schema 99 is not known to this atomfix, which reads 1 to 3");
     refused(&edited(&plan, "build = \"", "build = \"0"), "this plan was made for another build");
     refused(&edited(&plan, "id = 0", "id = 7"), "lock number 0 has the id lock7");
 }

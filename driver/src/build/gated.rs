@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 
 use capture::CaptureError;
 use explorer::target::process::Program as Process;
+use model::hardening::Hardening;
 use model::ids::{LockId, fnv1a, fnv1a_from};
 use model::pass::Hooks;
 use model::program::{Gap, Program, Uncovered};
-use model::repair::{Lock, REPAIR_SCHEMA, Repair};
+use model::repair::{Lock, REPAIR_SCHEMA};
 use model::report::Build;
 use model::wire;
 
@@ -36,7 +37,7 @@ pub(crate) struct Subject {
     /// Its libraries, and then itself.
     pub(crate) linked: Vec<Linked>,
     /// The plans of those that are hardened, as one.
-    pub(crate) plan: Option<Repair>,
+    pub(crate) plan: Option<Hardening>,
 }
 
 /// A build with the gate in it.
@@ -108,7 +109,7 @@ impl Subject {
         format!("{:016x}", properties.fold(fnv1a_from(fnv1a(inputs.as_bytes()), plan.as_bytes()), fnv1a_from))
     }
 
-    fn plan(&self, build: Build) -> Option<&Repair> {
+    fn plan(&self, build: Build) -> Option<&Hardening> {
         self.plan.as_ref().filter(|_| build == Build::Hardened)
     }
 
@@ -140,13 +141,17 @@ impl Subject {
 }
 
 /// The plans of a program and a library, with one table of locks.
-pub(crate) fn joined(mut plan: Repair, more: Repair) -> Repair {
-    let renumbered = (plan.locks.len()..).zip(more.locks).map(|(n, lock)| Lock { id: LockId::new(n), ..lock });
+pub(crate) fn joined(mut plan: Hardening, more: Hardening) -> Hardening {
+    let first = plan.locks.len();
+    plan.terms.extend(more.terms.into_iter().map(|(id, terms)| (LockId::new(first + id.index()), terms)));
+    let more = more.plan;
+    let renumbered = (first..).zip(more.locks).map(|(n, lock)| Lock { id: LockId::new(n), ..lock });
     plan.locks.extend(renumbered);
     plan.blocking.extend(more.blocking);
     plan.endings.extend(more.endings);
     plan.refused.extend(more.refused);
-    Repair { schema: REPAIR_SCHEMA, ..plan }
+    plan.schema = plan.schema.max(more.schema).max(REPAIR_SCHEMA);
+    plan
 }
 
 fn unlisted(listing: &Path, error: &std::io::Error) -> Failure {

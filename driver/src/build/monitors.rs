@@ -7,8 +7,8 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use capture::{CaptureError, Relink, Unit};
+use model::hardening::Hardening;
 use model::pass::{Hooks, Transformed};
-use model::repair::Repair;
 use model::weave::{Found, Order};
 use model::wire::{self, Kind};
 use monitors::specification::{Mode, Threads};
@@ -93,7 +93,7 @@ impl Monitors {
     pub(crate) fn weave(
         &self,
         linked: &Linked,
-        plan: Option<&Repair>,
+        plan: Option<&Hardening>,
         hooks: Option<Hooks>,
         neighbors: &[&Unit],
     ) -> Result<Woven<'_>, Failure> {

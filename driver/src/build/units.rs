@@ -9,9 +9,9 @@ use std::process::{Command, Stdio};
 
 use capture::Unit;
 use capture::cache::Cache;
+use model::hardening::Hardening;
 use model::pass::{Answer, Hooks, Order, PassError, Transformed, Work};
 use model::program::Module;
-use model::repair::Repair;
 use model::weave;
 use serde::de::DeserializeOwned;
 use serde_bytes::Bytes;
@@ -71,7 +71,7 @@ pub(super) type ByOriginal<'u> = BTreeMap<&'u [u8], Transformed>;
 /// Units with a plan's locks in them, or hooks, or both; and what defines the locks.
 pub(super) fn transform<'u>(
     units: &[&'u Unit],
-    plan: Option<&Repair>,
+    plan: Option<&Hardening>,
     hooks: Option<Hooks>,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     let answer = ask(units, Work::Transform { plan: plan.map(plan_text), hooks })?;

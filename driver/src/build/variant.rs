@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
 use capture::{Capture, Hardened, Relink, Unit, relink_cached};
+use model::hardening::Hardening;
 use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::program::{Gap, Uncovered};
-use model::repair::Repair;
 
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
@@ -21,7 +21,7 @@ use crate::project::linked::Linked;
 const TABLE: &str = "the table of locks";
 
 /// Builds a program or library for production at `out`, whole or not at all. Returns how many operations were inserted.
-pub(crate) fn hardened(linked: &Linked, plan: &Repair, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
+pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
     let scratch = scratch()?;
     let (request, operations) = with_locks(linked, &with_unseen_waits(linked, plan), cache, scratch.path(), out)?;
     relink_cached(&linked.capture, &Relink { hardened: origin, ..request }, Some(cache))?;
@@ -29,7 +29,7 @@ pub(crate) fn hardened(linked: &Linked, plan: &Repair, origin: Option<Hardened>,
 }
 
 /// The same with monitors, and with the plan that they were woven with.
-pub(crate) fn monitored(linked: &Linked, plan: Option<&Repair>, woven: Woven<'_>, origin: Hardened, out: &Path) -> Result<(), Failure> {
+pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<'_>, origin: Hardened, out: &Path) -> Result<(), Failure> {
     let (scratch, cache) = (scratch()?, Project::of(&origin.original).cache());
     let mut request = match plan {
         Some(plan) => with_locks(linked, plan, &cache, scratch.path(), out)?.0,
@@ -47,7 +47,7 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Repair>, woven: Woven<'_>
 }
 
 /// The plan for production: in a library it also lists the waits that the runtime cannot see.
-pub(crate) fn with_unseen_waits(linked: &Linked, plan: &Repair) -> Repair {
+pub(crate) fn with_unseen_waits(linked: &Linked, plan: &Hardening) -> Hardening {
     let unseen = support::UNSEEN_WAITS.into_iter().filter(|name| linked.is_library() && linked.capture.imports_any(&[name]));
     let mut plan = plan.clone();
     plan.blocking.extend(unseen.map(str::to_owned));
@@ -55,7 +55,7 @@ pub(crate) fn with_unseen_waits(linked: &Linked, plan: &Repair) -> Repair {
 }
 
 /// The link that adds a plan's locks, and how many operations were inserted.
-fn with_locks(linked: &Linked, plan: &Repair, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
+fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
     let (runtime, link_args) =
         if linked.is_library() { (Runtime::HiddenLock, support::hardened_library(scratch)?) } else { (Runtime::Lock, Vec::new()) };
@@ -74,7 +74,7 @@ fn with_locks(linked: &Linked, plan: &Repair, cache: &Cache, scratch: &Path, out
 }
 
 /// The units that a plan may change.
-fn planned_units<'c>(capture: &'c Capture, plan: &Repair, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
     let all: Vec<&Unit> = capture.units.iter().collect();
     if !plan.blocking.is_empty() || !plan.endings.is_empty() {
         return Ok(all);
@@ -92,7 +92,7 @@ pub(crate) struct Instrumented<'a> {
     pub(crate) linked: &'a [Linked],
     /// Where each of them goes, as an absolute path.
     pub(crate) outs: &'a [PathBuf],
-    pub(crate) plan: Option<&'a Repair>,
+    pub(crate) plan: Option<&'a Hardening>,
     pub(crate) hooks: Hooks,
     /// Whether they will take their originals' places. If not, they are linked to find each other where they are.
     pub(crate) in_place: bool,

@@ -102,7 +102,7 @@ impl<'a> Search<'a> {
         if !inferred.certificate.checked {
             return Ok(None);
         }
-        let plan = [inferred.plan.clone()].into_iter().chain(original.subject.plan.clone()).reduce(joined);
+        let plan = [inferred.plan.clone().into()].into_iter().chain(original.subject.plan.clone()).reduce(joined);
         let trial =
             Trial::build(Subject { program: options.output.clone(), plan, ..original.subject.clone() }, Build::Hardened, conditions)?;
         // A failure that stays must not hide the others.

@@ -20,9 +20,9 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
+use model::hardening::{HARDENING_SCHEMA, Hardening};
 use model::ids::fnv1a;
 use model::plan::PLAN_SCHEMA;
-use model::repair::{REPAIR_SCHEMA, Repair};
 use model::wire;
 use profiler::swap::Recovery;
 
@@ -115,7 +115,7 @@ impl Project {
     }
 
     /// Stores the plan, for people to read and edit. One that was edited is kept under another name.
-    pub(crate) fn store_plan(&self, plan: &Repair, observer: Observer<'_>) -> Result<PathBuf, Failure> {
+    pub(crate) fn store_plan(&self, plan: &Hardening, observer: Observer<'_>) -> Result<PathBuf, Failure> {
         let checksum = |bytes: &[u8]| format!("{:016x}\n", fnv1a(bytes));
         let (path, text) = (self.plan_path(), plan_text(plan));
         let old = fs::read(&path).unwrap_or_default();
@@ -149,7 +149,7 @@ impl Project {
 }
 
 /// The plan as TOML with a comment that says what it is.
-pub(crate) fn plan_text(plan: &Repair) -> String {
+pub(crate) fn plan_text(plan: &Hardening) -> String {
     // Schedules name a hardened build by this text, so that of schema 1 must not change.
     let body =
         if plan.schema == PLAN_SCHEMA { toml::to_string(&plan.plan()) } else { toml::to_string(plan) }.expect("a plan has a TOML form");
@@ -160,7 +160,7 @@ pub(crate) fn plan_text(plan: &Repair) -> String {
 }
 
 /// Reads a plan that people may have edited, with its text.
-pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Repair, String), Failure> {
+pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Hardening, String), Failure> {
     const MOST_MEBIBYTES: u64 = 256;
     let text = crate::base::input::read_text(path, MOST_MEBIBYTES)
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))?;
@@ -168,13 +168,13 @@ pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Repair, String), Fa
 }
 
 /// Reads a plan's text; `name` is for messages.
-pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Repair, Failure> {
+pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Hardening, Failure> {
     let again = "undo the edit, or write the plan anew with `atomfix infer`";
-    let plan: Repair =
+    let plan: Hardening =
         toml::from_str(text).map_err(|error| Failure::usage(format!("{name}: not a plan: {}", error.to_string().trim_end()), again))?;
-    if ![PLAN_SCHEMA, REPAIR_SCHEMA].contains(&plan.schema) {
+    if !(PLAN_SCHEMA..=HARDENING_SCHEMA).contains(&plan.schema) {
         return Err(Failure::usage(
-            format!("{name}: schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} and {REPAIR_SCHEMA}", plan.schema),
+            format!("{name}: schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} to {HARDENING_SCHEMA}", plan.schema),
             again,
         ));
     }

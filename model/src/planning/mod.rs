@@ -3,6 +3,8 @@
 pub mod certificate;
 #[cfg(feature = "serde")]
 pub mod constraint;
+#[cfg(feature = "serde")]
+pub mod hardening;
 pub mod order;
 pub mod plan;
 #[cfg(feature = "serde")]

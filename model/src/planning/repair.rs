@@ -1,4 +1,4 @@
-//! The plan file (`plan.toml`) in full: a [`Plan`]'s operations, plus what each lock is keyed by, the tier and risk of each pair, and the
+//! The locks of a plan file: a [`Plan`]'s operations, plus what each lock is keyed by, the tier and risk of each pair, and the
 //! predicted cost.
 //!
 //! A file of schema 1 is a repair whose locks are all [`Key::Type`] and whose pairs are all [`Tier::Certified`]. [`Repair::plan`] gives
@@ -20,7 +20,7 @@ pub const REPAIR_SCHEMA: u32 = 2;
 
 /// Locks to inject into one build of one program.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "super::hardening::Hardening")]
 pub struct Repair {
     /// [`REPAIR_SCHEMA`] or [`plan::PLAN_SCHEMA`].
     pub schema: u32,
@@ -238,7 +238,7 @@ fn enabled() -> bool {
     true
 }
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 

@@ -1,7 +1,7 @@
 //! Profiles `./app`, hardens it as `./app.hard`, and counts the failures of both builds.
 #![expect(clippy::print_stdout, reason = "the example shows its results")]
 
-use atomfix_driver::{Event, Failure, check, harden, profile};
+use atomfix_driver::{Event, Failure, check, experiment, harden, profile};
 
 fn main() -> Result<(), Failure> {
     let observer = |event: Event<'_>| {
@@ -9,7 +9,10 @@ fn main() -> Result<(), Failure> {
             println!("warning: {text}");
         }
     };
-    profile(&profile::Options::new("./app"), &observer)?.stored?;
+    let options = profile::Options::new("./app");
+    let profiled = profile(&options, &observer)?;
+    experiment(&options, &profiled, || false, &observer)?;
+    profiled.stored?;
     let hardened = harden(&harden::Options::new("./app", "./app.hard"), &observer)?;
     println!("locks: {}", hardened.plan.locks.len());
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use model::certificate::Certificate;
-use model::hardening::Hardening;
+use model::hardening::{Class, Hardening};
 use model::plan::PLAN_SCHEMA;
 use model::repair::Repair;
 
@@ -15,13 +15,13 @@ use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
 use crate::build::variant;
-use crate::infer::{self, Inferred, Inputs};
+use crate::infer::{self, Decision, Inferred, Inputs};
 use crate::measure::{Overhead, Workload, measure};
 use crate::project::captured::refuse_to_overwrite;
 use crate::project::linked::Linked;
 use crate::project::{self, Project, certificate};
 
-/// Plans that `--measure` tries at most.
+/// Budgets that `--measure` tries at most.
 const ATTEMPTS: usize = 5;
 
 /// The options of [`harden`].
@@ -33,7 +33,7 @@ pub struct Options {
     pub output: PathBuf,
     /// A plan to apply instead of inferring one.
     pub plan: Option<PathBuf>,
-    /// A workload on which the inferred plan is timed, and reduced until it is within the budget.
+    /// A workload on which the inferred plan is timed. The precautions' budget is lowered until the measured overhead holds.
     pub measure: Option<Workload>,
 }
 
@@ -75,20 +75,20 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
         let (plan, certificate) = named_plan(&project, &linked, path, observer)?;
         return inject(&project, &linked, plan, &certificate, &options.output, observer);
     }
-    let (mut inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
-    let inferred = match &options.measure {
+    let (inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
+    let decision = match &options.measure {
         Some(workload) => {
             stdin::unread().into_iter().for_each(|warning| observer(Event::Warning(warning)));
             // A library has no arguments of its own.
             let workload = Workload { swap: workload.swap || linked.is_library(), ..workload.clone() };
-            within_budget(&mut inputs, |inputs, plan| {
+            within_budget(inputs.infer(), |plan| {
                 observer(Event::Measuring);
-                timed(&project, &linked, inputs, plan, &workload).inspect(|overhead| measured.push(*overhead))
+                timed(&project, &linked, &inputs, plan, &workload).inspect(|overhead| measured.push(*overhead))
             })?
         }
         None => inputs.infer(),
     };
-    Ok(Hardened { measured, ..apply(&project, &linked, inferred, &options.output, observer)? })
+    Ok(Hardened { measured, ..apply(&project, &linked, decision, &options.output, observer)? })
 }
 
 /// Refuses an output that cannot be written, or would replace something else than a hardened program.
@@ -104,15 +104,16 @@ pub(crate) fn refuse_output(project: &Project, output: &Path) -> Result<(), Fail
 pub(crate) fn apply(
     project: &Project,
     linked: &Linked,
-    inferred: Inferred,
+    decision: Decision,
     output: &Path,
     observer: Observer<'_>,
 ) -> Result<Hardened, Failure> {
-    let path = inferred.store(project, observer)?;
+    let path = decision.store(project, observer)?;
+    let Decision { plan, inferred } = decision;
     if !inferred.certificate.checked {
-        return Err(rejected(&path, &project::plan_text(&inferred.plan.clone().into()), &inferred.certificate));
+        return Err(rejected(&path, &project::plan_text(&plan), &inferred.certificate));
     }
-    let hardened = inject(project, linked, inferred.plan.clone().into(), &inferred.certificate, output, observer)?;
+    let hardened = inject(project, linked, plan, &inferred.certificate, output, observer)?;
     Ok(Hardened { inferred: Some(inferred), ..hardened })
 }
 
@@ -159,35 +160,29 @@ pub(crate) fn named_plan(
     let _ = program.mark_blocking(&plan.blocking);
     let certificate = match plan.schema {
         PLAN_SCHEMA => inference::check_plan(&program, &project.profile()?.evidence(), &plan.plan()),
-        _ => inference::repair::check(&program, &plan),
+        _ => inference::decide::check(&program, &plan),
     };
     if certificate.checked { Ok((plan, certificate)) } else { Err(rejected(path, &text, &certificate)) }
 }
 
-/// Lowers the budget by the error of the prediction until the measured overhead holds, or the plan cannot shrink.
-fn within_budget(inputs: &mut Inputs, mut time: impl FnMut(&Inputs, &Repair) -> Result<Overhead, Failure>) -> Result<Inferred, Failure> {
-    let (max_overhead, mut inferred) = (inputs.max_overhead, inputs.infer());
+/// Lowers the precautions' budget by the error of the program's own estimate, until the measured overhead holds. Repairs stay.
+fn within_budget(mut decision: Decision, mut time: impl FnMut(&Hardening) -> Result<Overhead, Failure>) -> Result<Decision, Failure> {
+    let (plan, wanted) = (&mut decision.plan, decision.inferred.max_overhead);
     for attempt in 1..=ATTEMPTS {
-        let share = max_overhead / time(inputs, &inferred.plan)?.worst().max(f64::MIN_POSITIVE);
-        if share >= 1.0 || attempt == ATTEMPTS {
+        let share = wanted / time(plan)?.worst().max(f64::MIN_POSITIVE);
+        if share >= 1.0 || attempt == ATTEMPTS || plan.of_class(Class::Precaution).next().is_none() {
             break;
         }
-        let spent = inputs.max_overhead.min(inference::repair::budget_used(&inferred.plan));
-        inputs.max_overhead = 0.8 * share * spent;
-        let smaller = inputs.infer();
-        if smaller.plan.locks == inferred.plan.locks {
-            break;
-        }
-        inferred = smaller;
+        plan.max_overhead = Some(0.8 * share * plan.max_overhead.unwrap_or(wanted));
     }
-    Ok(Inferred { max_overhead, ..inferred })
+    Ok(decision)
 }
 
 /// Builds a plan in a temporary folder and times it.
-fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Repair, workload: &Workload) -> Result<Overhead, Failure> {
+fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Hardening, workload: &Workload) -> Result<Overhead, Failure> {
     let scratch = recordings(project)?;
     let trial = scratch.path().join("hardened");
-    variant::hardened(linked, &plan.clone().into(), None, &project.cache(), &trial)?;
+    variant::hardened(linked, plan, None, &project.cache(), &trial)?;
     measure(project, &inputs.program, workload, &trial, scratch.path())
 }
 

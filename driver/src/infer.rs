@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use inference::decide::{self, Decided, Proposal};
 use inference::{Statistics, repair};
 use model::certificate::Certificate;
 use model::constraint::Constraint;
+use model::hardening::Hardening;
 use model::ids::SiteKey;
-use model::observation::Observations;
+use model::observation::{Observations, Outcome};
 use model::program::{Call, Callee, Node, NodeKind, Program, Uncovered};
 use model::repair::Repair;
 use model::site::Position;
@@ -16,10 +18,10 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
-use crate::project::constraints::Justified;
+use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::settings::Settings;
-use crate::project::{Project, certificate, profiles};
+use crate::project::{self, Project, certificate, profiles};
 
 /// The options of [`infer`] and [`explain`].
 #[derive(Clone, Debug)]
@@ -90,10 +92,15 @@ pub struct Planned {
 /// Infers a plan from the program's profile, and stores it with its certificate.
 pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let inferred = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer();
-    let plan_path = inferred.store(&project, observer)?;
-    let certificate_path = certificate::store(&project, &inferred.plan, &inferred.certificate)?;
-    Ok(Planned { inferred, plan_path, certificate_path })
+    let decision = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer();
+    let plan_path = decision.store(&project, observer)?;
+    let certificate_path = certificate::store(&project, &decision.plan, &decision.inferred.certificate)?;
+    Ok(Planned { inferred: decision.inferred, plan_path, certificate_path })
+}
+
+/// The plan in a plan file or in a hardened program, with the class and the mechanism of each lock.
+pub fn plan_in(path: &Path) -> Result<Hardening, Failure> {
+    project::plan_in(path)
 }
 
 /// Explains what inference makes of the accesses at `place`: `FILE:LINE`, `FILE:LINE:COLUMN` or a site key. Stores no plan.
@@ -102,7 +109,7 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
     let inputs = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?;
     let Inputs { program, observations, .. } = &inputs;
     if !inputs.paper {
-        return Ok(readable(&repair::explain(program, observations, &inputs.options(), &sites_at(program, place, |_| true)?)));
+        return Ok(readable(&repair::explain(program, observations, &inputs.options(&[]), &sites_at(program, place, |_| true)?)));
     }
     let inferred = inputs.by_paper();
     Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
@@ -111,11 +118,18 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
         .collect())
 }
 
-impl Inferred {
+/// A plan with its classes, and what callers are told of it.
+#[derive(Clone)]
+pub(crate) struct Decision {
+    pub(crate) plan: Hardening,
+    pub(crate) inferred: Inferred,
+}
+
+impl Decision {
     /// Stores the plan, and reports what had no effect on it.
     pub(crate) fn store(&self, project: &Project, observer: Observer<'_>) -> Result<PathBuf, Failure> {
-        self.unused.iter().for_each(|unused| observer(Event::Warning(unused)));
-        project.store_plan(&self.plan.clone().into(), observer)
+        self.inferred.unused.iter().for_each(|unused| observer(Event::Warning(unused)));
+        project.store_plan(&self.plan, observer)
     }
 }
 
@@ -123,9 +137,11 @@ impl Inferred {
 pub(crate) struct Inputs {
     pub(crate) program: Program,
     pub(crate) observations: Observations,
-    pub(crate) constraints: Vec<Justified>,
+    pub(crate) constraints: Vec<Stored>,
     /// The time budget in percent.
-    pub(crate) max_overhead: f64,
+    max_overhead: f64,
+    /// The exclusions of the other profiled programs that lie in this one's code.
+    borrowed: Vec<Stored>,
     /// The frontiers of the pairs that `check` has implicated.
     implicated: BTreeSet<[SiteKey; 2]>,
     given: Options,
@@ -154,13 +170,23 @@ impl Inputs {
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }
+        let (constraints, mut borrowed, mut implicated) = (project.constraints()?, Vec::new(), project.implicated());
+        for other in profiles::owners(&options.profiles) {
+            let sites = program.sites();
+            let is_here = |all: &[SiteKey]| all.iter().all(|site| sites.contains_key(site));
+            // An order holds for one program's threads only.
+            let applies = |known: &Stored| !known.enforce.is_order() && is_here(&known.enforce.sites()) && !constraints.contains(known);
+            borrowed.extend(other.constraints()?.into_iter().filter(applies));
+            implicated.extend(other.implicated().into_iter().filter(|pair| is_here(pair)));
+        }
         observer(Event::Inferring);
         Ok(Self {
             paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
             changed: profiles::warn_of_changes(&observations, &program, observer),
-            constraints: project.constraints()?,
+            constraints,
+            borrowed,
             max_overhead: options.max_overhead.or(settings.max_overhead).unwrap_or(options.repair.max_overhead),
-            implicated: project.implicated(),
+            implicated,
             given: options.clone(),
             build: linked.capture.build.clone(),
             program,
@@ -170,49 +196,65 @@ impl Inputs {
         })
     }
 
-    /// The options of inference. The caller's own rules and constraints come last.
-    fn options(&self) -> repair::Options {
+    /// The options of inference with further constraints, which come last.
+    fn options(&self, more: &[&Stored]) -> repair::Options {
         let given = self.given.repair.clone();
         let list = self.settings.rules.iter().map(|(_, rule)| rule.clone()).chain(given.rules.list).collect();
-        let constraints = self.constraints.iter().map(|known| known.enforce.clone()).chain(given.constraints).collect();
+        let stored = || self.constraints.iter().chain(&self.borrowed);
+        let enforce = |known: &Stored| known.enforce.clone();
+        let pairs = stored().chain(more.iter().copied()).flat_map(Stored::pairs);
         repair::Options {
             max_overhead: self.max_overhead,
             rules: repair::Rules { list, readable },
-            constraints,
-            implicated: &self.implicated | &given.implicated,
+            constraints: stored().map(enforce).chain(given.constraints).chain(more.iter().copied().map(enforce)).collect(),
+            implicated: pairs.chain(&self.implicated | &given.implicated).collect(),
             ..given
         }
+    }
+
+    /// The ways to enforce some constraints.
+    pub(crate) fn proposals(&self, constraints: Vec<Constraint>) -> Vec<Proposal> {
+        if constraints.is_empty() {
+            Vec::new()
+        } else {
+            decide::proposals(&self.program, &self.observations, &self.options(&[]), constraints)
+        }
+    }
+
+    /// Forgets which interleavings the failing runs showed, so that the plan does not depend on the luck of the profile.
+    pub(crate) fn without_statistics(mut self) -> Self {
+        let failed = self.observations.runs.values_mut().filter(|run| run.outcome == Outcome::Failed);
+        failed.for_each(|run| run.interleavings.clear());
+        self
     }
 
     fn by_paper(&self) -> inference::Inferred {
         inference::infer(&self.program, &self.observations.profile().evidence(), &self.build, &self.given.repair.config)
     }
 
-    fn unused(&self, decision: &repair::Decision) -> Vec<String> {
+    fn unused(&self, decision: &Decided) -> Vec<String> {
         let rules = decision.unused_rules.iter().filter_map(|&n| self.settings.rules.get(n));
         let rules = rules.map(|(place, _)| format!("{place}: unused entry: it matches no pair of this program that can be interleaved"));
         let constraints = decision.unenforced.iter().filter_map(|&n| self.constraints.get(n));
-        let lost = |known: &Justified| format!("a constraint no longer applies, so run `atomfix fix` again: {}", known.summary);
+        let lost = |known: &Stored| format!("a constraint no longer applies, so run `atomfix fix` again: {}", known.summary);
         rules.chain(constraints.map(lost)).collect()
     }
 
-    pub(crate) fn infer(&self) -> Inferred {
+    pub(crate) fn infer(&self) -> Decision {
         self.infer_with(&[])
     }
 
     /// The plan with further constraints.
-    pub(crate) fn infer_with(&self, more: &[Constraint]) -> Inferred {
-        let (mut plan, mut certificate, mut findings, statistics, unused) = if self.paper {
+    pub(crate) fn infer_with(&self, more: &[&Stored]) -> Decision {
+        let (mut plan, mut certificate, mut findings, statistics, unused): (Hardening, _, _, _, _) = if self.paper {
             let inferred = self.by_paper();
             let has_more = !self.settings.rules.is_empty() || !self.constraints.is_empty();
             let unused =
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
-            (inferred.plan.into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
+            (Repair::from(inferred.plan).into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let mut options = self.options();
-            options.constraints.extend_from_slice(more);
-            let decision = repair::infer(&self.program, &self.observations, &self.build, &options);
-            let (findings, unused) = (decision.certificate.limits.clone(), self.unused(&decision));
+            let decision = decide::infer(&self.program, &self.observations, &self.build, &self.options(more));
+            let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
             (decision.plan, decision.certificate, findings, statistics, unused)
         };
@@ -226,8 +268,8 @@ impl Inputs {
         for grounds in &mut certificate.locks {
             grounds.pairs = plan.locks[grounds.lock.index()].pairs.iter().cloned().map(Into::into).collect();
         }
-        Inferred {
-            plan,
+        let inferred = Inferred {
+            plan: plan.plan.clone(),
             certificate,
             findings,
             uncovered: self.program.uncovered.clone(),
@@ -235,7 +277,8 @@ impl Inputs {
             max_overhead: self.max_overhead,
             changed: self.changed.clone(),
             unused,
-        }
+        };
+        Decision { plan, inferred }
     }
 }
 

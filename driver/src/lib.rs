@@ -48,7 +48,7 @@ pub use build::source_files::SourceFiles;
 pub use build::units::{PASSES, passes};
 pub use check::check;
 pub use enforce::enforce;
-pub use fix::fix;
+pub use fix::{experiment, fix};
 pub use harden::harden;
 pub use infer::infer;
 pub use migrate::migrate;

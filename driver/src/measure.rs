@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use model::observation::Baseline;
 use model::program::Program;
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, execute_timed};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_timed};
 use profiler::signals::Interrupt;
 use profiler::swap;
 
@@ -51,7 +51,7 @@ impl Overhead {
     }
 }
 
-/// Runs both builds in turn.
+/// Runs both builds in turn. The original may fail, as it does under a load that shows its bug; its failing runs count only if none passes.
 pub(crate) fn measure(
     project: &Project,
     program: &Program,
@@ -63,24 +63,43 @@ pub(crate) fn measure(
     let mut rounds = Vec::new();
     for _ in 0..ROUNDS {
         let original = run(project, workload, statuses, None, scratch)?;
-        if Duration::from_nanos(original.wall_ns) < SHORTEST {
-            let what = format!("--measure: the workload took {} ms, too short to time; nothing was written", original.wall_ns / 1_000_000);
+        let repaired = run(project, workload, statuses, Some(hardened), scratch)?;
+        if !has_passed(&repaired) {
+            return Err(if has_passed(&original) { failed("hardened", &repaired) } else { failed("original", &original) });
+        }
+        let timed = if has_passed(&original) { &original } else { &repaired };
+        if Duration::from_nanos(timed.time.wall_ns) < SHORTEST {
+            let what =
+                format!("--measure: the workload took {} ms, too short to time; nothing was written", timed.time.wall_ns / 1_000_000);
             return Err(Failure::usage(what, format!("give a workload that runs for at least {} ms", SHORTEST.as_millis())));
         }
-        rounds.push([original, run(project, workload, statuses, Some(hardened), scratch)?]);
+        rounds.push([original, repaired]);
+    }
+    if rounds.iter().any(|[original, _]| has_passed(original)) {
+        rounds.retain(|[original, _]| has_passed(original));
     }
     let overhead = |time: fn(&Baseline) -> u64| {
         let [original, hardened] = [0, 1].map(|build| {
-            let mut times: Vec<u64> = rounds.iter().map(|round| time(&round[build])).collect();
+            let mut times: Vec<u64> = rounds.iter().map(|round| time(&round[build].time)).collect();
             times.sort_unstable();
-            times[ROUNDS / 2].max(1) as f64
+            times[times.len() / 2].max(1) as f64
         });
         100.0 * (hardened / original - 1.0)
     };
     Ok(Overhead { wall: overhead(|time| time.wall_ns), cpu: overhead(|time| time.cpu_ns) })
 }
 
-fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Option<&Path>, scratch: &Path) -> Result<Baseline, Failure> {
+fn has_passed(timed: &Timed) -> bool {
+    timed.finished.ending == Ending::Passed
+}
+
+fn failed(build: &str, Timed { finished, .. }: &Timed) -> Failure {
+    let what =
+        format!("--measure: the workload failed on the {build} build ({}); nothing was written\n  {}", finished.ending, finished.complaint);
+    Failure::usage(what.trim_end(), "give a workload that the hardened build passes")
+}
+
+fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Option<&Path>, scratch: &Path) -> Result<Timed, Failure> {
     let original = Path::new(".").join(&project.program);
     let is_program = |word: &OsString| fs::canonicalize(word).is_ok_and(|path| fs::canonicalize(&original).is_ok_and(|own| own == path));
     let (program, arguments) = match workload.arguments.split_first() {
@@ -95,14 +114,5 @@ fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Opt
     let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses, output, interrupt };
     let timed = execute_timed(&execution, input, Stop::Kill);
     swapped.map(|swapped| swapped.undo()).transpose()?;
-    let timed = timed?;
-    if timed.finished.ending != Ending::Passed {
-        let build = if hardened.is_some() { "hardened" } else { "original" };
-        let what = format!(
-            "--measure: the workload failed on the {build} build ({}); nothing was written\n  {}",
-            timed.finished.ending, timed.finished.complaint
-        );
-        return Err(Failure::usage(what.trim_end(), "give a workload that passes"));
-    }
-    Ok(timed.time)
+    Ok(timed?)
 }

@@ -20,9 +20,58 @@ pub mod placement {
     pub use crate::place::{constraint, operation};
 }
 
-/// The default engine.
+/// The default engine, for plans without classes: all their locks are always on.
 pub mod repair {
-    pub use crate::decide::{Decision, check, enforceable, explain, infer, lock_order};
-    pub use crate::options::{DEFAULT_OVERHEAD, Options, UNNOTICED_NS, budget_used};
+    use model::certificate::Certificate;
+    use model::constraint::Constraint;
+    use model::observation::Observations;
+    use model::program::Program;
+    use model::repair::{REPAIR_SCHEMA, Repair};
+
+    use crate::decide::{self, Decided};
+    pub use crate::decide::{explain, lock_order};
+    pub use crate::options::Options;
+    pub use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
     pub use crate::rules::{Rule, Rules, Selector};
+
+    /// The result of [`infer`].
+    #[derive(Clone, Debug)]
+    pub struct Decision {
+        /// The locks to inject.
+        pub plan: Repair,
+        /// What the checker established.
+        pub certificate: Certificate,
+        /// The rules, by their place in the options, that select no pair.
+        pub unused_rules: Vec<usize>,
+        /// The constraints that the plan does not enforce, likewise.
+        pub unenforced: Vec<usize>,
+    }
+
+    /// Infers a plan for `build` of `program`, and has the checker certify what it can.
+    #[must_use]
+    pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options) -> Decision {
+        let Decided { plan, unused_rules, unenforced, .. } = decide::infer(program, observations, build, options);
+        let mut plan = Repair { schema: REPAIR_SCHEMA, ..plan.plan }.into();
+        let certificate = decide::certify(&decide::analyzed(program).0, &mut plan);
+        Decision { plan: plan.plan, certificate, unused_rules, unenforced }
+    }
+
+    /// Checks a plan that may have been edited.
+    #[must_use]
+    pub fn check(program: &Program, repair: &Repair) -> Certificate {
+        decide::check(program, &repair.clone().into())
+    }
+
+    /// Those of some constraints that a plan can enforce.
+    #[must_use]
+    pub fn enforceable(program: &Program, observations: &Observations, constraints: Vec<Constraint>) -> Vec<Constraint> {
+        let proposals = decide::proposals(program, observations, &Options::default(), constraints);
+        proposals.into_iter().filter(|proposal| proposal.pairs.is_empty()).map(|proposal| proposal.constraint).collect()
+    }
+
+    /// The least [`Options::max_overhead`] that pays for a plan.
+    #[must_use]
+    pub fn budget_used(plan: &Repair) -> f64 {
+        (plan.predicted_ns() - plan.fixed_ns) as f64 / (plan.baseline_ns as f64 / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)
+    }
 }

@@ -23,6 +23,8 @@ pub(crate) struct Context<'a> {
     pub(crate) execution: Execution,
     pub(crate) operands: Operands<'a>,
     pub(crate) shared: Shared,
+    /// The executed calls that run a callback, themselves or further down.
+    pub(crate) callbacks: BTreeSet<Point>,
     /// A variable for each of the options' constraints.
     pub(crate) constrained: Vec<VariableId>,
 }
@@ -36,7 +38,9 @@ impl<'a> Context<'a> {
         let mut shared = Shared::of(&code, &totals, &execution, &operands);
         let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).collect();
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
-        Self { options, code, totals, execution, operands, shared, constrained }
+        let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
+        let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
+        Self { options, code, totals, execution, operands, shared, callbacks, constrained }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

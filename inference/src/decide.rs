@@ -1,24 +1,23 @@
-//! Runs the phases of the repair in order.
+//! Runs the phases of the default engine in order.
 
-use std::cell::LazyCell;
+use std::collections::BTreeSet;
 
 use model::certificate::{Certificate, LockTitle};
 use model::constraint::Constraint;
+use model::hardening::Hardening;
 use model::ids::SiteKey;
 use model::observation::Observations;
 use model::program::Program;
-use model::repair::{Repair, Tier};
+use model::repair::Repair;
 
 use crate::calls::program_lock::ProgramLocks;
-use crate::check::judge_repair;
+use crate::check::judge_hardening;
 use crate::context::Context;
-use crate::locks::group::Group;
-use crate::locks::order::Nesting;
-use crate::locks::select::select;
-use crate::options::Options;
-use crate::pairs;
+use crate::locks::select::{Chosen, select};
+pub use crate::options::Options;
 use crate::pairs::candidate::Candidate;
 use crate::pairs::loops::Loops;
+use crate::pairs::{self, constrained, ruled};
 use crate::plan::{emit, orders};
 use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
@@ -26,51 +25,71 @@ use crate::pointers::wrapper::unwrapped;
 
 /// The result of [`infer`].
 #[derive(Clone, Debug)]
-pub struct Decision {
-    /// The locks to inject.
-    pub plan: Repair,
+#[non_exhaustive]
+pub struct Decided {
+    /// The repairs and precautions to inject.
+    pub plan: Hardening,
     /// What the checker established.
     pub certificate: Certificate,
+    /// What a user should know about the repairs.
+    pub findings: Vec<String>,
     /// The rules, by their place in the options, that select no pair.
     pub unused_rules: Vec<usize>,
     /// The constraints that the plan does not enforce, likewise.
     pub unenforced: Vec<usize>,
 }
 
+/// One way to exclude a failure.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Proposal {
+    /// What to add to [`Options::constraints`].
+    pub constraint: Constraint,
+    /// What to add to [`Options::implicated`]: the constraint's regions, if they are observed pairs. These get the cheapest mechanism, and
+    /// exclude every conflicting access; other regions share one lock, and exclude each other only.
+    pub pairs: Vec<[SiteKey; 2]>,
+}
+
 /// Infers a plan for `build` of `program`, and has the checker certify what it can.
 #[must_use]
-pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options) -> Decision {
-    decide(program, observations, options, |context, nesting, groups, candidates| {
-        let mut repair = emit::repair(context, nesting, groups, candidates, build);
-        let (certificate, tiers) = judge_repair(context.code.program, &repair);
-        let pairs = repair.locks.iter_mut().flat_map(|lock| &mut lock.pairs);
-        pairs.zip(tiers).for_each(|(pair, tier): (_, Tier)| pair.tier = tier);
-        let unenforced = (0..).zip(can_enforce(context, &options.constraints)).filter(|(_, can)| !can).map(|(n, _)| n).collect();
-        Decision { plan: repair, certificate, unused_rules: pairs::ruled::unused(context, candidates), unenforced }
+pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options) -> Decided {
+    with_locks(program, observations, options, |context, loops, locks, candidates| {
+        let mut plan = emit::plan(context, locks, candidates, build);
+        let certificate = certify(context.code.program, &mut plan);
+        let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
+        let (findings, unused_rules) = (emit::covered_callbacks(context, locks), ruled::unused(context, candidates));
+        Decided { plan, certificate, findings, unused_rules, unenforced }
     })
 }
 
-/// Those of some constraints that a plan can enforce.
+/// The ways to enforce some constraints, of which the best comes first. What the rules ignore is left out.
 #[must_use]
-pub fn enforceable(program: &Program, observations: &Observations, constraints: Vec<Constraint>) -> Vec<Constraint> {
-    let ((program, points_to), options) = (analyzed(program), Options::default());
-    let can = can_enforce(&Context::of(&program, &points_to, observations, &options), &constraints);
-    constraints.into_iter().zip(can).filter(|(_, can)| *can).map(|(constraint, _)| constraint).collect()
+pub fn proposals(program: &Program, observations: &Observations, options: &Options, constraints: Vec<Constraint>) -> Vec<Proposal> {
+    let (program, points_to) = analyzed(program);
+    let context = Context::of(&program, &points_to, observations, options);
+    let loops = Loops::of(&context);
+    let candidates = pairs::candidates(&context, &loops);
+    let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+    for constraint in constraints.into_iter().filter(|one| can_enforce(&context, &loops, one) && !ruled::ignores(&context, one)) {
+        let regions = constrained::observed_pairs(&context, &candidates, &constraint);
+        let pairs: Vec<[SiteKey; 2]> = regions.iter().map(|region| [region.from, region.to]).collect();
+        if !pairs.is_empty() && seen.insert(pairs.clone()) {
+            found.push(Proposal { constraint: Constraint::Exclusive(regions), pairs });
+        }
+        found.push(Proposal { constraint, pairs: Vec::new() });
+    }
+    found
 }
 
-fn can_enforce(context: &Context<'_>, constraints: &[Constraint]) -> Vec<bool> {
-    let loops = LazyCell::new(|| Loops::of(context));
-    let can = |constraint| {
-        orders::order(&context.code, constraint).is_some() || pairs::constrained::regions(context, &loops, constraint).is_some()
-    };
-    constraints.iter().map(can).collect()
+fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> bool {
+    orders::order(&context.code, constraint).is_some() || constrained::regions(context, loops, constraint).is_some()
 }
 
 /// Says for each site why it has a lock or none.
 #[must_use]
 pub fn explain(program: &Program, observations: &Observations, options: &Options, sites: &[SiteKey]) -> String {
-    decide(program, observations, options, |context, _, groups, candidates| {
-        sites.iter().map(|&site| crate::plan::explain::explain(context, groups, candidates, site)).collect()
+    with_locks(program, observations, options, |context, _, locks, candidates| {
+        sites.iter().map(|&site| crate::plan::explain::explain(context, locks, candidates, site)).collect()
     })
 }
 
@@ -82,26 +101,36 @@ pub fn lock_order(program: &Program, repair: &Repair) -> Vec<[LockTitle; 2]> {
 
 /// Checks a plan that may have been edited.
 #[must_use]
-pub fn check(program: &Program, repair: &Repair) -> Certificate {
-    judge_repair(&analyzed(program).0, repair).0
+pub fn check(program: &Program, plan: &Hardening) -> Certificate {
+    judge_hardening(&analyzed(program).0, plan).0
 }
 
-fn analyzed(program: &Program) -> (Program, PointsTo) {
+/// Gives each pair the tier that the checker finds.
+pub(crate) fn certify(analyzed: &Program, plan: &mut Hardening) -> Certificate {
+    plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = model::repair::Tier::Guarded);
+    let (certificate, tiers) = judge_hardening(analyzed, plan);
+    plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).zip(tiers).for_each(|(pair, tier)| pair.tier = tier);
+    certificate
+}
+
+/// The program with its lock wrappers and indirect calls resolved.
+pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
     let program = unwrapped(program);
     let points_to = PointsTo::of(&program);
     (resolved(&program, &points_to), points_to)
 }
 
-fn decide<T>(
+fn with_locks<T>(
     program: &Program,
     observations: &Observations,
     options: &Options,
-    report: impl FnOnce(&Context<'_>, &Nesting<'_>, &[Group], &[Candidate]) -> T,
+    report: impl FnOnce(&Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
 ) -> T {
     let (program, points_to) = analyzed(program);
     let context = Context::of(&program, &points_to, observations, options);
-    let mut candidates = pairs::candidates(&context);
+    let loops = Loops::of(&context);
+    let mut candidates = pairs::candidates(&context, &loops);
     let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);
-    let (groups, nesting) = select(&context, &program_locks, &mut candidates);
-    report(&context, &nesting, &groups, &candidates)
+    let locks = select(&context, &program_locks, &mut candidates);
+    report(&context, &loops, &locks, &candidates)
 }

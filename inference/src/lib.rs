@@ -20,6 +20,8 @@ mod place;
 pub mod check;
 
 // The default engine.
+mod policy;
+
 mod rules;
 
 mod options;
@@ -34,7 +36,7 @@ mod locks;
 
 mod plan;
 
-mod decide;
+pub mod decide;
 
 // The engine behind `--paper`.
 mod paper;

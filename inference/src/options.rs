@@ -4,21 +4,15 @@ use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
 use model::ids::SiteKey;
-use model::repair::Repair;
 
 use crate::config::{Budget, Config};
+use crate::policy::DEFAULT_OVERHEAD;
 use crate::rules::Rules;
-
-/// The default of [`Options::max_overhead`].
-pub const DEFAULT_OVERHEAD: f64 = 5.0;
-
-/// Nanoseconds of a run that nobody notices: the default budget is never smaller, so a short test does not price out its own repair.
-pub const UNNOTICED_NS: f64 = 3_000_000.0;
 
 /// The options of the default engine.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The time budget of the whole program, in percent of its run time.
+    /// What precautions may add to the run time, in percent.
     pub max_overhead: f64,
     /// A further bound on the lock operations of each variable.
     pub variable_budget: Option<Budget>,
@@ -49,10 +43,4 @@ impl Default for Options {
             implicated: BTreeSet::new(),
         }
     }
-}
-
-/// The least [`Options::max_overhead`] that pays for a plan.
-#[must_use]
-pub fn budget_used(plan: &Repair) -> f64 {
-    (plan.predicted_ns() - plan.fixed_ns) as f64 / (plan.baseline_ns as f64 / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)
 }

@@ -47,7 +47,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
     let fixed = progress::shown(|observer| driver::fix(&options, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
-    render::fix::show(&options, &fixed, detail);
+    render::fix::show(&options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
     if interruption::requested() {
         eprintln!("atomfix: interrupted; {} has the best plan so far, and the same command goes on from it", options.output.display());
     }

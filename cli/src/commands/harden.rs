@@ -34,7 +34,7 @@ pub(crate) struct Arguments {
     /// The workload of --measure: the program's arguments; with --swap, a command and its arguments
     #[arg(last = true, value_name = "WORKLOAD", requires = "measure")]
     workload: Vec<OsString>,
-    /// Time both builds on the workload, and reduce the plan until --max-overhead holds
+    /// Time both builds on the workload, and lower the precautions' budget until --max-overhead holds
     #[arg(help_heading = "Measurement", long, conflicts_with_all = ["plan", "paper"])]
     measure: bool,
     /// Run the workload as a command, with each build in the program's place
@@ -51,7 +51,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
     let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
     let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
-    arguments.json.write(|| render::json::hardened(&options, &hardened))?;
-    render::harden::show(&options, &hardened, detail);
+    let plan = driver::infer::plan_in(&options.output)?;
+    arguments.json.write(|| render::json::hardened(&options, &hardened, &plan))?;
+    render::harden::show(&options, &hardened, &plan, detail);
     Ok(Exit::Clean.into())
 }

@@ -38,8 +38,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         print!("{}", progress::shown(|observer| driver::infer::explain(&options, place, observer))?);
     } else {
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
-        arguments.json.write(|| render::json::planned(&options, &planned))?;
-        render::infer::show(&options, &planned, if arguments.stats { Detail::Full } else { detail });
+        let plan = driver::infer::plan_in(&planned.plan_path)?;
+        arguments.json.write(|| render::json::planned(&options, &planned, &plan))?;
+        render::infer::show(&options, &planned, &plan, if arguments.stats { Detail::Full } else { detail });
     }
     Ok(Exit::Clean.into())
 }

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use driver::Failure;
 use driver::profile::Options;
+use driver::{Event, Failure};
 
 use crate::options::{self, Json, SetChoices};
 use crate::render::{self, Detail};
@@ -52,6 +52,9 @@ pub(crate) struct Arguments {
     /// Force unobserved interleavings in every other run, to avoid needless locks. Use only if your tests detect wrong results
     #[arg(help_heading = "Runs", long)]
     directed: bool,
+    /// Do not explore the program afterwards. By default forced interleavings show which pairs need a repair, in many more runs
+    #[arg(help_heading = "Runs", long)]
+    no_experiments: bool,
     /// Record for `harden --paper`: passing runs only, by address, with correlated sets
     #[arg(help_heading = "Runs", long)]
     paper: bool,
@@ -87,8 +90,20 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         interrupt: interruption::catch()?,
     };
     let profiled = progress::shown(|observer| driver::profile(&options, observer)).map_err(interruption::explain)?;
-    arguments.json.write(|| render::json::profiled(&options, &profiled))?;
-    render::profile::show(&options, &profiled, detail);
+    let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
+    let experiments = match arguments.no_experiments {
+        true => Ok(None),
+        false => progress::shown(|observer| {
+            driver::experiment(&options, &profiled, interruption::requested, &|event| Some(event).filter(is_shown).map_or((), observer))
+        }),
+    };
+    // The profile is stored, and a program that cannot be explored can still be hardened.
+    let experiments = experiments.unwrap_or_else(|failure| {
+        eprintln!("atomfix: warning: no experiments were made: {}", failure.what);
+        None
+    });
+    arguments.json.write(|| render::json::profiled(&options, &profiled, experiments.as_ref()))?;
+    render::profile::show(&options, &profiled, experiments.as_ref(), detail);
     profiled.stored?;
     Ok(Exit::Clean.into())
 }

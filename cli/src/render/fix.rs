@@ -3,6 +3,7 @@
 use driver::fix::{Fixed, Options};
 use driver::wording::{counted, pasted};
 use explorer::compare;
+use model::hardening::Hardening;
 
 use super::check::{change, say, show_rest, show_search, verdict};
 use super::{Detail, failure, infer};
@@ -10,7 +11,7 @@ use super::{Detail, failure, infer};
 /// Lost outcomes in the brief form.
 const OUTCOMES_SHOWN: usize = 3;
 
-pub(crate) fn show(options: &Options, fixed: &Fixed, detail: Detail) {
+pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: Detail) {
     let (before, after) = (&fixed.before.result, &fixed.after.result);
     say(&format!("{}{}\n", verdict(after), change(before, after)));
     show_search(&fixed.after, &[], detail);
@@ -30,7 +31,7 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, detail: Detail) {
         println!("\n{}: not repaired: {why}", path.display());
     }
     println!();
-    fixed.hardened.inferred.iter().for_each(|inferred| say(&infer::summary(inferred, detail)));
+    fixed.hardened.inferred.iter().for_each(|inferred| say(&infer::summary(inferred, plan, detail)));
     if !fixed.added.is_empty() {
         println!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));
     }

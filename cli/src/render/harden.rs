@@ -2,14 +2,15 @@
 
 use driver::harden::{Hardened, Options};
 use driver::wording::{counted, pasted};
+use model::hardening::Hardening;
 
 use super::paths::relative;
 use super::{Detail, infer};
 
 /// Prints what was inferred and injected.
-pub(crate) fn show(options: &Options, hardened: &Hardened, detail: Detail) {
+pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Hardening, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
-        print!("{}", infer::summary(inferred, detail));
+        print!("{}", infer::summary(inferred, plan, detail));
     }
     for (n, overhead) in hardened.measured.iter().enumerate() {
         let verdict = match (
@@ -17,8 +18,8 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, detail: Detail) {
             n + 1 == hardened.measured.len(),
         ) {
             (true, _) => "within the budget",
-            (false, false) => "over the budget, so the plan was reduced",
-            (false, true) => "still over the budget; pairs that failing runs implicate are always enforced",
+            (false, false) => "over the budget, so precautions now pause sooner",
+            (false, true) => "still over the budget; repairs are always on",
         };
         println!("measured overhead: {:.1}% wall, {:.1}% CPU: {verdict}", overhead.wall, overhead.cpu);
     }

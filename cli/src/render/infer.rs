@@ -1,10 +1,11 @@
-//! The output of `atomfix infer`: the share protected, the predicted cost, the dearest locks, and what is left unprotected.
+//! The output of `atomfix infer`: the share protected, the repairs, the precautions, and what is left unprotected.
 
 use std::cmp::Reverse;
 
 use driver::infer::{Inferred, Options, Planned};
 use driver::wording::{counted, not_covered, pasted, readable, span};
 use inference::repair::{DEFAULT_OVERHEAD, UNNOTICED_NS};
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
 use model::plan::confidence;
 use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
 
@@ -14,8 +15,8 @@ use super::Detail;
 const SHOWN: usize = 3;
 
 /// Prints the plan's summary.
-pub(crate) fn show(options: &Options, planned: &Planned, detail: Detail) {
-    print!("{}", summary(&planned.inferred, detail));
+pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detail: Detail) {
+    print!("{}", summary(&planned.inferred, plan, detail));
     let hardened = format!("{}.hard", options.program.display());
     println!(
         "The plan is in {}. Next: atomfix harden {} -o {}",
@@ -26,14 +27,16 @@ pub(crate) fn show(options: &Options, planned: &Planned, detail: Detail) {
 }
 
 /// What was inferred. The plan has it in full.
-pub(crate) fn summary(inferred: &Inferred, detail: Detail) -> String {
-    let plan = &inferred.plan;
-    let mut lines = vec![headline(plan)];
+pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
+    let mut lines: Vec<String> = unexplained(plan).into_iter().chain([headline(plan)]).collect();
     lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
     lines.extend(overhead(plan));
-    let mut locks: Vec<&Lock> = plan.locks.iter().collect();
-    locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
-    lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
+    for class in [Class::Repair, Class::Precaution] {
+        let mut locks: Vec<&Lock> = plan.of_class(class).collect();
+        locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
+        lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
+        lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
+    }
     if !plan.refused.is_empty() {
         lines.push(format!("{} without a lock:", counted(plan.refused.len(), "pair")));
         lines.extend(listed(plan.refused.iter().map(refusal_line), "    ", "more pair", detail));
@@ -46,6 +49,19 @@ pub(crate) fn summary(inferred: &Inferred, detail: Detail) -> String {
         lines.push(format!("\n{}", inferred.statistics));
     }
     readable(&lines.join("\n")) + "\n"
+}
+
+fn unexplained(plan: &Hardening) -> Option<String> {
+    let runs = counted(plan.unexplained_failures, "profiled run");
+    (plan.unexplained_failures > 0).then(|| format!("{runs} failed for a reason that no repair explains; `atomfix fix` searches for it"))
+}
+
+fn class_line(plan: &Hardening, class: Class, locks: usize) -> Option<String> {
+    let when = match plan.max_overhead.unwrap_or(DEFAULT_OVERHEAD) {
+        _ if class == Class::Repair => "always on".to_owned(),
+        percent => format!("paused while they would add more than {}% to the running program", (percent * 100.0).round() / 100.0),
+    };
+    (plan.schema >= HARDENING_SCHEMA).then(|| format!("{}, {when}:", counted(locks, &class.to_string())))
 }
 
 /// Pairs of a class that should be atomic and that a lock could keep so.
@@ -75,7 +91,7 @@ fn headline(plan: &Repair) -> String {
 fn share_line(share: &Share) -> String {
     let left = [
         (share.over_budget, "over budget"),
-        (share.waiting, "waiting or long"),
+        (share.waiting, "waiting"),
         (share.not_atomic, "not meant to be atomic"),
         (share.other, "ignored or below a threshold"),
     ];
@@ -104,11 +120,12 @@ fn overhead(plan: &Repair) -> Option<String> {
     (plan.baseline_ns > 0 && !plan.locks.is_empty()).then(|| format!("predicted overhead: {}{caveat}", cost(plan, plan.predicted_ns())))
 }
 
-fn lock_text(plan: &Repair, lock: &Lock, detail: Detail) -> String {
+fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
     if !lock.order.is_empty() {
         return format!("{} orders {}", lock.id, lock.variable);
     }
     let by = match lock.by {
+        _ if plan.mechanism(lock.id) == Mechanism::Atomic => ", by an atomic instruction",
         Key::Type => "",
         Key::Object => ", per object",
         Key::Mutex => ", by keeping the program's mutex",

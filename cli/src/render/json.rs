@@ -1,14 +1,16 @@
 //! The results of `profile`, `infer` and `harden` as JSON. `docs/schemas` describes them; fields may be added, never changed.
 
+use driver::fix::Experiments;
 use driver::harden::{self, Hardened};
 use driver::infer::{self, Inferred, Planned};
 use driver::profile::{self, Profiled};
 use driver::wording::readable;
+use model::hardening::Hardening;
 use model::program::Uncovered;
-use model::repair::{Lock, Pair, Repair};
+use model::repair::{Lock, Pair};
 use serde_json::{Value, json};
 
-pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled) -> Value {
+pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, experiments: Option<&Experiments>) -> Value {
     let tally = &profiled.tally;
     json!({
         "program": options.program.to_string_lossy(),
@@ -19,34 +21,38 @@ pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled) -> Value
         "processes": tally.observations.passing().count(),
         "conflicting_accesses": tally.conflicting.len(),
         "converged": tally.has_converged(),
+        "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left })),
         "libraries": profiled.libraries.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
         "not_covered": uncovered(&profiled.program.uncovered),
     })
 }
 
-pub(crate) fn planned(options: &infer::Options, planned: &Planned) -> Value {
-    let mut result = plan(options, &planned.inferred.plan, Some(&planned.inferred));
+pub(crate) fn planned(options: &infer::Options, planned: &Planned, stored: &Hardening) -> Value {
+    let mut result = plan(options, stored, Some(&planned.inferred));
     result["plan"] = json!(planned.plan_path.to_string_lossy());
     result
 }
 
-pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened) -> Value {
-    let mut result = plan(&options.infer, &hardened.plan, hardened.inferred.as_ref());
+pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, applied: &Hardening) -> Value {
+    let mut result = plan(&options.infer, applied, hardened.inferred.as_ref());
     result["output"] = json!(options.output.to_string_lossy());
     result["certificate"] = json!(hardened.certificate_hash);
     result["measured_overhead"] = json!(hardened.measured.last().map(|overhead| json!({ "wall": overhead.wall, "cpu": overhead.cpu })));
     result
 }
 
-fn plan(options: &infer::Options, plan: &Repair, inferred: Option<&Inferred>) -> Value {
+fn plan(options: &infer::Options, plan: &Hardening, inferred: Option<&Inferred>) -> Value {
     let pair = |pair: &Pair| json!({ "from": pair.from, "to": pair.to, "risk": pair.risk, "tier": pair.tier });
     let lock = |lock: &Lock| {
         let by = if lock.order.is_empty() { json!(lock.by) } else { json!("order") };
-        json!({ "id": lock.id.0, "protects": lock.variable, "by": by, "predicted_ns": lock.predicted_ns, "pairs": lock.pairs.iter().map(pair).collect::<Value>() })
+        let (class, mechanism) = (plan.class(lock.id), plan.mechanism(lock.id));
+        json!({ "id": lock.id.0, "class": class, "mechanism": mechanism, "protects": lock.variable, "by": by, "predicted_ns": lock.predicted_ns, "pairs": lock.pairs.iter().map(pair).collect::<Value>() })
     };
     json!({
         "program": options.program.to_string_lossy(),
         "predicted_overhead": plan.predicted_overhead(),
+        "max_overhead": plan.max_overhead,
+        "unexplained_failures": plan.unexplained_failures,
         "shares": plan.shares,
         "locks": plan.locks.iter().filter(|lock| lock.enabled).map(lock).collect::<Value>(),
         "refused": plan.refused,

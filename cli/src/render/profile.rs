@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use driver::fix::Experiments;
 use driver::profile::{Options, Profiled, Steps, Tally};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
@@ -21,7 +22,7 @@ use super::paths::relative;
 const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
 
 /// Prints how the runs ended and what was learned.
-pub(crate) fn show(options: &Options, profiled: &Profiled, detail: Detail) {
+pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&Experiments>, detail: Detail) {
     let Profiled { tally, program, .. } = profiled;
     println!("seed {}: {}", profiled.seed.0, tally.outcome());
     if profiled.statuses == Statuses::Undefined {
@@ -43,8 +44,25 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, detail: Detail) {
     for library in &profiled.libraries {
         println!("recorded library: {}", relative(&pasted(library)));
     }
+    experiments.into_iter().for_each(|experiments| show_experiments(options, experiments));
     let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("infer {}", pasted(&options.program)) };
     println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
+}
+
+fn show_experiments(options: &Options, experiments: &Experiments) {
+    let verdict = match experiments {
+        Experiments { schedules: 0, failed: false, .. } => "the test is too long to explore; `atomfix fix` takes a shorter one".to_owned(),
+        Experiments { schedules, failed: false, .. } => format!("no failure in {}", counted(*schedules, "forced schedule")),
+        Experiments { left, .. } if left.is_empty() => "a forced interleaving fails the test, and the repairs exclude it".to_owned(),
+        Experiments { .. } => "a forced interleaving fails the test".to_owned(),
+    };
+    println!("experiments: {verdict}");
+    for added in &experiments.added {
+        println!("  repair: {}, against {}", added.summary, added.failure);
+    }
+    for failure in &experiments.left {
+        println!("  not repaired: {failure}; try `atomfix fix {} -o OUT`", pasted(&options.program));
+    }
 }
 
 /// Whether the workload made threads meet, and whether more runs of it would teach more.

@@ -11,6 +11,7 @@ mod kept;
 mod marking;
 mod options;
 pub(crate) mod parts;
+mod precautions;
 pub(crate) mod prediction;
 mod sequence;
 mod slurm;

@@ -16,7 +16,7 @@ use super::exploration::{self, Concluded, Task};
 use super::options::Options;
 use super::parts::{self, Joined, Parts};
 use super::prediction::{self, Division};
-use super::{cluster, guided, kept, summary};
+use super::{cluster, guided, kept, precautions, summary};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -74,7 +74,7 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
         } else {
             join(options, subject, build, &sources, observer)
         };
-        let (build, stored) = match explored {
+        let (mut build, stored) = match explored {
             Ok(explored) => explored,
             // The signal that asks us to stop also ends the compiler.
             Err(_) if (options.stop)() => break,
@@ -82,6 +82,11 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
             Err(failure) => return Ok(Checked { finished: Err(failure), ..checked }),
         };
         let stored = options.job.iter().try_for_each(|job| job.store(options, &build.explored, &stored)).and(stored);
+        let effort = checked.builds.first().and_then(|original| original.explored.found.failures.iter().map(|found| found.first).max());
+        if let Some(effort) = effort.filter(|_| build.result.failures.is_empty() && options.job.is_none() && !(options.stop)()) {
+            let note = precautions::note(options, subject, effort, observer);
+            build.result.notes.extend(note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what))));
+        }
         checked.builds.push(build);
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());
         checked.finished = checked.finished.and(stored).and(write(options, &report));

@@ -1,4 +1,4 @@
-//! Hardens, explores, and adds a constraint for each failing schedule until none is found.
+//! Explores, and adds a constraint for each failing schedule until none is found: briefly after profiling, or at length in `fix`.
 
 mod options;
 
@@ -6,10 +6,15 @@ mod trial;
 
 mod proposals;
 
+mod parts;
+
 mod search;
+
+mod experiments;
 
 mod stage;
 
 pub use crate::project::constraints::Justified;
+pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
 pub use stage::{Fixed, fix};

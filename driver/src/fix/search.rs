@@ -1,52 +1,75 @@
-//! The loop of `fix`: add a constraint and explore, until nothing fails; then take each away again to see whether it is needed.
+//! The search for repairs: add a constraint and explore, until nothing fails; then take each away again to see whether it is needed.
+//!
+//! It explores without precautions, which may pause: what keeps a failure out must be a repair.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
+use inference::decide::Proposal;
 use inference::remedy::{Execution, UserCode};
-use model::constraint::Constraint;
+use model::hardening::Hardening;
 use model::ids::fnv1a;
 use model::report::{Build, FailureKind};
 
-use super::options::{Options, Unrepaired};
+use super::options::Unrepaired;
+use super::parts::Part;
 use super::proposals;
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Subject, joined};
 use crate::build::sources::Sources;
-use crate::check::CheckedBuild;
+use crate::check::Diagnosis;
 use crate::check::exploration::location;
-use crate::infer::{Inferred, Inputs};
-use crate::project::constraints::Justified;
+use crate::infer::Decision;
+use crate::project::constraints::Stored;
 
 /// An order forbids more than a lock, so that many locks are tried before each order.
 const LOCKS_FIRST: usize = 2;
-/// A failure is given up after so many constraints.
-const MOST_TRIED: usize = 24;
 /// To drop a constraint takes so many times the executions that found its failure.
 const EFFORT: u64 = 3;
 
 /// Failures of one kind at one place count as one.
 type Class = (FailureKind, String);
 
+/// Which failures a search takes on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Goal {
+    /// Atomicity violations, by locks.
+    Atomicity,
+    /// Also order violations and deadlocks.
+    Everything,
+}
+
+/// Which locks a build has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Locks {
+    Repairs,
+    All,
+}
+
 /// A constraint that this search proposed.
 #[derive(Clone, PartialEq)]
 pub(super) struct Added {
-    pub(super) entry: Justified,
+    /// The part that it lies in, by number.
+    pub(super) part: usize,
+    pub(super) entry: Stored,
     /// The text of its schedule file.
-    pub(super) schedule: String,
+    schedule: String,
+    against: Class,
     /// The executions that it took to find its failure; the maximum if the user brought it.
     found_after: u64,
 }
 
-/// A plan that the checker accepts, explored.
+/// Plans that the checker accepts, explored together.
 pub(super) struct State<'a> {
     pub(super) added: Vec<Added>,
-    pub(super) inferred: Inferred,
+    /// One for each part.
+    pub(super) decisions: Vec<Decision>,
     pub(super) trial: Trial<'a>,
     pub(super) explored: Explored,
 }
@@ -54,31 +77,55 @@ pub(super) struct State<'a> {
 /// What stays the same during a search.
 #[derive(Clone, Copy)]
 pub(super) struct Problem<'a> {
-    pub(super) options: &'a Options,
-    pub(super) inputs: &'a Inputs,
+    pub(super) goal: Goal,
+    pub(super) parts: &'a [Part],
     pub(super) original: &'a Trial<'a>,
-    /// The exploration of the original.
-    pub(super) before: &'a CheckedBuild,
+    /// The exploration of the original, and the diagnoses of its failures if they were made.
+    pub(super) before: (&'a Explored, &'a [Diagnosis]),
+    /// What the repaired program is called.
+    pub(super) output: &'a Path,
     pub(super) conditions: Conditions<'a>,
     /// The time for one exploration.
     pub(super) round: Duration,
-    pub(super) started: Instant,
+    /// No exploration begins later.
+    pub(super) deadline: Instant,
 }
 
 pub(super) struct Search<'a> {
     problem: Problem<'a>,
-    code: UserCode<'a>,
+    /// For each part: its code, and passing executions once they are needed.
+    code: Vec<(UserCode<'a>, Option<Vec<Execution>>)>,
     sources: Sources<'a>,
-    passing: Option<Vec<Execution>>,
-    tried: BTreeMap<Constraint, Class>,
+    tried: BTreeMap<Proposal, Class>,
     locks_in_a_row: usize,
     given_up: BTreeMap<Class, Unrepaired>,
 }
 
+impl Goal {
+    /// A failure is given up after so many constraints.
+    fn most_tried(self) -> usize {
+        if self == Self::Everything { 24 } else { 8 }
+    }
+
+    /// Why a failure is not even tried.
+    fn declines(self, kind: FailureKind) -> Option<Unrepaired> {
+        use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
+        match kind {
+            FailureKind::LostWakeUp => Some(Unrepaired::LostWakeUp),
+            FailureKind::StepLimit => Some(Unrepaired::Endless),
+            DeadlockLock | DeadlockSelf | DeadlockCondition | DeadlockJoin | Livelock if self == Self::Atomicity => {
+                Some(Unrepaired::NoConstraint(0))
+            }
+            _ => None,
+        }
+    }
+}
+
 impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
-        let (code, sources) = (UserCode::of(&problem.inputs.program), Sources::of(&problem.original.subject, problem.conditions.observer));
-        Self { problem, code, sources, passing: None, tried: BTreeMap::new(), locks_in_a_row: 0, given_up: BTreeMap::new() }
+        let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
+        let sources = Sources::of(&problem.original.subject, problem.conditions.observer);
+        Self { problem, code, sources, tried: BTreeMap::new(), locks_in_a_row: 0, given_up: BTreeMap::new() }
     }
 
     /// Why a failure of the last state is left.
@@ -86,28 +133,48 @@ impl<'a> Search<'a> {
         self.given_up.get(&self.class(found)).copied().unwrap_or(Unrepaired::Stopped)
     }
 
+    /// A failure in words. The diagnosis has the user's call where the failure is inside the C++ library.
+    pub(super) fn title(&self, found: &FoundFailure) -> String {
+        let (class, (before, diagnoses)) = (self.class(found), self.problem.before);
+        let known = before.found.failures.iter().zip(diagnoses).find(|(same, _)| self.class(same) == class);
+        format!("{} at {}", class.0, known.map_or(&class.1, |(_, diagnosis)| &diagnosis.location))
+    }
+
     fn class(&self, found: &FoundFailure) -> Class {
         (found.kind, location(found, &self.sources))
     }
 
-    fn is_over(&self) -> bool {
-        (self.problem.options.stop)() || self.problem.started.elapsed() >= self.problem.options.timeout
+    fn classes(&self, state: &State<'_>) -> BTreeSet<Class> {
+        state.explored.found.failures.iter().map(|found| self.class(found)).collect()
     }
 
-    /// Infers, builds and explores. `None` if the checker rejects the plan.
-    pub(super) fn explore(&self, added: Vec<Added>) -> Result<Option<State<'a>>, Failure> {
-        let Problem { options, inputs, original, conditions, round, .. } = self.problem;
+    fn is_stopped(&self) -> bool {
+        (self.problem.conditions.limits.stop)()
+    }
+
+    fn is_over(&self) -> bool {
+        self.is_stopped() || Instant::now() >= self.problem.deadline
+    }
+
+    /// Infers, builds and explores. `None` if the checker rejects a plan.
+    pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<'a>>, Failure> {
+        let Problem { parts, original, output, conditions, round, .. } = self.problem;
         (conditions.observer)(Event::Inferring);
-        let inferred = inputs.infer_with(&added.iter().map(|added| added.entry.enforce.clone()).collect::<Vec<_>>());
-        if !inferred.certificate.checked {
-            return Ok(None);
+        let mut decisions = Vec::new();
+        for (n, part) in parts.iter().enumerate() {
+            let own: Vec<&Stored> = added.iter().filter(|added| added.part == n).map(|added| &added.entry).collect();
+            let decision = part.inputs.infer_with(&own);
+            if !decision.inferred.certificate.checked {
+                return Ok(None);
+            }
+            decisions.push(decision);
         }
-        let plan = [inferred.plan.clone().into()].into_iter().chain(original.subject.plan.clone()).reduce(joined);
-        let trial =
-            Trial::build(Subject { program: options.output.clone(), plan, ..original.subject.clone() }, Build::Hardened, conditions)?;
+        let plans = decisions.iter().rev().map(|decision| decision.plan.clone()).chain(original.subject.plan.clone());
+        let plan = plans.reduce(joined).map(|plan: Hardening| if locks == Locks::Repairs { plan.repairs() } else { plan });
+        let trial = Trial::build(Subject { program: output.to_owned(), plan, ..original.subject.clone() }, Build::Hardened, conditions)?;
         // A failure that stays must not hide the others.
         let explored = trial.search(if self.given_up.is_empty() { End::FirstFailure } else { End::Strategy }, round)?;
-        Ok(Some(State { added, inferred, trial, explored }))
+        Ok(Some(State { added, decisions, trial, explored }))
     }
 
     /// Adds constraints until every failure is gone or given up.
@@ -116,8 +183,9 @@ impl<'a> Search<'a> {
             && !self.is_over()
         {
             let next = self.next(&best.trial, &best.explored, found)?;
+            let has_useless = best.added.iter().any(|added| self.given_up.contains_key(&added.against));
             // Only the first failure to be given up cut its search short.
-            if next.is_some() || self.given_up.len() == 1 {
+            if next.is_some() || has_useless || self.given_up.len() == 1 {
                 self.advance(best, next)?;
             }
         }
@@ -135,10 +203,12 @@ impl<'a> Search<'a> {
         Ok(!best.added.is_empty())
     }
 
-    /// Explores with one more constraint. An order that has to be revoked would stall the program, and is taken back.
+    /// Explores with one more constraint, and without those against a failure that was given up. An order that has to be revoked would
+    /// stall the program, and is taken back.
     fn advance(&self, best: &mut State<'a>, next: Option<Added>) -> Result<(), Failure> {
-        let mut added: Vec<Added> = best.added.iter().cloned().chain(next).collect();
-        while let Some(state) = self.explore(added.clone())?.filter(|_| !(self.problem.options.stop)()) {
+        let kept = best.added.iter().filter(|added| !self.given_up.contains_key(&added.against));
+        let mut added: Vec<Added> = kept.cloned().chain(next).collect();
+        while let Some(state) = self.explore(added.clone(), Locks::Repairs)?.filter(|_| !self.is_stopped()) {
             let Some(revoked) = state.revoked_order() else {
                 *best = state;
                 break;
@@ -158,19 +228,26 @@ impl<'a> Search<'a> {
             self.drop_if_needless(best, |added| all.last() != Some(added))?;
             self.drop_if_needless(best, |added| !added.entry.enforce.is_order())?;
         }
-        all.iter().try_for_each(|one| self.drop_if_needless(best, |added| added == one))
+        // The last one was added because all the others left a failure.
+        let is_known = |added: &&Added| all.last() == Some(added) && added.found_after != u64::MAX;
+        all.iter().filter(|added| !is_known(added)).try_for_each(|one| self.drop_if_needless(best, |added| added == one))
+    }
+
+    /// The constraints of a state whose failure is gone from it.
+    pub(super) fn successful(&self, state: &State<'_>) -> Vec<Added> {
+        let left = self.classes(state);
+        state.added.iter().filter(|added| !left.contains(&added.against)).cloned().collect()
     }
 
     /// Drops some constraints if a search without them finds no further failure.
     fn drop_if_needless(&self, best: &mut State<'a>, is_dropped: impl Fn(&Added) -> bool) -> Result<(), Failure> {
         let (dropped, rest): (Vec<Added>, _) = best.added.iter().cloned().partition(is_dropped);
-        let classes = |state: &State<'_>| state.explored.found.failures.iter().map(|found| self.class(found)).collect::<BTreeSet<_>>();
         // A search that was too short to find a failure again says nothing about it.
         let needed = dropped.iter().map(|added| added.found_after.saturating_mul(EFFORT)).max();
         if let Some(needed) = needed.filter(|_| !self.is_over())
-            && let Some(state) = self.explore(rest)?.filter(|_| !(self.problem.options.stop)())
+            && let Some(state) = self.explore(rest, Locks::Repairs)?.filter(|_| !self.is_stopped())
             && (state.is_exhausted() || state.explored.executions >= needed)
-            && classes(&state).is_subset(&classes(best))
+            && self.classes(&state).is_subset(&self.classes(best))
             && state.revoked_order().is_none()
         {
             *best = state;
@@ -180,57 +257,74 @@ impl<'a> Search<'a> {
 
     /// The best constraint not tried yet. If there is none, the failure is given up.
     fn next(&mut self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> Result<Option<Added>, Failure> {
-        let class = self.class(found);
-        let enforce = match self.choose(trial, explored, found)? {
-            Ok(constraint) => constraint,
+        let against = self.class(found);
+        let (part, proposal) = match self.choose(trial, explored, found)? {
+            Ok(chosen) => chosen,
             Err(why) => {
-                self.given_up.extend((!(self.problem.options.stop)()).then_some((class, why)));
+                self.given_up.extend((!self.is_stopped()).then_some((against, why)));
                 return Ok(None);
             }
         };
-        // The diagnosis has the user's call where the failure is inside the C++ library.
-        let mut known = self.problem.before.explored.found.failures.iter().zip(&self.problem.before.diagnoses);
-        let place = known.find(|(same, _)| self.class(same) == class).map_or(&class.1, |(_, diagnosis)| &diagnosis.location);
-        let (summary, failure) = (proposals::summary(&self.code, &enforce), format!("{} at {place}", class.0));
+        let (enforce, as_pairs) = (proposal.constraint.clone(), !proposal.pairs.is_empty());
+        let (summary, failure) = (proposals::summary(&self.code[part].0, &enforce), self.title(found));
         (self.problem.conditions.observer)(Event::Trying { constraint: &summary, failure: &failure });
         self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
-        self.tried.insert(enforce.clone(), class);
+        self.tried.insert(proposal, against.clone());
         let text = self.schedule(trial, explored, found);
         let schedule = format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes()));
-        Ok(Some(Added { entry: Justified { summary, failure, schedule, enforce }, schedule: text, found_after: found.first }))
+        let entry = Stored { summary, failure, schedule, as_pairs, enforce };
+        Ok(Some(Added { part, entry, schedule: text, against, found_after: found.first }))
     }
 
-    fn choose(&mut self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> Result<Result<Constraint, Unrepaired>, Failure> {
-        let (Problem { inputs, original, before, round, .. }, class) = (self.problem, self.class(found));
+    /// A constraint and the part that it lies in. Libraries come first.
+    fn choose(
+        &mut self,
+        trial: &Trial<'_>,
+        explored: &Explored,
+        found: &FoundFailure,
+    ) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
+        let (Problem { goal, parts, original, before: (before, _), round, .. }, class) = (self.problem, self.class(found));
         let tried = self.tried.values().filter(|other| **other == class).count();
-        match found.kind {
-            FailureKind::LostWakeUp => return Ok(Err(Unrepaired::LostWakeUp)),
-            FailureKind::StepLimit => return Ok(Err(Unrepaired::Endless)),
-            _ if tried >= MOST_TRIED => return Ok(Err(Unrepaired::NoConstraint(tried))),
-            _ => {}
+        if let Some(why) = goal.declines(found.kind).or((tried >= goal.most_tried()).then_some(Unrepaired::NoConstraint(tried))) {
+            return Ok(Err(why));
         }
-        let passing = match &self.passing {
-            Some(passing) => passing,
-            None => self.passing.insert(proposals::passing(original, &self.code, round)?),
-        };
-        if passing.is_empty() && before.result.outcomes.is_empty() && explored.found.outcomes.is_empty() {
-            return Ok(Err(Unrepaired::AlwaysFails));
+        let [mut locks, mut orders] = [Vec::new(), Vec::new()];
+        for (n, (code, passing)) in self.code.iter_mut().enumerate() {
+            let passing = match passing {
+                Some(passing) => passing,
+                None if goal == Goal::Atomicity => passing.insert(Vec::new()),
+                None => passing.insert(proposals::passing(original, code, round)?),
+            };
+            if goal == Goal::Everything && passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
+                return Ok(Err(Unrepaired::AlwaysFails));
+            }
+            let [own_locks, own_orders] = proposals::propose(trial, code, (found, explored.habits), passing)?;
+            locks.push((n, own_locks));
+            orders.extend((goal == Goal::Everything).then_some((n, own_orders)));
         }
-        let [locks, orders] = proposals::propose(trial, &self.code, (found, explored.habits), passing)?;
-        let mut proposed = if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat();
-        proposed.retain(|new| !self.tried.contains_key(new) && inputs.constraints.iter().all(|old| old.enforce != *new));
-        let enforceable = inference::repair::enforceable(&inputs.program, &inputs.observations, proposed);
-        Ok(enforceable.into_iter().next().ok_or(Unrepaired::NoConstraint(tried)))
+        for (n, constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
+            let inputs = &parts[n].inputs;
+            let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
+            if let Some(new) = inputs.proposals(constraints).into_iter().find(|new| !self.tried.contains_key(new) && !is_stored(new)) {
+                return Ok(Ok((n, new)));
+            }
+        }
+        Ok(Err(Unrepaired::NoConstraint(tried)))
     }
 
     /// A schedule of a failure; if possible one of the original, because the builds in between are not kept.
     fn schedule(&self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> String {
-        let Problem { original, before, .. } = self.problem;
-        match before.explored.found.failures.iter().find(|same| self.class(same) == self.class(found)) {
-            Some(same) => original.schedule(&before.explored, same, &self.sources),
+        let Problem { original, before: (before, _), .. } = self.problem;
+        match before.found.failures.iter().find(|same| self.class(same) == self.class(found)) {
+            Some(same) => original.schedule(before, same, &self.sources),
             None => trial.schedule(explored, found, &self.sources),
         }
     }
+}
+
+/// The constraints that lie in one part, each with the text of its schedule.
+pub(super) fn in_part(added: &[Added], part: usize) -> impl Iterator<Item = (&Stored, &str)> {
+    added.iter().filter(move |added| added.part == part).map(|added| (&added.entry, added.schedule.as_str()))
 }
 
 impl State<'_> {
@@ -238,10 +332,14 @@ impl State<'_> {
         self.explored.found.coverage.is_some_and(|coverage| coverage.is_complete())
     }
 
-    /// An added order that some execution had to revoke. The plan ends with the orders, in the order of their constraints.
+    /// An added order that some execution had to revoke. Each plan ends with its orders, in the order of their constraints.
     fn revoked_order(&self) -> Option<usize> {
-        let orders = (0..self.added.len()).rev().filter(|&n| self.added[n].entry.enforce.is_order());
-        let mut entries = orders.zip(self.inferred.plan.locks.iter().rev());
-        entries.find(|(_, lock)| self.explored.early_ends.iter().any(|end| end.lock == lock.id)).map(|(n, _)| n)
+        let mut end = 0;
+        self.decisions.iter().enumerate().rev().find_map(|(part, decision)| {
+            end += decision.plan.locks.len();
+            let orders = (0..self.added.len()).rev().filter(|&n| self.added[n].part == part && self.added[n].entry.enforce.is_order());
+            let mut entries = orders.zip((0..end).rev());
+            entries.find(|(_, lock)| self.explored.early_ends.iter().any(|early| early.lock.index() == *lock)).map(|(n, _)| n)
+        })
     }
 }

@@ -6,20 +6,22 @@ use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
 use explorer::target::watch::{Explored, Limits};
+use model::hardening::Class;
 use model::report::Build;
 use model::schedule::Schedule;
 
 use super::options::{Options, Unrepaired};
-use super::search::{Added, Problem, Search};
+use super::parts::{Part, parts};
+use super::search::{Goal, Locks, Problem, Search, State, in_part};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
-use crate::base::event::Observer;
+use crate::base::event::{Event, Observer};
+use crate::base::input;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::CheckedBuild;
 use crate::harden::{self, Hardened};
-use crate::infer::Inputs;
-use crate::project::Project;
+use crate::infer::Decision;
 use crate::project::constraints::Justified;
 use crate::{profile, replay};
 
@@ -53,25 +55,42 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
         Some((_, schedule)) if options.arguments.is_empty() => schedule.arguments.iter().map(OsString::from).collect(),
         _ => options.arguments.clone(),
     };
-    let (subject, inputs) = open(options, &arguments, observer)?;
+    let (subject, parts) = open(options, &arguments, observer)?;
     let round = options.timeout / ROUNDS;
     let limits = Limits { whole: Some(options.timeout.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop: options.stop };
     let conditions = Conditions { arguments: &arguments, limits, observer };
     let original = Trial::build(subject, Build::Original, conditions)?;
     let given = given.map(|(path, schedule)| reproduce(path, &schedule, &original.subject, conditions)).transpose()?;
 
-    let started = Instant::now();
+    let deadline = Instant::now() + options.timeout;
     let before = original.conclude(original.search(End::Strategy, round / 2)?, round / 2)?;
-    let mut search = Search::new(Problem { options, inputs: &inputs, original: &original, before: &before, conditions, round, started });
-    let mut best = search.explore(Vec::new())?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
+    let problem = Problem {
+        goal: Goal::Everything,
+        parts: &parts,
+        original: &original,
+        before: (&before.explored, &before.diagnoses),
+        output: &options.output,
+        conditions,
+        round,
+        deadline,
+    };
+    let mut search = Search::new(problem);
+    let mut best = search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
     let excluded = given.as_ref().map_or(Ok(true), |(trial, replayed)| search.exclude(&mut best, trial, replayed));
     let finished = excluded.clone().and_then(|_| search.grow(&mut best)).and_then(|()| search.prune(&mut best));
-
-    let project = &original.subject.project;
     let given = given.filter(|_| !excluded.unwrap_or(false) && !best.is_exhausted());
+    let finished = finished.and_then(|()| add_precautions(options, &search, &mut best, observer));
+    if finished.is_err() || (options.stop)() {
+        // What is written is what was explored.
+        best.decisions.iter_mut().for_each(|decision| decision.plan = decision.plan.repairs());
+    }
+
+    for (n, part) in parts.iter().enumerate() {
+        part.store(part.inputs.constraints.clone(), in_part(&best.added, n))?;
+    }
     Ok(Fixed {
-        added: store(project, &inputs, best.added)?,
-        hardened: harden::apply(project, original.subject.own(), best.inferred, &options.output, observer)?,
+        added: best.added.into_iter().map(|added| added.entry.into()).collect(),
+        hardened: write(&parts, best.decisions, &options.output, observer)?,
         left: best.explored.found.failures.iter().map(|found| search.reason(found)).collect(),
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
         after: best.trial.conclude(best.explored, round)?,
@@ -81,8 +100,42 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
     })
 }
 
-/// The program with its profile, which is made if there is none. Constraints whose code has changed are left out.
-fn open(options: &Options, arguments: &[OsString], observer: Observer<'_>) -> Result<(Subject, Inputs), Failure> {
+/// Explores the repairs once more, together with the precautions.
+fn add_precautions<'a>(options: &Options, search: &Search<'a>, best: &mut State<'a>, observer: Observer<'_>) -> Result<(), Failure> {
+    let has_any = best.decisions.iter().any(|decision| decision.plan.of_class(Class::Precaution).next().is_some());
+    if has_any
+        && !(options.stop)()
+        && let Some(state) = search.explore(best.added.clone(), Locks::All)?.filter(|_| !(options.stop)())
+    {
+        for found in best.explored.found.failures.iter().filter(|_| state.explored.found.failures.is_empty()) {
+            observer(Event::Warning(&format!("only precautions keep out {}, and they pause under load", search.title(found))));
+        }
+        *best = state;
+    }
+    Ok(())
+}
+
+/// Writes the program, and into a folder beside it each library that got a lock.
+fn write(parts: &[Part], mut decisions: Vec<Decision>, output: &Path, observer: Observer<'_>) -> Result<Hardened, Failure> {
+    let (program, own) = parts.last().zip(decisions.pop()).expect("the program is the last part");
+    let folder = output.with_added_extension("libs");
+    for (library, decision) in parts.iter().zip(decisions).filter(|(_, decision)| !decision.plan.locks.is_empty()) {
+        let path = folder.join(library.linked.name());
+        std::fs::create_dir_all(&folder)
+            .map_err(|error| Failure::usage(format!("{}: {error}", folder.display()), input::help_to_write(&error)))?;
+        harden::refuse_output(&library.project, &path)?;
+        harden::apply(&library.project, &library.linked, decision, &path, observer)?;
+        observer(Event::Warning(&format!(
+            "some locks lie in a library, which is hardened as {}\n  help: ship that file, or run with LD_LIBRARY_PATH={}",
+            path.display(),
+            pasted(&folder)
+        )));
+    }
+    harden::apply(&program.project, &program.linked, own, output, observer)
+}
+
+/// The program and its libraries with their profiles, which are made if there are none.
+fn open(options: &Options, arguments: &[OsString], observer: Observer<'_>) -> Result<(Subject, Vec<Part>), Failure> {
     let subject = Subject::open(&options.infer.program, arguments, observer)?;
     let (project, linked) = (&subject.project, subject.own());
     if linked.capture.record.hardened.is_some() {
@@ -98,13 +151,11 @@ fn open(options: &Options, arguments: &[OsString], observer: Observer<'_>) -> Re
         };
         profile(&runs, observer)?.stored?;
     }
-    let mut inputs = Inputs::read(project, linked, &options.infer, observer)?;
-    if inputs.paper {
+    let parts = parts(&subject, &options.infer, observer)?;
+    if parts.iter().any(|part| part.inputs.paper) {
         return Err(Failure::usage("`fix` cannot add constraints to the paper's algorithm", "profile and fix without --paper"));
     }
-    let sites = inputs.program.sites();
-    inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
-    Ok((subject, inputs))
+    Ok((subject, parts))
 }
 
 /// Replays the user's schedule on the build that it was found in.
@@ -127,15 +178,4 @@ fn reproduce<'a>(
     };
     (found.minimized, found.critical) = (setup.replay, schedule.failure.as_ref().and_then(|failure| failure.critical));
     Ok((trial, replayed))
-}
-
-/// Adds constraints and their schedules to the program's folder.
-fn store(project: &Project, inputs: &Inputs, added: Vec<Added>) -> Result<Vec<Justified>, Failure> {
-    let stored = added.into_iter().map(|added| project.store_text(&added.entry.schedule, &added.schedule).map(|_| added.entry));
-    let added: Vec<Justified> = stored.collect::<Result<_, _>>()?;
-    let all = [&inputs.constraints[..], &added].concat();
-    if all != project.constraints()? {
-        project.store_constraints(&all)?;
-    }
-    Ok(added)
 }

@@ -6,8 +6,9 @@
 use std::path::PathBuf;
 
 use model::certificate::{Certificate, Finding, Part};
+use model::hardening::{HARDENING_SCHEMA, Hardening};
 use model::plan::{At, Operation, PLAN_SCHEMA};
-use model::repair::{Pair, Repair};
+use model::repair::Pair;
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -18,25 +19,30 @@ use crate::project::Project;
 /// What a checked plan with tiers may claim.
 const CLAIM: &str = "checked: on every path, unwinding included, each enforced pair and listed access is covered and each lock is released.
 certified: the lock is on no cycle of the lock order, and the region reaches no known wait. This assumes at most 16 holds per thread; the runtime counts others as `full`.
+Mutexes and locks by object count as one lock for each class. A cycle through a precaution ends that precaution's hold, never a repair's.
 guarded: a wait or a cycle is possible; the runtime then ends one hold and counts it.";
 
-/// The certificate as every report of ours: `{"schema":1,"results":[..]}`. `tiers` has a list for each of its locks, a tier for each pair.
-fn json(plan: &Repair, certificate: &Certificate) -> String {
+/// The certificate as every report of ours: `{"schema":1,"results":[..]}`. `tiers` has a list for each of its locks, a tier for each pair, and `classes` an entry.
+fn json(plan: &Hardening, certificate: &Certificate) -> String {
     let mut result = serde_json::json!(certificate);
     let tiers = plan.locks.iter().filter(|lock| lock.enabled).map(|lock| lock.pairs.iter().map(|pair| pair.tier).collect::<Vec<_>>());
     result["tiers"] = serde_json::json!(tiers.collect::<Vec<_>>());
+    if plan.schema >= HARDENING_SCHEMA {
+        result["classes"] = plan.locks.iter().filter(|lock| lock.enabled).map(|lock| plan.class(lock.id).to_string()).collect();
+    }
     format!("{}\n", serde_json::json!({ "schema": 1, "results": [result] }))
 }
 
 /// The certificate for people.
-fn text(plan: &Repair, certificate: &Certificate) -> String {
+fn text(plan: &Hardening, certificate: &Certificate) -> String {
     if plan.schema == PLAN_SCHEMA || !certificate.checked {
         return certificate.to_string();
     }
     let mut lines = vec![format!("certificate {} for build {}\n{CLAIM}\n\nlock order", certificate.schema, certificate.build)];
     lines.extend(certificate.order.iter().enumerate().map(|(n, rung)| format!("{:4}  {rung}", n + 1)));
     for lock in plan.locks.iter().filter(|lock| lock.enabled) {
-        lines.push(format!("\n{} protects {}, with {} operations", lock.id, lock.variable, lock.operations.len()));
+        let class = plan.class(lock.id);
+        lines.push(format!("\n{} protects {}, with {} operations, as a {class}", lock.id, lock.variable, lock.operations.len()));
         for Pair { tier, atomicity, from, to, seen, near, except, .. } in &lock.pairs {
             let except = except.as_ref().map_or_else(String::new, |what| format!("; not on paths through {what}"));
             lines.push(format!("    {tier} {atomicity} {from} .. {to}: observed {seen}, interleaving opportunities {near}{except}"));
@@ -48,12 +54,12 @@ fn text(plan: &Repair, certificate: &Certificate) -> String {
 }
 
 /// The hash that a hardened program carries.
-pub(crate) fn hash(plan: &Repair, certificate: &Certificate) -> String {
+pub(crate) fn hash(plan: &Hardening, certificate: &Certificate) -> String {
     blake3::hash(json(plan, certificate).as_bytes()).to_hex().to_string()
 }
 
 /// Stores both forms, and says where.
-pub(crate) fn store(project: &Project, plan: &Repair, certificate: &Certificate) -> Result<PathBuf, Failure> {
+pub(crate) fn store(project: &Project, plan: &Hardening, certificate: &Certificate) -> Result<PathBuf, Failure> {
     project.store_text("certificate.json", &json(plan, certificate))?;
     project.store_text("certificate.txt", &readable(&text(plan, certificate)))
 }

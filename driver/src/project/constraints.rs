@@ -1,6 +1,7 @@
-//! `constraints.toml`: what `fix` added, each with the schedule that showed the need. Every later plan of the program enforces them.
+//! `constraints.toml`: what experiments and `fix` added, each with the schedule that showed the need. Every later plan of the program enforces them.
 
 use model::constraint::Constraint;
+use model::ids::SiteKey;
 use serde::{Deserialize, Serialize};
 
 use super::Project;
@@ -25,16 +26,45 @@ pub struct Justified {
     pub enforce: Constraint,
 }
 
+/// An entry of the file: a [`Justified`], and how it is enforced.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Stored {
+    pub(crate) summary: String,
+    pub(crate) failure: String,
+    pub(crate) schedule: String,
+    /// Whether its regions are observed pairs, each to be kept atomic by the cheapest mechanism.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) as_pairs: bool,
+    pub(crate) enforce: Constraint,
+}
+
+impl Stored {
+    /// The frontiers of the pairs that it implicates.
+    pub(crate) fn pairs(&self) -> Vec<[SiteKey; 2]> {
+        match &self.enforce {
+            Constraint::Exclusive(regions) if self.as_pairs => regions.iter().map(|region| [region.from, region.to]).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl From<Stored> for Justified {
+    fn from(Stored { summary, failure, schedule, enforce, .. }: Stored) -> Self {
+        Self { summary, failure, schedule, enforce }
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
     schema: u32,
     #[serde(default)]
-    constraint: Vec<Justified>,
+    constraint: Vec<Stored>,
 }
 
 impl Project {
-    pub(crate) fn constraints(&self) -> Result<Vec<Justified>, Failure> {
+    pub(crate) fn constraints(&self) -> Result<Vec<Stored>, Failure> {
         let path = self.folder.join(NAME);
         if !path.exists() {
             return Ok(Vec::new());
@@ -50,8 +80,9 @@ impl Project {
         }
     }
 
-    pub(crate) fn store_constraints(&self, constraints: &[Justified]) -> Result<(), Failure> {
+    pub(crate) fn store_constraints(&self, constraints: &[Stored]) -> Result<(), Failure> {
         let text = toml::to_string(&File { schema: SCHEMA, constraint: constraints.to_vec() }).expect("constraints have a TOML form");
-        self.store_text(NAME, &format!("# Written by `atomfix fix`. Delete an entry to stop enforcing it.\n{text}")).map(drop)
+        self.store_text(NAME, &format!("# Written by `atomfix profile` and `atomfix fix`. Delete an entry to stop enforcing it.\n{text}"))
+            .map(drop)
     }
 }

@@ -159,16 +159,37 @@ pub(crate) fn plan_text(plan: &Hardening) -> String {
     )
 }
 
+/// The plan in a plan file or in a hardened program, for whichever build.
+pub(crate) fn plan_in(path: &Path) -> Result<Hardening, Failure> {
+    let text = match capture::find::record_of(path).and_then(|record| record.hardened) {
+        Some(hardened) => hardened.plan,
+        None => plan_file(path)?,
+    };
+    any_plan(&text, &path.display().to_string())
+}
+
+fn plan_file(path: &Path) -> Result<String, Failure> {
+    const MOST_MEBIBYTES: u64 = 256;
+    crate::base::input::read_text(path, MOST_MEBIBYTES)
+        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))
+}
+
 /// Reads a plan that people may have edited, with its text.
 pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Hardening, String), Failure> {
-    const MOST_MEBIBYTES: u64 = 256;
-    let text = crate::base::input::read_text(path, MOST_MEBIBYTES)
-        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))?;
+    let text = plan_file(path)?;
     Ok((parse_plan(&text, &path.display().to_string(), build)?, text))
 }
 
 /// Reads a plan's text; `name` is for messages.
 pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Hardening, Failure> {
+    let plan = any_plan(text, name)?;
+    if plan.build != build {
+        return Err(Failure::usage(format!("{name}: this plan was made for another build"), "write it anew with `atomfix infer`"));
+    }
+    Ok(plan)
+}
+
+fn any_plan(text: &str, name: &str) -> Result<Hardening, Failure> {
     let again = "undo the edit, or write the plan anew with `atomfix infer`";
     let plan: Hardening =
         toml::from_str(text).map_err(|error| Failure::usage(format!("{name}: not a plan: {}", error.to_string().trim_end()), again))?;
@@ -178,8 +199,8 @@ pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Hardenin
             again,
         ));
     }
-    if plan.build != build {
-        return Err(Failure::usage(format!("{name}: this plan was made for another build"), "write it anew with `atomfix infer`"));
+    if let Some(percent) = plan.max_overhead.filter(|percent| !percent.is_finite() || *percent < 0.0) {
+        return Err(Failure::usage(format!("{name}: max_overhead = {percent} is no percentage"), again));
     }
     for (index, lock) in plan.locks.iter().enumerate() {
         if lock.id.index() != index {

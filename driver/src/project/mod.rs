@@ -9,4 +9,4 @@ pub(crate) mod linked;
 pub(crate) mod profiles;
 pub(crate) mod settings;
 
-pub(crate) use folder::{Project, parse_plan, plan_text, read_plan};
+pub(crate) use folder::{Project, parse_plan, plan_in, plan_text, read_plan};

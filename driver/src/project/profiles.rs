@@ -91,6 +91,12 @@ impl Project {
     }
 }
 
+/// The projects whose profiles a user names.
+pub(crate) fn owners(named: &[PathBuf]) -> Vec<Project> {
+    let folders = named.iter().filter_map(|place| Some(profile_in(place).ok()?.parent()?.to_owned()));
+    folders.map(|folder| Project { program: folder.with_extension(""), folder }).collect()
+}
+
 /// The profile file that a user means by a build tree, a program's folder, a program or the file itself.
 fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
     let places = [Project::of_tree(place).profile_path(), place.join("profile"), Project::of(place).profile_path(), place.to_owned()];

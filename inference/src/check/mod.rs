@@ -7,6 +7,7 @@ pub mod calls;
 mod components;
 pub mod coverage;
 pub mod early;
+mod keyed;
 pub mod machine;
 pub mod order;
 mod repair;
@@ -16,5 +17,5 @@ pub mod spin;
 mod verdict;
 mod ways_out;
 
-pub use repair::{judge_repair, lock_order};
+pub use repair::{judge_hardening, judge_repair, lock_order};
 pub use verdict::{Verdict, check, judge};

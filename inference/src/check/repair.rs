@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, LockTitle, Part, Unordered};
+use model::hardening::{Class, Hardening};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::order::Role;
 use model::pair::Mode;
@@ -16,6 +17,7 @@ use model::repair::{Key, Lock, Repair, Tier};
 use super::calls::{AnyLock, Asked, Effects};
 use super::coverage::{Frame, misplaced, pair_is_covered};
 use super::early::Early;
+use super::keyed::entangled;
 use super::machine::{Operations, arriving, by_function, operations};
 use super::order::{Order, nested, order};
 use super::verdict::{grounds, rung, title};
@@ -26,8 +28,27 @@ struct Hazards {
     /// Pairs, by their place in the lock, whose region may wait.
     waiting: BTreeSet<usize>,
     upgrades: bool,
-    /// Whether it is held over a call that may take other locks, or over an access of a keyed lock.
+    /// Whether it is held over a call of one of the program's functions, or of a mutex.
     nests: bool,
+}
+
+/// As [`judge_repair`]. A cycle through a precaution ends that precaution's hold, so repairs get their tiers among themselves.
+#[must_use]
+pub fn judge_hardening(program: &Program, plan: &Hardening) -> (Certificate, Vec<Tier>) {
+    if plan.of_class(Class::Repair).next().is_none() || plan.of_class(Class::Precaution).next().is_none() {
+        return judge_repair(program, plan);
+    }
+    let mut all = plan.plan.clone();
+    let repairs = all.locks.iter_mut().filter(|lock| plan.class(lock.id) == Class::Repair);
+    repairs.flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = Tier::Guarded);
+    let ((mut certificate, tiers), (alone, tiers_alone)) = (judge_repair(program, &all), judge_repair(program, &plan.repairs()));
+    let more: Vec<Finding> = alone.wrong.into_iter().filter(|finding| !certificate.wrong.contains(finding)).collect();
+    certificate.wrong.extend(more);
+    certificate.checked = certificate.wrong.is_empty();
+    let classes = plan.locks.iter().flat_map(|lock| lock.pairs.iter().map(|_| plan.class(lock.id)));
+    let tiers =
+        classes.zip(tiers.into_iter().zip(tiers_alone)).map(|(class, (tier, alone))| if class == Class::Repair { alone } else { tier });
+    (certificate, tiers.collect())
 }
 
 /// The certificate, and the tier that each pair of each lock deserves, in the plan's order.
@@ -41,8 +62,7 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
     let early = Early::of(program, &effects);
     let order = order(program, &by_function(&typed), &effects);
     let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
-    let keyed = repair.locks.iter().filter(|lock| lock.enabled && lock.by != Key::Type).flat_map(|lock| &lock.accesses);
-    let keyed: BTreeSet<(FunctionKey, NodeId)> = keyed.map(|access| (access.function, access.node)).collect();
+    let entangled = entangled(program, repair, &all);
     let (nothing, places, mut asked) = (Operations::default(), BTreeSet::new(), Asked::default());
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
     for (lock, plain) in repair.locks.iter().zip(&plan.locks) {
@@ -57,15 +77,14 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
             let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
             let frame = Frame { index, function, lock: plain, places: &places, operations, effects: &effects, early: &early };
             wrong.extend(violations(&frame, lock, &mut hazards));
-            find_hazards(&frame, &keyed, &mut asked, &mut hazards);
+            find_hazards(&frame, &mut asked, &mut hazards);
         }
         // An injected order's wait ends holds like any other.
         let mut awaits = repair.locks.iter().flat_map(|order| &order.order).filter(|point| point.role.is_wait());
         if awaits.any(|point| hazards.nests || functions_of(lock).contains(&point.function)) {
             hazards.waiting.extend(0..lock.pairs.len());
         }
-        // Keyed locks are in no static order, so beside them only a lock under which nothing else is taken is on no cycle.
-        let is_ordered = lock.by == Key::Type && !hazards.upgrades && !is_on_cycle(&order, lock.id) && (keyed.is_empty() || !hazards.nests);
+        let is_ordered = !hazards.upgrades && !is_on_cycle(&order, lock.id) && !entangled.contains(&lock.id);
         for (n, pair) in lock.pairs.iter().enumerate() {
             let tier = if is_ordered && !hazards.waiting.contains(&n) { Tier::Certified } else { Tier::Guarded };
             if lock.enabled && pair.tier < tier {
@@ -140,7 +159,7 @@ fn violations(frame: &Frame<'_>, lock: &Lock, hazards: &mut Hazards) -> BTreeSet
     found.into_iter().collect()
 }
 
-fn find_hazards(frame: &Frame<'_>, keyed: &BTreeSet<(FunctionKey, NodeId)>, asked: &mut Asked, hazards: &mut Hazards) {
+fn find_hazards(frame: &Frame<'_>, asked: &mut Asked, hazards: &mut Hazards) {
     for (at, holds) in arriving(frame.function, frame.operations) {
         let targets = frame.effects.targets(frame.index, at);
         let strengthens = frame.operations.at(At::Before(at)).iter().any(|action| matches!(action, Action::Acquire(Mode::U | Mode::X, _)));
@@ -150,7 +169,7 @@ fn find_hazards(frame: &Frame<'_>, keyed: &BTreeSet<(FunctionKey, NodeId)>, aske
             hazards.upgrades |=
                 mode == Mode::R && !targets.is_empty() && frame.effects.strongest(asked, frame.lock.id, targets) > Some(Mode::R);
             let takes_mutex = frame.effects.takes(frame.function.node(at)).next().is_some();
-            hazards.nests |= takes_mutex || !targets.is_empty() || keyed.contains(&(frame.function.key, at));
+            hazards.nests |= takes_mutex || !targets.is_empty();
         }
     }
 }

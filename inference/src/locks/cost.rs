@@ -24,8 +24,6 @@ pub(crate) const INTERPOSED_NS: f64 = 10.0;
 const TRACKED_NS: f64 = 60.0;
 /// Threads run the same phases at the same time, so acquisitions lie this much closer than if they were spread evenly.
 const BURSTS: f64 = 4.0;
-/// A lock by object cannot be certified, so it must save at least this much, and a third.
-const WORTH_KEYING_NS: f64 = 200_000.0;
 
 /// What one node does with one lock in a run.
 #[derive(Clone, Copy, Debug, Default)]
@@ -104,12 +102,6 @@ impl Load {
             }
         };
         cost.max(0.0)
-    }
-
-    /// The cheaper of a lock by type and one by object.
-    pub(crate) fn best_key(&self, execution: &Execution) -> Key {
-        let is_worth = 1.5 * self.cost(execution, Key::Object) + WORTH_KEYING_NS < self.cost(execution, Key::Type);
-        if is_worth { Key::Object } else { Key::Type }
     }
 
     /// Another thread waits for a hold if it wants the lock, in a conflicting mode, while the hold lasts. Time in which the program

@@ -10,15 +10,6 @@ use crate::context::Context;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::Region;
 
-/// Which keys a lock can have; of two locks that become one, the later variant holds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Keys {
-    #[default]
-    TypeOrObject,
-    Type,
-    Mutex,
-}
-
 /// Which accesses of a variable take its lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rivals {
@@ -29,7 +20,7 @@ pub(crate) enum Rivals {
 /// One lock, or something to add to one.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
-    pub(crate) keys: Keys,
+    pub(crate) key: Key,
     pub(crate) variables: BTreeMap<VariableId, Rivals>,
     /// Its candidates, by number.
     pub(crate) candidates: Vec<usize>,
@@ -46,9 +37,6 @@ pub(crate) struct Group {
 impl Group {
     pub(crate) fn add_access(&mut self, context: &Context<'_>, site: Site) {
         let (node, writes) = (context.execution.at(site.point), site.effect.writes());
-        if node.ran && !context.operands.has_address(&context.code, site.point) {
-            self.keys = self.keys.max(Keys::Type);
-        }
         let usage =
             Usage { acquires: true, accesses: true, writes, exclusive: writes, held: node.count, inherited: 0.0, length: node.time };
         self.add(context, site.point, usage);
@@ -71,11 +59,12 @@ impl Group {
         self.load += Load::of(*usage, node);
     }
 
+    /// Makes one lock of two. If one is by type, so is the result.
     pub(crate) fn absorb(&mut self, context: &Context<'_>, mut other: Self) {
         if other.usage.len() > self.usage.len() {
             std::mem::swap(self, &mut other);
         }
-        self.keys = self.keys.max(other.keys);
+        self.key = self.key.min(other.key);
         for (id, rivals) in other.variables {
             self.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);
         }
@@ -86,12 +75,13 @@ impl Group {
         other.usage.into_iter().for_each(|(point, usage)| self.add(context, point, usage));
     }
 
-    pub(crate) fn key(&self, context: &Context<'_>) -> Key {
-        key(context, self.keys, &self.load)
+    pub(crate) fn cost(&self, context: &Context<'_>) -> f64 {
+        self.load.cost(&context.execution, self.key)
     }
 
-    pub(crate) fn cost(&self, context: &Context<'_>) -> f64 {
-        self.load.cost(&context.execution, self.key(context))
+    /// Whether a failure or the user asks for it, so that it is enforced at any cost.
+    pub(crate) fn is_required(&self) -> bool {
+        self.risks.first().is_some_and(|risk| risk.ignores_budget())
     }
 
     /// The nodes that take the lock.
@@ -100,8 +90,8 @@ impl Group {
     }
 }
 
-/// What it would cost to make one lock of `known` and `more`, beyond what `known` cost already.
-pub(crate) fn extra_cost(context: &Context<'_>, known: &[&Group], more: &Group) -> f64 {
+/// What one lock of all these would cost.
+fn joint_cost(context: &Context<'_>, known: &[&Group], more: &Group) -> f64 {
     let mut all: Vec<&Group> = known.iter().copied().chain([more]).collect();
     all.sort_by_key(|group| std::cmp::Reverse(group.usage.len()));
     let (mut load, mut changed) = (all[0].load, BTreeMap::new());
@@ -111,32 +101,51 @@ pub(crate) fn extra_cost(context: &Context<'_>, known: &[&Group], more: &Group) 
         *usage = usage.join(more);
         load += Load::of(*usage, context.execution.at(point));
     }
-    let keys = all.iter().map(|group| group.keys).max().unwrap_or_default();
-    load.cost(&context.execution, key(context, keys, &load)) - known.iter().map(|group| group.cost(context)).sum::<f64>()
+    load.cost(&context.execution, all.iter().map(|group| group.key).min().unwrap_or_default())
 }
 
-fn key(context: &Context<'_>, keys: Keys, load: &Load) -> Key {
-    match keys {
-        Keys::TypeOrObject => load.best_key(&context.execution),
-        Keys::Type => Key::Type,
-        Keys::Mutex => Key::Mutex,
+/// The cost of making one lock of some locks and an addition, in nanoseconds of one run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Price {
+    /// Of the resulting lock.
+    pub(crate) whole: f64,
+    /// Beyond what the locks cost already.
+    pub(crate) extra: f64,
+    is_required: bool,
+}
+
+impl Price {
+    pub(crate) fn of(context: &Context<'_>, known: &[&Group], more: &Group) -> Self {
+        let whole = joint_cost(context, known, more);
+        Self { whole, extra: whole - known.iter().map(|group| group.cost(context)).sum::<f64>(), is_required: more.is_required() }
+    }
+
+    /// The price of what a required lock cannot do without.
+    pub(crate) fn required_by(self, group: &Group) -> Self {
+        Self { is_required: self.is_required || group.is_required(), ..self }
     }
 }
 
-/// Time that may still be spent, in nanoseconds of one run.
+/// What locks may cost in the profiled run, in nanoseconds.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Purse {
-    pub(crate) limit: f64,
-    pub(crate) spent: f64,
+pub(crate) enum Allowance {
+    /// What is left for all of them: they are always on.
+    Together(f64),
+    /// For each one: the running program keeps the sum.
+    Each(f64),
 }
 
-impl Purse {
-    /// Pays if it can.
-    pub(crate) fn pay(&mut self, cost: f64) -> bool {
-        let can = cost <= 0.0 || self.spent + cost <= self.limit;
-        if can {
-            self.spent += cost;
+impl Allowance {
+    /// Pays if it can. What is required is free.
+    pub(crate) fn pay(&mut self, price: Price) -> bool {
+        match self {
+            _ if price.is_required || price.extra <= 0.0 => true,
+            Self::Together(left) if price.extra <= *left => {
+                *left -= price.extra;
+                true
+            }
+            Self::Together(_) => false,
+            Self::Each(most) => price.whole <= *most,
         }
-        can
     }
 }

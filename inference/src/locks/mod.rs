@@ -1,11 +1,17 @@
-//! Which pairs the time budget pays for, by which locks, and where these are taken.
+//! Which locks protect the pairs, as repairs or as precautions, and where they are taken.
 
 pub(super) mod cost;
 
 pub(super) mod group;
 
-pub(super) mod order;
+mod mechanism;
+
+mod grow;
+
+mod nesting;
+
+mod order;
+
+mod place;
 
 pub(super) mod select;
-
-pub(super) mod place;

@@ -9,8 +9,8 @@ use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 use model::repair::Key;
 
-use super::group::{Group, Keys};
-use super::order::Nesting;
+use super::group::Group;
+use super::nesting::Nesting;
 use crate::base::sets::Set;
 use crate::config::Optimization;
 use crate::context::Context;
@@ -20,7 +20,7 @@ use crate::place::constraint::{Constraint, Constraints, Origin};
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 
 /// Places one lock.
-pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
+pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
     let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
     let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
     let exclusive = exclusive_points(nesting, group, &regions);
@@ -32,14 +32,14 @@ pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
         let (list, _) = functions.entry(frontier.function).or_default();
         list.extend((!list.contains(&constraint)).then_some(constraint));
     }
-    if group.key(context) == Key::Type {
+    if group.key == Key::Type {
         for (&function, (list, _)) in &mut functions {
             let entries: Vec<Constraint> = list.iter().filter_map(|constraint| before_loop(context, function, constraint)).collect();
             list.extend(entries);
         }
     }
     // Outside a region there is no mutex to keep.
-    for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && group.keys != Keys::Mutex) {
+    for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && group.key != Key::Mutex) {
         functions.entry(point.0).or_default().1.insert(point.1, mode(point));
     }
     functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).collect()

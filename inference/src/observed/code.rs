@@ -75,6 +75,14 @@ impl<'a> Code<'a> {
         if let Callee::Direct(name) = &self.call(point)?.callee { Some(name) } else { None }
     }
 
+    /// Whether a node calls through a pointer, a `std::function` or a `std::packaged_task`: what runs there may be another job in production.
+    pub(crate) fn is_callback(&self, point: Point) -> bool {
+        let is_wrapper = |name: &str| {
+            is_standard_library(name) && name.contains("EclE") && (name.contains("function") || name.contains("packaged_task"))
+        };
+        self.call(point).is_some_and(|call| call.sync.is_none() && self.callee(point).is_none_or(is_wrapper))
+    }
+
     /// Whether a site is the use count of a `shared_ptr`: an atomic access by a library call that is not on an atomic of the user's.
     pub(crate) fn is_use_count(&self, site: Site) -> bool {
         site.effect.is_atomic() && self.callee(site.point).is_some_and(|name| is_standard_library(name) && !name.contains("atomic"))

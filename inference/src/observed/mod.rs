@@ -6,6 +6,8 @@ pub(super) mod totals;
 
 pub(super) mod execution;
 
+mod mutation;
+
 pub(super) mod operands;
 
 pub(super) mod shared;

@@ -10,33 +10,10 @@ use model::profile::Evidence;
 use model::program::Place;
 
 use super::code::{Code, Point, Site};
+use super::mutation::Mutation;
 use super::totals::Totals;
 use crate::pointers::points_to::PointsTo;
 use crate::variables::variable::Variables;
-
-/// Parts of the linkage names of members that change a standard container, string, smart pointer or atomic.
-const MUTATORS: [&str; 20] = [
-    "5clearE",
-    "5erase",
-    "push_",
-    "pop_",
-    "4pushE",
-    "3popE",
-    "insert",
-    "emplace",
-    "5reset",
-    "6resizeE",
-    "7reserveE",
-    "6assign",
-    "6append",
-    "4swapE",
-    "7releaseE",
-    "EaSE",
-    "EaSI",
-    "EpLE",
-    "5storeE",
-    "fetch_",
-];
 
 /// Memory as the code names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,8 +26,8 @@ pub(crate) enum Memory<'a> {
 /// The operands of all nodes.
 pub(crate) struct Operands<'a> {
     variables: Variables,
-    /// The named arguments of library calls, by position.
-    objects: BTreeMap<Point, Vec<(usize, &'a Place)>>,
+    /// The named arguments of library calls, by position, with what the call does to each.
+    objects: BTreeMap<Point, Vec<(usize, &'a Place, Effect)>>,
 }
 
 impl<'a> Operands<'a> {
@@ -61,13 +38,14 @@ impl<'a> Operands<'a> {
             evidence.sites.entry(key).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
         }
         evidence.together = totals.together.iter().filter_map(|(a, b)| key(a).zip(key(b))).collect();
-        let mut objects = BTreeMap::new();
+        let (mut objects, mut mutation) = (BTreeMap::new(), Mutation::of(code.program));
         for pointers in code.functions().map(|f| &code.program.function(f).pointers) {
             let named = pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
             let named: BTreeMap<PointerId, &Place> = named.map(|(place, pointer)| (*pointer, place)).collect();
             for flow in &pointers.flows {
                 let Flow::Call { site: Some(site), callee: Called::Named(name), arguments, .. } = flow else { continue };
                 let places = arguments.iter().enumerate().filter_map(|(n, argument)| Some((n, *named.get(argument.as_ref()?)?)));
+                let places = places.map(|(n, place)| (n, place, if mutation.writes(name, n) { Effect::Write } else { Effect::Read }));
                 objects.extend(code.point(*site).filter(|_| is_standard_library(name)).map(|point| (point, places.collect())));
             }
         }
@@ -82,10 +60,7 @@ impl<'a> Operands<'a> {
             let effect = if frees { Effect::Free } else { Effect::of_access(access) };
             found.extend(access.places().flat_map(|place| self.variables.of_place(place)).map(|id| (Memory::Variable(id), effect)));
         }
-        let mutates = code.callee(point).is_some_and(|name| !name.starts_with("_ZNK") && MUTATORS.iter().any(|part| name.contains(part)));
-        for &(position, place) in self.objects.get(&point).into_iter().flatten() {
-            found.insert((Memory::Object(place), if mutates && position == 0 { Effect::Write } else { Effect::Read }));
-        }
+        found.extend(self.objects.get(&point).into_iter().flatten().map(|&(_, place, effect)| (Memory::Object(place), effect)));
         found
     }
 
@@ -96,10 +71,9 @@ impl<'a> Operands<'a> {
         meant.map(|(memory, _)| memory).collect()
     }
 
-    /// Whether the address that a node is given first is that of the object that it accesses.
-    pub(crate) fn has_address(&self, code: &Code<'a>, point: Point) -> bool {
-        let is_member_call = self.objects.get(&point).is_some_and(|named| matches!(named[..], [(0, _)]));
-        is_member_call || code.call(point).is_none_or(|call| call.gives_back())
+    /// The library object whose member a node calls, if the call is given no other shared object.
+    pub(crate) fn receiver(&self, point: Point) -> Option<&'a Place> {
+        if let [(0, place, _)] = self.objects.get(&point)?[..] { Some(place) } else { None }
     }
 
     /// The global or field that some memory is, if it is one.

@@ -15,11 +15,7 @@ use super::code::{Code, Point, Site};
 use super::execution::Execution;
 use super::operands::{Memory, Operands};
 use super::totals::Totals;
-
-/// A site that runs less often than this in a run may have missed its conflicts by chance.
-const COLD: f64 = 64.0;
-/// An access that never ran joins no more variables than this.
-const MOST_JOINED: usize = 4;
+use crate::policy::{ENOUGH_EXECUTIONS, MOST_JOINED};
 
 /// One shared variable.
 #[derive(Clone, Debug, Default)]
@@ -57,20 +53,25 @@ pub(crate) struct Shared {
 impl Shared {
     pub(crate) fn of<'a>(code: &Code<'a>, totals: &Totals, execution: &Execution, operands: &Operands<'a>) -> Self {
         let mut shared = Self::default();
-        let is_cold = |site: &Site| execution.at(site.point).count < COLD;
+        let is_cold = |site: &Site| execution.at(site.point).count < f64::from(ENOUGH_EXECUTIONS);
         let is_global = |site: &Site| matches!(operands.of_site(code, *site)[..], [memory] if is_global(operands, memory));
         let counts_matter = totals.sites.keys().any(|&site| code.tests_use_count(site));
         let matters = |&(a, b): &(Site, Site)| match (code.is_use_count(a), code.is_use_count(b)) {
             (true, true) => counts_matter,
             (one, other) => !one && !other,
         };
+        let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
+        // An allocator's `memset` is the first access to objects of every type, and would make one variable of them all.
+        let fills_new_block = |site: &Site| site.effect == Effect::Write && is_first(site) && is_untyped_range(code, site.point);
         for (&(a, b), &meeting) in totals.conflicts.iter().filter(|(sites, _)| matters(sites)) {
+            if meeting != Meeting::Unordered && (fills_new_block(&a) || fills_new_block(&b)) {
+                continue;
+            }
             let races = meeting == Meeting::Unordered && !(a.effect.is_atomic() && b.effect.is_atomic());
             shared.conflict(a, b, meeting).into_iter().for_each(|site| shared.conflicts.entry(site).or_default().races |= races);
         }
         // An order that is made by chance hides a race. But it also passes objects through queues, so it must look like a missing lock.
         let is_locked = |site: &Site| totals.is_locked(site);
-        let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
         for (a, b) in totals.weakly_ordered.iter().filter(|sites @ (a, b)| is_cold(a) && is_cold(b) && matters(sites)) {
             let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
             if is_global(a) || is_global(b) || lacks_lock {
@@ -204,4 +205,10 @@ impl Shared {
 
 fn is_global<'a>(operands: &Operands<'a>, memory: Memory<'a>) -> bool {
     operands.place(memory).is_some_and(Place::is_single_instance)
+}
+
+/// Whether a node accesses a block of any size, through a pointer that names no global or field.
+fn is_untyped_range(code: &Code<'_>, point: Point) -> bool {
+    let accesses = code.node(point).accesses();
+    !accesses.is_empty() && accesses.iter().all(|access| access.bytes.is_none() && matches!(access.place, Place::Pointer { .. }))
 }

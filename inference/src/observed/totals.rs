@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::observation::{Link, Observations, Observed, Outcome, Victim};
 use model::pair::Meeting;
-use model::profile::{PairKey, Run, SiteEvidence};
+use model::profile::{LockName, PairKey, Run, SiteEvidence};
 
 use super::code::{Code, Site};
 
@@ -62,6 +62,8 @@ pub(crate) struct Totals {
     /// In how many runs each site ran.
     pub(crate) site_runs: BTreeMap<Site, u32>,
     pub(crate) pairs: BTreeMap<Pair, Counts>,
+    /// The locks that were always held across a pair on shared memory, by its frontier and first access.
+    pub(crate) held_across: BTreeMap<(Frontier, Site), BTreeSet<LockName>>,
     /// With whether the second access went through the pointer that the first loaded.
     pub(crate) links: BTreeMap<Pair, (Counts, bool)>,
     pub(crate) conflicts: BTreeMap<(Site, Site), Meeting>,
@@ -133,6 +135,10 @@ impl Totals {
             let counts =
                 Counts { seen: seen.seen, shared: seen.shared, near: seen.near, threads: seen.threads, unlocked, ..Counts::default() };
             self.pairs.entry(pair).or_default().add_run(&counts);
+            if seen.shared > 0 {
+                let held = self.held_across.entry((pair.frontier, pair.first)).or_insert_with(|| seen.locks.clone());
+                held.retain(|lock| seen.locks.contains(lock));
+            }
         }
         for (sites, &meeting) in run.met.iter().filter_map(|(keys, meeting)| Some((both(code, keys)?, meeting))) {
             self.conflicts.entry(sites).and_modify(|known| *known = meeting.max(*known)).or_insert(meeting);

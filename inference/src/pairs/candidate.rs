@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use model::external::SyncOp;
 use model::ids::{NodeId, VariableId};
+use model::profile::LockName;
 use model::repair::Risk;
 
 use crate::base::sets::Set;
@@ -45,8 +47,6 @@ pub(crate) struct Region {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Refusal {
     Waits,
-    /// Its length in nanoseconds.
-    RunsLong(f64),
     SpansIterations,
     SpansJob,
     /// In how many passing runs.
@@ -72,12 +72,16 @@ pub(crate) struct Candidate {
     pub(crate) counts: Counts,
     pub(crate) remotes: Remotes,
     pub(crate) risk: Risk,
-    /// Whether failing runs point at it or at its variables, however weakly.
-    pub(crate) suspected: bool,
     pub(crate) region: Result<Region, Refusal>,
 }
 
 impl Region {
+    /// Whether it is one execution of one node.
+    pub(crate) fn is_single(&self) -> bool {
+        self.frontier.head == self.frontier.tail && self.interior.is_empty()
+    }
+
+    /// Its head, its tail, and the nodes between.
     pub(crate) fn points(&self) -> impl Iterator<Item = Point> + '_ {
         let Frontier { function, head, tail } = self.frontier;
         [head, tail].into_iter().chain(self.interior.iter()).map(move |node| (function, node))
@@ -96,7 +100,6 @@ impl Candidate {
             counts: Counts::default(),
             remotes: Remotes::new(),
             risk: Risk::UnrunWrite,
-            suspected: false,
             region: Err(Refusal::SpansIterations),
         }
     }
@@ -111,6 +114,27 @@ impl Candidate {
             let races = [first, second].into_iter().any(|site| context.shared.conflicts(site).races);
             self.risk = self.risk.min(if races { Risk::Race } else { Risk::Opportunity });
         }
+    }
+
+    /// Whether the program's own locks make it atomic: one is held across it, and its rivals hold the same. A mutex that is unlocked
+    /// within the region may be the one that they hold, while the outer one belongs to another object.
+    pub(crate) fn is_guaranteed(&self, context: &Context<'_>) -> bool {
+        let is_first_call = context.code.call(self.head()).is_some() && context.execution.at(self.head()).sections > 0.0;
+        let unlocks = |point: Point| {
+            context.execution.at(point).ran && context.code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Unlock, _))))
+        };
+        let leaves_section = is_first_call || self.region.iter().flat_map(Region::points).any(unlocks);
+        self.counts.is_locked() && self.has_locked_rivals(context) && (!leaves_section || self.has_global_mutex(context))
+    }
+
+    /// Whether its accesses and their rivals all hold one global mutex that is not taken within the region.
+    fn has_global_mutex(&self, context: &Context<'_>) -> bool {
+        let rivals = || self.sites().flat_map(|site| &context.shared.conflicts(site).rivals);
+        let holds = |site: &Site, lock: &LockName| {
+            context.totals.sites.get(site).and_then(|seen| seen.locks.as_ref()).is_some_and(|locks| locks.contains(lock))
+        };
+        let across = self.firsts.iter().filter_map(|first| context.totals.held_across.get(&(self.frontier, *first))).flatten();
+        across.filter(|lock| matches!(lock, LockName::Global { .. })).any(|lock| rivals().all(|rival| holds(rival, lock)))
     }
 
     pub(crate) fn add_remotes(&mut self, remotes: Option<&Remotes>) {
@@ -139,6 +163,16 @@ impl Candidate {
         self.firsts.iter().any(|site| site.effect.writes()) || self.is_written_at(context, self.head())
     }
 
+    /// Whether it is a data race that is wrong on its face: plain memory is read and then written, by the program or in a library call.
+    /// Across a callback it takes a failure to justify a lock that is always on.
+    pub(crate) fn is_harmful_race(&self, context: &Context<'_>) -> bool {
+        let is_plain = |site: &Site| !site.effect.is_atomic();
+        let writes = self.seconds.iter().any(|site| is_plain(site) && site.effect.writes());
+        let reads = self.firsts.iter().any(|site| is_plain(site) && !site.effect.writes());
+        let has_callback = self.region.iter().flat_map(Region::points).any(|point| context.callbacks.contains(&point));
+        self.risk == Risk::Race && writes && (self.unit == Unit::Call || (self.unit == Unit::Address && reads && !has_callback))
+    }
+
     /// Whether every rival holds a lock in common with the access that it conflicts with.
     pub(crate) fn has_locked_rivals(&self, context: &Context<'_>) -> bool {
         let readers_matter = self.excludes_readers(context);
@@ -151,7 +185,6 @@ impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Waits => f.write_str("the thread waits between the two accesses"),
-            Self::RunsLong(ns) => write!(f, "the region runs long (about {:.0} µs), so a lock would serialize the threads", ns / 1000.0),
             Self::SpansIterations => f.write_str("it spans iterations of a loop, so it is not one unit of work"),
             Self::SpansJob => f.write_str("it encloses work that threads do in parallel"),
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),

@@ -5,42 +5,40 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::Blocking;
 use model::ids::VariableId;
 use model::plan::confidence;
-use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Unit};
 use super::links::links;
 use super::loops::{Loops, is_counted, only_reads};
 use super::region::{Span, single};
-use super::verdict::{WORK_NS, has_unexplained_failure, implicate, implicate_if_named, implicate_loops, objection, spread_suspicion};
+use super::verdict::{implicate, implicate_if_named, objection};
 use super::{constrained, ruled};
 use crate::context::Context;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::{Counts, Frontier};
+use crate::policy::ENOUGH_EXECUTIONS;
 
 /// All candidates. Pairs that the program's own locks make atomic are none.
-pub(crate) fn candidates(context: &Context<'_>) -> Vec<Candidate> {
-    let loops = Loops::of(context);
-    let mut found = on_one_address(context, &loops);
-    found.extend(library_calls(context, &loops));
-    found.extend(walks(context, &loops));
+pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+    let mut found = on_one_address(context, loops);
+    found.extend(library_calls(context, loops));
+    found.extend(walks(context, loops));
     implicate(context, &mut found);
-    continue_into_loops(context, &loops, &mut found);
-    judge(context, &loops, &mut found);
-    let mut across = links(context, &loops, &found);
-    judge(context, &loops, &mut across);
+    continue_into_loops(context, loops, &mut found);
+    judge(context, &mut found);
+    let mut across = links(context, loops, &found);
+    judge(context, &mut across);
     found.extend(across);
-    implicate_loops(context, &loops, &mut found);
-    spread_suspicion(&mut found);
-    found.extend(constrained::candidates(context, &loops));
+    found.extend(constrained::candidates(context, loops, &found));
     found
 }
 
-fn judge(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
+fn judge(context: &Context<'_>, candidates: &mut [Candidate]) {
     for candidate in candidates {
         implicate_if_named(context, candidate);
         ruled::apply(context, candidate);
-        if candidate.risk != Risk::Required
-            && let Some(refusal) = objection(context, loops, candidate).or_else(|| below_threshold(context, candidate))
+        if candidate.region.is_ok()
+            && !candidate.risk.ignores_budget()
+            && let Some(refusal) = objection(context, candidate).or_else(|| below_threshold(context, candidate))
         {
             candidate.region = Err(refusal);
         }
@@ -58,9 +56,10 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
         }
     }
     // The same accessors serve private objects, under other frontiers.
-    let is_private = |candidate: &Candidate| candidate.counts.shared == 0 && candidate.counts.seen >= 64 * u64::from(candidate.counts.runs);
-    let is_guaranteed = |candidate: &Candidate| candidate.counts.is_locked() && candidate.has_locked_rivals(context);
-    let open = found.into_values().filter(|candidate| !is_private(candidate) && !is_guaranteed(candidate));
+    let is_private = |candidate: &Candidate| {
+        candidate.counts.shared == 0 && candidate.counts.seen >= u64::from(ENOUGH_EXECUTIONS) * u64::from(candidate.counts.runs)
+    };
+    let open = found.into_values().filter(|candidate| !is_private(candidate));
     open.map(|candidate| {
         let waits = 2 * candidate.counts.waited > candidate.counts.seen;
         Candidate {
@@ -68,24 +67,24 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
             ..candidate
         }
     })
+    .filter(|candidate| !candidate.is_guaranteed(context))
     .collect()
 }
 
-/// A short loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.
+/// A loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.
 fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
-    // A loop that fills under a mutex looks like any producer, so it takes a failure that nothing else explains.
-    let is_suspect = has_unexplained_failure(context, candidates);
     let mut begun: BTreeSet<(Point, VariableId)> = BTreeSet::new();
     for candidate in candidates.iter().filter(|candidate| candidate.region.is_ok()) {
         let Frontier { function, head, tail } = candidate.frontier;
         let Some((header, body)) = context.code.loop_around(function, tail, tail).filter(|(_, body)| !body.contains(head)) else {
             continue;
         };
-        let fills = (candidate.risk == Risk::Race || is_suspect)
+        // A loop that fills under a mutex looks like any producer.
+        let fills = candidate.sites().any(|site| context.shared.conflicts(site).races)
             && candidate.is_written_at(context, candidate.head())
             && body.iter().any(|node| candidate.is_written_at(context, (function, node)));
         let scans = only_reads(context, function, body) && is_counted(context, (function, header));
-        if (fills || scans) && (is_suspect || !loops.work.contains(&(function, header))) {
+        if (fills || scans) && !loops.work.contains(&(function, header)) {
             begun.extend(candidate.variables.iter().map(|&id| ((function, header), id)));
         }
     }
@@ -93,7 +92,7 @@ fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [C
         let Frontier { function, head, tail } = candidate.frontier;
         if let Some((header, _)) = context.code.loop_around(function, head, tail)
             && candidate.variables.iter().any(|&id| begun.contains(&((function, header), id)))
-            && let Some(region) = loops.region(context, candidate.frontier, Span::OwnLoop).ok().filter(|region| region.length <= WORK_NS)
+            && let Ok(region) = loops.region(context, candidate.frontier, Span::OwnLoop)
         {
             candidate.region = Ok(region);
         }
@@ -138,7 +137,8 @@ fn below_threshold(context: &Context<'_>, candidate: &Candidate) -> Option<Refus
     if candidate.counts.seen < config.support {
         return Some(Refusal::Threshold("--support"));
     }
-    if confidence(candidate.counts.near) < config.confidence {
+    // Opportunities are counted for pairs on one address only.
+    if candidate.unit == Unit::Address && confidence(candidate.counts.near) < config.confidence {
         return Some(Refusal::Threshold("--confidence"));
     }
     let budget = context.options.variable_budget?;

@@ -3,23 +3,43 @@
 use model::constraint::{self, Constraint};
 use model::repair::Risk;
 
-use super::candidate::{Candidate, Region, Unit};
+use super::candidate::{Candidate, Refusal, Region, Unit};
 use super::loops::Loops;
 use super::region::{Span, single};
-use super::verdict::LONG_NS;
+use super::ruled::ignores;
 use crate::context::Context;
 use crate::observed::totals::Frontier;
+use crate::policy::LONGEST_REGION_NS;
 
-/// The candidates of the constraints that a lock can enforce.
-pub(super) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+/// The candidates of the constraints that need a lock of their own: all but those whose regions are implicated pairs among `known`.
+pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -> Vec<Candidate> {
+    let is_pair = |region: &Region| {
+        let ends = [region.frontier.head, region.frontier.tail].map(|node| context.code.node((region.frontier.function, node)).site);
+        let is_named = context.options.implicated.iter().any(|sites| sites.map(Some) == ends);
+        is_named && known.iter().any(|pair| pair.frontier == region.frontier && pair.risk.ignores_budget())
+    };
     let mut found = Vec::new();
     for (constraint, &variable) in context.options.constraints.iter().zip(&context.constrained) {
-        for region in regions(context, loops, constraint).unwrap_or_default() {
+        for region in regions(context, loops, constraint).filter(|regions| !regions.iter().all(is_pair)).unwrap_or_default() {
             let new = Candidate::new(Unit::Constraint, region.frontier);
-            found.push(Candidate { variables: [variable].into(), risk: Risk::Required, region: Ok(region), ..new });
+            let region = if ignores(context, constraint) { Err(Refusal::Ignored) } else { Ok(region) };
+            found.push(Candidate { variables: [variable].into(), risk: Risk::Required, region, ..new });
         }
     }
     found
+}
+
+/// The regions of a constraint that are observed pairs. A single access excludes nothing by itself, so it counts only beside its like.
+pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], constraint: &Constraint) -> Vec<constraint::Region> {
+    let Constraint::Exclusive(regions) = constraint else { return Vec::new() };
+    let is_wide = |region: &constraint::Region| region.from != region.to || region.iterates;
+    let is_observed = |region: &constraint::Region| {
+        let ends = [region.from, region.to].map(|site| context.code.open_point(site));
+        let mut same = candidates.iter().filter(|pair| pair.unit != Unit::Constraint && [pair.head(), pair.tail()].map(Some) == ends);
+        !region.iterates && same.any(|pair| !matches!(pair.region, Err(Refusal::Waits | Refusal::SpansIterations | Refusal::Ignored)))
+    };
+    let found: Vec<constraint::Region> = regions.iter().copied().filter(is_observed).collect();
+    if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
 }
 
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.
@@ -32,7 +52,7 @@ pub(crate) fn regions(context: &Context<'_>, loops: &Loops, constraint: &Constra
             (_, true, false) => single(context, (function, head)),
             _ => loops.region(context, Frontier { function, head, tail }, if iterates { Span::OwnLoop } else { Span::OneUnit }).ok()?,
         };
-        (region.length <= LONG_NS).then_some(region)
+        (region.length <= LONGEST_REGION_NS).then_some(region)
     };
     regions.iter().map(region).collect()
 }

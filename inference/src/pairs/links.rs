@@ -18,7 +18,6 @@ use super::jobs::is_straight;
 use super::loops::Loops;
 use super::region::Span;
 use super::ruled::are_correlated;
-use super::verdict::has_unexplained_failure;
 use crate::context::Context;
 use crate::observed::code::Site;
 use crate::observed::totals::{Counts, Frontier, Pair};
@@ -54,7 +53,6 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
     for free in context.totals.sites.keys().filter(|site| site.effect == Effect::Free) {
         owners.extend(replaced(context, *free, Site { effect: Effect::Write, ..*free }));
     }
-    let is_unexplained = has_unexplained_failure(context, known);
     let mut found: BTreeMap<Frontier, Candidate> = BTreeMap::new();
     for (pair, (counts, dereferences)) in observed {
         let head = (pair.frontier.function, pair.frontier.head);
@@ -75,9 +73,9 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
                 uses.get(&both).into_iter().flatten().filter(|rival| (0..2).all(|n| own.writes[n] || rival.writes[n])).peekable();
             let races = [pair.first, pair.second].into_iter().any(|site| context.shared.conflicts(site).races);
             let only_checks = !context.shared.get(both[0]).writers.contains(&head);
-            let is_related = is_unexplained || shares_mutex(context, pair);
-            let is_update = (is_related || always_written_together(context, pair)) && is_straight(context, region);
-            let is_unit = races || own.observes || (is_related && only_checks) || is_update;
+            // Without a race, a mutex in common is the sign that two variables belong together.
+            let is_related = shares_mutex(context, pair) && (only_checks || is_straight(context, region));
+            let is_unit = races || own.observes || is_related;
             if are_correlated(context, both)
                 || (races && both[0] == both[1])
                 || (is_unit && rivals.peek().is_some())
@@ -132,13 +130,6 @@ fn is_own_free(context: &Context<'_>, site: Site) -> bool {
     context.code.call(site.point).is_some_and(|call| call.gives_back())
 }
 
-/// Whether two writes, each under a mutex, run equally often: a table and its log.
-fn always_written_together(context: &Context<'_>, pair: &Pair) -> bool {
-    let sites = [pair.first, pair.second];
-    let [a, b] = sites.map(|site| context.execution.at(site.point).count);
-    a.min(b) >= 0.9 * a.max(b) && sites.iter().all(|site| site.effect.writes() && context.totals.is_locked(site))
-}
-
 fn shares_mutex(context: &Context<'_>, pair: &Pair) -> bool {
     let locks = |site: Site| context.totals.sites.get(&site).and_then(|seen| seen.locks.as_ref());
     locks(pair.first).zip(locks(pair.second)).is_some_and(|(a, b)| !a.is_disjoint(b))
@@ -164,6 +155,10 @@ fn without_redundant(context: &Context<'_>, found: BTreeMap<Frontier, Candidate>
         let overlaps = |other: &Frontier| {
             other.function == function && flow.rank(other.head) < flow.rank(tail) && flow.rank(head) < flow.rank(other.tail)
         };
+        let ends = [head, tail].map(|node| context.code.node((function, node)).site);
+        if context.options.implicated.iter().any(|sites| sites.map(Some) == ends) {
+            return true;
+        }
         if candidate.risk != Risk::Race && excused.iter().any(overlaps) {
             return false;
         }

@@ -14,11 +14,7 @@ use crate::base::sets::Set;
 use crate::context::Context;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
-
-/// A loop of at most so many nodes around one atomic update is taken for a spin lock.
-const SPIN_LOOP: usize = 12;
-/// A loop iterates if it makes so many iterations for each entry.
-const ITERATES: f64 = 1.2;
+use crate::policy::{ITERATES, SPIN_LOOP_NODES};
 
 /// The loops of a program by kind.
 #[derive(Default)]
@@ -106,7 +102,7 @@ pub(crate) fn iterations(context: &Context<'_>, function: FunctionId, header: No
 fn is_spin_lock(context: &Context<'_>, site @ Site { point: (function, node), effect }: Site) -> bool {
     let calls_user_code = |node: NodeId| !context.execution.at((function, node)).callees.is_empty();
     let is_bare = |(header, body): (NodeId, &Set<NodeId>)| {
-        body.len() <= SPIN_LOOP && !is_counted(context, (function, header)) && !body.iter().any(calls_user_code)
+        body.len() <= SPIN_LOOP_NODES && !is_counted(context, (function, header)) && !body.iter().any(calls_user_code)
     };
     let stores = |rival: &Site| context.totals.sites.get(rival).is_some_and(|seen| seen.rw == Rw::Write);
     effect == Effect::AtomicWrite

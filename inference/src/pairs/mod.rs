@@ -8,7 +8,7 @@ pub(super) mod region;
 
 mod jobs;
 
-mod verdict;
+pub(super) mod verdict;
 
 pub(super) mod ruled;
 

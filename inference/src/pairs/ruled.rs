@@ -1,10 +1,12 @@
 //! Applies the project's rules to candidates.
 
+use model::constraint::Constraint;
 use model::ids::VariableId;
 use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Unit};
 use crate::context::Context;
+use crate::observed::totals::Frontier;
 use crate::rules::{Rule, Selector, matches_end, matches_owner, matches_variable};
 
 /// Refuses or requires a candidate if a rule says so.
@@ -16,6 +18,20 @@ pub(super) fn apply(context: &Context<'_>, candidate: &mut Candidate) {
             Rule::Require(_) | Rule::Correlate(_) => candidate.risk = Risk::Required,
         }
     }
+}
+
+/// Whether a rule says to ignore a place that a constraint names, or a variable that is accessed there.
+pub(crate) fn ignores(context: &Context<'_>, constraint: &Constraint) -> bool {
+    constraint.sites().into_iter().filter_map(|site| context.code.point(site)).any(|point @ (function, node)| {
+        let mut place = Candidate::new(Unit::Constraint, Frontier { function, head: node, tail: node });
+        let mut rules = context.options.rules.list.iter().filter(|rule| matches!(rule, Rule::Ignore(_))).peekable();
+        for (n, variable) in context.shared.variables.iter().enumerate().filter(|_| rules.peek().is_some()) {
+            if variable.writers.contains(&point) || variable.sites.iter().any(|site| site.point == point) {
+                place.variables.insert(VariableId::new(n));
+            }
+        }
+        rules.any(|rule| selects(context, rule, &place))
+    })
 }
 
 /// The rules, by number, that select no candidate.

@@ -2,30 +2,29 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
-use model::repair::{Lock, LockedAccess, Pair, REPAIR_SCHEMA, RefusedPair, Repair, Risk, Share, Tier};
+use model::repair::{Lock, LockedAccess, Pair, RefusedPair, Repair, Risk, Share, Tier};
 
 use super::orders::order;
 use crate::context::Context;
 use crate::locks::cost::INTERPOSED_NS;
-use crate::locks::group::Group;
-use crate::locks::order::Nesting;
-use crate::locks::place::placements;
-use crate::pairs::candidate::{Candidate, Refusal};
+use crate::locks::select::Chosen;
+use crate::pairs::candidate::{Candidate, Refusal, Region};
+use crate::pairs::verdict::unexplained_failures;
 use crate::place::actions::{Labels, operations_of};
 
 /// A lock's name lists so many of its variables.
 const NAMED: usize = 4;
 
 /// The plan. All pairs are guarded until the checker has certified them.
-pub(crate) fn repair(context: &Context<'_>, nesting: &Nesting<'_>, groups: &[Group], candidates: &[Candidate], build: &str) -> Repair {
+pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candidate], build: &str) -> Hardening {
     let program = context.code.program;
     let mut labels = Labels::default();
-    let lock = |(n, group): (usize, &Group)| {
-        let placed = placements(context, nesting, group);
+    let lock = |(n, Chosen { group, placements, .. }): (usize, &Chosen)| {
         let mut operations: Vec<_> =
-            placed.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
+            placements.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
         operations.sort();
         let mut own: Vec<&Candidate> = group.candidates.iter().map(|&n| &candidates[n]).collect();
         own.sort_by_key(|candidate| (candidate.risk, candidate.frontier));
@@ -38,7 +37,7 @@ pub(crate) fn repair(context: &Context<'_>, nesting: &Nesting<'_>, groups: &[Gro
             id: LockId::new(n),
             enabled: true,
             variable: name(context, own.iter().flat_map(|candidate| &candidate.variables)),
-            by: group.key(context),
+            by: group.key,
             resumes: !group.hoists.is_empty(),
             cost: whole(group.load.acquisitions()),
             predicted_ns: whole(group.cost(context)),
@@ -49,17 +48,39 @@ pub(crate) fn repair(context: &Context<'_>, nesting: &Nesting<'_>, groups: &[Gro
         }
     };
     let orders = context.options.constraints.iter().filter_map(|constraint| order(&context.code, constraint));
-    let orders = (groups.len()..).zip(orders).map(|(n, order)| Lock { id: LockId::new(n), ..order });
-    Repair {
-        schema: REPAIR_SCHEMA,
+    let orders = (locks.len()..).zip(orders).map(|(n, order)| Lock { id: LockId::new(n), ..order });
+    let mut plan = Hardening::from(Repair {
+        schema: HARDENING_SCHEMA,
         build: build.to_owned(),
         baseline_ns: whole(context.execution.cpu_ns),
         fixed_ns: whole(context.execution.sections * INTERPOSED_NS),
         shares: shares(candidates),
-        locks: groups.iter().enumerate().map(lock).chain(orders).collect(),
+        locks: locks.iter().enumerate().map(lock).chain(orders).collect(),
         refused: refused(context, candidates),
         ..Repair::default()
+    });
+    for (n, lock) in locks.iter().enumerate() {
+        let terms = plan.terms.entry(LockId::new(n)).or_default();
+        (terms.class, terms.mechanism) = (lock.class, lock.mechanism);
     }
+    let repaired = repairs(locks).flat_map(|lock| &lock.group.candidates).map(|&n| &candidates[n]);
+    plan.unexplained_failures = u32::try_from(unexplained_failures(context, repaired)).unwrap_or(u32::MAX);
+    plan.max_overhead = Some(context.options.max_overhead);
+    plan
+}
+
+fn repairs(locks: &[Chosen]) -> impl Iterator<Item = &Chosen> {
+    locks.iter().filter(|lock| lock.class == Class::Repair)
+}
+
+/// A sentence for each callback that runs under a repair.
+pub(crate) fn covered_callbacks(context: &Context<'_>, locks: &[Chosen]) -> Vec<String> {
+    let points = repairs(locks).flat_map(|lock| &lock.group.regions).flat_map(Region::points);
+    let places: BTreeSet<String> = points.filter(|&point| context.code.is_callback(point)).map(|point| context.code.text(point)).collect();
+    places
+        .into_iter()
+        .map(|place| format!("a repair covers the callback at {place}, so other threads wait for whatever runs there"))
+        .collect()
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "an estimate, clamped to what TOML can hold")]
@@ -103,9 +124,7 @@ fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
 fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> {
     let mut all: Vec<(&Candidate, &Refusal)> =
         candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
-    all.sort_by_key(|(candidate, why)| {
-        (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, !candidate.suspected, candidate.frontier)
-    });
+    all.sort_by_key(|(candidate, why)| (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, candidate.frontier));
     let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
         risk: Some(candidate.risk),
         why: why.to_string(),
@@ -128,7 +147,7 @@ fn shares(candidates: &[Candidate]) -> Vec<Share> {
         *match region {
             Ok(_) => &mut share.enforced,
             Err(Refusal::OverBudget(_) | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_)) => &mut share.over_budget,
-            Err(Refusal::Waits | Refusal::RunsLong(_)) => &mut share.waiting,
+            Err(Refusal::Waits) => &mut share.waiting,
             Err(refusal) if is_not_atomic(refusal) => &mut share.not_atomic,
             Err(_) => &mut share.other,
         } += 1;

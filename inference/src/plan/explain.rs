@@ -7,7 +7,7 @@ use model::operation::Effect;
 
 use super::emit::name;
 use crate::context::Context;
-use crate::locks::group::Group;
+use crate::locks::select::Chosen;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::Candidate;
 
@@ -15,7 +15,7 @@ use crate::pairs::candidate::Candidate;
 const RIVALS_SHOWN: usize = 5;
 
 /// A paragraph about one site.
-pub(crate) fn explain(context: &Context<'_>, groups: &[Group], candidates: &[Candidate], key: SiteKey) -> String {
+pub(crate) fn explain(context: &Context<'_>, locks: &[Chosen], candidates: &[Candidate], key: SiteKey) -> String {
     let code = &context.code;
     let Some(point) = code.point(key) else {
         return format!("{key}: not in the user's code; accesses in the C++ library count for the user's call\n");
@@ -31,7 +31,7 @@ pub(crate) fn explain(context: &Context<'_>, groups: &[Group], candidates: &[Can
     let rivals: BTreeSet<String> =
         sites.iter().flat_map(|&site| &context.shared.conflicts(site).rivals).map(|rival| code.text(rival.point)).collect();
     lines.extend(rivals.iter().take(RIVALS_SHOWN).map(|rival| format!("conflicts with {rival}")));
-    let locks: Vec<(LockId, &Group)> = groups.iter().enumerate().map(|(n, group)| (LockId::new(n), group)).collect();
+    let locks: Vec<_> = locks.iter().enumerate().map(|(n, lock)| (format!("{}, a {}", LockId::new(n), lock.class), &lock.group)).collect();
     let explained = lines.len();
     lines.extend(locks.iter().filter(|(_, group)| group.usage.contains_key(&point)).map(|(id, _)| format!("runs under {id}")));
     let is_end =

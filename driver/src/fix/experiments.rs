@@ -1,0 +1,95 @@
+//! The experiments that end profiling: the controlled scheduler forces interleavings, and what makes the test fail becomes a repair.
+//!
+//! So the luck of the profiled runs does not decide whether a bug stays excluded under load.
+
+use std::time::{Duration, Instant};
+
+use explorer::target::setup::End;
+use explorer::target::watch::Limits;
+use model::report::{Build, FailureKind};
+
+use super::parts::{Part, parts};
+use super::search::{Goal, Locks, Problem, Search, in_part};
+use super::trial::{Conditions, Trial};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::build::gated::Subject;
+use crate::infer;
+use crate::profile::{Options, Profiled};
+use crate::project::constraints::Justified;
+
+/// With fewer profiled runs, nothing more is run.
+const LEAST_RUNS: u32 = 3;
+/// The time of one exploration for each profiled run, and at most.
+const TIME_PER_RUN: Duration = Duration::from_millis(100);
+const LONGEST_ROUND: Duration = Duration::from_secs(30);
+/// The search for repairs may take as long as so many explorations, each with its build.
+const ROUNDS: u32 = 10;
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The result of [`experiment`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Experiments {
+    /// The schedules of the original that were explored.
+    pub schedules: u64,
+    /// Whether one of them failed.
+    pub failed: bool,
+    /// The constraints that were stored. Harmful data races need none.
+    pub added: Vec<Justified>,
+    /// The failures that no repair excludes.
+    pub left: Vec<String>,
+}
+
+/// Explores the profiled test for about as long as it was profiled, and stores a constraint for each atomicity violation that makes it fail.
+///
+/// `None` where that cannot work: a command runs the program, there were fewer than three runs, or threads shared nothing.
+/// `stop` is polled; `true` ends the experiments and keeps what they have shown.
+pub fn experiment(
+    options: &Options,
+    profiled: &Profiled,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<Option<Experiments>, Failure> {
+    let tally = &profiled.tally;
+    let runs = tally.passed + tally.failed.values().sum::<u32>();
+    let is_direct = !options.swap && !options.tree && !options.paper && options.duration.is_none();
+    if !is_direct || runs < LEAST_RUNS || tally.conflicting.is_empty() || profiled.stored.is_err() || stop() {
+        return Ok(None);
+    }
+    // Profiling has given the warnings about these files.
+    let observer = &|event: Event<'_>| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer);
+    let subject = Subject::open_any(&options.program, &options.arguments, observer)?;
+    if subject.own().is_library() || subject.own().capture.record.hardened.is_some() {
+        return Ok(None);
+    }
+    let run = tally.baseline.map_or(Duration::ZERO, |baseline| Duration::from_nanos(baseline.wall_ns));
+    let round = (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND);
+    let limits = Limits { whole: Some(round.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop };
+    let conditions = Conditions { arguments: &options.arguments, limits, observer };
+    let started = Instant::now();
+    let original = Trial::build(subject, Build::Original, conditions)?;
+    let deadline = Instant::now() + (started.elapsed() + round) * ROUNDS;
+    let before = original.search(End::FirstFailure, round)?;
+    let failed = before.found.failures.iter().any(|found| found.kind != FailureKind::StepLimit);
+    let mut done = Experiments { schedules: before.counts.schedules, failed, ..Experiments::default() };
+    if !failed {
+        return Ok(Some(done));
+    }
+
+    let parts = parts(&original.subject, &infer::Options::new(&options.program), observer)?;
+    let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
+    let (goal, output) = (Goal::Atomicity, &*options.program);
+    let mut search =
+        Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output, conditions, round, deadline });
+    let mut best = search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
+    search.grow(&mut best)?;
+    search.prune(&mut best)?;
+    let added = search.successful(&best);
+    for (n, part) in parts.iter().enumerate() {
+        part.store(part.project.constraints()?, in_part(&added, n))?;
+    }
+    done.added = added.into_iter().map(|added| added.entry.into()).collect();
+    done.left = best.explored.found.failures.iter().map(|found| search.title(found)).collect();
+    Ok(Some(done))
+}

@@ -1,0 +1,47 @@
+//! The linked files in which a search may place repairs. A repair lies in the library that has the bug, so that all its users get it.
+
+use crate::base::error::Failure;
+use crate::base::event::Observer;
+use crate::build::gated::Subject;
+use crate::infer::{self, Inputs};
+use crate::project::Project;
+use crate::project::constraints::Stored;
+use crate::project::linked::Linked;
+
+/// The program, or one of its libraries.
+pub(super) struct Part {
+    pub(super) project: Project,
+    pub(super) linked: Linked,
+    /// Without the constraints whose code has changed.
+    pub(super) inputs: Inputs,
+}
+
+/// The libraries that have a profile of their own and are not hardened yet, and last the program.
+pub(super) fn parts(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
+    let mut found = Vec::new();
+    for linked in &subject.linked {
+        let project = if linked.is_library() { Project::of(&linked.path) } else { subject.project.clone() };
+        if linked.is_library() && (linked.capture.record.hardened.is_some() || !project.profile_path().exists()) {
+            continue;
+        }
+        let of_library = || infer::Options { profiles: Vec::new(), blocking: Vec::new(), program: linked.path.clone(), ..options.clone() };
+        let options = if linked.is_library() { of_library() } else { options.clone() };
+        let mut inputs = Inputs::read(&project, linked, &options, observer)?;
+        let sites = inputs.program.sites();
+        inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
+        found.extend((!inputs.paper || !linked.is_library()).then(|| Part { project, linked: linked.clone(), inputs }));
+    }
+    Ok(found)
+}
+
+impl Part {
+    /// Stores its constraints with some more, each with the text of its schedule.
+    pub(super) fn store<'a>(&self, mut all: Vec<Stored>, added: impl Iterator<Item = (&'a Stored, &'a str)>) -> Result<(), Failure> {
+        for (entry, schedule) in added {
+            self.project.subfolder("schedules")?;
+            self.project.store_text(&entry.schedule, schedule)?;
+            all.push(entry.clone());
+        }
+        if all == self.project.constraints()? { Ok(()) } else { self.project.store_constraints(&all) }
+    }
+}

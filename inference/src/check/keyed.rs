@@ -1,0 +1,83 @@
+//! The lock order with locks by object and by mutex in it, each counted as one class, as the program's own mutexes are.
+//!
+//! A lock by object is taken at each listed access, under whatever is held there. A lock by mutex takes nothing itself: it prolongs the
+//! hold of a mutex over all that is taken in its scope. Two instances of one class are not told apart; the runtime guards those.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{FunctionKey, LockId};
+use model::plan::At;
+use model::program::Program;
+use model::repair::{Key, Lock, Repair};
+
+use super::calls::{AnyLock, Effects};
+use super::components::components;
+use super::machine::{AllOperations, arriving, by_function};
+use super::order::nested;
+
+/// The first may be held while the second is taken.
+type Edge = (AnyLock, AnyLock);
+
+/// The locks that are on a cycle which a keyed lock closes, or whose reservations are.
+pub(super) fn entangled(program: &Program, repair: &Repair, all: &AllOperations) -> BTreeSet<LockId> {
+    let keyed: Vec<&Lock> = repair.locks.iter().filter(|lock| lock.enabled && lock.by != Key::Type).collect();
+    if keyed.is_empty() {
+        return BTreeSet::new();
+    }
+    let effects = Effects::of(program, all, &[]);
+    let functions: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
+    let nested = nested(program, &by_function(all), &effects);
+    let is_scope =
+        |lock: &AnyLock| matches!(lock, AnyLock::Injected(id) if keyed.iter().any(|lock| lock.id == *id && lock.by == Key::Mutex));
+    // Each edge with the keyed lock that is the reason for it, if there is one.
+    let mut edges: Vec<(Edge, Option<LockId>)> =
+        nested.iter().filter(|(held, taken)| !is_scope(held) && !is_scope(taken)).map(|&edge| (edge, None)).collect();
+    for lock in &keyed {
+        let own = AnyLock::Injected(lock.id);
+        let inner: Vec<AnyLock> = nested.iter().filter(|(held, taken)| *held == own && !is_scope(taken)).map(|&(_, taken)| taken).collect();
+        let mut more: Vec<Edge> = Vec::new();
+        for (f, at) in lock.accesses.iter().filter_map(|access| Some((*functions.get(&access.function)?, access.node))) {
+            let function = &program.functions[f];
+            let holds = effects.program_holds(f, function).remove(&at).unwrap_or_default();
+            let mut held: Vec<AnyLock> = holds.into_iter().map(|(name, _)| AnyLock::Program(name)).collect();
+            if lock.by == Key::Object {
+                let is_held = |other: &&AnyLock| {
+                    let AnyLock::Injected(id) = **other else { return false };
+                    let Some(operations) = all.get(&(id, function.key)) else { return false };
+                    arriving(function, operations)
+                        .get(&at)
+                        .into_iter()
+                        .flatten()
+                        .any(|&hold| operations.after(At::Before(at), hold).is_some())
+                };
+                held.extend(inner.iter().filter(is_held));
+                more.extend(held.iter().map(|&held| (held, own)).chain(inner.iter().map(|&taken| (own, taken))));
+                continue;
+            }
+            if held.is_empty() {
+                // A caller holds the mutex, and took it before the scope or within it.
+                let outer = nested.iter().filter(|(_, taken)| *taken == own).map(|(held, _)| held);
+                held.extend(outer.chain(&inner).filter(|lock| matches!(lock, AnyLock::Program(_))));
+            }
+            more.extend(held.iter().flat_map(|&held| inner.iter().map(move |&taken| (held, taken))));
+        }
+        edges.extend(more.into_iter().map(|edge| (edge, Some(lock.id))));
+    }
+    on_cycles(&edges)
+}
+
+/// The reasons of the edges on cycles, and the injected locks in the components of these.
+fn on_cycles(edges: &[(Edge, Option<LockId>)]) -> BTreeSet<LockId> {
+    let locks = Vec::from_iter(edges.iter().flat_map(|&((held, taken), _)| [held, taken]).collect::<BTreeSet<_>>());
+    let number = |lock: &AnyLock| locks.partition_point(|other| other < lock);
+    let mut successors = vec![Vec::new(); locks.len()];
+    edges.iter().for_each(|((held, taken), _)| successors[number(held)].push(number(taken)));
+    let of = components(&successors);
+    let cyclic = edges.iter().filter(|((held, taken), _)| held != taken && of[number(held)] == of[number(taken)]);
+    let (mut found, closed): (BTreeSet<LockId>, BTreeSet<usize>) =
+        cyclic.filter_map(|((held, _), reason)| Some(((*reason)?, of[number(held)]))).unzip();
+    for (lock, _) in locks.iter().zip(&of).filter(|(_, component)| closed.contains(component)) {
+        found.extend(if let AnyLock::Injected(id) = lock { Some(*id) } else { None });
+    }
+    found
+}

@@ -1,0 +1,109 @@
+//! What may be taken while what is held: the call graph backwards, the program's own locks, and where a lock is held already.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::external::SyncOp;
+use model::ids::{FunctionId, NodeId};
+use model::program::Call;
+
+use super::group::Group;
+use crate::base::sets::Set;
+use crate::calls::program_lock::ProgramLocks;
+use crate::context::Context;
+use crate::observed::code::Point;
+use crate::observed::totals::Frontier;
+
+/// Which calls the order takes into account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Paths {
+    /// All that the code allows, as a certificate needs.
+    Possible,
+    /// Those that the profile saw, and direct calls of functions that never ran. All possible ones would make one lock of most.
+    Executed,
+}
+
+/// The call graph, backwards, and the program's own locks.
+pub(super) struct Nesting<'a> {
+    pub(super) context: &'a Context<'a>,
+    pub(super) locks: &'a ProgramLocks,
+    paths: Paths,
+    /// Nodes that take a lock of the program, themselves or in a call.
+    pub(super) mutexes: BTreeSet<Point>,
+    callers: Vec<Vec<Point>>,
+}
+
+impl<'a> Nesting<'a> {
+    pub(super) fn of(context: &'a Context<'a>, locks: &'a ProgramLocks, paths: Paths) -> Self {
+        let code = &context.code;
+        let locks_mutex = |call: &Call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::Wait, _)));
+        let callers = code.calls.functions().map(|function| context.execution.callers(function).to_vec()).collect();
+        let mut nesting = Self { context, locks, paths, callers, mutexes: context.executed_calls(locks_mutex) };
+        for function in code.calls.functions() {
+            for (node, callees) in code.calls.of_function(function) {
+                let is_direct = code.callee((function, node)).is_some() && !code.is_library(function);
+                let is_unrun = |callee: FunctionId| !code.is_library(callee) && !context.execution.at((callee, NodeId(0))).ran;
+                let counted = callees.iter().filter(|&&callee| paths == Paths::Possible || (is_direct && is_unrun(callee)));
+                counted.for_each(|callee| nesting.callers[callee.index()].push((function, node)));
+            }
+        }
+        if paths == Paths::Possible {
+            let all = code.calls.functions().flat_map(|function| code.points(function));
+            nesting.mutexes = nesting.with_callers(all.filter(|&point| code.call(point).is_some_and(locks_mutex)));
+        }
+        nesting
+    }
+
+    /// These nodes and the calls that lead to them.
+    pub(super) fn with_callers(&self, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
+        let mut found: BTreeSet<Point> = points.collect();
+        found.extend(self.calls_to(found.iter().copied(), |_| true));
+        found
+    }
+
+    /// The calls that lead to these nodes, by way of calls that pass a test.
+    fn calls_to(&self, points: impl Iterator<Item = Point>, passes: impl Fn(&Point) -> bool) -> BTreeSet<Point> {
+        let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (points.collect(), Set::default());
+        let mut found = BTreeSet::new();
+        while let Some((function, _)) = work.pop() {
+            if entered.insert(function) {
+                work.extend(self.callers[function.index()].iter().filter(|call| passes(call) && found.insert(**call)));
+            }
+        }
+        found
+    }
+
+    /// Where a thread may have to wait for a lock: before these nodes, and within these calls.
+    pub(super) fn acquisitions(&self, group: &Group) -> [BTreeSet<Point>; 2] {
+        let held = self.held_on_arrival(group);
+        let counts = |point: &Point| !held.contains(point) && (self.paths == Paths::Possible || self.context.execution.at(*point).ran);
+        let before: BTreeSet<Point> = group.acquirers().filter(counts).collect();
+        let within = self.calls_to(before.iter().copied(), |call| counts(call) && !before.contains(call));
+        [before, within]
+    }
+
+    /// The nodes that every path reaches with the lock held by their own frame.
+    fn held_on_arrival(&self, group: &Group) -> BTreeSet<Point> {
+        let mut carried: BTreeMap<Point, Set<NodeId>> = BTreeMap::new();
+        for region in group.regions.iter().chain(&group.hoists) {
+            let Frontier { function, head, tail } = region.frontier;
+            // After a wait the lock is acquired again.
+            let waits = region.points().any(|point| self.context.execution.at(point).waits > 0.0);
+            for to in region.interior.iter().chain([tail]).filter(|_| !waits && !region.is_single()) {
+                let sources = self.context.code.flow(function).predecessors(to).iter().copied();
+                carried.entry((function, to)).or_default().extend(sources.filter(|&from| from == head || region.interior.contains(from)));
+            }
+        }
+        let predecessors = |(function, node): Point| self.context.code.flow(function).predecessors(node).iter().copied();
+        let mut held: BTreeSet<Point> =
+            carried.iter().filter(|(point, from)| predecessors(**point).all(|node| from.contains(node))).map(|(point, _)| *point).collect();
+        loop {
+            let is_held_after = |point: Point| held.contains(&point) || group.usage.get(&point).is_some_and(|usage| usage.acquires);
+            let lost: Vec<Point> =
+                held.iter().copied().filter(|&point| !predecessors(point).all(|from| is_held_after((point.0, from)))).collect();
+            if lost.is_empty() {
+                return held;
+            }
+            held.retain(|point| lost.binary_search(point).is_err());
+        }
+    }
+}

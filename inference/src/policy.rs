@@ -1,0 +1,37 @@
+//! The numbers by which the default engine decides whether a pair is protected, each with its reason.
+//!
+//! None of them can take a repair away: a failure that an experiment shows is excluded whatever they say. The prices of locks are in
+//! `locks/cost.rs`.
+
+/// The default time budget, in percent.
+pub const DEFAULT_OVERHEAD: f64 = 5.0;
+
+/// Nanoseconds of a run that nobody notices. A lock that costs less is not called hot, since a short test cannot show that.
+pub const UNNOTICED_NS: f64 = 3_000_000.0;
+
+/// A site that runs less often than this in a run may have missed its conflicts by chance.
+pub(crate) const ENOUGH_EXECUTIONS: u32 = 64;
+
+/// An access that never ran joins no more variables than this, since points-to classes are coarse.
+pub(crate) const MOST_JOINED: usize = 4;
+
+/// So many harmless interleavings are no luck, however few the runs.
+pub(crate) const ROUTINE_INTERLEAVINGS: u64 = 256;
+
+/// So many passing runs show that an interleaving after a completed update is harmless.
+pub(crate) const ENOUGH_RUNS: usize = 3;
+
+/// One failing run implicates at most so many pairs: among more, some are there by chance.
+pub(crate) const MOST_IMPLICATED: usize = 4;
+
+/// A loop of at most so many nodes around one atomic update is taken for a spin lock.
+pub(crate) const SPIN_LOOP_NODES: usize = 12;
+
+/// A loop iterates if it makes so many iterations for each entry. Fewer are retries.
+pub(crate) const ITERATES: f64 = 1.2;
+
+/// No region of a constraint is longer, in nanoseconds. A lock around whole threads would exclude any failure, and all parallelism.
+pub(crate) const LONGEST_REGION_NS: f64 = 2_000_000.0;
+
+/// The bytes of an access that one atomic instruction, or the lock of one cache line, covers.
+pub(crate) const SCALAR_BYTES: u32 = 8;

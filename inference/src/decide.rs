@@ -62,7 +62,7 @@ pub fn infer(program: &Program, observations: &Observations, build: &str, option
     })
 }
 
-/// The ways to enforce some constraints, of which the best comes first. What the rules ignore is left out.
+/// The ways to enforce some constraints, in their order, except that a check with its update comes first. What the rules ignore is left out.
 #[must_use]
 pub fn proposals(program: &Program, observations: &Observations, options: &Options, constraints: Vec<Constraint>) -> Vec<Proposal> {
     let (program, points_to) = analyzed(program);
@@ -78,6 +78,7 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
         }
         found.push(Proposal { constraint, pairs: Vec::new() });
     }
+    found.sort_by_cached_key(|proposal| !proposal.pairs.iter().any(|&pair| constrained::is_lost_update(&context, &candidates, pair)));
     found
 }
 

@@ -1,10 +1,14 @@
-//! The default inference: what evidence makes of a pair, which lock it gets, and what the budget pays for.
+//! The default inference: what evidence makes of a pair, which lock it gets, and whether that is a repair or a precaution.
 
 mod support;
 
+use inference::decide;
 use inference::repair::{Options, check};
+use model::constraint::{Constraint, Region};
+use model::hardening::Hardening;
+use model::ids::RunId;
 use model::observation::Outcome::{Failed, Perturbed, Undisturbed};
-use model::observation::{Link, Observed};
+use model::observation::{Link, Observations, Observed};
 use model::program::{Callee, NodeKind};
 use model::repair::{Repair, Tier};
 use support::observed::{interleaved, key, repair, run};
@@ -37,6 +41,10 @@ fn sections(first: &str, second: &str, more: &str) -> Case {
     ))
 }
 
+/// A check outside the mutex that its update and a rival hold.
+const FORGOTTEN_MUTEX: &str = "fn f\n1: read x -> 2\n2: lock m -> 3\n3: write x -> 4\n4: unlock m -> 5\n5: return
+    fn g\n1: lock m -> 2\n2: write x -> 3\n3: unlock m -> 4\n4: return\nheld f 3 m\nheld g 2 m\npair f 1 3 X\n";
+
 const INCREMENT: &str = "fn f\n1: read x -> 2\n2: write x -> 3\n3: return\npair f 1 2 X\n";
 
 #[test]
@@ -44,14 +52,14 @@ fn no_number_of_passes_excuses_a_lost_update() {
     let case = parse(INCREMENT);
     expect(&case, &vec![interleaved(&case, Undisturbed, key("f", 1, 2), ("f", 2), 1000); 200], &["x 1..2 Type Race certified"]);
     let case = sections("read", "write", "");
-    expect(&case, &vec![interleaved(&case, Undisturbed, key("f", 2, 5), ("f", 5), 1000); 200], &["x 2..5 Type Opportunity certified"]);
+    expect(&case, &vec![interleaved(&case, Undisturbed, key("f", 2, 5), ("f", 5), 1000); 200], &["x 2..5 Mutex Opportunity certified"]);
 }
 
 #[test]
 fn an_interleaving_excuses_its_own_remote_site_only() {
     let case = sections("read", "read", "");
     let [one, other] = [2, 3].map(|node| interleaved(&case, Undisturbed, key("f", 2, 5), ("g", node), 1000));
-    expect(&case, std::slice::from_ref(&one), &["x 2..5 Type Opportunity certified"]);
+    expect(&case, std::slice::from_ref(&one), &["x 2..5 Mutex Opportunity certified"]);
     expect(&case, &[one, other], &["x: it was interleaved without harm"]);
 }
 
@@ -61,16 +69,16 @@ fn failing_runs_outweigh_lucky_passes() {
     let overlapping = |outcome, runs| vec![interleaved(&case, outcome, key("f", 2, 5), ("f", 2), 100); runs];
     let passing = [vec![run(&case); 12], overlapping(Undisturbed, 1), overlapping(Perturbed, 3)].concat();
     expect(&case, &passing, &["x: it was interleaved without harm"]);
-    expect(&case, &[passing, overlapping(Failed, 2)].concat(), &["x 2..5 Type Implicated certified"]);
+    expect(&case, &[passing, overlapping(Failed, 2)].concat(), &["x 2..5 Mutex Implicated certified"]);
 }
 
 #[test]
 fn a_lock_over_a_mutex_is_taken_before_it_everywhere() {
-    let case = sections("read", "write", "");
-    let plan = expect(&case, &[run(&case)], &["x 2..5 Type Opportunity certified"]);
+    let case = parse(FORGOTTEN_MUTEX);
+    let plan = expect(&case, &[run(&case)], &["x 1..3 Type Race certified"]);
     assert_eq!(
         operations(&case, &plan.plan()),
-        ["f before 1: x acquire X", "f 5->6: x release 1", "g before 1: x acquire X", "g 3->4: x release 1"]
+        ["f before 1: x acquire X", "f 3->4: x release 1", "g before 1: x acquire X", "g 2->3: x release 1"]
     );
     assert!(plan.locks[0].resumes);
 }
@@ -78,7 +86,7 @@ fn a_lock_over_a_mutex_is_taken_before_it_everywhere() {
 #[test]
 fn a_split_section_with_hot_rivals_keeps_its_mutex_and_leaves_them_alone() {
     let case = sections("read", "write", "ran g 2 1000000");
-    let plan = expect(&case, &[run(&case)], &["x 2..5 Mutex Opportunity guarded"]);
+    let plan = expect(&case, &[run(&case)], &["x 2..5 Mutex Opportunity certified"]);
     assert_eq!(operations(&case, &plan.plan()), ["f before 2: x acquire X", "f 5->6: x release 2"]);
 }
 
@@ -126,10 +134,13 @@ fn a_field_and_a_global_that_are_used_together_share_a_lock() {
 }
 
 #[test]
-fn a_hot_type_is_locked_by_object_unless_threads_share_the_instance() {
-    let case = parse(&format!("{}ran f 1 50000", INCREMENT.replace('x', "T.8")));
+fn a_field_is_locked_by_object_unless_the_profile_shows_one_instance_to_be_hot() {
+    let text = "fn f\n1: read T.8 -> 2\n2: - -> 3\n3: write T.8 -> 4\n4: return\npair f 1 3 X\n";
+    let case = scalars(text);
+    expect(&case, &[run(&case)], &["T::+8 1..3 Object Race certified"]);
+    let case = scalars(&format!("{text}ran f 1 50000"));
     let mut observed = run(&case);
-    expect(&case, &[observed.clone()], &["T::+8 1..2 Object Race guarded"]);
+    expect(&case, &[observed.clone()], &["T::+8 1..3 Object Race certified"]);
     observed.activity.entry(site("f", 1)).or_default().migrated = 50_000;
     expect(&case, &[observed], &["T::+8: over the time budget"]);
 }
@@ -162,4 +173,129 @@ fn a_mutex_that_a_call_may_leak_puts_no_lock_around_an_event_loop() {
     );
     let plan = repair(&case, &[run(&case)], &Options::default());
     assert_eq!(operations(&case, &plan.plan()), ["f before 1: x acquire X", "f 4->5: x release 1"]);
+}
+
+/// A case whose accesses have eight bytes each.
+fn scalars(text: &str) -> Case {
+    let mut case = parse(text);
+    for node in case.program.functions.iter_mut().flat_map(|function| &mut function.nodes) {
+        if let NodeKind::Access(access) = &mut node.kind {
+            access.bytes = Some(8);
+        }
+    }
+    case
+}
+
+fn observations(runs: &[Observed]) -> Observations {
+    Observations { runs: (0..).map(RunId).zip(runs.iter().cloned()).collect(), ..Observations::default() }
+}
+
+fn hardening(case: &Case, runs: &[Observed], options: &Options) -> Hardening {
+    let plan = decide::infer(&case.program, &observations(runs), "test", options).plan;
+    assert_eq!(decide::check(&case.program, &plan).wrong, []);
+    plan
+}
+
+/// Each lock with its class, mechanism and pairs.
+fn classes(case: &Case, options: &Options) -> Vec<String> {
+    let plan = hardening(case, &[run(case)], options);
+    let text = |lock: &model::repair::Lock| {
+        let pairs: Vec<String> = lock.pairs.iter().map(|pair| format!("{}..{} {}", pair.head.0, pair.tail.0, pair.tier)).collect();
+        format!("{} {:?} {:?}: {}", plan.class(lock.id), plan.mechanism(lock.id), lock.by, pairs.join(", "))
+    };
+    plan.locks.iter().map(text).collect()
+}
+
+fn region(function: &str, from: u32, to: u32) -> Region {
+    Region { from: site(function, from), to: site(function, to), iterates: false }
+}
+
+#[test]
+fn a_lost_update_is_one_atomic_instruction_and_other_pairs_of_its_variable_are_precautions() {
+    let case = scalars(&format!("{INCREMENT}fn g\n1: read x -> 2\n2: read x -> 3\n3: return\npair g 1 2 X"));
+    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Type: 1..2 certified", "repair Atomic Type: 1..2 certified"]);
+}
+
+#[test]
+fn the_check_before_a_racing_update_belongs_to_its_repair() {
+    let case = scalars("fn f\n1: read x -> 2 4\n2: read x -> 3\n3: write x -> 4\n4: return\npair f 1 2 X\npair f 2 3 X");
+    assert_eq!(classes(&case, &Options::default()), ["repair Lock Type: 1..2 certified, 2..3 certified"]);
+}
+
+#[test]
+fn a_race_across_a_callback_is_a_precaution() {
+    let text = |between: &str| format!("fn f\n1: read x -> 2\n2: {between} -> 3\n3: write x -> 4\n4: return\npair f 1 3 X");
+    assert_eq!(classes(&parse(&text("-")), &Options::default()), ["repair Lock Type: 1..3 certified"]);
+    assert_eq!(classes(&parse(&text("icall t")), &Options::default()), ["precaution Lock Type: 1..3 certified"]);
+}
+
+#[test]
+fn races_beyond_the_budget_become_precautions() {
+    let case = scalars(&format!("{INCREMENT}ran f 1 30000\n{}ran g 1 30000", INCREMENT.replace('x', "y").replace(" f", " g")));
+    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Type: 1..2 certified", "repair Atomic Type: 1..2 certified"]);
+}
+
+#[test]
+fn an_experiment_makes_a_pair_a_repair_with_the_same_mechanism() {
+    let case = sections("read", "write", "");
+    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Mutex: 2..5 certified"]);
+    let cycle = Constraint::Exclusive(vec![region("f", 2, 5), region("g", 2, 2)]);
+    let proposals = decide::proposals(&case.program, &observations(&[run(&case)]), &Options::default(), vec![cycle.clone()]);
+    let [pair, regions] = &proposals[..] else { panic!("{proposals:?}") };
+    assert_eq!((&pair.pairs[..], &regions.constraint), (&[[site("f", 2), site("f", 5)]][..], &cycle));
+    let options =
+        Options { constraints: vec![pair.constraint.clone()], implicated: pair.pairs.iter().copied().collect(), ..Options::default() };
+    assert_eq!(classes(&case, &options), ["repair Lock Mutex: 2..5 certified"]);
+}
+
+#[test]
+fn failing_runs_that_no_repair_explains_are_counted() {
+    let case = parse(INCREMENT);
+    let runs = [run(&case), interleaved(&case, Failed, key("f", 1, 2), ("f", 2), 1), Observed { outcome: Failed, ..run(&case) }];
+    assert_eq!(hardening(&case, &runs, &Options::default()).unexplained_failures, 1);
+}
+
+#[test]
+fn a_reservation_that_closes_a_cycle_of_mutexes_is_guarded() {
+    let split = "fn f\n1: lock m -> 2\n2: read x -> 3\n3: unlock m -> 4\n4: lock n -> 5\n5: unlock n -> 6
+        6: lock m -> 7\n7: write x -> 8\n8: unlock m -> 9\n9: return\nheld f 2 m\nheld f 7 m\npair f 2 7 X\n";
+    assert_eq!(classes(&parse(split), &Options::default()), ["precaution Lock Mutex: 2..7 certified"]);
+    let nested = "fn g\n1: lock n -> 2\n2: lock m -> 3\n3: unlock m -> 4\n4: unlock n -> 5\n5: return";
+    assert_eq!(classes(&parse(&format!("{split}{nested}")), &Options::default()), ["precaution Lock Mutex: 2..7 guarded"]);
+}
+
+#[test]
+fn no_precaution_reaches_from_an_update_over_a_callback() {
+    let text = |first: &str| {
+        format!(
+            "fn f\n1: lock m -> 2\n2: {first} x -> 3\n3: unlock m -> 4\n4: icall t -> 5\n5: lock m -> 6\n6: write x -> 7\n7: unlock m -> 8
+             8: return\nheld f 2 m\nheld f 6 m\npair f 2 6 X"
+        )
+    };
+    let [update, check] = ["write", "read"].map(|first| parse(&text(first)));
+    expect(&update, &[run(&update)], &["x: it encloses work that threads do in parallel"]);
+    expect(&check, &[run(&check)], &["x 2..6 Mutex Opportunity certified"]);
+}
+
+#[test]
+fn a_pair_across_its_own_mutex_is_refused_if_the_hoist_is_hot() {
+    let case = parse(
+        "fn f\n1: read x -> 2\n2: lock m -> 3\n3: write x -> 4\n4: unlock m -> 5\n5: return\nheld f 3 m\npair f 1 3 X
+         fn g\n1: lock m -> 2\n2: write y -> 3\n3: - -> 4 5\n4: write x -> 5\n5: unlock m -> 6\n6: return
+         held g 2 m\nheld g 4 m\nran g 2 1000000",
+    );
+    let plan = expect(&case, &[run(&case)], &["x: over the time budget"]);
+    assert!(plan.refused[0].why.contains("before a busy mutex"), "{}", plan.refused[0].why);
+}
+
+#[test]
+fn thresholds_of_the_user_refuse_a_pair_unless_a_failure_implicates_it() {
+    let case = parse(INCREMENT);
+    let mut options = Options::default();
+    options.config.confidence = 100;
+    assert_eq!(outcome(&repair(&case, &[run(&case)], &options)), ["x: it is below the threshold of --confidence"]);
+    let failed = interleaved(&case, Failed, key("f", 1, 2), ("f", 2), 1);
+    assert_eq!(outcome(&repair(&case, &[run(&case), failed], &options)), ["x 1..2 Type Implicated certified"]);
+    let options = Options { variable_budget: Some(inference::Budget { per_mille: 0, free: 0 }), ..Options::default() };
+    assert_eq!(outcome(&repair(&case, &[run(&case)], &options)), ["x: over budget"]);
 }

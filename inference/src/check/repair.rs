@@ -140,7 +140,7 @@ fn violations(frame: &Frame<'_>, lock: &Lock, hazards: &mut Hazards) -> BTreeSet
         found.extend(misplaced(frame, point.at, &[]).map(|why| frame.says(&why, Part::Whole)));
     }
     for &at in arriving.keys().filter(|&&at| function.node(at).successors.is_empty() && running(at).any(|hold| hold.is_some())) {
-        found.push(frame.says(&format!("still held at the way out {at}"), frame.at(at)));
+        found.push(frame.says(&format!("still held when the function exits at {at}"), frame.at(at)));
     }
     for access in lock.accesses.iter().filter(|access| access.function == function.key) {
         let (at, need) = (access.node, if access.rw.writes() { Mode::X } else { Mode::R });

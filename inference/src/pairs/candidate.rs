@@ -72,6 +72,8 @@ pub(crate) struct Candidate {
     pub(crate) counts: Counts,
     pub(crate) remotes: Remotes,
     pub(crate) risk: Risk,
+    /// Whether it is two reads of which the second leads to an update, as in `if (n < limit) n++`.
+    pub(crate) precedes_update: bool,
     pub(crate) region: Result<Region, Refusal>,
 }
 
@@ -100,6 +102,7 @@ impl Candidate {
             counts: Counts::default(),
             remotes: Remotes::new(),
             risk: Risk::UnrunWrite,
+            precedes_update: false,
             region: Err(Refusal::SpansIterations),
         }
     }
@@ -163,11 +166,16 @@ impl Candidate {
         self.firsts.iter().any(|site| site.effect.writes()) || self.is_written_at(context, self.head())
     }
 
+    /// Whether it reads its variables at the head and writes them at the tail or soon after, so that a write in between is lost.
+    pub(crate) fn checks_then_acts(&self, context: &Context<'_>) -> bool {
+        !self.is_written_at(context, self.head()) && (self.precedes_update || self.is_written_at(context, self.tail()))
+    }
+
     /// Whether it is a data race that is wrong on its face: plain memory is read and then written, by the program or in a library call.
     /// Across a callback it takes a failure to justify a lock that is always on.
     pub(crate) fn is_harmful_race(&self, context: &Context<'_>) -> bool {
         let is_plain = |site: &Site| !site.effect.is_atomic();
-        let writes = self.seconds.iter().any(|site| is_plain(site) && site.effect.writes());
+        let writes = self.precedes_update || self.seconds.iter().any(|site| is_plain(site) && site.effect.writes());
         let reads = self.firsts.iter().any(|site| is_plain(site) && !site.effect.writes());
         let has_callback = self.region.iter().flat_map(Region::points).any(|point| context.callbacks.contains(&point));
         self.risk == Risk::Race && writes && (self.unit == Unit::Call || (self.unit == Unit::Address && reads && !has_callback))

@@ -24,9 +24,20 @@ pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate>
     found.extend(walks(context, loops));
     implicate(context, &mut found);
     continue_into_loops(context, loops, &mut found);
+    found.iter_mut().for_each(|candidate| implicate_if_named(context, candidate));
     judge(context, &mut found);
     let mut across = links(context, loops, &found);
+    // A frontier names the pairs on one address if there are any: their lock is the smaller one.
+    let named: BTreeSet<Frontier> = found.iter().filter(|pair| pair.risk.ignores_budget()).map(|pair| pair.frontier).collect();
+    across.iter_mut().filter(|link| !named.contains(&link.frontier)).for_each(|link| implicate_if_named(context, link));
     judge(context, &mut across);
+    // A pair that begins in a walk needs the rest of the walk.
+    for link in across.iter().filter(|link| link.risk.ignores_budget()) {
+        found
+            .iter_mut()
+            .filter(|walk| walk.unit == Unit::Walk && walk.head() == link.head())
+            .for_each(|walk| walk.risk = walk.risk.min(link.risk));
+    }
     found.extend(across);
     found.extend(constrained::candidates(context, loops, &found));
     found
@@ -34,7 +45,6 @@ pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate>
 
 fn judge(context: &Context<'_>, candidates: &mut [Candidate]) {
     for candidate in candidates {
-        implicate_if_named(context, candidate);
         ruled::apply(context, candidate);
         if candidate.region.is_ok()
             && !candidate.risk.ignores_budget()
@@ -59,16 +69,32 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
     let is_private = |candidate: &Candidate| {
         candidate.counts.shared == 0 && candidate.counts.seen >= u64::from(ENOUGH_EXECUTIONS) * u64::from(candidate.counts.runs)
     };
-    let open = found.into_values().filter(|candidate| !is_private(candidate));
-    open.map(|candidate| {
-        let waits = 2 * candidate.counts.waited > candidate.counts.seen;
-        Candidate {
-            region: if waits { Err(Refusal::Waits) } else { loops.region(context, candidate.frontier, Span::OneUnit) },
-            ..candidate
+    let mut open: Vec<Candidate> = found.into_values().filter(|candidate| !is_private(candidate)).collect();
+    mark_checks(context, &mut open);
+    open.into_iter()
+        .map(|candidate| {
+            let waits = 2 * candidate.counts.waited > candidate.counts.seen;
+            // An update belongs to its check, whatever lies between.
+            let span = if candidate.checks_then_acts(context) { Span::OverLoops } else { Span::OneUnit };
+            Candidate { region: if waits { Err(Refusal::Waits) } else { loops.region(context, candidate.frontier, span) }, ..candidate }
+        })
+        .filter(|candidate| !candidate.is_guaranteed(context))
+        .collect()
+}
+
+/// Follows each update back through the reads before it in its function. Each pair has one variable.
+fn mark_checks(context: &Context<'_>, candidates: &mut [Candidate]) {
+    let rank = |(function, node): Point| context.code.flow(function).rank(node);
+    let mut forward: Vec<&mut Candidate> = candidates.iter_mut().filter(|pair| rank(pair.head()) < rank(pair.tail())).collect();
+    forward.sort_by_key(|pair| std::cmp::Reverse(rank(pair.head())));
+    let mut checks = BTreeSet::new();
+    for pair in forward {
+        let variable = pair.variables.first().copied();
+        pair.precedes_update = checks.contains(&(pair.tail(), variable)) && !pair.is_written_at(context, pair.head());
+        if pair.checks_then_acts(context) {
+            checks.insert((pair.head(), variable));
         }
-    })
-    .filter(|candidate| !candidate.is_guaranteed(context))
-    .collect()
+    }
 }
 
 /// A loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.

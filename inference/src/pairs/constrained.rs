@@ -1,6 +1,7 @@
 //! The regions of `Constraint::Exclusive` as required candidates. Each constraint has a variable of its own, which its regions write.
 
 use model::constraint::{self, Constraint};
+use model::ids::SiteKey;
 use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Region, Unit};
@@ -14,8 +15,8 @@ use crate::policy::LONGEST_REGION_NS;
 /// The candidates of the constraints that need a lock of their own: all but those whose regions are implicated pairs among `known`.
 pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -> Vec<Candidate> {
     let is_pair = |region: &Region| {
-        let ends = [region.frontier.head, region.frontier.tail].map(|node| context.code.node((region.frontier.function, node)).site);
-        let is_named = context.options.implicated.iter().any(|sites| sites.map(Some) == ends);
+        let head = context.code.node((region.frontier.function, region.frontier.head)).site;
+        let is_named = context.options.implicated.iter().any(|[from, _]| Some(*from) == head);
         is_named && known.iter().any(|pair| pair.frontier == region.frontier && pair.risk.ignores_budget())
     };
     let mut found = Vec::new();
@@ -42,17 +43,35 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
 }
 
+/// Whether a region is a check and its update, the likeliest cause of a failure.
+pub(crate) fn is_lost_update(context: &Context<'_>, candidates: &[Candidate], [from, to]: [SiteKey; 2]) -> bool {
+    let ends = [from, to].map(|site| context.code.point(site));
+    candidates
+        .iter()
+        .any(|pair| pair.unit == Unit::Address && [pair.head(), pair.tail()].map(Some) == ends && pair.checks_then_acts(context))
+}
+
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.
 pub(crate) fn regions(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> Option<Vec<Region>> {
     let Constraint::Exclusive(regions) = constraint else { return None };
     let region = |&constraint::Region { from, to, iterates }: &constraint::Region| {
         let ((function, head), (other, tail)) = (context.code.open_point(from)?, context.code.open_point(to)?);
-        let region = match (function == other, head == tail, iterates) {
+        let of = |tail, span| loops.region(context, Frontier { function, head, tail }, span).ok();
+        let found = match (function == other, head == tail, iterates) {
             (false, ..) => return None,
-            (_, true, false) => single(context, (function, head)),
-            _ => loops.region(context, Frontier { function, head, tail }, if iterates { Span::OwnLoop } else { Span::OneUnit }).ok()?,
+            (_, true, false) => vec![single(context, (function, head))],
+            (_, _, true) => vec![of(tail, Span::OwnLoop)?],
+            _ => {
+                let region = [Span::OneUnit, Span::OverLoops, Span::FromLoop].into_iter().find_map(|span| of(tail, span))?;
+                // A hold that begins in a loop and ends after it lasts through the remaining iterations.
+                let leaves_loop = context
+                    .code
+                    .loop_around(function, head, head)
+                    .is_some_and(|(header, body)| !body.contains(tail) && region.interior.contains(header));
+                [region].into_iter().chain(if leaves_loop { Some(of(head, Span::OwnLoop)?) } else { None }).collect()
+            }
         };
-        (region.length <= LONGEST_REGION_NS).then_some(region)
+        found.iter().all(|region| region.length <= LONGEST_REGION_NS).then_some(found)
     };
-    regions.iter().map(region).collect()
+    Some(regions.iter().map(region).collect::<Option<Vec<_>>>()?.concat())
 }

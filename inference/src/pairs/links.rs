@@ -113,7 +113,9 @@ fn use_of(context: &Context<'_>, pair: &Pair, both: [VariableId; 2], counts: &Co
     let is_written =
         |id: VariableId| context.shared.get(id).writers.range((function, NodeId(0))..=(function, NodeId(u32::MAX))).next().is_some();
     Use {
-        writes: [pair.first, pair.second].map(|site| site.effect.writes()),
+        // The recorder links the first access of an update, which is its load.
+        writes: [(pair.first, both[0], pair.frontier.head), (pair.second, both[1], pair.frontier.tail)]
+            .map(|(site, id, end)| site.effect.writes() || context.shared.get(id).writers.contains(&(function, end))),
         observes: counts.is_locked() || !both.into_iter().any(is_written),
     }
 }

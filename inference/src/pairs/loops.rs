@@ -46,7 +46,8 @@ impl Loops {
             }
             let mut variables = shared.of_site(pair.second).iter();
             let writes = variables.any(|&id| body.iter().any(|node| shared.get(id).writers.contains(&(function, node))));
-            if writes && !conflicts.races && !counts.is_locked() && iterations(context, function, header) >= ITERATES {
+            let retries = pair.second.effect.is_atomic() && is_bare(context, function, (header, body));
+            if writes && !retries && !conflicts.races && !counts.is_locked() && iterations(context, function, header) >= ITERATES {
                 loops.work.insert((function, header));
             }
         }
@@ -55,11 +56,13 @@ impl Loops {
         Self { spins: execution.with_callers(loops.spins), work: execution.with_callers(loops.work), ..loops }
     }
 
-    /// A walk races, or it only reads and locks each element by itself, perhaps in an accessor.
+    /// A walk races, or it only reads and locks each element by itself, perhaps in accessors.
     fn find_walks(&mut self, context: &Context<'_>, revisits: &BTreeSet<(Point, Site)>) {
         let locking = context.executed_calls(|call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock, _))));
+        let mut accessed_in_loops = BTreeMap::new();
         for (site, conflicts) in context.shared.conflicting().filter(|(site, _)| site.effect != Effect::Free) {
-            for &point @ (function, node) in [&site.point].into_iter().chain(context.execution.callers(site.point.0)) {
+            let calls = accessed_in_loops.entry(site.point.0).or_insert_with(|| calls_in_loops(context, site.point.0));
+            for &point @ (function, node) in [&site.point].into_iter().chain(&*calls) {
                 let Some((header, body)) = context.code.loop_around(function, node, node) else { continue };
                 let is_exposed = conflicts.unlocked_writer || body.iter().any(|node| locking.contains(&(function, node)));
                 let is_one_access = (conflicts.races && point == site.point) || (is_exposed && only_reads(context, function, body));
@@ -70,6 +73,17 @@ impl Loops {
             }
         }
     }
+}
+
+/// On each chain of calls that led to a function, the innermost call that lies in a loop.
+fn calls_in_loops(context: &Context<'_>, function: FunctionId) -> Vec<Point> {
+    let (mut found, mut work, mut entered) = (Vec::new(), vec![function], Set::<FunctionId>::default());
+    while let Some(function) = work.pop() {
+        for &call @ (caller, node) in if entered.insert(function) { context.execution.callers(function) } else { &[] } {
+            if context.code.loop_around(caller, node, node).is_some() { found.push(call) } else { work.push(caller) }
+        }
+    }
+    found
 }
 
 /// Whether some nodes write no shared variable.
@@ -97,15 +111,17 @@ pub(crate) fn iterations(context: &Context<'_>, function: FunctionId, header: No
     entries.map_or(1.0, |entries| (own / entries).max(1.0))
 }
 
+/// Whether a loop only retries: it is short, is not counted, and calls none of the user's code.
+fn is_bare(context: &Context<'_>, function: FunctionId, (header, body): (NodeId, &Set<NodeId>)) -> bool {
+    let calls_user_code = |node: NodeId| !context.execution.at((function, node)).callees.is_empty();
+    body.len() <= SPIN_LOOP_NODES && !is_counted(context, (function, header)) && !body.iter().any(calls_user_code)
+}
+
 /// Whether a site retries an atomic update in a loop that does nothing else, until another thread stores. A lock-free update has
 /// no such store.
 fn is_spin_lock(context: &Context<'_>, site @ Site { point: (function, node), effect }: Site) -> bool {
-    let calls_user_code = |node: NodeId| !context.execution.at((function, node)).callees.is_empty();
-    let is_bare = |(header, body): (NodeId, &Set<NodeId>)| {
-        body.len() <= SPIN_LOOP_NODES && !is_counted(context, (function, header)) && !body.iter().any(calls_user_code)
-    };
     let stores = |rival: &Site| context.totals.sites.get(rival).is_some_and(|seen| seen.rw == Rw::Write);
     effect == Effect::AtomicWrite
         && context.shared.conflicts(site).rivals.iter().any(stores)
-        && context.code.loop_around(function, node, node).is_some_and(is_bare)
+        && context.code.loop_around(function, node, node).is_some_and(|around| is_bare(context, function, around))
 }

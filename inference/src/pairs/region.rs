@@ -18,7 +18,11 @@ use crate::observed::totals::Frontier;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Span {
     OneUnit,
-    /// Also the innermost loop around both ends.
+    /// Also work loops that lie wholly between the ends.
+    OverLoops,
+    /// Also the rest of the loops around the head alone, unless they are work loops.
+    FromLoop,
+    /// As `OneUnit`, and the innermost loop around both ends.
     OwnLoop,
 }
 
@@ -39,9 +43,10 @@ impl Loops {
         }
         let own = context.code.loop_around(function, head, tail).filter(|_| span == Span::OwnLoop).map(|(header, _)| header);
         let leaves_unit = |node: NodeId| match loops.get(&node) {
+            Some(body) if body.contains(head) && !body.contains(tail) && span == Span::FromLoop => self.work.contains(&(function, node)),
             Some(body) if body.contains(head) => !self.walks.contains_key(&(function, node)),
             Some(body) if body.contains(tail) => false,
-            _ => self.work.contains(&(function, node)),
+            _ => !matches!(span, Span::OverLoops | Span::FromLoop) && self.work.contains(&(function, node)),
         };
         let mut barred: Set<NodeId> = all.iter().chain([head, tail]).filter(|&node| Some(node) != own && leaves_unit(node)).collect();
         let within = flow.between(head, tail, &barred).filter(|_| !barred.contains(head) && !barred.contains(tail));

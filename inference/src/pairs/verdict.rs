@@ -79,8 +79,7 @@ pub(super) fn objection(context: &Context<'_>, candidate: &Candidate) -> Option<
     if spans_job(context, candidate, region) {
         return Some(Refusal::SpansJob);
     }
-    let checks_then_acts = !follows_update && candidate.is_written_at(context, candidate.tail());
-    if candidate.risk == Risk::Race || checks_then_acts {
+    if candidate.risk == Risk::Race || candidate.checks_then_acts(context) {
         return None;
     }
     let is_excused = |seen: &Interleaved| {

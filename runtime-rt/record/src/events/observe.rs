@@ -329,6 +329,8 @@ impl Recorder {
         });
     }
 
+    /// By operation, conflicts tell by instance whether a lock is common. So code that is under one of several locks, such as those of
+    /// an array of shards, stays locked, by the name that came first.
     fn intersection(&self, a: SetIndex, b: SetIndex) -> SetIndex {
         if a == b || a == SetIndex::EMPTY {
             return a;
@@ -336,7 +338,7 @@ impl Recorder {
         let other = self.names(b);
         let mut common = Names::NONE;
         self.names(a).as_slice().iter().filter(|name| other.as_slice().contains(name)).for_each(|&name| common.add(name));
-        self.set(&common)
+        if self.by_operation && common.as_slice().is_empty() && b != SetIndex::EMPTY { a } else { self.set(&common) }
     }
 
     /// The site met an access of another thread that could have come at another time.

@@ -79,3 +79,14 @@ fn private_work_does_not_hide_the_load_of_a_shared_pointer() {
     let work: String = (0..40).map(|n| format!("1 write own w{n};")).collect();
     check(Event::Dereferenced, &format!("2 write p r; 1 loads x; 1 read p a; {work} 1 read x.hi b; 1 read y c"), &["a b a b: 1"]);
 }
+
+#[test]
+fn a_pair_under_one_of_several_locks_is_locked_and_one_under_none_is_not() {
+    let is_locked = |second: &str| {
+        let recorder = Recorder { by_operation: true, ..recorder() };
+        let trace = format!("1 enter; 1 lock m; 1 read x a; 1 write x b; 1 unlock m; {second}; 1 read y a; 1 write y b");
+        let (recording, _) = play_on(&recorder, &trace);
+        recording.pairs.iter().map(|pair| !recording.sets[pair.locks].is_empty()).collect::<Vec<_>>()
+    };
+    assert_eq!([is_locked("1 lock n"), is_locked("1 lock n; 1 unlock n")], [[true], [false]]);
+}

@@ -48,7 +48,7 @@ fn contradicting_edits_are_named_with_their_line() {
     for rules in ["", "--paper"] {
         sandbox.succeed(&format!("infer ./app {rules}"));
         names_the_line(&sandbox, "acquire X l0", "release l0", "[[lock.operation]]", "is not covered at 'before n");
-        names_the_line(&sandbox, "do = \"release l0\"", "do = \"degrade l0\"", "[[lock.operation]]", "still held at the way out");
+        names_the_line(&sandbox, "do = \"release l0\"", "do = \"degrade l0\"", "[[lock.operation]]", "still held when the function exits");
         names_the_line(&sandbox, "at = \"edge n", "at = \"edge n99", "[[lock.operation]]", "there is no edge");
         names_the_line(&sandbox, "head = ", "head = 99", "[[lock.pair]]", "names a node that does not exist");
     }
@@ -61,7 +61,7 @@ fn a_missing_release_is_named_with_the_line_of_its_lock() {
     let sandbox = Sandbox::new();
     let plan = sandbox.plan();
     let release = &plan[plan.rfind("[[lock.operation]]").expect("an operation")..];
-    names_the_line(&sandbox, release, "", "[[lock]]", "still held at the way out");
+    names_the_line(&sandbox, release, "", "[[lock]]", "still held when the function exits");
 }
 
 #[test]

@@ -124,7 +124,7 @@ fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, asked: &mut Asked, fou
     }
     let Some((_, mode)) = hold.filter(|_| !frame.effects.gives_up(frame.index, at)) else { return };
     if node.successors.is_empty() {
-        found.push(frame.says(&format!("still held at the way out {at}"), frame.at(at)));
+        found.push(frame.says(&format!("still held when the function exits at {at}"), frame.at(at)));
     }
     if frame.effects.may_wait(frame.index, at, node) {
         found.push(frame.says(&format!("held at {at}, which may wait for another thread or a peer"), frame.at(at)));

@@ -1,5 +1,5 @@
 # `make demo` shows what atomfix does; `make test` runs every check. Both install what they need (as root; otherwise they
-# print the command). The `bench` targets reproduce the numbers that we publish.
+# print the command). The `bench` targets reproduce the published numbers, except those that docs/measurements.md marks as by hand.
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 VERIFY = $${CARGO_TARGET_DIR:-target}/verify
@@ -47,8 +47,9 @@ bench: build
 	"$(RELEASE)/atomfix-bench" migration
 	"$(RELEASE)/atomfix-bench" properties
 
-# What hardening costs, in one table. PROGRAMS="leveldb zstd" selects programs.
+# What hardening costs. PROGRAMS="leveldb zstd" selects among the real programs.
 bench-real: build
+	"$(RELEASE)/atomfix-bench" load
 	"$(RELEASE)/atomfix-bench" cost $(PROGRAMS)
 
 # Published and injected bugs in real programs.

@@ -70,6 +70,12 @@ enum Command {
     Changes,
     /// Measure what hardening and profiling cost on eight real programs
     Cost(cost::report::Options),
+    /// Measure three programs under load that were profiled with a test-sized input
+    Load {
+        /// Take the median of this many alternating runs
+        #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(1..))]
+        rounds: u16,
+    },
     /// Migrate sleep-based tests, and compare their speed and flakiness
     Migration(benchmarks::migration::Options),
     /// Run the test suites of four projects, plain and hardened, and compare each test's result
@@ -228,6 +234,11 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             let (table, problems) = cost::report::run(&environment, options, &|name| eprintln!("measuring {name}"))?;
             println!("{table}\n{}", cost::report::LEGEND);
             Ok(problems)
+        }
+        Command::Load { rounds } => {
+            let table = cost::load::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, (*rounds).into())?;
+            println!("{table}\n{}", cost::load::LEGEND);
+            Ok(Vec::new())
         }
         Command::Migration(options) => {
             let (table, problems) = benchmarks::migration::run(&atomfix, &work, options)?;

@@ -12,7 +12,7 @@ use model::repair::{Repair, Risk};
 use super::programs::{Compiler, Kind, PROGRAMS, Program};
 use super::revocations;
 use super::workload::Workload;
-use crate::child::{Child, Finished};
+use crate::child::Child;
 use crate::measure::{Cost, alternate, ratio};
 use crate::real::outcome::{Outcome, mebibytes};
 use crate::real::{Environment, session};
@@ -55,6 +55,7 @@ pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)
         "memory",
         "MiB more",
         "revoked",
+        "precautions on",
         "predicted",
         "implicated",
         "race",
@@ -84,19 +85,16 @@ impl Report<'_> {
         let original = program.build(self.environment, Compiler::Atomfix)?;
         let small = Workload::profiled(program, &self.environment.work);
         session::forget(&original)?;
-        // Compiles the recording build, which is no more timed than ThreadSanitizer's.
-        self.profile(&small, &original, 1)?;
-        fs::remove_file(original.with_added_extension("atomfix").join("profile"))?;
-        let profiled = self.profile(&small, &original, PROFILED_RUNS)?;
+        let profiling = if self.options.no_tsan { "-".to_owned() } else { self.profiling(&small, &original)? };
+        self.profile(&small, &original, PROFILED_RUNS, &[])?.run()?.succeeded()?;
         let hardened = session::harden(self.environment, &original, &mut Outcome::default())?;
         let plan = session::plan(&original)?;
-        let profiling = if self.options.no_tsan { "-".to_owned() } else { self.profiling(&small, &profiled)? };
         let [_, implicated, race, race_free, unrun] = Risk::ALL.map(|risk| share(&plan, risk));
         let predicted = plan.predicted_overhead().map_or_else(|| "-".to_owned(), |percent| format!("{:.2}", 1.0 + percent / 100.0));
         let mut of_program = [predicted, implicated, race, race_free, unrun, profiling];
         for &threads in &self.options.threads {
             let large = Workload { threads, size: 10 * small.size, ..small };
-            let (before, after, revoked) = self.compare(&large, &original, &hardened, &plan)?;
+            let (before, after, revoked, precautions) = self.compare(&large, &original, &hardened, &plan)?;
             let [predicted, implicated, race, race_free, unrun, profiling] = std::mem::take(&mut of_program);
             self.table.row([
                 program.name.to_owned(),
@@ -107,6 +105,7 @@ impl Report<'_> {
                 format!("{:.2}", mebibytes(after.memory) / mebibytes(before.memory)),
                 format!("{:.1}", mebibytes(after.memory) - mebibytes(before.memory)),
                 revoked.to_string(),
+                precautions,
                 predicted,
                 implicated,
                 race,
@@ -118,8 +117,8 @@ impl Report<'_> {
         Ok(())
     }
 
-    /// The medians of both builds, and the number of revocations.
-    fn compare(&mut self, workload: &Workload<'_>, original: &Path, hardened: &Path, plan: &Repair) -> Result<(Cost, Cost, u64)> {
+    /// The medians of both builds, the number of revocations, and the share of precautions that stayed on.
+    fn compare(&mut self, workload: &Workload<'_>, original: &Path, hardened: &Path, plan: &Repair) -> Result<(Cost, Cost, u64, String)> {
         let log = hardened.with_added_extension("stats");
         fs::write(&log, "")?;
         let [mut before, mut after] = [original, hardened].map(|build| || workload.run(build).map(Cost::from));
@@ -137,17 +136,16 @@ impl Report<'_> {
             problems.push(format!("lock{} is certified, but was revoked {} times ({})", wrong.lock, wrong.count, wrong.cause.name()));
         }
         self.problems.extend(problems.iter().map(|problem| format!("{}, {} threads: {problem}", workload.program.name, workload.threads)));
-        Ok((medians[0], medians[1], revoked.iter().map(|revoked| revoked.count).sum()))
+        Ok((medians[0], medians[1], revoked.iter().map(|revoked| revoked.count).sum(), revocations::precautions_on(&counters)))
     }
 
-    fn profile(&self, workload: &Workload<'_>, original: &Path, runs: u32) -> Result<Finished> {
+    fn profile(&self, workload: &Workload<'_>, original: &Path, runs: u32, flags: &[&str]) -> Result<Child> {
         let profile = session::atomfix(self.environment, original.parent().context("a program lies in a folder")?, "profile");
-        let profile = profile.arg(original).args(["--seed", "1", "--runs", &runs.to_string()]);
-        let profile = match workload.program.kind {
+        let profile = profile.arg(original).args(["--seed", "1", "--runs", &runs.to_string()]).args(flags);
+        Ok(match workload.program.kind {
             Kind::Server { .. } => profile.args(["--swap", "--"]).args(self.driver(workload.program, original)?),
             Kind::Batch | Kind::Filter => profile.arg("--").args(workload.words(workload.program.arguments)?),
-        };
-        profile.run()?.succeeded()
+        })
     }
 
     fn driver(&self, program: &Program, executable: &Path) -> Result<Vec<OsString>> {
@@ -157,8 +155,12 @@ impl Report<'_> {
         Ok(words.map(|word| word.as_ref().to_owned()).into())
     }
 
-    /// Compares the whole `profile` command with as many runs under ThreadSanitizer. For a server, both sides include start-up and client.
-    fn profiling(&self, workload: &Workload<'_>, profiled: &Finished) -> Result<String> {
+    /// Compares `profile` without its experiments with as many runs under ThreadSanitizer. For a server, both sides include start-up and client.
+    fn profiling(&self, workload: &Workload<'_>, original: &Path) -> Result<String> {
+        // The first compiles the recording build, which is no more timed than ThreadSanitizer's.
+        self.profile(workload, original, 1, &[])?.run()?.succeeded()?;
+        let profiled = self.profile(workload, original, PROFILED_RUNS, &["--no-experiments"])?.run()?.succeeded()?;
+        fs::remove_file(original.with_added_extension("atomfix").join("profile"))?;
         let sanitized = workload.program.build(self.environment, Compiler::ThreadSanitizer)?;
         let driver = self.driver(workload.program, &sanitized)?;
         let mut run = || match workload.program.kind {

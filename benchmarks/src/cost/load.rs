@@ -1,0 +1,70 @@
+//! The case that users have: a program is profiled with a test-sized input, hardened with default flags, and then runs under load.
+//!
+//! The programs are those of `benchmarks/load`. Times are reported, not judged; a failing run of the hardened build is an error.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use model::abi::ENV_OPTIONS;
+
+use super::revocations::precautions_on;
+use crate::child::Child;
+use crate::measure::{Cost, alternate, ratio};
+use crate::real::outcome::{Outcome, mebibytes};
+use crate::real::{Environment, session};
+use crate::table::Table;
+
+/// Each source file, with the size of its test and of its load.
+const PROGRAMS: [(&str, &str, &str); 3] =
+    [("task_pool.cpp", "50", "300000"), ("sharded_cache.c", "100", "2000000"), ("session_table.cpp", "50", "2000000")];
+
+/// How to read the table.
+pub const LEGEND: &str = "\
+wall, CPU: hardened / source-level fix (the original where there is no bug). original, off=1: wall, against the same.
+precautions on: the mean share of the run in which a precaution was on.";
+
+/// The table, from medians of so many alternating runs.
+pub fn run(environment: &Environment, rounds: usize) -> Result<Table> {
+    let mut table = Table::new(["program", "seconds", "wall", "CPU", "MiB more", "original", "off=1", "precautions on"]);
+    let folder = environment.work.join("load");
+    fs::create_dir_all(&folder)?;
+    for (name, test, load) in PROGRAMS {
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("load").join(name);
+        let original = folder.join(source.file_stem().context("a source has a name")?);
+        let fixed = original.with_added_extension("fixed");
+        for (output, variant) in [(&original, "-UFIXED"), (&fixed, "-DFIXED")] {
+            let compiler = session::atomfix(environment, &folder, if name.ends_with(".c") { "cc" } else { "c++" });
+            compiler.args(["-w", "-g", "-O2", "-pthread", variant]).arg(&source).arg("-o").arg(output).run()?.succeeded()?;
+        }
+        session::forget(&original)?;
+        session::profile(environment, &original, &["--", test])?;
+        let hardened = session::harden(environment, &original, &mut Outcome::default())?;
+
+        let child = |program: &Path| Child::new(program, session::LIMIT).arg(load);
+        // With its bug a build does all its work, and then reports a wrong result.
+        let buggy = |child: Child| child.run().map(Cost::from);
+        let medians = alternate(
+            rounds,
+            &mut [
+                &mut || session::cost(child(&fixed)),
+                &mut || session::cost(child(&hardened)),
+                &mut || buggy(child(&original)),
+                &mut || buggy(child(&hardened).env(ENV_OPTIONS, "off=1")),
+            ],
+        )?;
+        let counted = child(&hardened).env(ENV_OPTIONS, "stats=1").run()?.succeeded()?;
+        let (base, after) = (medians[0], medians[1]);
+        table.row([
+            name.to_owned(),
+            format!("{:.2}", base.wall.as_secs_f64()),
+            format!("{:.2}", ratio(after.wall, base.wall)),
+            format!("{:.2}", ratio(after.cpu, base.cpu)),
+            format!("{:.1}", mebibytes(after.memory) - mebibytes(base.memory)),
+            format!("{:.2}", ratio(medians[2].wall, base.wall)),
+            format!("{:.2}", ratio(medians[3].wall, base.wall)),
+            precautions_on(&counted.stderr),
+        ]);
+    }
+    Ok(table)
+}

@@ -1,4 +1,4 @@
-//! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`enforce()`], [`check()`], [`replay()`],
+//! The atomfix pipeline as a library: [`profile()`], [`experiment()`], [`infer()`], [`harden()`], [`enforce()`], [`check()`], [`replay()`],
 //! [`fix()`] and [`report()`].
 //!
 //! Each function takes options, reports progress to an [`Observer`] and returns data. None prints or installs a signal handler. They work on

@@ -127,7 +127,7 @@ fn the_crates_form_a_star() {
         ("capture", &[]),
         ("passes", &[]),
         ("profiler", &[]),
-        ("inference", &[]),
+        ("inference", &["predictor"]),
         ("explorer", &[]),
         ("predictor", &[]),
         ("monitors", &[]),

@@ -26,3 +26,11 @@ pub mod repair {
     pub use crate::options::{DEFAULT_OVERHEAD, Options, UNNOTICED_NS, budget_used};
     pub use crate::rules::{Rule, Rules, Selector};
 }
+
+impl crate::remedy::Execution {
+    /// Analyzes a trace in the flat form.
+    #[must_use]
+    pub fn of(code: &crate::remedy::UserCode<'_>, trace: &[model::trace::Entry]) -> Self {
+        Self::of_records(code, &model::trace::Entry::to_records(trace, model::ids::ThreadId(1)))
+    }
+}

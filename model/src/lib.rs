@@ -21,8 +21,11 @@ mod exploration;
 
 mod interfaces;
 
+mod compat;
+
 pub use base::*;
 pub use code::*;
+pub use compat::prediction;
 pub use exploration::*;
 pub use interfaces::*;
 pub use planning::*;

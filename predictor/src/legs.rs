@@ -1,7 +1,7 @@
 //! Turns an order of events into the legs of a direction.
 
 use model::prediction::direction::Leg;
-use model::prediction::trace::Operation;
+use model::trace::Operation;
 
 use crate::execution::{EventId, Execution};
 

@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use explorer::random::Random;
 use model::event::{KindCode, Range};
 use model::ids::{SiteKey, ThreadId};
-use model::prediction::trace::{Operation, Record};
+use model::trace::{Operation, Record};
 use predictor::candidates::{Code, Scope, analyze};
 use predictor::execution::{Builder, Execution};
 

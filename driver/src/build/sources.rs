@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use explorer::timeline::Words;
 use model::event::KindCode;
 use model::external;
-use model::ids::SiteKey;
+use model::ids::{FunctionId, SiteKey};
 use model::operation::is_standard_library;
 use model::pair::Rw;
 use model::program::{Call, Callee, Node, NodeKind, Place, Program};
@@ -30,6 +30,7 @@ struct Site {
     /// The function that it gives a block of the heap back by, if it does.
     gives_back: Option<String>,
     in_library: bool,
+    function: FunctionId,
 }
 
 impl<'a> Sources<'a> {
@@ -50,6 +51,11 @@ impl<'a> Sources<'a> {
     /// Whether a site is in the C++ library's headers.
     pub(crate) fn is_in_library(&self, site: SiteKey) -> bool {
         self.site(site).is_some_and(|site| site.in_library)
+    }
+
+    /// The function that contains a site, unless that is in the C++ library's headers.
+    pub(crate) fn users_function(&self, site: SiteKey) -> Option<FunctionId> {
+        self.site(site).filter(|site| !site.in_library).map(|site| site.function)
     }
 
     /// The variable or synchronization object that a site is about, where it has a name.
@@ -93,7 +99,8 @@ fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
         Program::default()
     });
     let mut sites = BTreeMap::new();
-    for (function, node) in program.functions.iter().flat_map(|function| function.nodes.iter().map(move |node| (function, node))) {
+    let functions = (0..).map(FunctionId).zip(&program.functions);
+    for (id, function, node) in functions.flat_map(|(id, function)| function.nodes.iter().map(move |node| (id, function, node))) {
         if let Some(site) = node.site {
             let position = (!node.source.0.is_empty()).then(|| node.source.to_string());
             sites.entry(site).or_insert_with(|| Site {
@@ -101,6 +108,7 @@ fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
                 variable: variable(&program, node),
                 gives_back: gives_back(node),
                 in_library: is_standard_library(&function.name),
+                function: id,
             });
         }
     }

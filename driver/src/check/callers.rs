@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::setup::Setup;
 use model::ids::{SiteKey, ThreadId};
-use model::trace::Kind;
+use model::trace::Record;
+use predictor::execution::Execution;
 
 use super::exploration::{self, Task};
 use crate::build::sources::Sources;
@@ -26,16 +27,13 @@ impl Callers {
         if !replay.replay.iter().flatten().filter_map(|step| step.site).chain(end).any(|site| sources.is_in_library(site)) {
             return callers;
         }
-        let (mut last, mut steps) = (BTreeMap::new(), 0);
-        for entry in exploration::trace(&Task { setup: replay, ..*task }).map(|(_, trace)| trace).unwrap_or_default() {
-            let is_step = std::mem::replace(&mut steps, entry.steps) < entry.steps;
-            match (entry.site, last.get(&entry.thread)) {
-                (Some(site), Some(&call)) if sources.is_in_library(site) => {
-                    callers.of_site.insert((entry.thread, site), call);
-                    callers.of_step.extend(is_step.then_some((entry.steps, call)));
-                }
-                (Some(site), _) if entry.kind == Kind::Call && !sources.is_in_library(site) => _ = last.insert(entry.thread, site),
-                _ => {}
+        let records = exploration::trace(&Task { setup: replay, ..*task }).map(|(_, records)| records).unwrap_or_default();
+        let (execution, mut step) = (Execution::of(&records, &|site| sources.users_function(site)), 0);
+        for ((thread, site), event) in records.iter().filter_map(Record::origin).zip(execution.events()) {
+            let is_step = std::mem::replace(&mut step, event.step) < event.step;
+            if let Some((site, call)) = site.zip(event.operation.site).filter(|&(site, call)| site != call && sources.is_in_library(site)) {
+                callers.of_site.insert((thread, site), call);
+                callers.of_step.extend(is_step.then_some((event.step, call)));
             }
         }
         callers

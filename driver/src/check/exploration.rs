@@ -16,7 +16,7 @@ use model::event::EventKind;
 use model::plan::{Action, Operation};
 use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind};
 use model::schedule::{Schedule, ScheduleFailure, ScheduleStep};
-use model::trace::Entry;
+use model::trace::Record;
 use model::wire;
 use rustix::process::{Resource, getrlimit};
 
@@ -55,11 +55,11 @@ pub(crate) fn run(task: &Task<'_>) -> Result<Explored, Failure> {
     judge(&name, explored)
 }
 
-/// The same, with the trace of the last execution.
-pub(crate) fn trace(task: &Task<'_>) -> Result<(Explored, Vec<Entry>), Failure> {
+/// The same, with the full trace of the last execution.
+pub(crate) fn trace(task: &Task<'_>) -> Result<(Explored, Vec<Record>), Failure> {
     let name = task.subject.name(task.gated.build).display().to_string();
     let process = task.subject.process(task.gated, task.arguments);
-    let (explored, trace) = watch::trace(&process, task.setup, task.limits).map_err(|error| cannot_run(&name, &error))?;
+    let (explored, trace) = watch::records(&process, task.setup, task.limits).map_err(|error| cannot_run(&name, &error))?;
     Ok((judge(&name, explored)?, trace))
 }
 

@@ -7,7 +7,7 @@ use explorer::target::found::{FoundFailure, TakenStep};
 use inference::remedy::{self, Execution, UserCode};
 use model::constraint::{Constraint, Region};
 use model::event::EventKind;
-use model::trace::{Entry, Kind};
+use model::trace::Record;
 
 use super::trial::{Trial, steps};
 use crate::base::error::Failure;
@@ -24,10 +24,8 @@ const ENTRIES_FOLLOWED: usize = 2000;
 /// Random executions that pass.
 pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>, time: Duration) -> Result<Vec<Execution>, Failure> {
     let (scouted, started) = (original.scout(time / 4)?, Instant::now());
-    // What a thread was about to do when the process exited did not happen.
-    let done = |trace: Vec<Entry>| trace.into_iter().filter(|entry| !matches!(entry.kind, Kind::Pending(_))).collect::<Vec<_>>();
     let traces = (0..SAMPLES).take_while(|_| started.elapsed() < time).filter_map(|seed| original.sample(&scouted, seed).transpose());
-    traces.take(PASSING).map(|trace| Ok(Execution::of(code, &done(trace?)))).collect()
+    traces.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
 }
 
 /// The locks and the orders that would exclude a failure's schedule, each with the best first.
@@ -37,10 +35,10 @@ pub(super) fn propose(
     (found, habits): (&FoundFailure, u64),
     passing: &[Execution],
 ) -> Result<[Vec<Constraint>; 2], Failure> {
-    let (_, trace) = trial.trace(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+    let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
     let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-    let failing = Execution::of(code, &trace);
-    let continued = Execution::of(code, &continued(trial, steps(found), habits, trace)?);
+    let failing = Execution::of_records(code, &trace);
+    let continued = Execution::of_records(code, &continued(trial, steps(found), habits, trace)?);
     Ok([
         [remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat(),
         remedy::orders([&failing, &continued], critical, passing),
@@ -48,17 +46,22 @@ pub(super) fn propose(
 }
 
 /// A failing trace, followed by what each preempted thread would have done next. A reader may fail before the writer's second access.
-fn continued(trial: &Trial<'_>, steps: &[TakenStep], habits: u64, mut trace: Vec<Entry>) -> Result<Vec<Entry>, Failure> {
-    trace.retain(|entry| !matches!(entry.kind, Kind::Pending(_)));
-    let (end, mut seen) = (trace.last().map_or(0, |entry| entry.steps), BTreeSet::new());
+fn continued(trial: &Trial<'_>, steps: &[TakenStep], habits: u64, trace: Vec<Record>) -> Result<Vec<Record>, Failure> {
+    let (mut trace, mut seen) = (performed(trace), BTreeSet::new());
     let last_steps = steps.iter().enumerate().rev().filter(|(_, step)| seen.insert(step.thread)).skip(1);
     for (last, step) in last_steps.filter(|(_, step)| step.kind != EventKind::Exit.code()).take(THREADS_FOLLOWED) {
-        let (_, other) = trial.trace(&replaying(steps[..=last].to_vec(), None, habits))?;
-        let done = trace.iter().filter(|entry| entry.thread == step.thread).count();
-        let next = other.into_iter().filter(|entry| entry.thread == step.thread).skip(done).take(ENTRIES_FOLLOWED);
-        trace.extend(next.map(|entry| Entry { steps: end, ..entry }));
+        let (_, other) = trial.records(&replaying(steps[..=last].to_vec(), None, habits))?;
+        let is_own = |record: &Record| record.origin().is_some_and(|(thread, _)| thread == step.thread);
+        let done = trace.iter().copied().filter(is_own).count();
+        trace.extend(other.into_iter().filter(is_own).skip(done).take(ENTRIES_FOLLOWED));
     }
     Ok(trace)
+}
+
+/// Without what threads were about to do when the execution ended.
+fn performed(mut trace: Vec<Record>) -> Vec<Record> {
+    trace.retain(|record| !matches!(record, Record::Pending(_)));
+    trace
 }
 
 /// A constraint in words.

@@ -9,7 +9,7 @@ use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::report::Build;
-use model::trace::Entry;
+use model::trace::{Entry, Record};
 
 use crate::base::error::Failure;
 use crate::base::event::Observer;
@@ -56,6 +56,10 @@ impl<'a> Trial<'a> {
     }
 
     pub(super) fn trace(&self, setup: &Setup) -> Result<(Explored, Vec<Entry>), Failure> {
+        self.records(setup).map(|(explored, records)| (explored, Entry::from_records(&records)))
+    }
+
+    pub(super) fn records(&self, setup: &Setup) -> Result<(Explored, Vec<Record>), Failure> {
         exploration::trace(&self.task(setup))
     }
 
@@ -66,10 +70,10 @@ impl<'a> Trial<'a> {
     }
 
     /// The trace of one random schedule, if it passes.
-    pub(super) fn sample(&self, scouted: &Explored, seed: u64) -> Result<Option<Vec<Entry>>, Failure> {
+    pub(super) fn sample(&self, scouted: &Explored, seed: u64) -> Result<Option<Vec<Record>>, Failure> {
         let name = if seed.is_multiple_of(2) { Name::Pct { depth: 2 } } else { Name::Pos };
         let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(1), seed };
-        let (explored, trace) = self.trace(&Setup {
+        let (explored, trace) = self.records(&Setup {
             strategy,
             sequel: Sequel::Nothing,
             shared: scouted.found.shared.clone(),

@@ -6,14 +6,14 @@ use std::ffi::OsString;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::{Sequel, Setup};
-use explorer::target::watch::Limits;
+use explorer::target::watch::{Explored, Limits};
 use inference::schedules::log::PointId;
-use inference::schedules::regression::{Failing, Moment, Ordering, Site, candidates};
+use inference::schedules::regression::{Moment, Ordering, Site, schedules};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 use model::program::NodeKind;
 use model::report::{Build, FailureKind};
-use model::trace::{Entry, Kind};
+use predictor::execution::{self, Execution};
 use profiler::run::Ending;
 use profiler::signals::Interrupt;
 use report::events::{Operation, Place, Rewrite};
@@ -84,28 +84,39 @@ pub fn emit_test(options: &Options, interrupt: &Interrupt, observer: Observer<'_
     let (gated, setup) = (subject.gated(Build::Original, observer)?, replay::setup(&schedule, &options.schedule)?);
     let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
     let task = Task { subject: &subject, gated: &gated, arguments: &arguments, setup: &setup, limits, observer };
-    let (explored, trace) = exploration::trace(&task)?;
+    let (explored, execution) = traced(&task)?;
+    let trace = execution.events();
 
     let mut code = Code::default();
-    let mut roots = code.roots(&workshop, &task, &trace)?;
-    let (start, scope) = code.scope(&trace).ok_or_else(|| workshop.lacks("neither `main` nor a test was traced", "build it with -g"))?;
-    let created = trace[..start].iter().filter(|entry| matches!(entry.kind, Kind::Done(kind) if kind.word() == "create")).count();
-    let active: BTreeSet<ThreadId> = trace[start..].iter().map(|entry| entry.thread).collect();
+    let mut roots = code.roots(&workshop, &task, trace)?;
+    let (start, scope) = code.scope(trace).ok_or_else(|| workshop.lacks("neither `main` nor a test was traced", "build it with -g"))?;
+    let active: BTreeSet<ThreadId> = trace[start..].iter().map(|entry| entry.operation.thread).collect();
     roots.insert(MAIN, scope);
     roots.retain(|thread, _| active.contains(thread));
     let culprit = explored.found.failures.first().and_then(|found| found.thread).filter(|_| !hangs(failure.kind));
-    let failing = Failing { trace: &trace[start..], sites: &code.sites, roots: &roots, first_created: ThreadId::new(created + 1), culprit };
-    let best = most_reliable(&workshop, &code, &failing, if hangs(failure.kind) { HANGING_RUNS } else { RUNS })?;
+    let candidates = schedules(&trace[start..], &code.sites, &roots, culprit);
+    let best = most_reliable(&workshop, &code, &candidates, &roots, if hangs(failure.kind) { HANGING_RUNS } else { RUNS })?;
     best.ok_or_else(|| {
         refuse(&format!("it needs more than the limit of {MOST_ORDERINGS} orderings"), "find the failure with a smaller input")
     })
 }
 
+/// Runs a task and indexes its trace. Sites stay those of the code that ran, which is where events can stand.
+fn traced(task: &Task<'_>) -> Result<(Explored, Execution), Failure> {
+    exploration::trace(task).map(|(explored, records)| (explored, Execution::of(&records, &|_| None)))
+}
+
 /// The test that fails most often, of those that are small enough.
-fn most_reliable(workshop: &Workshop<'_>, code: &Code, failing: &Failing<'_>, runs: u32) -> Result<Option<Emitted>, Failure> {
+fn most_reliable(
+    workshop: &Workshop<'_>,
+    code: &Code,
+    candidates: &[Vec<Ordering>],
+    roots: &BTreeMap<ThreadId, PointId>,
+    runs: u32,
+) -> Result<Option<Emitted>, Failure> {
     let mut tried = Vec::new();
-    for orderings in candidates(failing).iter().filter(|orderings| orderings.len() <= MOST_ORDERINGS) {
-        let rewrites = code.rewrites(orderings, failing.roots);
+    for orderings in candidates.iter().filter(|orderings| orderings.len() <= MOST_ORDERINGS) {
+        let rewrites = code.rewrites(orderings, roots);
         workshop.build(&code.files, &rewrites, &["-DATOMFIX_TEST".into()], &[])?;
         let emitted =
             try_out(workshop, Emitted { diff: diff(&code.files, &rewrites), orderings: orderings.len(), runs, failed: 0, failure: None })?;
@@ -141,9 +152,9 @@ fn try_out(workshop: &Workshop<'_>, mut emitted: Emitted) -> Result<Emitted, Fai
 
 impl Code {
     /// Finds the places for the sites of a trace.
-    fn add(&mut self, workshop: &Workshop<'_>, trace: &[Entry]) -> Result<(), Failure> {
+    fn add(&mut self, workshop: &Workshop<'_>, trace: &[execution::Event]) -> Result<(), Failure> {
         let mut new: BTreeSet<SiteKey> =
-            trace.iter().filter_map(|entry| entry.site).filter(|site| !self.sites.contains_key(site)).collect();
+            trace.iter().filter_map(|entry| entry.operation.site).filter(|site| !self.sites.contains_key(site)).collect();
         for node in workshop.modules.iter().flat_map(|module| &module.functions).flat_map(|function| &function.nodes) {
             let Some((key, position)) = node.site.filter(|site| new.remove(site)).zip(node.source.0.first()) else { continue };
             let Some(path) = workshop.paths.get(&position.file) else { continue };
@@ -177,30 +188,35 @@ impl Code {
         &self.places[id.0 as usize]
     }
 
-    fn function(&self, entry: &Entry) -> Option<PointId> {
-        Some(self.sites.get(&entry.site?)?.function)
+    fn function(&self, entry: &execution::Event) -> Option<PointId> {
+        Some(self.sites.get(&entry.operation.site?)?.function)
     }
 
     /// The first editable function of each thread of a trace.
-    fn roots(&mut self, workshop: &Workshop<'_>, task: &Task<'_>, failing: &[Entry]) -> Result<BTreeMap<ThreadId, PointId>, Failure> {
+    fn roots(
+        &mut self,
+        workshop: &Workshop<'_>,
+        task: &Task<'_>,
+        failing: &[execution::Event],
+    ) -> Result<BTreeMap<ThreadId, PointId>, Failure> {
         let (mut roots, mut trace) = (BTreeMap::new(), failing.to_vec());
         for seed in 0.. {
             self.add(workshop, &trace)?;
-            for (thread, function) in trace.iter().filter_map(|entry| Some((entry.thread, self.function(entry)?))) {
+            for (thread, function) in trace.iter().filter_map(|entry| Some((entry.operation.thread, self.function(entry)?))) {
                 roots.entry(thread).or_insert(function);
             }
-            if seed == SAMPLES || failing.iter().all(|entry| roots.contains_key(&entry.thread)) {
+            if seed == SAMPLES || failing.iter().all(|entry| roots.contains_key(&entry.operation.thread)) {
                 break;
             }
             let strategy = Config { name: Name::Random, preemptions: Preemptions::Unlimited, executions: Some(1), seed };
-            trace = exploration::trace(&Task { setup: &Setup { sequel: Sequel::Nothing, ..Setup::exploring(strategy) }, ..*task })?.1;
+            trace = traced(&Task { setup: &Setup { sequel: Sequel::Nothing, ..Setup::exploring(strategy) }, ..*task })?.1.events().to_vec();
         }
         Ok(roots)
     }
 
     /// The function that gets the schedule, and where it starts in the trace: the last test that ran, or else `main`.
-    fn scope(&self, trace: &[Entry]) -> Option<(usize, PointId)> {
-        let functions = || trace.iter().filter(|entry| entry.thread == MAIN).filter_map(|entry| self.function(entry));
+    fn scope(&self, trace: &[execution::Event]) -> Option<(usize, PointId)> {
+        let functions = || trace.iter().filter(|entry| entry.operation.thread == MAIN).filter_map(|entry| self.function(entry));
         let test = functions().rfind(|function| self.tests.contains(function));
         let scope = test.or_else(|| functions().find(|&function| self.place(function).1.function == "main"))?;
         Some((trace.iter().position(|entry| self.function(entry) == Some(scope))?, scope))

@@ -1,13 +1,13 @@
-//! Call stacks, reconstructed from the sites that threads pass.
+//! The marks that each thread's call stack gives it.
 //!
-//! There is no hook for returns: a site of a function that is on the stack means that its callees have returned. So recursive calls share
-//! one frame. Sites that are not listed, those of the C++ library, leave the thread at the call that led there.
+//! Sites that are not listed, those of the C++ library, leave the thread at the call that led there.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cell::Cell;
 use core::fmt;
 
+use model::call_stack::{self, CallStack};
 use model::event::{Event, EventKind};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 
@@ -52,7 +52,7 @@ pub enum Impact {
 pub struct Stacks {
     sites: BTreeMap<SiteKey, Site>,
     /// Not a `RefCell`, which would stay borrowed if a signal ended the execution during an update.
-    threads: Cell<Vec<Vec<Frame>>>,
+    threads: Cell<Vec<CallStack<Frame>>>,
     passed: Cell<u64>,
 }
 
@@ -61,6 +61,16 @@ struct Frame {
     site: Site,
     impacted_on_stack: bool,
     trusted: Option<u64>,
+}
+
+impl call_stack::Frame for Frame {
+    fn function(&self) -> FunctionId {
+        self.site.function
+    }
+
+    fn is_calling(&self) -> bool {
+        self.site.calls != Calls::Nothing
+    }
 }
 
 impl Stacks {
@@ -73,7 +83,7 @@ impl Stacks {
     /// An execution begins.
     pub fn begin(&self) {
         let mut threads = self.threads.take();
-        threads.iter_mut().for_each(Vec::clear);
+        threads.iter_mut().for_each(CallStack::clear);
         self.threads.set(threads);
     }
 
@@ -82,22 +92,19 @@ impl Stacks {
     pub fn pass(&self, thread: ThreadId, site: SiteKey) {
         let Some(&site) = self.sites.get(&site) else { return };
         self.passed.update(|passed| passed + 1);
-        self.with_stack(thread, |stack| {
-            let own = stack.iter().rposition(|frame| frame.site.function == site.function);
-            let earlier = own.and_then(|at| stack[at].trusted);
-            stack.truncate(own.unwrap_or(stack.len()));
-            stack.pop_if(|frame| frame.site.calls == Calls::Nothing);
-            let caller = stack.last();
+        let frame = |earlier: Option<Frame>, caller: Option<&Frame>| {
+            let earlier = earlier.and_then(|frame| frame.trusted);
             let inherited = caller.filter(|caller| site.trusted || caller.site.calls == Calls::Directly).and_then(|caller| caller.trusted);
             let trusted = inherited.or_else(|| site.trusted.then(|| earlier.unwrap_or(self.passed.get())));
             let impacted_on_stack = site.impact == Impact::OnStack || caller.is_some_and(|caller| caller.impacted_on_stack);
-            stack.push(Frame { site, impacted_on_stack, trusted });
-        });
+            Frame { site, impacted_on_stack, trusted }
+        };
+        self.with_stack(thread, |stack| stack.visit(site.function, frame));
     }
 
-    fn with_stack<T>(&self, thread: ThreadId, action: impl FnOnce(&mut Vec<Frame>) -> T) -> T {
+    fn with_stack<T>(&self, thread: ThreadId, action: impl FnOnce(&mut CallStack<Frame>) -> T) -> T {
         let mut threads = self.threads.take();
-        threads.resize_with(threads.len().max(thread.index() + 1), Vec::new);
+        threads.resize_with(threads.len().max(thread.index() + 1), CallStack::default);
         let result = action(&mut threads[thread.index()]);
         self.threads.set(threads);
         result
@@ -107,7 +114,7 @@ impl Stacks {
 impl Locate for Stacks {
     fn marks(&self, thread: ThreadId, event: &Event) -> Marks {
         let has_returned = matches!(event.kind, EventKind::Exit | EventKind::ExitProcess);
-        let top = self.with_stack(thread, |stack| stack.last().copied()).filter(|_| !has_returned);
+        let top = self.with_stack(thread, |stack| stack.frames().last().copied()).filter(|_| !has_returned);
         top.map(|top| Marks { impacted: top.impacted_on_stack || top.site.impact == Impact::Here, trusted: top.trusted })
             .unwrap_or_default()
     }

@@ -1,7 +1,7 @@
 //! Watches a target until it ends: asks it to stop when its time is over, and ends executions in which nothing moves.
 
 use std::fs::File;
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, BufReader, Read, Seek, Write};
 use std::process::ExitStatus;
 use std::string::String;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use std::vec::Vec;
 use model::event::Range;
 use model::prediction::direction::Request;
 use model::report::Estimate;
-use model::trace::Entry;
+use model::trace::{BLOCK, Entry, Record};
 
 use super::process::{Orders, Program, Target, interrupt, kill, memory_file, output_file, rest_beside, start_tracing};
 use crate::guided::Guidance;
@@ -114,13 +114,22 @@ pub fn guided(
     to_the_end(Watched::tracing(program, Orders::Only(setup), limits, None, Some(guidance))?, show)
 }
 
-/// As [`run`], with the trace of the last execution. That is empty if the execution was too long, or did not end in good order.
-pub fn trace(program: &Program, setup: &Setup, limits: Limits) -> io::Result<(Explored, Vec<Entry>)> {
-    let (mut file, mut bytes) = (memory_file()?, Vec::new());
+/// As [`run`], with the full trace of the last execution. That is empty if the execution was too long, or did not end in good order.
+pub fn records(program: &Program, setup: &Setup, limits: Limits) -> io::Result<(Explored, Vec<Record>)> {
+    let mut file = memory_file()?;
     let explored = to_the_end(Watched::tracing(program, Orders::Only(setup), limits, Some(&file), None)?, &mut |_| ())?;
     file.rewind()?;
-    file.read_to_end(&mut bytes)?;
-    Ok((explored, bytes.as_chunks().0.iter().map_while(Entry::decode).collect()))
+    let (mut reader, mut block, mut records) = (BufReader::new(file), [0; BLOCK], Vec::new());
+    let read = model::trace::read(std::iter::from_fn(|| reader.read_exact(&mut block).ok().map(|()| block)), |record| {
+        records.push(record);
+        Some(())
+    });
+    Ok((explored, if read.is_ok() { records } else { Vec::new() }))
+}
+
+/// As [`records`], in the flat form.
+pub fn trace(program: &Program, setup: &Setup, limits: Limits) -> io::Result<(Explored, Vec<Entry>)> {
+    records(program, setup, limits).map(|(explored, records)| (explored, Entry::from_records(&records)))
 }
 
 /// A target that was started with a request besides its setup.

@@ -1,18 +1,15 @@
-//! A trace in terms of the user's code: a call stack for each event, and the conflicts between threads.
+//! An indexed trace in terms of the user's code: the path of each activation, and the conflicts between threads on those paths.
 
 use std::collections::{BTreeMap, HashMap};
 
-use model::event::{KindCode, Range};
+use model::event::{EventKind, Range};
 use model::ids::{FunctionId, NodeId, SiteKey, ThreadId};
+use model::locking::{LockKind, Locking, Waits};
 use model::operation::is_standard_library;
 use model::pair::Rw;
 use model::program::{NodeKind, Program};
-use model::trace::{Entry, Kind};
-
-/// Of a larger access, only so many bytes are compared.
-const MOST_BYTES: u32 = 1 << 14;
-/// What all system calls are taken to write.
-const OUTSIDE: Range = Range { address: 0, length: 1 };
+use model::trace::{Kind, Record};
+use predictor::execution::{self as index, Conflicts, EventId, Functions, Use};
 
 /// The sites that a constraint may name. What happens elsewhere belongs to the call that led there.
 pub struct UserCode<'a> {
@@ -42,13 +39,22 @@ impl<'a> UserCode<'a> {
     }
 }
 
+impl Functions for UserCode<'_> {
+    fn of_site(&self, site: SiteKey) -> Option<FunctionId> {
+        self.sites.get(&site).map(|&(function, _)| function)
+    }
+
+    fn is_main(&self, function: FunctionId) -> bool {
+        self.program.function(function).name == "main"
+    }
+}
+
 /// One activation of a function. Recursive ones count as one.
 pub(super) struct Frame {
     pub(super) function: FunctionId,
     pub(super) caller: Option<Position>,
     /// The nodes that it executed, in order.
     pub(super) path: Vec<(NodeId, SiteKey)>,
-    is_calling: bool,
 }
 
 /// An entry of a frame's path.
@@ -77,10 +83,10 @@ pub(super) struct Event {
 
 #[derive(Default)]
 pub(super) struct Thread {
-    top: Option<usize>,
     events: usize,
+    last: Option<EventId>,
     epoch: u32,
-    /// The locks and semaphores that it holds, by address, with where it took them.
+    /// The locks and semaphores that it holds at the end, by address, with where it took them.
     pub(super) held: Vec<(u64, Position)>,
     /// Where it took and released each of the others.
     pub(super) sections: Vec<(Position, Position)>,
@@ -94,6 +100,7 @@ pub(super) struct Thread {
 /// One execution, analyzed.
 #[derive(Default)]
 pub struct Execution {
+    /// The activations of the index, which counts them from 1.
     pub(super) frames: Vec<Frame>,
     pub(super) threads: BTreeMap<ThreadId, Thread>,
     /// Each event, second, with the last conflicting read and write of each other thread.
@@ -103,29 +110,29 @@ pub struct Execution {
 }
 
 impl Execution {
-    /// Analyzes a trace.
+    /// Analyzes a full trace.
     #[must_use]
-    pub fn of(code: &UserCode<'_>, trace: &[Entry]) -> Self {
-        let (mut execution, mut last, mut created) = (Self::default(), HashMap::new(), 0);
-        for (time, entry) in trace.iter().enumerate() {
-            let at = execution.locate(code, entry);
-            if let (Some(site), Kind::Call | Kind::Done(_)) = (entry.site, entry.kind) {
-                execution.first.entry(site).or_insert((time, entry.steps));
+    pub fn of_records(code: &UserCode<'_>, records: &[Record]) -> Self {
+        let (mut execution, index) = (Self::default(), index::Execution::of(records, code));
+        let positions: Vec<_> = index.events().iter().map(|event| execution.locate(code, &index, event)).collect();
+        let (mut conflicts, mut events, mut created) = (Conflicts::default(), HashMap::new(), 0);
+        for (time, traced) in index.events().iter().enumerate() {
+            if let (Some(site), Kind::Call | Kind::Done(_)) = (traced.operation.site, traced.kind) {
+                execution.first.entry(site).or_insert((time, traced.step));
             }
-            match (entry.kind, at) {
-                (Kind::Done(kind), _) if kind.word() == "create" => {
-                    created += 1;
-                    execution.thread(ThreadId(created)).created = at;
-                    execution.thread(entry.thread).epoch += 1;
-                }
-                (Kind::Done(kind) | Kind::Pending(kind), Some(at)) => {
-                    if let Some(event) = execution.thread(entry.thread).perform(entry, kind, at) {
-                        execution.add_conflicts(event, &mut last);
-                    }
-                }
-                _ => {}
+            if time < index.length() && matches!(traced.does(), Some(EventKind::Create { .. })) {
+                created += 1;
+                execution.thread(ThreadId(created)).created = positions[time];
+                execution.thread(traced.operation.thread).epoch += 1;
+            } else if let Some(event) = execution.thread(traced.operation.thread).perform(&index, time, &positions) {
+                let earlier = conflicts.add(time, traced, if event.writes { Use::Write } else { Use::Read });
+                let mut earlier: Vec<Event> = earlier.iter().map(|other| events[other]).collect();
+                earlier.sort_by_key(|other| other.thread);
+                execution.conflicts.extend(earlier.into_iter().map(|other| (other, event)));
+                events.insert(time, event);
             }
         }
+        execution.add_sections(&index, &positions);
         execution
     }
 
@@ -133,28 +140,22 @@ impl Execution {
         self.threads.entry(id).or_default()
     }
 
-    /// Moves a thread's stack to an entry. Returns are not traced: a function that is on the stack has been returned to.
-    fn locate(&mut self, code: &UserCode<'_>, entry: &Entry) -> Option<Position> {
-        let top = self.thread(entry.thread).top;
-        let stack = || std::iter::successors(top, |&frame| Some(self.frames[frame].caller?.frame));
-        let caller = stack().find(|&frame| self.frames[frame].is_calling).map(|frame| self.end_of(frame));
-        let Some((&site, &(id, node))) = code.sites.get_key_value(&entry.site?) else { return caller };
-        let function = code.program.function(id);
-        let frame = stack().find(|&frame| self.frames[frame].function == id).unwrap_or(self.frames.len());
+    /// Extends the path of an event's activation to it.
+    fn locate(&mut self, code: &UserCode<'_>, index: &index::Execution, event: &index::Event) -> Option<Position> {
+        let (frame, site) = (event.activation.checked_sub(1)?, event.operation.site?);
+        let &(function, node) = code.sites.get(&site)?;
         if frame == self.frames.len() {
-            let caller = caller.filter(|_| function.name != "main");
-            self.frames.push(Frame { function: id, caller, path: Vec::new(), is_calling: false });
+            let caller = index.caller(event.activation).checked_sub(1).map(|caller| self.end_of(caller));
+            self.frames.push(Frame { function, caller, path: Vec::new() });
             if caller.is_none() {
-                self.thread(entry.thread).root = Some(id);
+                self.thread(event.operation.thread).root = Some(function);
             }
         }
-        let Frame { path, is_calling, .. } = &mut self.frames[frame];
-        *is_calling = matches!(function.node(node).kind, NodeKind::Call(_));
+        let (path, is_call) = (&mut self.frames[frame].path, matches!(code.program.function(function).node(node).kind, NodeKind::Call(_)));
         // One call may make several events.
-        if entry.kind == Kind::Call || !*is_calling || path.last() != Some(&(node, site)) {
+        if event.kind == Kind::Call || !is_call || path.last() != Some(&(node, site)) {
             path.push((node, site));
         }
-        self.thread(entry.thread).top = Some(frame);
         Some(self.end_of(frame))
     }
 
@@ -162,19 +163,17 @@ impl Execution {
         Position { frame, index: self.frames[frame].path.len() - 1 }
     }
 
-    /// `last` has, for each word of memory, the last read and write of each thread.
-    fn add_conflicts(&mut self, event: Event, last: &mut HashMap<u64, Vec<Event>>) {
-        let Range { address, length } = event.range;
-        let mut found = BTreeMap::new();
-        for word in address / 8..address.saturating_add(length.min(MOST_BYTES).into()).div_ceil(8) {
-            let earlier = last.entry(word).or_default();
-            let conflicts =
-                |other: &&Event| other.thread != event.thread && (other.writes || event.writes) && other.range.overlaps(event.range);
-            found.extend(earlier.iter().filter(conflicts).map(|other| ((other.thread, other.number), *other)));
-            earlier.retain(|other| other.thread != event.thread || other.writes != event.writes || !other.range.overlaps(event.range));
-            earlier.push(event);
+    /// A condition wait does not end a section here: no lock or wait can be put inside one.
+    fn add_sections(&mut self, index: &index::Execution, positions: &[Option<Position>]) {
+        for section in index.sections() {
+            let Some(taken) = positions[section.since] else { continue };
+            let thread = self.thread(index.events()[section.since].operation.thread);
+            match section.release {
+                None => thread.held.push((section.lock, taken)),
+                Some(end) if index.events()[end].operation.kind.locking() == Some(Locking::Wait) => {}
+                Some(end) => thread.sections.extend(positions[end].map(|released| (taken, released))),
+            }
         }
-        self.conflicts.extend(found.into_values().map(|other| (other, event)));
     }
 
     /// A position and the calls that led to it, innermost first.
@@ -194,29 +193,22 @@ impl Execution {
 
 impl Thread {
     /// Synchronization counts as a read of its object: it conflicts with the object's initialization and destruction only.
-    fn perform(&mut self, entry: &Entry, kind: KindCode, at: Position) -> Option<Event> {
-        self.epoch += u32::from(matches!(kind.word(), "join" | "wait" | "barrier-arrive" | "futex-wait"));
-        let range = match kind.word() {
-            "external" => OUTSIDE,
-            _ if kind.is_injected() => return None,
-            _ => entry.range?,
-        };
-        let unlocked = self.held.first().map_or(at, |&(_, taken)| taken);
-        if entry.kind == Kind::Pending(kind) {
-            self.wants = takes(kind).then_some((range.address, at));
-        } else if takes(kind) {
-            self.held.push((range.address, at));
-        } else if matches!(kind.word(), "unlock" | "sem-post")
-            && let Some(n) = self.held.iter().rposition(|&(lock, _)| lock == range.address)
+    fn perform(&mut self, index: &index::Execution, time: EventId, positions: &[Option<Position>]) -> Option<Event> {
+        use EventKind::{BarrierArrive, External, FutexWait, Join, WaitRelease};
+        let traced = &index.events()[time];
+        let (at, does, kind) = (positions[time]?, traced.does()?, traced.operation.kind);
+        self.epoch += u32::from(matches!(does, Join { .. } | WaitRelease { .. } | BarrierArrive | FutexWait));
+        let range = traced.footprint().filter(|_| !kind.is_injected())?;
+        // An unlock lies within the section that it ends.
+        let held = self.last.replace(time).into_iter().chain([time]).flat_map(|event| index.held(event));
+        let unlocked = held.map(|section| section.since).min().and_then(|taken| positions[taken]).unwrap_or(at);
+        if let (Kind::Pending(_), Some(Locking::Acquire { lock: LockKind::Mutex | LockKind::Semaphore, waits, .. })) =
+            (traced.kind, kind.locking())
         {
-            self.sections.push((self.held.remove(n).1, at));
+            self.wants = (waits != Waits::Never).then_some((range.address, at));
         }
         self.events += 1;
-        let writes = range == OUTSIDE || kind.access().is_some_and(Rw::writes);
-        Some(Event { thread: entry.thread, at, unlocked, range, writes, step: entry.steps, number: self.events, epoch: self.epoch })
+        let (thread, writes) = (traced.operation.thread, does == External || kind.access().is_some_and(Rw::writes));
+        Some(Event { thread, at, unlocked, range, writes, step: traced.step, number: self.events, epoch: self.epoch })
     }
-}
-
-fn takes(kind: KindCode) -> bool {
-    matches!(kind.word(), "lock" | "read-lock" | "timed-lock" | "sem-wait")
 }

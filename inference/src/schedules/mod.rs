@@ -8,4 +8,6 @@ pub mod sleeps;
 
 mod segments;
 
+mod orderings;
+
 pub mod regression;

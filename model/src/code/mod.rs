@@ -1,5 +1,6 @@
 //! The program as the passes extract it, and what is known of library functions.
 
+pub mod call_stack;
 pub mod external;
 mod listing;
 pub mod operation;

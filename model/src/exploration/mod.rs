@@ -1,7 +1,8 @@
 //! What the controlled scheduler does and reports: events, schedules, traces and results.
 
 pub mod event;
-pub mod prediction;
+pub mod locking;
+pub(crate) mod prediction;
 pub mod report;
 pub mod schedule;
 pub mod trace;

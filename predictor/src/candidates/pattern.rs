@@ -1,7 +1,7 @@
 //! The patterns, and an instance of one.
 
 use model::ids::{SiteKey, ThreadId};
-use model::prediction::trace::mix;
+use model::trace::mix;
 
 use crate::execution::{EventId, Execution};
 

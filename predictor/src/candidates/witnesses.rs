@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU64;
 
-use model::prediction::trace::mix;
+use model::trace::mix;
 
 use crate::execution::{EventId, Execution};
 

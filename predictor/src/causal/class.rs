@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use model::prediction::trace::mix;
+use model::trace::mix;
 
 use super::layout::{Layout, Values, slice};
 use crate::execution::{Action, Event, EventId, Execution};

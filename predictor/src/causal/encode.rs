@@ -3,7 +3,8 @@
 //! Integer `n` is the time of event `n`. The prefix has the events before the time `end`. A goal puts its own events at `end`, where they
 //! must be enabled but may read other values.
 
-use model::prediction::trace::mix;
+use model::locking::Waits;
+use model::trace::mix;
 
 use super::class::{Cell, Class, Read};
 use super::formula::Formula::{AtMost, Is, Less};
@@ -80,7 +81,7 @@ impl<'a> Encoding<'a> {
 
     /// Whether an event may go ahead without its lock.
     pub(super) fn is_attempt(&self, at: EventId) -> bool {
-        matches!(self.class.execution.events[at].operation.kind.word(), "try-lock" | "try-read-lock" | "timed-lock")
+        self.class.execution.events[at].operation.kind.takes_mutex().is_some_and(|waits| waits != Waits::Forever)
     }
 
     fn order(&mut self, at: EventId) {

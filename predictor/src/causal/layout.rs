@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use model::locking::Waits;
+
 use crate::execution::{Action, Event, Execution};
 
 /// A trace has the values of accesses up to this size.
@@ -44,7 +46,7 @@ impl Layout {
                 Action::Access(_) | Action::Create => self.raise(bytes, Values::Opaque),
                 Action::Free => _ = self.blocks.entry(bytes.start).and_modify(|end| *end = bytes.end.max(*end)).or_insert(bytes.end),
                 Action::Unlock | Action::Waiting | Action::Local => {}
-                _ if matches!(kind.word(), "lock" | "read-lock" | "wait-return") => {}
+                _ if kind.takes_mutex() == Some(Waits::Forever) => {}
                 _ => _ = self.objects.insert(bytes.start),
             }
         }

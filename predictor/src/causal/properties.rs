@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::prediction::trace::mix;
+use model::trace::mix;
 
 use super::encode::{Encoding, Goal, Purpose};
 use super::formula::Formula::{AtMost, Less};

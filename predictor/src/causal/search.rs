@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use model::prediction::direction::{Adherence, Direction, Leg};
-use model::prediction::trace::mix;
+use model::trace::mix;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::class::Class;

@@ -1,8 +1,9 @@
 //! One operation of a trace, with what the analyses know about it.
 
-use model::event::KindCode;
+use model::event::{EventKind, KindCode};
+use model::locking::{LockKind, Locking};
 use model::pair::Rw;
-use model::prediction::trace::Operation;
+use model::trace::{Kind, Operation};
 
 use super::locks::Lockset;
 
@@ -34,37 +35,61 @@ pub(crate) enum Action {
 }
 
 impl Action {
+    /// For prediction. An injected lock is released by a record of its own, and a semaphore need not exclude anything.
     pub(super) fn of(kind: KindCode) -> Self {
-        match kind.word() {
-            "lock" | "try-lock" | "timed-lock" | "wait-return" | "acquire-U" | "acquire-X" => Self::Lock { shared: false },
-            "read-lock" | "try-read-lock" | "acquire-R" => Self::Lock { shared: true },
-            "unlock" => Self::Unlock,
-            "wait" => Self::Wait,
-            "waiting" => Self::Waiting,
-            "create" => Self::Create,
-            "join" => Self::Join,
-            "exit" => Self::Exit,
-            "exit-process" => Self::ExitProcess,
-            "barrier-arrive" => Self::BarrierArrive,
-            "start" | "fail" | "yield" | "sleep" | "barrier-leave" | "futex-return" => Self::Local,
+        match (kind.locking(), kind.kind()) {
+            (Some(Locking::Acquire { lock: LockKind::Mutex | LockKind::Injected, shared, .. }), _) => Self::Lock { shared },
+            (Some(Locking::Release(LockKind::Mutex)), _) => Self::Unlock,
+            (Some(Locking::Wait), _) => Self::Wait,
+            (_, EventKind::Waiting) => Self::Waiting,
+            (_, EventKind::Create { .. }) => Self::Create,
+            (_, EventKind::Join { .. }) => Self::Join,
+            (_, EventKind::Exit) => Self::Exit,
+            (_, EventKind::ExitProcess) => Self::ExitProcess,
+            (_, EventKind::BarrierArrive) => Self::BarrierArrive,
+            (_, EventKind::Start | EventKind::Fail | EventKind::Yield | EventKind::Sleep) => Self::Local,
+            (_, EventKind::BarrierLeave | EventKind::FutexReturn) => Self::Local,
             _ => kind.access().map_or(Self::Other, Self::Access),
+        }
+    }
+
+    /// For the critical sections that the program's source shows.
+    pub(super) fn in_program(kind: KindCode) -> Self {
+        match kind.locking() {
+            Some(Locking::Acquire { lock: LockKind::Injected, .. }) => Self::Other,
+            Some(Locking::Acquire { lock: LockKind::Semaphore, shared, .. }) => Self::Lock { shared },
+            Some(Locking::Release(LockKind::Semaphore)) => Self::Unlock,
+            _ => Self::of(kind),
         }
     }
 }
 
+/// An operation or a call.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Event {
-    pub(crate) operation: Operation,
+pub struct Event {
+    /// Of a call, only the thread and the site count.
+    pub operation: Operation,
+    /// Whether it is a call, was performed or was pending.
+    pub kind: Kind,
+    /// The step of the schedule that it is part of, if the trace is a full one.
+    pub step: u32,
+    /// The activation that contains it, counted from 1 as they begin; 0 for none.
+    pub activation: usize,
     pub(crate) action: Action,
     /// How often its thread has waited for another before. No unit of work spans a wait.
     pub(crate) epoch: u32,
-    pub(super) activation: usize,
     pub(super) clock: usize,
     /// The locks that its thread holds after it.
     pub(super) lockset: Lockset,
 }
 
 impl Event {
+    /// The kind of its operation, to match on; `None` for a call.
+    #[must_use]
+    pub fn does(&self) -> Option<EventKind> {
+        (self.kind != Kind::Call).then(|| self.operation.kind.kind())
+    }
+
     pub(crate) fn thread(&self) -> usize {
         self.operation.thread.index()
     }

@@ -1,9 +1,10 @@
 //! The questions that the analyses ask of a trace.
 
 use model::event::Range;
-use model::ids::SiteKey;
+use model::ids::{SiteKey, ThreadId};
 use rustc_hash::FxHashMap;
 
+use super::clock::Clock;
 use super::event::{Event, EventId};
 use super::locks::{Locks, Section};
 
@@ -28,8 +29,8 @@ pub struct Execution {
     pub(super) enablers: FxHashMap<EventId, Vec<EventId>>,
     /// The option that an event took, and how many it had.
     pub(crate) picks: FxHashMap<EventId, (u32, u32)>,
-    /// Vector clocks along the enablers: for each thread, a bound on the events that come before.
-    pub(super) clocks: Vec<Vec<EventId>>,
+    /// Vector clocks along the enablers.
+    pub(super) clocks: Vec<Clock>,
     pub(super) activations: Vec<Activation>,
     pub(super) locks: Locks,
 }
@@ -46,13 +47,25 @@ impl Execution {
         self.events.iter().filter(|event| event.is_access()).filter_map(|event| event.operation.range)
     }
 
+    /// Those that were performed, and then those that were pending at the end.
+    #[must_use]
+    pub fn events(&self) -> &[Event] {
+        &self.events
+    }
+
+    /// The activation that has called another; 0 for none.
+    #[must_use]
+    pub fn caller(&self, activation: usize) -> usize {
+        self.activations[activation].caller
+    }
+
     pub(crate) fn enablers(&self, event: EventId) -> &[EventId] {
         self.enablers.get(&event).map_or(&[], Vec::as_slice)
     }
 
     /// The last event of another thread that must come before `event`.
     pub(crate) fn needed(&self, event: EventId, thread: usize) -> Option<EventId> {
-        self.clocks[self.events[event].clock].get(thread)?.checked_sub(1)
+        self.clocks[self.events[event].clock].last(ThreadId::new(thread))
     }
 
     /// The relaxed happens-before relation between events of two threads: it ignores locks and accesses.
@@ -66,12 +79,14 @@ impl Execution {
         &own[own.partition_point(|&at| at < event)..]
     }
 
-    pub(crate) fn sections(&self) -> &[Section] {
+    /// All critical sections, in the order of their acquisitions.
+    #[must_use]
+    pub fn sections(&self) -> &[Section] {
         &self.locks.sections
     }
 
     /// The sections that are open after an event, innermost first.
-    pub(crate) fn held(&self, event: EventId) -> impl Iterator<Item = &Section> {
+    pub fn held(&self, event: EventId) -> impl Iterator<Item = &Section> {
         self.locks.held(self.events[event].lockset)
     }
 

@@ -8,18 +8,22 @@ use super::event::EventId;
 
 /// One hold of a lock. Recursive acquisitions belong to the outermost.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Section {
+pub struct Section {
     pub(crate) thread: usize,
-    pub(crate) lock: u64,
+    /// The address of the lock.
+    pub lock: u64,
     pub(crate) shared: bool,
     pub(crate) acquire: EventId,
-    pub(crate) release: Option<EventId>,
+    /// Its acquisition; after a condition wait, that of the section which the wait interrupted.
+    pub since: EventId,
+    /// The unlock or the condition wait that ends it.
+    pub release: Option<EventId>,
     depth: u32,
 }
 
 impl Section {
     pub(crate) fn new(thread: usize, lock: u64, shared: bool, acquire: EventId) -> Self {
-        Self { thread, lock, shared, acquire, release: None, depth: 1 }
+        Self { thread, lock, shared, acquire, since: acquire, release: None, depth: 1 }
     }
 
     pub(crate) fn excludes(&self, other: &Self) -> bool {

@@ -1,12 +1,20 @@
-//! A trace, indexed for the analyses: events, activations, critical sections, and the order that no schedule can change.
+//! A trace, indexed for the analyses: events, activations, critical sections, conflicts, and the order that no schedule can change.
+//!
+//! Prediction, `atomfix fix` and test schedules all read traces through it.
 
 mod build;
+mod clock;
+mod conflicts;
 mod event;
+mod full;
 mod indexed;
 mod locks;
 
 pub use build::Builder;
-pub use event::EventId;
-pub(crate) use event::{Action, Event};
+pub use clock::Clock;
+pub use conflicts::{Conflicts, Use};
+pub(crate) use event::Action;
+pub use event::{Event, EventId};
+pub use full::Functions;
 pub use indexed::Execution;
-pub(crate) use locks::Section;
+pub use locks::Section;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
-use model::prediction::trace::{Operation, Record};
+use model::trace::{Operation, Record};
 use predictor::candidates::{Analysis, Code, Membership, Scope, analyze};
 use predictor::execution::{Builder, EventId, Execution};
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::SiteKey;
 use model::prediction::direction::{Adherence, Aim, Bias, Direction};
-use model::prediction::trace::mix;
 use model::report::{Build, Coverage};
+use model::trace::mix;
 use predictor::candidates::{Candidate, Code, Pattern, Scope, analyze};
 use predictor::execution::Execution;
 use predictor::{fuzzer, penelope};

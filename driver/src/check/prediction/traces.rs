@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Read, Seek};
 use std::path::Path;
 
-use model::prediction::trace::{self, BLOCK, Summary};
+use model::trace::{self, BLOCK, Summary};
 use model::wire::Damage;
 use predictor::execution::{Builder, Execution};
 

@@ -2,7 +2,6 @@
 
 use alloc::vec::Vec;
 
-use super::trace::{join, split};
 use crate::base::ids::{FunctionId, SiteKey, ThreadId};
 
 /// An execution with more steps is long: a search of its schedules sees few of them, so the portfolio turns to prediction.
@@ -114,7 +113,16 @@ pub enum Adherence {
 }
 
 impl Adherence {
-    pub(super) const ALL: [Self; 3] = [Self::Strayed, Self::Blocked, Self::Followed];
+    pub(crate) const ALL: [Self; 3] = [Self::Strayed, Self::Blocked, Self::Followed];
+}
+
+pub(crate) fn join(low: u32, high: u32) -> u64 {
+    u64::from(low) | u64::from(high) << 32
+}
+
+#[expect(clippy::cast_possible_truncation, reason = "both halves are kept")]
+pub(crate) fn split(word: u64) -> (u32, u32) {
+    (word as u32, (word >> 32) as u32)
 }
 
 impl Request {

@@ -1,8 +1,7 @@
-//! What the gate and the predictor exchange: a [`trace`] of one execution, and a [`direction`] for the next.
+//! What the predictor makes of a trace: a [`direction`] for the gate, or a [`trap`] for real threads.
 //!
-//! Both name an operation by its thread and *position*: the number of accesses and synchronizations that the thread made before it.
+//! Traces and directions name an operation by its thread and *position*: the number of accesses and synchronizations that the thread made before it.
 //! Unlike the number of a step, that does not depend on which memory is known to be shared.
 
 pub mod direction;
-pub mod trace;
 pub mod trap;

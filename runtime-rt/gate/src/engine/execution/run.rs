@@ -11,8 +11,8 @@ use explorer::target::page::{Note, Word};
 use explorer::threads::MAX_THREADS;
 use model::event::{Event, EventKind};
 use model::ids::{SiteKey, ThreadId};
-use model::prediction::trace::Record;
 use model::report::FailureKind;
+use model::trace::Record;
 
 use super::repeat;
 use crate::engine::host::failure::{Failed, deadlock};
@@ -82,7 +82,6 @@ fn begin(engine: &Engine) {
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
     engine.found_races.borrow_mut().clear();
-    engine.traced.borrow_mut().clear();
     engine.follow(Follower::begin);
     engine.lifetimes.begin();
     engine.rounds.begin();

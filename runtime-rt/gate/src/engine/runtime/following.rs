@@ -1,24 +1,20 @@
-//! Directed runs: reads the request that `atomfix` has left in the trace's file, and writes the trace in its place.
+//! Reads the request that `atomfix` has left in the trace's file, and gives a directed run its strategy.
 
 use alloc::boxed::Box;
-use alloc::vec::Vec;
 
 use explorer::strategy::Strategy;
 use explorer::strategy::directed::{Directed, Tracker};
 use model::event::Event;
 use model::ids::ThreadId;
 use model::prediction::direction::{Adherence, Request};
-use model::prediction::trace::{self, Record};
+use model::trace::Record;
 
 use super::instance::{Engine, installed};
 use crate::engine::state::follower::Follower;
 use crate::sys::call;
 
-/// The trace is written in pieces of about this size.
-const BUFFER: usize = 1 << 18;
-
 impl Engine {
-    /// Takes over the file of the trace. If it is empty, it gets the full trace of `model::trace`.
+    /// Takes over the file of the trace. An empty one asks for a full trace.
     pub(crate) fn open_trace(&self, given: i32) {
         let mut bytes = alloc::vec![0; call::length(given).unwrap_or(0)];
         match call::read_at(given, &mut bytes, 0).ok().and_then(|_| Request::decode(&bytes)) {
@@ -30,22 +26,27 @@ impl Engine {
                 *self.follower.borrow_mut() = Some(Follower::new(direction, subject, &functions));
                 call::truncate(given);
             }
-            None => {}
+            None => *self.follower.borrow_mut() = Some(Follower::default()),
         }
         // The program is to get the same descriptors as in a replay.
         self.trace_file.set(Some(call::duplicate(given).inspect(|_| call::close(given)).unwrap_or(given)));
     }
 
-    /// Does something with the follower, if the run is directed.
+    /// Does something with the follower, if the run is traced.
     #[inline(always)]
     pub(crate) fn follow<T>(&self, act: impl FnOnce(&mut Follower) -> T) -> Option<T> {
         self.trace_file.get()?;
         self.follower.try_borrow_mut().ok()?.as_mut().map(act)
     }
 
+    /// Whether a direction steers the run.
+    pub(crate) fn is_directed(&self) -> bool {
+        self.follow(|follower| follower.direction.is_some()) == Some(true)
+    }
+
     /// The strategy of a directed run.
     pub(crate) fn directed(&self) -> Option<Box<dyn Strategy>> {
-        Some(Box::new(Directed::new(self.follow(|follower| follower.direction.clone())?, installed()?)))
+        Some(Box::new(Directed::new(self.follow(|follower| follower.direction.clone())??, installed()?)))
     }
 }
 
@@ -65,16 +66,4 @@ impl Tracker for &Engine {
     fn ended(&self, adherence: Adherence) {
         self.follow(|follower| follower.adherence = adherence);
     }
-}
-
-pub(super) fn write(follower: &Follower, file: i32) {
-    let mut buffer = Vec::new();
-    trace::write(follower.subject, follower.records.iter().copied(), follower.adherence, |block| {
-        buffer.extend_from_slice(block);
-        if buffer.len() >= BUFFER {
-            call::write(file, &buffer);
-            buffer.clear();
-        }
-    });
-    call::write(file, &buffer);
 }

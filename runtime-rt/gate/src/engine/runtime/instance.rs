@@ -128,9 +128,7 @@ pub(crate) struct Engine {
     pub(crate) found_races: RefCell<Vec<Race>>,
     /// Where the trace of the last execution goes, if anywhere.
     pub(crate) trace_file: Cell<Option<i32>>,
-    /// The trace of the current execution.
-    pub(crate) traced: RefCell<Vec<model::trace::Entry>>,
-    /// The state of a directed run.
+    /// The state of a traced run.
     pub(crate) follower: RefCell<Option<Follower>>,
     /// Whether the search ends once executions prove to be long.
     pub(crate) stops_if_long: Cell<bool>,
@@ -220,7 +218,6 @@ impl Engine {
             looks_for_races: Cell::new(false),
             found_races: RefCell::default(),
             trace_file: Cell::new(None),
-            traced: RefCell::default(),
             follower: RefCell::default(),
             stops_if_long: Cell::new(false),
             lifetimes: Lifetimes::default(),

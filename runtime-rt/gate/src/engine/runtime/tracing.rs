@@ -4,14 +4,16 @@ use alloc::vec::Vec;
 
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
-use model::trace::{Entry, Kind, MOST_ENTRIES};
+use model::trace::{self, Kind};
 
-use super::following;
 use super::instance::Engine;
 use crate::sys::call;
 
+/// The trace is written in pieces of about this size.
+const BUFFER: usize = 1 << 18;
+
 impl Engine {
-    /// Adds an entry.
+    /// A thread makes a call, or has passed an operation.
     #[inline(always)]
     pub(crate) fn trace(&self, thread: ThreadId, kind: impl FnOnce() -> Kind, site: Option<SiteKey>, range: Option<Range>) {
         if self.trace_file.get().is_some() {
@@ -21,32 +23,27 @@ impl Engine {
 
     #[cold]
     fn add_to_trace(&self, thread: ThreadId, kind: Kind, site: Option<SiteKey>, range: Option<Range>) {
-        let followed = self.follow(|follower| match (kind, site) {
+        self.follow(|follower| match (kind, site) {
             (Kind::Call, Some(site)) => follower.call(thread, site),
-            _ => follower.thread(thread).position += 1,
+            (Kind::Done(kind), _) => follower.pass(thread, kind, site, range, self.recorder.borrow().steps.len()),
+            (Kind::Call, None) | (Kind::Pending(_), _) => {}
         });
-        if followed.is_some() {
-            return;
-        }
-        let steps = u32::try_from(self.recorder.borrow().steps.len()).unwrap_or(u32::MAX);
-        let mut traced = self.traced.borrow_mut();
-        if traced.len() < MOST_ENTRIES {
-            traced.push(Entry { steps, thread, kind, site, range });
-        }
     }
 
-    /// After the last execution: writes its trace, unless that is cut short.
+    /// After the last execution: writes its trace.
     pub(crate) fn write_trace(&self) {
-        let Some(file) = self.trace_file.get() else { return };
-        if self.follow(|follower| following::write(follower, file)).is_some() {
+        let follower = self.follower.borrow();
+        let Some((file, follower)) = self.trace_file.get().zip(follower.as_ref().filter(|follower| !follower.is_cut_short())) else {
             return;
-        }
-        for (thread, event) in self.model.borrow().pending.iter().enumerate().filter_map(|(n, event)| Some((ThreadId::new(n), (*event)?))) {
-            self.add_to_trace(thread, Kind::Pending(event.kind.code()), event.site, event.range);
-        }
-        let traced = self.traced.borrow();
-        for entries in traced.chunks(4096).filter(|_| traced.len() < MOST_ENTRIES) {
-            call::write(file, &entries.iter().flat_map(Entry::encode).collect::<Vec<u8>>());
-        }
+        };
+        let mut buffer = Vec::new();
+        trace::write(follower.subject, follower.records.iter().copied(), follower.adherence, |block| {
+            buffer.extend_from_slice(block);
+            if buffer.len() >= BUFFER {
+                call::write(file, &buffer);
+                buffer.clear();
+            }
+        });
+        call::write(file, &buffer);
     }
 }

@@ -173,7 +173,7 @@ fn explore_once(
         }
         // A directed run that is cut may have been starved, and its schedule is too long to be of use.
         if let Ended::Failed(failed) | Ended::Cut(failed) = &ended
-            && (outcome == Outcome::Failed || engine.follow(|_| ()).is_none())
+            && (outcome == Outcome::Failed || !engine.is_directed())
         {
             output::count(engine, classes, failed);
         }

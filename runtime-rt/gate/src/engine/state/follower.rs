@@ -1,32 +1,33 @@
-//! The state of a directed run: where each thread is, and the records of its trace (`model::prediction`).
+//! The state of a traced run: where each thread is, and the records of its trace (`model::trace`).
 
 use alloc::vec::Vec;
 
-use model::event::{Event, EventKind, Range};
+use model::event::{Event, EventKind, KindCode, Range};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::prediction::direction::{Adherence, Direction};
-use model::prediction::trace::{Operation, Record, mix};
+use model::trace::{MOST_ENTRIES, Operation, Record, mix};
 
-use super::call_stack::CallStack;
+use super::call_stack::TracedStack;
 use crate::gate::ask::Ask;
 use crate::gate::compare::word;
 use crate::gate::model::{Model, Spurious};
 use crate::gate::objects::AddressMap;
 
-/// A trace ends after so many records; predictions are then made from that prefix.
+/// The trace of a directed run ends after so many records; predictions are then made from that prefix.
 const MOST_RECORDS: usize = 30_000_000;
 
 #[derive(Clone, Default)]
 pub(crate) struct Followed {
     pub(crate) position: u32,
-    stack: CallStack,
+    stack: TracedStack,
     /// Whether the trace says who woke it.
     is_woken: bool,
 }
 
 #[derive(Default)]
 pub(crate) struct Follower {
-    pub(crate) direction: Direction,
+    /// `None` if the setup steers the run. Its trace is then a full one.
+    pub(crate) direction: Option<Direction>,
     pub(crate) subject: u64,
     /// The function of each site of the user's code.
     functions: AddressMap,
@@ -39,13 +40,19 @@ pub(crate) struct Follower {
     pub(crate) adherence: Adherence,
     /// The record of a write whose value has not been read back yet.
     unsettled: Option<usize>,
+    /// The operations and calls so far.
+    entries: usize,
+    /// The last step that the trace names.
+    step: usize,
+    /// Whether the operation that is about to be passed has its record.
+    has_record: bool,
 }
 
 impl Follower {
     pub(crate) fn new(direction: Direction, subject: u64, sites: &[(SiteKey, FunctionId)]) -> Self {
         let mut functions = AddressMap::default();
         sites.iter().for_each(|(site, function)| functions.insert(site.0, function.0));
-        Self { direction, subject, functions, ..Self::default() }
+        Self { direction: Some(direction), subject, functions, ..Self::default() }
     }
 
     /// An execution begins.
@@ -53,6 +60,7 @@ impl Follower {
         self.threads.clear();
         self.records.clear();
         (self.picked, self.ended_by, self.unsettled) = (None, None, None);
+        (self.entries, self.step, self.has_record) = (0, 0, false);
     }
 
     pub(crate) fn thread(&mut self, thread: ThreadId) -> &mut Followed {
@@ -63,7 +71,7 @@ impl Follower {
     }
 
     /// Moves a thread's stack to a site, if that is in the user's code.
-    fn visit(&mut self, thread: ThreadId, site: SiteKey) -> Option<&mut CallStack> {
+    fn visit(&mut self, thread: ThreadId, site: SiteKey) -> Option<&mut TracedStack> {
         let function = FunctionId(self.functions.get(site.0)?);
         let stack = &mut self.thread(thread).stack;
         stack.visit(function, site);
@@ -71,7 +79,32 @@ impl Follower {
     }
 
     pub(crate) fn call(&mut self, thread: ThreadId, site: SiteKey) {
-        self.visit(thread, site).into_iter().for_each(CallStack::call);
+        self.visit(thread, site).into_iter().for_each(TracedStack::call);
+        if self.direction.is_none() {
+            self.add(Record::Call(thread, site));
+            self.entries += 1;
+        }
+    }
+
+    /// A thread has passed an operation within this step. The model has performed it only if it is a scheduling point.
+    pub(crate) fn pass(&mut self, thread: ThreadId, kind: KindCode, site: Option<SiteKey>, range: Option<Range>, step: usize) {
+        let position = self.thread(thread).position;
+        self.thread(thread).position += 1;
+        if self.direction.is_some() {
+            return;
+        }
+        if !core::mem::take(&mut self.has_record) {
+            self.add(Record::Done(Operation { position, ..Operation::new(thread, kind, site, range) }));
+        }
+        if core::mem::replace(&mut self.step, step) != step {
+            self.add(Record::Step(u32::try_from(step).unwrap_or(u32::MAX)));
+        }
+        self.entries += 1;
+    }
+
+    /// Whether the execution was too long for a full trace, of which a prefix is of no use.
+    pub(crate) fn is_cut_short(&self) -> bool {
+        self.entries >= MOST_ENTRIES
     }
 
     pub(crate) fn context(&mut self, thread: ThreadId, event: &Event) -> u32 {
@@ -81,7 +114,7 @@ impl Follower {
     }
 
     fn is_recording(&self) -> bool {
-        self.direction.traced && self.records.len() < MOST_RECORDS
+        self.direction.as_ref().map_or(!self.is_cut_short(), |direction| direction.traced && self.records.len() < MOST_RECORDS)
     }
 
     pub(crate) fn add(&mut self, record: Record) {
@@ -125,6 +158,7 @@ impl Follower {
         let operation = self.operation(model, thread, event, value);
         self.unsettled = access.is_some_and(|(rw, _)| rw.writes()).then_some(self.records.len());
         self.records.push(Record::Done(operation));
+        self.has_record = true;
         self.records.extend(self.picked.take());
         if matches!(event.kind, EventKind::Signal | EventKind::Broadcast | EventKind::BarrierArrive | EventKind::FutexWake) {
             for (other, entry) in (0..).map(ThreadId).zip(&model.threads) {
@@ -138,7 +172,8 @@ impl Follower {
 
     /// A thread frees a block, which it has just announced as a write.
     pub(crate) fn free(&mut self, thread: ThreadId, block: Range) {
-        if matches!(self.records.last(), Some(Record::Done(last)) if last.thread == thread && last.range == Some(block)) {
+        let last = self.records.iter().rfind(|record| !matches!(record, Record::Step(_)));
+        if matches!(last, Some(Record::Done(last)) if last.thread == thread && last.range == Some(block)) {
             self.add(Record::Freed);
         }
     }
@@ -146,8 +181,10 @@ impl Follower {
     /// The execution is over.
     pub(crate) fn end(&mut self, model: &Model) {
         self.settle();
+        // No direction can make the thread that ended the execution go on.
+        let stopped = self.ended_by.filter(|_| self.direction.is_some());
         for (thread, event) in (0..).map(ThreadId).zip(&model.pending) {
-            if let Some(event) = event.filter(|_| self.is_recording() && self.ended_by != Some(thread)) {
+            if let Some(event) = event.filter(|_| self.is_recording() && stopped != Some(thread)) {
                 let value = event.kind.access().and(event.range).and_then(word).unwrap_or_default();
                 let operation = self.operation(model, thread, &event, value);
                 self.records.push(Record::Pending(operation));

@@ -1,4 +1,4 @@
-//! The trace that predictions are made from: shared accesses with their values, synchronization, and function activations.
+//! The binary form of a trace.
 //!
 //! A trace is a sequence of blocks of six little-endian 64-bit words, and is written and read one block at a time.
 //!
@@ -7,72 +7,22 @@
 //! | first | `atomfix\0`; `trac` and the version; the subject (a hash of the build and its arguments) |
 //! | each further one | a [`Record`], with its tag in the lowest byte |
 //! | last | tag 0; the [`Adherence`]; a checksum of all blocks before |
+//!
+//! Version 2 adds the records `Call` and `Step` to version 1.
 
-use super::direction::Adherence;
+use super::record::{Operation, Record};
 use crate::base::ids::{SiteKey, ThreadId};
 use crate::base::wire::{Damage, Kind};
 use crate::exploration::event::{KindCode, Range};
+use crate::exploration::prediction::direction::{Adherence, join, split};
 
-/// The tag and version of a trace.
-pub const TRACE: Kind = Kind { tag: *b"trac", version: 1 };
+/// The tag of a trace, and the version that is written. All earlier ones are read too.
+pub const TRACE: Kind = Kind { tag: *b"trac", version: 2 };
 /// Bytes of a block.
 pub const BLOCK: usize = 48;
 const MAGIC: u64 = u64::from_le_bytes(*b"atomfix\0");
 
 type Words = [u64; 6];
-
-/// An access to shared memory, or a synchronization.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Operation {
-    /// Who performs it.
-    pub thread: ThreadId,
-    /// What it does.
-    pub kind: KindCode,
-    /// Whether it is part of a wait that can end by itself.
-    pub timed: bool,
-    /// Its position in its thread.
-    pub position: u32,
-    /// Its site; inside the C++ library, the user's call.
-    pub site: Option<SiteKey>,
-    /// A hash of its site and call stack.
-    pub context: u32,
-    /// Its memory or object.
-    pub range: Option<Range>,
-    /// Of an access, the first eight bytes before it; otherwise the C library's result.
-    pub value: u64,
-    /// Of a write, the first eight bytes after it; of a creation or join, the child; of a wait, the address of its mutex.
-    pub operand: u64,
-}
-
-/// One entry of a trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Record {
-    /// An operation was performed.
-    Done(Operation),
-    /// A thread was about to perform one when the execution ended.
-    Pending(Operation),
-    /// A thread entered a function from this call. Activations without operations are left out.
-    Enter(ThreadId, SiteKey),
-    /// A thread returned until this many activations were left.
-    Return(ThreadId, u32),
-    /// The last operation woke this thread.
-    Woke(ThreadId),
-    /// The last operation took this option of so many.
-    Picked(u32, u32),
-    /// The last operation freed its memory.
-    Freed,
-    /// After its last operation, a thread released the injected lock at this address.
-    Released(ThreadId, u64),
-}
-
-pub(super) fn join(low: u32, high: u32) -> u64 {
-    u64::from(low) | u64::from(high) << 32
-}
-
-#[expect(clippy::cast_possible_truncation, reason = "both halves are kept")]
-pub(super) fn split(word: u64) -> (u32, u32) {
-    (word as u32, (word >> 32) as u32)
-}
 
 impl Operation {
     fn encode(&self, tag: u8) -> Words {
@@ -110,6 +60,8 @@ impl Record {
             Self::Picked(option, options) => (6, option, options.into()),
             Self::Freed => (7, 0, 0),
             Self::Released(thread, lock) => (8, thread.0, lock),
+            Self::Call(thread, site) => (9, thread.0, site.0),
+            Self::Step(number) => (10, number, 0),
         };
         [join(tag, first), second, 0, 0, 0, 0]
     }
@@ -125,6 +77,8 @@ impl Record {
             6 => Self::Picked(first, second.try_into().ok()?),
             7 => Self::Freed,
             8 => Self::Released(ThreadId(first), second),
+            9 => Self::Call(ThreadId(first), SiteKey(second)),
+            10 => Self::Step(first),
             _ => return None,
         })
     }
@@ -164,7 +118,7 @@ pub fn read(blocks: impl IntoIterator<Item = [u8; BLOCK]>, mut sink: impl FnMut(
     let header = blocks.next().filter(|header| header[0] == MAGIC).ok_or(Damage::Foreign)?;
     match split(header[1]) {
         (tag, _) if tag.to_le_bytes() != TRACE.tag => return Err(Damage::OtherKind { found: tag.to_le_bytes() }),
-        (_, found) if found != TRACE.version => return Err(Damage::OtherVersion { found }),
+        (_, found) if !(1..=TRACE.version).contains(&found) => return Err(Damage::OtherVersion { found }),
         _ => {}
     }
     let (mut checksum, mut offset) = (header.into_iter().fold(0, mix), BLOCK);
@@ -199,7 +153,9 @@ mod tests {
         use Record::*;
         vec![
             Enter(thread, SiteKey(8)),
+            Call(thread, SiteKey(9)),
             Done(operation),
+            Step(1),
             Woke(thread),
             Picked(1, 2),
             Freed,
@@ -224,7 +180,7 @@ mod tests {
         write(42, records(), Adherence::Blocked, |block| bytes.extend_from_slice(block));
         assert_eq!(parse(&bytes), Ok((Summary { subject: 42, adherence: Adherence::Blocked }, records())));
         assert_eq!(parse(&bytes[..100]), Err(Damage::Truncated { offset: 96 }));
-        for (at, damage) in [(0, Damage::Foreign), (12, Damage::OtherVersion { found: 3 }), (130, Damage::Corrupt { offset: BLOCK })] {
+        for (at, damage) in [(0, Damage::Foreign), (12, Damage::OtherVersion { found: 0 }), (130, Damage::Corrupt { offset: BLOCK })] {
             let mut bytes = bytes.clone();
             bytes[at] ^= 2;
             assert_eq!(parse(&bytes), Err(damage));

@@ -86,6 +86,7 @@ fn a_saved_trace_predicts_and_a_bad_one_is_refused() {
     penelope("", "--trace saved -- other").has(2, &["saved: it is a trace of another build, or of other arguments"]);
     penelope("", "--trace absent").has(2, &["absent: No such file"]);
     assert_eq!(sandbox.schedules().len(), 1, "what was found is kept");
+    sandbox.shell("grep -h '^strategy' app.atomfix/schedules/*").has(0, &["strategy penelope"]);
 }
 
 #[test]

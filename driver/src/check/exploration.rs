@@ -133,13 +133,18 @@ pub(crate) fn schedules(task: &Task<'_>) -> Result<PathBuf, Failure> {
 
 /// What an exploration says; stores its failing schedules.
 pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Result<Concluded, Failure> {
+    conclude_as(task, task.setup.strategy.name.to_string(), explored, sources)
+}
+
+/// The same, of a strategy that the setup does not name.
+pub(super) fn conclude_as(task: &Task<'_>, strategy: String, explored: &Explored, sources: &Sources<'_>) -> Result<Concluded, Failure> {
     let folder = schedules(task)?;
     let mut stored = Ok(());
     let pairs = if explored.found.failures.is_empty() { Pairs::new() } else { learnt(task.subject) };
     let mut failures = Vec::new();
     for (index, found) in explored.found.failures.iter().enumerate() {
         let path = folder.join(format!("{}-{}-{}.schedule", task.gated.build, index + 1, found.kind));
-        let schedule = schedule(task, explored, found, sources);
+        let schedule = Schedule { strategy: strategy.clone(), ..schedule(task, explored, found, sources) };
         let steps = found.minimized.as_ref().unwrap_or(&found.steps);
         let violations = violations(steps, &pairs).iter().map(|violation| name(violation, steps, sources)).collect();
         let kept = store(&path, &schedule.to_string());
@@ -163,7 +168,7 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
     let result = CheckResult {
         program: task.subject.name(task.gated.build).display().to_string(),
         build: task.gated.build,
-        strategy: task.setup.strategy.name.to_string(),
+        strategy,
         schedules: counts.schedules,
         complete: coverage.is_complete() && counts.diverged == 0 && counts.cut == 0 && !is_out_of_sight,
         coverage,

@@ -168,12 +168,11 @@ impl<'a> Passes<'a> {
 
     /// Adds the passes to a result. A search that trusts is never complete.
     pub(super) fn describe(self, result: &mut CheckResult) {
-        result.strategy = self.name(&result.strategy);
         result.complete &= self.options.guide.trust.is_empty();
         result.notes.splice(0..0, self.notes);
     }
 
-    fn name(&self, ordinary: &str) -> String {
+    pub(super) fn name(&self, ordinary: &str) -> String {
         let guide = &self.options.guide;
         let name = if guide.breadth_first { "bfs" } else { ordinary };
         if guide.changed_since.is_some() { format!("capp:{}+{name}", guide.heuristic) } else { name.to_owned() }

@@ -152,10 +152,9 @@ fn explore(
         (None, Some(parts)) => parts::run(task, &parts),
         (None, None) => prediction::portfolio(task),
     })?;
-    let mut concluded = exploration::conclude(&task, &explored, sources)?;
-    if let Some(prediction) = &options.prediction {
-        prediction.method.name().clone_into(&mut concluded.result.strategy);
-    }
+    let ordinary =
+        options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
+    let mut concluded = exploration::conclude_as(&task, guided.name(&ordinary), &explored, sources)?;
     guided.describe(&mut concluded.result);
     concluded.stored = concluded.stored.and(saved);
     if options.jobs.is_some() && parts::is_whole(options.strategy) {

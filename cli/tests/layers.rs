@@ -1,7 +1,7 @@
 //! Imports go one way: no folder lies in an import cycle, and layered modules keep the order in which they declare their children.
 //!
 //! An import is any path that starts with `crate::` or `super::`. Unit tests may import anything, and files of one folder may import
-//! each other. Not seen: a call of a method that a higher layer adds to a type of a lower one.
+//! each other unless it is listed here. Not seen: a call of a method that a higher layer adds to a type of a lower one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -36,6 +36,10 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("runtime-rt/gate", &[]),
     ("runtime-rt/gate", &["engine"]),
 ];
+
+/// Folders in which no two files import each other, directly or not, whatever the order of their declarations.
+const ACYCLIC: &[(&str, &[&str])] =
+    &[("driver", &["check"]), ("driver", &["check", "marking"]), ("driver", &["check", "prediction"]), ("driver", &["profile"])];
 
 /// The entry point of the plugin. It runs the passes, but is unsafe LLVM code and so must lie in their lowest folder.
 const PLUGIN: [&str; 2] = ["llvm", "plugin"];
@@ -134,20 +138,38 @@ fn upward_imports(modules: &Modules, parent: &[String]) -> Vec<String> {
     upward.map(|((_, to), module)| format!("{module} imports {to}")).collect()
 }
 
-/// Imports that lead back to a folder from something that it imports, directly or not.
+/// Imports that lead back to a child of `parent` from something that it imports, directly or not.
+fn cycles(modules: &Modules, parent: &[String], child: &String) -> Vec<String> {
+    let edges = edges(modules, parent);
+    let mut reached = BTreeSet::from([child]);
+    while let Some((_, to)) = edges.keys().find(|(from, to)| reached.contains(from) && !reached.contains(to)) {
+        reached.insert(to);
+    }
+    let back = edges.iter().filter(|((from, to), _)| to == child && reached.contains(from));
+    back.map(|(_, module)| format!("{module} imports {child}")).collect()
+}
+
 fn folder_cycles(modules: &Modules) -> Vec<String> {
     let folders: BTreeSet<_> = modules.keys().filter_map(|module| module.split_last()?.1.split_last()).collect();
-    let mut found = Vec::new();
-    for (folder, parent) in folders {
-        let edges = edges(modules, parent);
-        let mut reached = BTreeSet::from([folder]);
-        while let Some((_, to)) = edges.keys().find(|(from, to)| reached.contains(from) && !reached.contains(to)) {
-            reached.insert(to);
-        }
-        let back = edges.iter().filter(|((from, to), _)| to == folder && reached.contains(from));
-        found.extend(back.map(|(_, module)| format!("{module} imports {folder}")));
+    folders.into_iter().flat_map(|(folder, parent)| cycles(modules, parent, folder)).collect()
+}
+
+/// The cycles between the children of `parent`, and their imports of its re-exports, which could hide one.
+fn file_cycles(modules: &Modules, parent: &[String]) -> Vec<String> {
+    let children: BTreeSet<&String> = modules.keys().filter_map(|module| module.strip_prefix(parent)?.first()).collect();
+    let hidden = edges(modules, parent).into_iter().filter(|((_, to), _)| !children.contains(to));
+    let hidden = hidden.map(|((_, to), module)| format!("{module} imports the re-export {to}"));
+    children.iter().flat_map(|child| cycles(modules, parent, child)).chain(hidden).collect()
+}
+
+#[test]
+fn no_file_of_a_listed_folder_lies_in_an_import_cycle() {
+    for (package, parent) in ACYCLIC {
+        let (modules, parent): (_, ItemPath) = (modules(package), parent.iter().map(ToString::to_string).collect());
+        assert!(modules.contains_key(&parent), "{package} has no {parent:?}");
+        let broken = file_cycles(&modules, &parent);
+        assert!(broken.is_empty(), "{package}: move what both sides need to a file that imports neither: {broken:#?}");
     }
-    found
 }
 
 #[test]
@@ -183,5 +205,6 @@ fn every_form_of_import_is_seen() {
         let modules = files.map(|(path, text)| (path.split_whitespace().map(String::from).collect(), code(text))).into();
         assert_eq!(upward_imports(&modules, &[]), expected, "{text}");
         assert_eq!(folder_cycles(&modules).len(), expected.len(), "{text}");
+        assert_eq!(file_cycles(&modules, &[]).len(), 2 * expected.len(), "{text}");
     }
 }

@@ -8,32 +8,26 @@ use std::path::{Path, PathBuf};
 
 /// Longest source file without a reason at its head. Tests and tables excepted.
 const MOST_LINES: usize = 500;
+/// Most Rust files in one folder below `src`.
+const MOST_FILES: usize = 25;
 
 fn workspace() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
+fn manifest(folder: &str) -> toml::Table {
+    fs::read_to_string(workspace().join(folder).join("Cargo.toml")).expect("a manifest").parse().expect("a manifest is TOML")
+}
+
+/// The folders of the workspace's crates.
+fn members() -> Vec<String> {
+    manifest("")["workspace"]["members"].clone().try_into().expect("a list of folders")
+}
+
 /// Every Rust file of the workspace, relative to its root, with its text.
 fn sources() -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    for part in [
-        "model",
-        "capture",
-        "passes",
-        "runtime-rt",
-        "profiler",
-        "inference",
-        "explorer",
-        "predictor",
-        "monitors",
-        "properties",
-        "report",
-        "driver",
-        "cli",
-        "benchmarks",
-    ] {
-        collect(&workspace().join(part), &mut found);
-    }
+    members().iter().for_each(|member| collect(&workspace().join(member), &mut found));
     assert!(found.len() > 20, "the sources are not where this test looks for them");
     found
 }
@@ -77,6 +71,16 @@ fn no_file_is_long_without_a_reason() {
 }
 
 #[test]
+fn no_source_folder_is_crowded() {
+    let mut files = BTreeMap::new();
+    for name in sources().into_keys().filter(|name| name.contains("/src/")) {
+        *files.entry(name.rsplit_once('/').expect("a folder").0.to_owned()).or_insert(0) += 1;
+    }
+    let crowded = files.iter().filter(|(_, count)| **count > MOST_FILES).map(|(folder, count)| format!("{folder} ({count} files)"));
+    check("group the files of a source folder that has more than 25", &crowded.collect::<Vec<_>>());
+}
+
+#[test]
 fn unsafe_code_stays_where_it_is_allowed() {
     let allowed = ["passes/src/llvm/", "runtime-rt/", "explorer/src/runner/process.rs"];
     let is_unsafe = |line: &str| {
@@ -107,43 +111,22 @@ fn only_one_folder_names_llvm() {
 
 #[test]
 fn the_crates_form_a_star() {
-    let ours = [
-        "capture",
-        "driver",
-        "passes",
-        "profiler",
-        "inference",
-        "explorer",
-        "predictor",
-        "monitors",
-        "properties",
-        "report",
-        "archives",
-        "benchmarks",
-    ];
+    let allowed = |package: &str| match package {
+        "inference" => &["predictor"][..],
+        "properties" | "runtime-rt/monitor" => &["monitors"],
+        "runtime-rt/gate" => &["explorer"],
+        "passes/plugin" => &["passes"],
+        "driver" => &["capture", "profiler", "inference", "explorer", "predictor", "monitors", "properties", "report", "archives"],
+        _ => &[],
+    };
+    let root = manifest("");
+    let shared = root["workspace"]["dependencies"].as_table().expect("a table");
+    let is_ours = |name: &str, dependency: &toml::Value| shared.get(name).unwrap_or(dependency).get("path").is_some();
     let mut broken = Vec::new();
-    for (package, may) in [
-        ("model", &[][..]),
-        ("capture", &[]),
-        ("passes", &[]),
-        ("profiler", &[]),
-        ("inference", &["predictor"]),
-        ("explorer", &[]),
-        ("predictor", &[]),
-        ("monitors", &[]),
-        ("properties", &["monitors"]),
-        ("runtime-rt/monitor", &["monitors"]),
-        ("report", &[]),
-        ("runtime-rt/record", &[]),
-        ("runtime-rt/lock", &[]),
-        ("runtime-rt/gate", &["explorer"]),
-        ("driver", &["capture", "profiler", "inference", "explorer", "predictor", "monitors", "properties", "report", "archives"]),
-    ] {
-        let text = fs::read_to_string(workspace().join(package).join("Cargo.toml")).expect("a manifest");
-        let manifest: toml::Table = text.parse().expect("a manifest is TOML");
-        let dependencies = manifest.get("dependencies").and_then(toml::Value::as_table).cloned().unwrap_or_default();
-        for other in ours.iter().filter(|other| dependencies.contains_key(**other) && !may.contains(other)) {
-            broken.push(format!("{package} depends on {other}"));
+    for package in members().iter().filter(|package| !matches!(package.as_str(), "cli" | "benchmarks")) {
+        let dependencies = manifest(package).get("dependencies").and_then(toml::Value::as_table).cloned().unwrap_or_default();
+        for (other, _) in dependencies.iter().filter(|(name, dependency)| *name != "model" && is_ours(name, dependency)) {
+            broken.extend((!allowed(package).contains(&other.as_str())).then(|| format!("{package} depends on {other}")));
         }
     }
     check("a crate depends only on model and on the crates listed for it", &broken);

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use super::exploration::Task;
-use super::job::Job;
+use super::options::Job;
 use super::slurm::{Queue, State};
 use crate::base::error::Failure;
 use crate::base::event::Event;

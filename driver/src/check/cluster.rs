@@ -19,22 +19,13 @@ use model::report::Coverage;
 
 use super::array::Array;
 use super::exploration::Task;
-use super::job::{self, Job};
-use super::options::Options;
+use super::job;
+use super::options::{Cluster, Job, Options};
 use super::parts::{self, Joined, Parts};
 use super::slurm::Queue;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::pasted;
-
-/// A search on a Slurm cluster.
-#[derive(Clone, Debug)]
-pub struct Cluster {
-    /// The number of jobs.
-    pub shards: u32,
-    /// What each job runs: a command that calls [`check`](super::check) with the same options, passed through [`Job::adapt`].
-    pub command: Vec<OsString>,
-}
 
 impl Cluster {
     /// Jobs that repeat this process's command line.

@@ -11,7 +11,7 @@ use model::ids::SiteKey;
 use model::report::{CheckResult, Coverage};
 
 use super::exploration::{self, Task};
-use super::marking::{self, Code, Heuristic, Impacted};
+use super::marking::{self, Code, Impacted};
 use super::options::Options;
 use super::parts::{self, Joined};
 use super::sequence::{self, followed_by};
@@ -23,19 +23,6 @@ use crate::build::source_files::SourceFiles;
 
 /// The most executions that changes get before the ordinary search. They are not pruned, so they might never end.
 const PRIORITIZED: u64 = 20_000;
-
-/// What guides a search.
-#[derive(Clone, Debug, Default)]
-pub struct Guide {
-    /// A git revision. Preemptions in code that has changed since then are explored first.
-    pub changed_since: Option<String>,
-    /// Which preemptions those are.
-    pub heuristic: Heuristic,
-    /// Functions, classes, namespaces, source files and folders that are assumed to be thread-safe.
-    pub trust: Vec<String>,
-    /// Whether `unpruned` explores breadth first.
-    pub breadth_first: bool,
-}
 
 /// The guided passes of one build's search; mostly none.
 pub(super) struct Passes<'a> {

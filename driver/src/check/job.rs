@@ -12,21 +12,13 @@ use explorer::target::watch::{Ending, Explored};
 use model::report::Build;
 use serde::{Deserialize, Serialize};
 
-use super::guided::Guide;
-use super::options::Options;
+use super::options::{Guide, Job, Options};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::Subject;
 
 /// The batch script. It is the same for every search: all that varies is in its arguments.
 pub(super) const SCRIPT: &str = include_str!("job.sh");
-
-/// A shard of a search on a cluster.
-#[derive(Clone, Debug)]
-pub struct Job {
-    pub(super) folder: PathBuf,
-    pub(super) shard: Shard,
-}
 
 /// What a job found, whatever its strategy. Unlike a checkpoint, it includes work units that were cut short.
 #[derive(Serialize, Deserialize)]

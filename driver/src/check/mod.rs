@@ -18,12 +18,10 @@ pub(crate) mod stage;
 pub(crate) mod summary;
 mod unprotected;
 
-pub use cluster::Cluster;
 pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};
-pub use guided::Guide;
-pub use job::Job;
 pub use marking::Heuristic;
-pub use options::Options;
+pub use options::{Cluster, Guide, Job, Options};
 pub use prediction::{Method, Prediction, Units};
-pub use stage::{Checked, CheckedBuild, check};
+pub use stage::{Checked, check};
+pub use summary::CheckedBuild;
 pub use unprotected::Unprotected;

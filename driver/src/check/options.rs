@@ -9,9 +9,7 @@ use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
 
-use super::cluster::Cluster;
-use super::guided::Guide;
-use super::job::Job;
+use super::marking::Heuristic;
 use super::prediction::{Method, Prediction};
 use crate::base::error::Failure;
 use crate::project::captured::refuse_unwritable;
@@ -73,6 +71,35 @@ pub struct Options {
     pub json: Option<PathBuf>,
     /// Polled during exploration; `true` ends it and keeps what was found.
     pub stop: fn() -> bool,
+}
+
+/// What guides a search.
+#[derive(Clone, Debug, Default)]
+pub struct Guide {
+    /// A git revision. Preemptions in code that has changed since then are explored first.
+    pub changed_since: Option<String>,
+    /// Which preemptions those are.
+    pub heuristic: Heuristic,
+    /// Functions, classes, namespaces, source files and folders that are assumed to be thread-safe.
+    pub trust: Vec<String>,
+    /// Whether `unpruned` explores breadth first.
+    pub breadth_first: bool,
+}
+
+/// A search on a Slurm cluster.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    /// The number of jobs.
+    pub shards: u32,
+    /// What each job runs: a command that calls [`check`](super::check) with the same options, passed through [`Job::adapt`].
+    pub command: Vec<OsString>,
+}
+
+/// A shard of a search on a cluster.
+#[derive(Clone, Debug)]
+pub struct Job {
+    pub(super) folder: PathBuf,
+    pub(super) shard: Shard,
 }
 
 impl Options {

@@ -9,14 +9,15 @@ use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
-use model::report::{Build, CheckResult, Report};
+use model::report::{Build, Report};
 
-use super::diagnosis::{Diagnosis, diagnose};
+use super::diagnosis::diagnose;
 use super::exploration::{self, Concluded, Task};
 use super::options::Options;
 use super::parts::{self, Joined, Parts};
 use super::prediction::{self, Division};
-use super::{cluster, guided, kept, summary};
+use super::summary::{self, CheckedBuild};
+use super::{cluster, guided, kept};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -32,19 +33,6 @@ pub struct Checked {
     pub builds: Vec<CheckedBuild>,
     /// An error that came after the first result, which it must not cost: a file that could not be written, or a second build that did not run.
     pub finished: Result<(), Failure>,
-}
-
-/// The exploration of one build.
-#[derive(Clone, Debug)]
-pub struct CheckedBuild {
-    /// Its entry in the JSON report.
-    pub result: CheckResult,
-    /// One for each of `result.failures`.
-    pub diagnoses: Vec<Diagnosis>,
-    /// The engine's own counts and findings.
-    pub explored: Explored,
-    /// Its source files.
-    pub files: SourceFiles,
 }
 
 /// Explores a program's schedules and stores one for each failure.

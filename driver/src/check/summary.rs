@@ -1,17 +1,31 @@
 //! The last exploration of each build, kept for `report` beside the builds themselves.
 
 use explorer::compare;
-use model::report::{Build, Failure as Reported};
+use explorer::target::watch::Explored;
+use model::report::{Build, CheckResult, Failure as Reported};
 use report::{Finding, Search};
 
 use super::diagnosis::{Critical, Diagnosis, Step};
-use super::stage::CheckedBuild;
 use crate::base::error::Failure;
 use crate::base::wording::{pasted, readable};
 use crate::build::gated::Subject;
+use crate::build::source_files::SourceFiles;
 
 /// A summary has so many distinct outputs.
 const MOST_OUTCOMES: usize = 20;
+
+/// The exploration of one build.
+#[derive(Clone, Debug)]
+pub struct CheckedBuild {
+    /// Its entry in the JSON report.
+    pub result: CheckResult,
+    /// One for each of `result.failures`.
+    pub diagnoses: Vec<Diagnosis>,
+    /// The engine's own counts and findings.
+    pub explored: Explored,
+    /// Its source files.
+    pub files: SourceFiles,
+}
 
 impl CheckedBuild {
     /// What reports show of it.

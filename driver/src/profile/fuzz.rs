@@ -13,7 +13,7 @@ use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
 use profiler::run::Ending;
 
-use super::options::Options;
+use super::options::{Fuzzing, Options};
 use super::runs::{Task, frees, run_once};
 use super::tally::Tally;
 use crate::base::error::Failure;
@@ -21,17 +21,6 @@ use crate::base::event::Event;
 
 /// A directed run counts as hung after this time and twenty times that of the observation.
 const PATIENCE: Duration = Duration::from_secs(60);
-
-/// When the directed runs end, if before the last candidate.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Fuzzing {
-    /// After so many.
-    pub runs: Option<u64>,
-    /// None starts after this time.
-    pub time: Option<Duration>,
-    /// At the first failure.
-    pub until_failure: bool,
-}
 
 /// What came of the directed runs.
 #[derive(Debug, Default)]

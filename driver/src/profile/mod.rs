@@ -12,8 +12,8 @@ mod tally;
 mod target;
 
 pub use correlation::Steps;
-pub use fuzz::{Fuzzed, Fuzzing};
-pub use options::Options;
+pub use fuzz::Fuzzed;
+pub use options::{Fuzzing, Options};
 pub(crate) use runs::statuses;
 pub use stage::{Profiled, profile};
 pub use tally::Tally;

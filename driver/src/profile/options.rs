@@ -7,8 +7,6 @@ use std::time::Duration;
 use inference::Thresholds;
 use profiler::signals::Interrupt;
 
-use super::fuzz::Fuzzing;
-
 /// The options of [`profile`](super::profile).
 #[derive(Clone, Debug, Default)]
 pub struct Options {
@@ -40,6 +38,17 @@ pub struct Options {
     pub correlation: Thresholds,
     /// Shuts the current run down when requested, and keeps what was learned.
     pub interrupt: Interrupt,
+}
+
+/// When the directed runs end, if before the last candidate.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Fuzzing {
+    /// After so many.
+    pub runs: Option<u64>,
+    /// None starts after this time.
+    pub time: Option<Duration>,
+    /// At the first failure.
+    pub until_failure: bool,
 }
 
 impl Options {

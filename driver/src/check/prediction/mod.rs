@@ -9,5 +9,6 @@ mod search;
 mod solver;
 mod traces;
 
+pub(crate) use options::Division;
 pub use options::{Method, Prediction, Units};
-pub(crate) use search::{Division, portfolio, predict};
+pub(crate) use search::{portfolio, predict};

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use explorer::parts::campaign::Shard;
+
 /// A strategy that works from traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Method {
@@ -77,4 +79,11 @@ impl From<Method> for Prediction {
     fn from(method: Method) -> Self {
         Self { method, units: Units::default(), trace: None, save_trace: None, solver_timeout: Duration::from_secs(10) }
     }
+}
+
+/// Which predictions this process tries, and how many at a time.
+#[derive(Clone, Copy)]
+pub(crate) struct Division {
+    pub(crate) shard: Shard,
+    pub(crate) workers: usize,
 }

@@ -11,9 +11,8 @@ use predictor::execution::Execution;
 use predictor::{fuzzer, penelope};
 
 use super::launcher::Run;
-use super::options::{Method, Prediction};
+use super::options::{Division, Method, Prediction};
 use super::runs::Runs;
-use super::search::Division;
 use super::traces;
 use crate::base::error::Failure;
 use crate::base::wording::counted;

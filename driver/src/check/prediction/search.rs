@@ -1,6 +1,6 @@
 //! Starts a predictive search: the one that the user named, or the portfolio's when executions are long.
 
-use explorer::parts::campaign::{Shard, WHOLE};
+use explorer::parts::campaign::WHOLE;
 use explorer::parts::total::total;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
@@ -11,7 +11,7 @@ use model::prediction::direction::{Direction, LONG_REMARK, LONG_STEPS, Request};
 use model::report::FailureKind;
 use predictor::candidates::{self, Code};
 
-use super::options::{Method, Prediction, Units};
+use super::options::{Division, Method, Prediction, Units};
 use super::runs::Runs;
 use super::{causal, patterns};
 use crate::base::error::Failure;
@@ -22,13 +22,6 @@ use crate::check::sequence::{followed_by, remaining};
 
 /// The portfolio gives prediction so many quarters of its time and executions.
 const QUARTERS: u32 = 3;
-
-/// Which predictions this process tries, and how many at a time.
-#[derive(Clone, Copy)]
-pub(crate) struct Division {
-    pub(crate) shard: Shard,
-    pub(crate) workers: usize,
-}
 
 /// Searches by one method. An error after the first execution does not cost what was found.
 pub(crate) fn predict(task: &Task<'_>, options: &Prediction, division: Division) -> Result<Joined, Failure> {

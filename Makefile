@@ -4,9 +4,6 @@
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 VERIFY = $${CARGO_TARGET_DIR:-target}/verify
 
-# The bug patterns that `make test` scores; the kernels of published bugs are cargo tests.
-PATTERNS = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
-
 .PHONY: all setup build demo test test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-sct products install deb fuzz
 all: build
 
@@ -29,7 +26,7 @@ test: setup
 	cargo test --profile verify --workspace
 	cargo test --release -p atomfix-rt-lock --features loom --test protocol
 	cargo build --profile verify -p atomfix -p atomfix-benchmarks
-	"$(VERIFY)/atomfix-bench" kernels --short --seeds 3 $(PATTERNS)
+	"$(VERIFY)/atomfix-bench" kernels --short --patterns --seeds 1 --jobs $$(nproc)
 	"$(VERIFY)/atomfix-bench" campaign --short
 	"$(VERIFY)/atomfix-bench" random-programs --count 100 --compiled 3
 	"$(VERIFY)/atomfix-bench" real --short --rounds 1

@@ -179,4 +179,13 @@ mod tests {
             assert!(!text.contains("sleep("), "{}: waiting hides or forces a bug", kernel.name);
         }
     }
+
+    #[test]
+    fn every_pattern_has_a_fixed_variant() {
+        let patterns = patterns().expect("all are well formed");
+        assert!(!patterns.is_empty());
+        for pattern in patterns {
+            assert!(fs::read_to_string(&pattern.source).expect("source").contains("FIXED"), "{}", pattern.name);
+        }
+    }
 }

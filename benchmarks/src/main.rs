@@ -41,6 +41,12 @@ enum Command {
         /// Make each profile of this many runs
         #[arg(long, default_value_t = 20)]
         runs: u32,
+        /// Score this many kernels at a time
+        #[arg(long, default_value = "1")]
+        jobs: std::num::NonZeroUsize,
+        /// Take the bug patterns only
+        #[arg(long, conflicts_with = "names")]
+        patterns: bool,
         /// Kernels to take; all if none is named
         names: Vec<String>,
     },
@@ -214,9 +220,10 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         println!("machine: {}\n", machine::describe());
     }
     match &line.command {
-        Command::Kernels { short, seeds, runs, names } => {
+        Command::Kernels { short, seeds, runs, jobs, patterns, names } => {
             let plain_runs = if *short { 10 } else { 100 };
-            kernels(&atomfix, &score::Settings { plain_runs, seeds: *seeds, profile_runs: *runs, ..Default::default() }, names)
+            let settings = score::Settings { plain_runs, seeds: *seeds, profile_runs: *runs, ..Default::default() };
+            Ok(kernels(&atomfix, &settings, if *patterns { expect::patterns()? } else { expect::named(names)? }, *jobs))
         }
         Command::Changes => {
             let (table, problems) = benchmarks::changes::run(&atomfix, &work)?;
@@ -328,20 +335,17 @@ fn atomfix(named: Option<&Path>) -> Result<PathBuf> {
     std::fs::canonicalize(&path).with_context(|| format!("{}: build it with `cargo build --release -p atomfix`", path.display()))
 }
 
-fn kernels(atomfix: &Path, settings: &score::Settings, names: &[String]) -> Result<Vec<String>> {
-    let mut problems = Vec::new();
-    let mut rows = Vec::new();
-    for kernel in expect::named(names)? {
-        let folder = tempfile::tempdir()?;
-        let examined = score::examine(atomfix, &kernel, folder.path(), settings);
-        match &examined {
-            Ok(examined) => problems.extend(score::problems(&kernel, examined).iter().map(|p| format!("{}: {p}", kernel.name))),
+fn kernels(atomfix: &Path, settings: &score::Settings, kernels: Vec<expect::Kernel>, jobs: std::num::NonZeroUsize) -> Vec<String> {
+    let (mut problems, mut rows) = (Vec::new(), Vec::new());
+    for (scored, kernel) in score::score_all(atomfix, &kernels, settings, jobs).into_iter().zip(kernels) {
+        match &scored {
+            Ok(scored) => problems.extend(scored.problems(&kernel).iter().map(|p| format!("{}: {p}", kernel.name))),
             Err(error) => problems.push(format!("{}: {error:#}", kernel.name)),
         }
-        rows.push((kernel, examined));
+        rows.push((kernel, scored.map(|scored| scored.examined)));
     }
     println!("{}\n{}", score::table(&rows), score::summary(&rows));
-    Ok(problems)
+    problems
 }
 
 fn real_programs(environment: &Environment, names: &[String]) -> Result<Vec<String>> {

@@ -6,15 +6,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use benchmarks::expect;
-use benchmarks::score::{Settings, examine, problems};
+use benchmarks::score::{Settings, score};
 
 fn check(name: &str) {
     let kernel = expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0);
     let folder = tempfile::tempdir().expect("a temporary folder");
     let settings = Settings { plain_runs: 0, ..Settings::default() };
-    let examined = examine(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), &settings);
-    let examined = examined.unwrap_or_else(|error| panic!("{name}: {error:#}"));
-    let problems = problems(&kernel, &examined);
+    let scored = score(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), &settings);
+    let problems = scored.unwrap_or_else(|error| panic!("{name}: {error:#}")).problems(&kernel);
     assert!(problems.is_empty(), "{name}:\n  {}", problems.join("\n  "));
 }
 

@@ -1,20 +1,33 @@
 //! Compares a kernel's results with what is expected, and prints the rates.
 //!
-//! Safety (no new failure or outcome, no enforced pair interleaved, no lock switched off) must hold for every seed. What a profile
-//! observes depends on the operating system's scheduler, so the expected verdict is required of most seeds, and its rate is reported.
-//! So is the rate of lost outcomes: correct results of the FIXED variant that the hardened build can no longer produce.
+//! Every seed must give the expected verdict and be safe: no new failure or outcome, no enforced pair interleaved, no lock switched off.
+//! Nor may its repairs lose an outcome: a correct result of the FIXED variant that the hardened build cannot produce. Precautions forbid
+//! harmless interleavings by design, so what they lose is only reported.
 
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use model::report::{CheckResult, Coverage, Failure, Outcome};
+use model::report::{CheckResult, Coverage, Failure};
 
-use super::run::{Examined, Trial};
+use super::run::{Examined, Scored, Trial, without};
 use crate::expect::{self, Kernel, Search};
 use crate::table::Table;
 use crate::verdict::{LEAST_SAMPLE, Verdict, words};
 
-/// Where the results differ from what was expected; empty if nowhere.
+impl Scored {
+    /// Where the results differ from what was expected, lost outcomes included; empty if nowhere.
+    #[must_use]
+    pub fn problems(&self, kernel: &Kernel) -> Vec<String> {
+        let mut found = problems(kernel, &self.examined);
+        for repaired in self.repaired.iter().filter(|repaired| repaired.coverage == Coverage::All) {
+            let lost = without(&self.examined.fixed, repaired);
+            found.extend(lost.iter().map(|text| format!("the FIXED variant can end with '{text}', and the repaired build cannot")));
+        }
+        found
+    }
+}
+
+/// Where verdicts and safety differ from what was expected; empty if nowhere.
 #[must_use]
 pub fn problems(kernel: &Kernel, examined: &Examined) -> Vec<String> {
     let mut problems = Vec::new();
@@ -27,9 +40,9 @@ pub fn problems(kernel: &Kernel, examined: &Examined) -> Vec<String> {
             Err(error) => problems.push(error.clone()),
         }
     }
-    if 2 * as_expected(kernel, examined) <= examined.trials.len() {
+    if as_expected(kernel, examined) < trials(examined).count() {
         let each: Vec<_> = trials(examined).map(|trial| format!("{} ({})", verdict(trial), words(&trial.hardened))).collect();
-        problems.push(format!("expected '{}' for most seeds, found: {}", wanted(kernel), each.join("; ")));
+        problems.push(format!("expected '{}' for every seed, found: {}", wanted(kernel), each.join("; ")));
     }
     problems
 }
@@ -44,6 +57,11 @@ fn violations(kernel: &Kernel, Trial { original, hardened, disabled, .. }: &Tria
         problems.push(format!("the original does not fail as expected: {}", words(original)));
     }
     problems.extend(hardened.interleaved.iter().map(|pair| format!("the hardened build interleaves an enforced pair: {pair}")));
+    for failure in &hardened.failures {
+        if !original.failures.iter().any(|other| (other.kind, &other.location) == (failure.kind, &failure.location)) {
+            problems.push(format!("only the hardened build was seen to fail with {} at {}", failure.kind, failure.location));
+        }
+    }
     if kernel.expectation.search == Search::Sampled {
         return problems;
     }
@@ -51,11 +69,6 @@ fn violations(kernel: &Kernel, Trial { original, hardened, disabled, .. }: &Tria
         problems.push(format!("the hardened build was not explored completely: {}", hardened.coverage));
     }
     problems.extend(without(hardened, original).iter().map(|text| format!("only the hardened build ends with '{text}'")));
-    for failure in &hardened.failures {
-        if !original.failures.iter().any(|other| (other.kind, &other.location) == (failure.kind, &failure.location)) {
-            problems.push(format!("only the hardened build fails with {} at {}", failure.kind, failure.location));
-        }
-    }
     if hardened.failures.iter().map(|failure| failure.count).sum::<u64>() >= hardened.schedules {
         problems.push("no schedule of the hardened build passes".to_owned());
     }
@@ -86,12 +99,6 @@ fn as_expected(kernel: &Kernel, examined: &Examined) -> usize {
 fn losing(examined: &Examined) -> (usize, usize) {
     let exhaustive = || trials(examined).filter(|trial| trial.hardened.coverage == Coverage::All);
     (exhaustive().filter(|trial| !without(&examined.fixed, &trial.hardened).is_empty()).count(), exhaustive().count())
-}
-
-/// What passing executions of one build print and those of another never do.
-fn without<'a>(one: &'a CheckResult, other: &CheckResult) -> BTreeSet<&'a str> {
-    let is_new = |outcome: &&Outcome| !other.outcomes.iter().any(|known| known.identity == outcome.identity);
-    one.outcomes.iter().filter(is_new).map(|outcome| outcome.text.trim_end()).collect()
 }
 
 fn expected(kernel: &Kernel, failure: &Failure) -> bool {
@@ -150,7 +157,7 @@ pub fn summary(rows: &[(Kernel, Result<Examined>)]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use model::report::{Build, FailureKind};
+    use model::report::{Build, FailureKind, Outcome};
 
     use super::*;
 
@@ -181,23 +188,29 @@ mod tests {
         Failure { kind, message: String::new(), location, schedule: String::new(), violations: Vec::new(), count: 1, first: None }
     }
 
-    /// The problems and the summary after `change` was applied to so many of three good trials.
-    fn check(changed: usize, change: fn(&mut Trial)) -> (usize, String) {
+    /// Three good trials, after `change` was applied to so many of them.
+    fn scored(changed: usize, change: fn(&mut Trial)) -> (Kernel, Scored) {
         let kernel = expect::kernel(&expect::programs().join("lost_update")).expect("a kernel");
         let original = checked(Build::Original, vec![failure(&kernel, FailureKind::Assert)]);
         let mut trials = vec![Trial { pairs: 1, disabled: 0, original, hardened: checked(Build::Hardened, Vec::new()) }; 3];
         trials.iter_mut().take(changed).for_each(change);
+        let repaired = trials.iter().map(|trial| trial.hardened.clone()).collect();
         let examined =
             Examined { passed: (1, 1), fixed: checked(Build::Original, Vec::new()), trials: trials.into_iter().map(Ok).collect() };
-        (problems(&kernel, &examined).len(), summary(&[(kernel, Ok(examined))]))
+        (kernel, Scored { examined, repaired })
+    }
+
+    /// The number of problems, and the summary.
+    fn check(changed: usize, change: fn(&mut Trial)) -> (usize, String) {
+        let (kernel, scored) = scored(changed, change);
+        (scored.problems(&kernel).len(), summary(&[(kernel, Ok(scored.examined))]))
     }
 
     #[test]
-    fn one_miss_lowers_the_rate_and_two_are_a_problem() {
+    fn one_seed_that_leaves_the_bug_is_a_problem() {
         let miss = |trial: &mut Trial| trial.hardened.failures = trial.original.failures.clone();
         assert!(matches!(check(0, miss), (0, summary) if summary.starts_with("1 of 1")));
-        assert!(matches!(check(1, miss), (0, summary) if summary.starts_with("0 of 1") && summary.contains("2 of 3 profiles")));
-        assert_eq!(check(2, miss).0, 1);
+        assert!(matches!(check(1, miss), (1, summary) if summary.starts_with("0 of 1") && summary.contains("2 of 3 profiles")));
     }
 
     #[test]
@@ -208,19 +221,33 @@ mod tests {
 
     #[test]
     fn one_unsafe_trial_is_a_problem() {
-        let changes: [fn(&mut Trial); 6] = [
+        let changes: [fn(&mut Trial); 5] = [
             |trial| trial.disabled = 1,
             |trial| trial.hardened.complete = false,
-            |trial| trial.hardened.outcomes[0].identity = 2,
+            |trial| trial.hardened.outcomes.push(Outcome { identity: 2, count: 1, text: String::new() }),
             |trial| trial.hardened.interleaved.push("x".to_owned()),
             |trial| trial.original.failures[0].kind = FailureKind::Signal,
-            |trial| trial.hardened.failures.push(Failure { kind: FailureKind::DeadlockLock, ..trial.original.failures[0].clone() }),
         ];
-        assert_eq!(changes.map(|change| check(1, change).0), [1; 6]);
+        assert_eq!(changes.map(|change| check(1, change).0), [1; 5]);
     }
 
     #[test]
-    fn lost_outcomes_are_counted() {
-        assert!(check(1, |trial| trial.hardened.outcomes.clear()).1.contains("1 of 3 exhaustively"));
+    fn a_new_failure_is_named_whatever_the_search() {
+        let (mut kernel, scored) = scored(1, |trial| {
+            trial.hardened.failures.push(Failure { kind: FailureKind::DeadlockLock, ..trial.original.failures[0].clone() });
+        });
+        for search in [Search::Exhaustive, Search::Sampled] {
+            kernel.expectation.search = search;
+            assert!(scored.problems(&kernel)[0].starts_with("only the hardened build"), "{search:?}");
+        }
+    }
+
+    #[test]
+    fn a_lost_outcome_is_a_problem_unless_only_precautions_lose_it() {
+        let lose = |trial: &mut Trial| trial.hardened.outcomes.clear();
+        assert!(matches!(check(1, lose), (1, summary) if summary.contains("1 of 3 exhaustively")));
+        let (kernel, mut scored) = scored(1, lose);
+        scored.repaired[0] = checked(Build::Hardened, Vec::new());
+        assert_eq!(scored.problems(&kernel), [""; 0]);
     }
 }

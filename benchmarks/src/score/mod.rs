@@ -2,8 +2,10 @@
 //!
 //! `run` gathers results and never looks at what is expected of them; `judge` compares and prints.
 
+mod all;
 mod judge;
 mod run;
 
+pub use all::score_all;
 pub use judge::{problems, summary, table};
-pub use run::{Examined, Settings, Trial, check, examine, result};
+pub use run::{Examined, Scored, Settings, Trial, check, examine, result, score};

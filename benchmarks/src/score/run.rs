@@ -1,11 +1,13 @@
 //! Builds a kernel and its FIXED variant, and for each seed takes a fresh profile, hardens, and explores both builds. Nothing is retried.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use model::report::{Build, CheckResult, Report};
+use model::hardening::{Class, Hardening};
+use model::report::{Build, CheckResult, Coverage, Outcome, Report};
 
 use crate::child::Child;
 use crate::expect::{Kernel, Search};
@@ -57,15 +59,43 @@ pub struct Trial {
     pub hardened: CheckResult,
 }
 
-/// Takes a kernel through the chain in `folder`, which must be empty.
+/// An [`Examined`] kernel, with what its repairs do alone.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Scored {
+    /// With repairs and precautions.
+    pub examined: Examined,
+    /// For each trial that has a result, the hardened build's schedules: without its precautions, if with them it loses an outcome.
+    pub repaired: Vec<CheckResult>,
+}
+
+/// The first part of a [`score`].
 pub fn examine(atomfix: &Path, kernel: &Kernel, folder: &Path, settings: &Settings) -> Result<Examined> {
+    score(atomfix, kernel, folder, settings).map(|scored| scored.examined)
+}
+
+/// Takes a kernel through the chain in `folder`, which must be empty.
+pub fn score(atomfix: &Path, kernel: &Kernel, folder: &Path, settings: &Settings) -> Result<Scored> {
     let user = User { atomfix, kernel, folder, settings };
     user.compile("app", &[])?;
     user.compile("fixed", &["-DFIXED"])?;
     let passed = user.plain_runs()?;
     let fixed = result(&user.check("fixed", "--outcomes")?, Build::Original)?;
-    let trials = (0..settings.seeds).map(|number| user.trial(settings.seed + 1000 * number).map_err(|error| format!("{error:#}")));
-    Ok(Examined { passed, fixed, trials: trials.collect() })
+    let mut repaired = Vec::new();
+    let mut trial = |number: u64| -> Result<Trial> {
+        let trial = user.trial(settings.seed + 1000 * number)?;
+        let loses = trial.hardened.coverage == Coverage::All && !without(&fixed, &trial.hardened).is_empty();
+        repaired.push(if loses && let Some(result) = user.without_precautions()? { result } else { trial.hardened.clone() });
+        Ok(trial)
+    };
+    let trials = (0..settings.seeds).map(|number| trial(number).map_err(|error| format!("{error:#}"))).collect();
+    Ok(Scored { examined: Examined { passed, fixed, trials }, repaired })
+}
+
+/// What passing executions of one build print and those of another never do.
+pub(super) fn without<'a>(one: &'a CheckResult, other: &CheckResult) -> BTreeSet<&'a str> {
+    let is_new = |outcome: &&Outcome| !other.outcomes.iter().any(|known| known.identity == outcome.identity);
+    one.outcomes.iter().filter(is_new).map(|outcome| outcome.text.trim_end()).collect()
 }
 
 /// Someone who types commands in a folder.
@@ -117,6 +147,17 @@ impl User<'_> {
             original: result(&report, Build::Original)?,
             hardened: result(&report, Build::Hardened)?,
         })
+    }
+
+    /// The schedules of a build with the repairs of the last plan; `None` if that has no precautions.
+    fn without_precautions(&self) -> Result<Option<CheckResult>> {
+        let plan: Hardening = toml::from_str(&fs::read_to_string(self.folder.join("app.atomfix/plan.toml"))?)?;
+        if plan.of_class(Class::Precaution).next().is_none() {
+            return Ok(None);
+        }
+        fs::write(self.folder.join("repairs.toml"), toml::to_string(&plan.repairs())?)?;
+        self.atomfix("harden").args(["./app", "--plan", "repairs.toml", "-o", "app.repaired"]).run()?.succeeded()?;
+        result(&self.check("app.repaired", "--outcomes")?, Build::Hardened).map(Some)
     }
 
     fn check(&self, program: &str, option: &str) -> Result<Report> {

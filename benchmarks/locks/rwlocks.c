@@ -10,7 +10,7 @@
 _Static_assert(sizeof(pthread_rwlock_t) <= 64, "a lock's place in the table is too small");
 enum { R = 1, HOLDS = 16 };
 
-// One entry for each (lock, frame), as in docs/locks.md.
+// One entry for each (lock, frame), as in docs/internals/locks.md.
 struct hold {
   pthread_rwlock_t *lock;
   void *frame;

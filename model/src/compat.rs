@@ -6,9 +6,9 @@ pub mod prediction {
 
     /// [`crate::trace`] with the records of version 1.
     pub mod trace {
-        use super::direction::Adherence;
         use crate::base::ids::{SiteKey, ThreadId};
         use crate::base::wire::Damage;
+        use crate::exploration::prediction::direction::Adherence;
         use crate::exploration::trace as current;
         pub use crate::exploration::trace::{BLOCK, Operation, Summary, TRACE, mix};
 

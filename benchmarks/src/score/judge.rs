@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use model::report::{CheckResult, Coverage, Failure};
+use model::report::{Coverage, Failure};
 
 use super::run::{Examined, Scored, Trial, without};
 use crate::expect::{self, Kernel, Search};
@@ -157,7 +157,7 @@ pub fn summary(rows: &[(Kernel, Result<Examined>)]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use model::report::{Build, FailureKind, Outcome};
+    use model::report::{Build, CheckResult, FailureKind, Outcome};
 
     use super::*;
 

@@ -12,7 +12,7 @@ use model::report::{CheckResult, Coverage};
 
 use super::exploration::{self, Task};
 use super::marking::{self, Code, Impacted};
-use super::options::Options;
+use super::options::{Guide, Options};
 use super::parts::{self, Joined};
 use super::sequence::{self, followed_by};
 use crate::base::error::Failure;

@@ -101,6 +101,14 @@ fn a_lock_order_deadlock_gets_a_gate_lock_that_holds_in_loops() {
 }
 
 #[test]
+fn a_mutex_that_was_taken_by_a_try_lock_counts_as_held() {
+    let code = "pthread_mutex_t a, b;
+        void one(void) { if (pthread_mutex_trylock(&a)) return; pthread_mutex_lock(&b); pthread_mutex_unlock(&b); pthread_mutex_unlock(&a); }
+        void two(void) { pthread_mutex_lock(&b); pthread_mutex_lock(&a); pthread_mutex_unlock(&a); pthread_mutex_unlock(&b); }";
+    unprofiled(code, "").shell(&format!("{FIX}; ./fixed")).has(0, &[REPAIRED, "against deadlock-lock"]);
+}
+
+#[test]
 fn a_lost_wake_up_is_diagnosed_and_hides_no_other_failure() {
     let code = "pthread_mutex_t m; pthread_cond_t c; int x;
         void one(void) { pthread_cond_signal(&c); x++; }

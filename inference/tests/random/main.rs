@@ -1,6 +1,10 @@
 //! Random small programs: the checker accepts every plan that inference makes, and no interleaving of two threads deadlocks, leaks a
 //! lock or comes between the ends of an admitted pair.
+//!
+//! This file generates them and tests the paper's engine; `default_engine` tests the other.
 
+mod default_engine;
+#[path = "../support/mod.rs"]
 mod support;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,11 +69,16 @@ fn function(name: &'static str, kinds: &'static [&'static str]) -> impl Strategy
 
 /// Two functions, the second of which may call the first, and one that ends the process, and pairs between accesses of one variable.
 fn cases() -> impl Strategy<Value = String> {
+    rewritten_cases(|text| text)
+}
+
+/// The same, with the functions rewritten before the pairs are chosen.
+fn rewritten_cases(rewrite: fn(String) -> String) -> impl Strategy<Value = String> {
     let pairs = prop::collection::vec((0..3_usize, any::<prop::sample::Index>(), any::<bool>()), 1..5);
-    (function("f1", LEAVES), function("f2", KINDS), function("f3", LEAVES), pairs).prop_map(|(one, two, three, pairs)| {
+    (function("f1", LEAVES), function("f2", KINDS), function("f3", LEAVES), pairs).prop_map(move |(one, two, three, pairs)| {
         // Its way out by unwinding, if it has one, comes back.
         let exit = three.lines().count() - 1;
-        with_pairs(format!("{one}{two}{}", three.replace("return", &format!("call exit -> {exit}"))), pairs)
+        with_pairs(rewrite(format!("{one}{two}{}", three.replace("return", &format!("call exit -> {exit}")))), pairs)
     })
 }
 
@@ -139,7 +148,14 @@ fn watched(case: &Case, plan: &Plan) -> Vec<Watched> {
     for pair in plan.locks.iter().flat_map(|lock| &lock.pairs) {
         let function = case.program.functions.iter().position(|function| function.key == pair.function).expect("a known function");
         let NodeKind::Access(access) = &case.program.functions[function].node(pair.head).kind else { continue };
-        all.push(Watched { function, head: pair.head, tail: pair.tail, atomicity: pair.atomicity, place: access.place.clone() });
+        all.push(Watched {
+            function,
+            head: pair.head,
+            tail: pair.tail,
+            atomicity: pair.atomicity,
+            place: access.place.clone(),
+            ends_at: Vec::new(),
+        });
     }
     all
 }
@@ -157,27 +173,6 @@ proptest! {
             let Some(after) = explore(&case.program, &inferred.plan, &watched(&case, &inferred.plan), &starts, 60_000) else { continue };
             let new: Vec<&Trouble> = after.difference(&before).collect();
             prop_assert!(new.is_empty(), "{new:?} with {starts:?}\n{text}\n{}", support::operations(&case, &inferred.plan).join("\n"));
-        }
-    }
-}
-
-proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
-
-    #[test]
-    fn a_cheap_repair_is_certified_and_keeps_its_pairs_without_deadlock(text in cases()) {
-        let case = parse(&text);
-        let ample = inference::repair::Options { max_overhead: 1000.0, ..Default::default() };
-        let mut repair = support::observed::repair(&case, &[support::observed::run(&case)], &ample);
-        let shown = format!("{text}\n{}", support::operations(&case, &repair.plan()).join("\n"));
-        prop_assert!(repair.locks.iter().flat_map(|lock| &lock.pairs).all(|pair| pair.tier == model::repair::Tier::Certified), "{shown}");
-        // The oracle knows no region that ends early.
-        repair.locks.iter_mut().for_each(|lock| lock.pairs.retain(|pair| pair.ends_at.is_empty()));
-        let plan = repair.plan();
-        for starts in [[0, 0], [0, 1], [1, 1]] {
-            let Some(before) = explore(&case.program, &Plan::default(), &[], &starts, 20_000) else { continue };
-            let Some(after) = explore(&case.program, &plan, &watched(&case, &plan), &starts, 60_000) else { continue };
-            prop_assert!(after.is_subset(&before), "{after:?} with {starts:?}\n{shown}");
         }
     }
 }

@@ -3,6 +3,9 @@
 //! Locks behave as the design says: modes by their table of compatibility, holds per frame with label and mode; releases and degrades act on
 //! a matching label only. A reader passes waiting writers. A call of one of the plan's endings gives all up, and `exit` ends all threads. The oracle knows nothing of constraints or regions: it sees memory accesses happen,
 //! and whether a remote one falls between the two ends of a pair.
+//!
+//! The operations of a keyed lock open and close scopes, which exclude nothing. Within one, a listed access locks its place, or reserves the
+//! mutexes that its thread holds, until the outermost scope closes. An execution ends where the runtime would revoke a guarded lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +14,7 @@ use model::ids::{Label, NodeId};
 use model::pair::{Atomicity, Mode, Rw};
 use model::plan::{Action, At, Plan};
 use model::program::{Callee, NodeKind, Place, Program};
+use model::repair::{Key, Lock, Repair, Tier};
 
 /// What can go wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +25,8 @@ pub(crate) enum Trouble {
     Interleaved,
     /// A thread ended with an injected lock held.
     Leaked,
+    /// No thread can go on, but the runtime may revoke what they wait for: no pair of it is certified.
+    Revoked,
 }
 
 /// A pair to watch: function, head, tail, the places of its variable.
@@ -31,6 +37,8 @@ pub(crate) struct Watched {
     pub(crate) tail: NodeId,
     pub(crate) atomicity: Atomicity,
     pub(crate) place: Place,
+    /// Where its region ends early.
+    pub(crate) ends_at: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,6 +55,19 @@ struct Frame {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Thread {
     frames: Vec<Frame>,
+    /// What it has locked or reserved within the scopes of each keyed lock.
+    taken: BTreeMap<(usize, Place), Mode>,
+}
+
+impl Thread {
+    /// The strongest of its holds or scopes of a lock.
+    fn mode(&self, lock: usize) -> Option<Mode> {
+        self.frames.iter().filter_map(|frame| frame.holds.get(&lock)).map(|&(_, mode)| mode).max()
+    }
+
+    fn drop_unscoped(&mut self) {
+        self.taken = std::mem::take(&mut self.taken).into_iter().filter(|((lock, _), _)| self.mode(*lock).is_some()).collect();
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,9 +79,23 @@ struct State {
 
 /// Explores everything; `None` when there are more than `limit` states.
 pub(crate) fn explore(program: &Program, plan: &Plan, watched: &[Watched], starts: &[usize], limit: usize) -> Option<BTreeSet<Trouble>> {
-    let world = World { program, plan, watched };
+    search(&World { program, plan, watched, locks: &[] }, starts, limit)
+}
+
+/// The same for a plan whose locks have keys and tiers.
+pub(crate) fn explore_repair(
+    program: &Program,
+    repair: &Repair,
+    watched: &[Watched],
+    starts: &[usize],
+    limit: usize,
+) -> Option<BTreeSet<Trouble>> {
+    search(&World { program, plan: &repair.plan(), watched, locks: &repair.locks }, starts, limit)
+}
+
+fn search(world: &World<'_>, starts: &[usize], limit: usize) -> Option<BTreeSet<Trouble>> {
     let frame = |&function: &usize| Frame { function, node: NodeId(0), done: 0, holds: BTreeMap::new(), open: BTreeMap::new() };
-    let threads = starts.iter().map(|start| Thread { frames: vec![frame(start)] }).collect();
+    let threads = starts.iter().map(|start| Thread { frames: vec![frame(start)], taken: BTreeMap::new() }).collect();
     let mut seen = BTreeSet::new();
     let mut work = vec![State { threads, owners: BTreeMap::new() }];
     let mut troubles = BTreeSet::new();
@@ -79,7 +114,9 @@ pub(crate) fn explore(program: &Program, plan: &Plan, watched: &[Watched], start
             }
         }
         if stuck && state.threads.iter().any(|thread| !thread.frames.is_empty()) {
-            troubles.insert(Trouble::Deadlock);
+            let awaited: Vec<usize> = (0..state.threads.len()).flat_map(|thread| world.awaited(&state, thread)).collect();
+            let is_revocable = !awaited.is_empty() && awaited.iter().all(|&lock| world.is_guarded(lock));
+            troubles.insert(if is_revocable { Trouble::Revoked } else { Trouble::Deadlock });
         }
     }
     Some(troubles)
@@ -96,9 +133,64 @@ struct World<'a> {
     program: &'a Program,
     plan: &'a Plan,
     watched: &'a [Watched],
+    /// Empty if all are by type and certified.
+    locks: &'a [Lock],
 }
 
 impl World<'_> {
+    fn key(&self, lock: usize) -> Key {
+        self.locks.get(lock).map_or(Key::Type, |lock| lock.by)
+    }
+
+    fn is_guarded(&self, lock: usize) -> bool {
+        self.locks.get(lock).is_some_and(|lock| lock.pairs.iter().all(|pair| pair.tier == Tier::Guarded))
+    }
+
+    /// What a thread's next node locks or reserves through keyed locks.
+    fn claims(&self, state: &State, t: usize) -> Vec<((usize, Place), Mode)> {
+        let (thread, mut claims) = (&state.threads[t], Vec::new());
+        let frame = thread.frames.last().expect("a frame");
+        let function = &self.program.functions[frame.function];
+        for (l, lock) in self.locks.iter().enumerate() {
+            let is_listed = lock.accesses.iter().any(|access| (access.function, access.node) == (function.key, frame.node));
+            let Some((scope, access)) = thread.mode(l).zip(function.node(frame.node).accesses().first()).filter(|_| is_listed) else {
+                continue;
+            };
+            match lock.by {
+                Key::Type => {}
+                Key::Object => {
+                    claims.push(((l, access.place.clone()), if scope == Mode::R && !access.rw.writes() { Mode::R } else { Mode::X }))
+                }
+                Key::Mutex => {
+                    claims.extend(state.owners.iter().filter(|(_, owner)| **owner == t).map(|(mutex, _)| ((l, mutex.clone()), Mode::X)))
+                }
+            }
+        }
+        claims
+    }
+
+    /// The keyed locks through which other threads keep a thread's next node from running.
+    fn blockers(&self, state: &State, t: usize) -> Vec<usize> {
+        let frame = state.threads[t].frames.last().expect("a frame");
+        let mut wanted: Vec<(Place, Mode)> = self.claims(state, t).into_iter().map(|((_, place), mode)| (place, mode)).collect();
+        if let NodeKind::Call(call) = &self.program.functions[frame.function].node(frame.node).kind
+            && let Some((SyncOp::Lock, mutexes)) = &call.sync
+            && !state.owners.contains_key(&mutexes[0])
+        {
+            wanted.push((mutexes[0].clone(), Mode::X));
+        }
+        let others = state.threads.iter().enumerate().filter(|(other, _)| *other != t).flat_map(|(_, thread)| &thread.taken);
+        let excludes = |place: &Place, held: Mode| wanted.iter().any(|(wanted, mode)| wanted == place && !mode.compatible(held));
+        others.filter(|((_, place), held)| excludes(place, **held)).map(|((lock, _), _)| *lock).collect()
+    }
+
+    /// The injected locks that a thread which cannot go on waits for.
+    fn awaited(&self, state: &State, t: usize) -> Vec<usize> {
+        let Some(frame) = state.threads[t].frames.last() else { return Vec::new() };
+        let before = self.operations(frame.function, At::Before(frame.node));
+        before.get(frame.done).map_or_else(|| self.blockers(state, t), |&(lock, _)| vec![lock])
+    }
+
     fn operations(&self, function: usize, at: At) -> Vec<(usize, Action)> {
         let key = self.program.functions[function].key;
         let mut found = Vec::new();
@@ -115,7 +207,7 @@ impl World<'_> {
         let before = self.operations(frame.function, At::Before(frame.node));
         if let Some(&(lock, action)) = before.get(frame.done) {
             let mut next = state.clone();
-            if !apply(&mut next, t, lock, action) {
+            if !apply(&mut next, t, lock, self.key(lock), action) {
                 return Vec::new();
             }
             next.threads[t].frames.last_mut().expect("a frame").done += 1;
@@ -129,7 +221,14 @@ impl World<'_> {
         let frame = state.threads[t].frames.last().expect("a frame");
         let (function, at) = (frame.function, frame.node);
         let node = self.program.functions[function].node(at);
+        if !self.blockers(state, t).is_empty() {
+            return Vec::new();
+        }
         let mut next = state.clone();
+        for (claim, mode) in self.claims(state, t) {
+            next.threads[t].taken.entry(claim).and_modify(|held| *held = mode.max(*held)).or_insert(mode);
+        }
+        next.threads[t].frames.last_mut().expect("a frame").open.retain(|&pair, _| !self.watched[pair].ends_at.contains(&at));
         match &node.kind {
             NodeKind::Access(access) => self.touch(&mut next, t, &access.place, access.rw, troubles),
             NodeKind::Call(call) => {
@@ -147,6 +246,7 @@ impl World<'_> {
                 }
                 if matches!(&call.callee, Callee::Direct(name) if self.plan.endings.contains(name)) {
                     next.threads[t].frames.iter_mut().for_each(|frame| frame.holds.clear());
+                    next.threads[t].drop_unscoped();
                 }
                 if matches!(&call.callee, Callee::Direct(name) if ends_the_process(name)) {
                     next.threads.iter_mut().for_each(|thread| thread.frames.clear());
@@ -168,6 +268,7 @@ impl World<'_> {
             }
             NodeKind::Return | NodeKind::Stop => {
                 let ended = next.threads[t].frames.pop().expect("a frame");
+                next.threads[t].drop_unscoped();
                 if !ended.holds.is_empty() {
                     troubles.insert(Trouble::Leaked);
                 }
@@ -231,7 +332,7 @@ impl World<'_> {
         for &to in successors {
             let mut next = state.clone();
             for (lock, action) in self.operations(function, At::Edge(at, to)) {
-                assert!(apply(&mut next, t, lock, action), "edges do not acquire");
+                assert!(apply(&mut next, t, lock, self.key(lock), action), "edges do not acquire");
             }
             let frame = next.threads[t].frames.last_mut().expect("a frame");
             (frame.node, frame.done) = (to, 0);
@@ -242,15 +343,15 @@ impl World<'_> {
 }
 
 /// Performs an operation; `false` if the thread has to wait.
-fn apply(state: &mut State, t: usize, lock: usize, action: Action) -> bool {
+fn apply(state: &mut State, t: usize, lock: usize, key: Key, action: Action) -> bool {
     let others: Vec<Mode> = state
         .threads
         .iter()
         .enumerate()
-        .filter(|(other, _)| *other != t)
+        .filter(|(other, _)| *other != t && key == Key::Type)
         .flat_map(|(_, thread)| thread.frames.iter().filter_map(|frame| frame.holds.get(&lock)).map(|&(_, mode)| mode))
         .collect();
-    let own = state.threads[t].frames.iter().filter_map(|frame| frame.holds.get(&lock)).map(|&(_, mode)| mode).max();
+    let own = state.threads[t].mode(lock);
     let frame = state.threads[t].frames.last_mut().expect("a frame");
     let held = frame.holds.get(&lock).copied();
     match action {
@@ -277,5 +378,6 @@ fn apply(state: &mut State, t: usize, lock: usize, action: Action) -> bool {
             }
         }
     }
+    state.threads[t].drop_unscoped();
     true
 }

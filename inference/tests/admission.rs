@@ -243,7 +243,7 @@ fn memory_of_one_thread_teaches_nothing() {
 fn a_function_that_is_left_alone_gets_nothing() {
     let mut case = parse(&format!("{TWO} pair f 1 2 X"));
     case.program.functions[0].refused = Some("it calls setjmp".to_owned());
-    assert_eq!(outcome(&case).1, ["its function is left alone: it calls setjmp"]);
+    assert_eq!(outcome(&case).1, ["its function cannot be instrumented: it calls setjmp"]);
 }
 
 #[test]

@@ -75,7 +75,7 @@ fn check_evidence(confidence: u64, support: u64, kept: usize, refused: &[&str]) 
 fn pairs_of_which_too_little_is_known_are_refused() {
     check_evidence(0, 1, 2, &[]);
     check_evidence(50, 10, 2, &[]);
-    check_evidence(51, 1, 1, &["it is less than 51 % sure"]);
-    check_evidence(91, 1, 0, &["it is less than 91 % sure"; 2]);
+    check_evidence(51, 1, 1, &["its confidence score is below 51 %"]);
+    check_evidence(91, 1, 0, &["its confidence score is below 91 %"; 2]);
     check_evidence(0, 11, 1, &["seen fewer than 11 times"]);
 }

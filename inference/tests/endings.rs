@@ -52,7 +52,7 @@ fn what_is_taken_after_a_last_call_has_no_part_in_the_order() {
     // Without what is given up before the call there is a circle.
     let kept = Plan { endings: Vec::new(), ..plan };
     let wrong = inference::check::check(&case.program, &kept, &protected_places(&kept)).wrong;
-    assert!(!wrong.is_empty() && wrong.iter().all(|finding| finding.text.contains("part of a circle")), "{wrong:?}");
+    assert!(!wrong.is_empty() && wrong.iter().all(|finding| finding.text.contains("lock-order cycle")), "{wrong:?}");
 }
 
 #[test]
@@ -67,7 +67,10 @@ fn a_call_that_may_come_back_keeps_what_is_held() {
         let wrong: Vec<&str> = certificate.wrong.iter().map(|finding| finding.text.as_str()).collect();
         assert_eq!(
             wrong,
-            ["fail is listed among the endings, but may come back", "nowhere is listed among the endings, but is not in the program"]
+            [
+                "fail is listed as noreturn (`endings`), but may return",
+                "nowhere is listed as noreturn (`endings`), but is not in the program"
+            ]
         );
     }
 }

@@ -87,7 +87,7 @@ fn a_loop_that_counts_for_long_is_no_region() {
     check(
         &format!("{} ran f 2 1000000", counts.replace("pair f 2 2 X", "pair f 2 2 X seen 999990")),
         &[],
-        &["it would be held around a loop of 100000 turns on average"],
+        &["it would be held around a loop of 100000 iterations on average"],
     );
     let others = "fn h\n 1: read y -> 2\n 2: return\n ran h 1 100000000";
     check(

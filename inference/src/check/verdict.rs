@@ -44,7 +44,7 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
     let mut asked = Asked::default();
     for (l, lock) in plan.locks.iter().enumerate() {
         let Some(places) = protects.get(l).filter(|_| lock.id.index() == l) else {
-            let text = format!("{} is out of place, or it is unknown what it protects", lock.id);
+            let text = format!("{} is not at the position that its id names, or its variables are unknown", lock.id);
             wrong.push(Finding { text, lock: Some(lock.id), part: Part::Whole });
             continue;
         };
@@ -62,10 +62,10 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
                     wrong.extend(violations(&frame, &mut asked, touchers));
                 }
                 Some(why) if own.is_some() => {
-                    let text = format!("{} has operations in {}, which is left alone: {why}", lock.id, function.name);
+                    let text = format!("{} has operations in {}, which cannot be instrumented: {why}", lock.id, function.name);
                     wrong.push(Finding { text, lock: Some(lock.id), part: Part::Whole });
                 }
-                Some(why) => limits.push(format!("{} does not protect {}, which is left alone: {why}", lock.id, function.name)),
+                Some(why) => limits.push(format!("{} does not protect {}, which cannot be instrumented: {why}", lock.id, function.name)),
             }
         }
     }
@@ -97,9 +97,9 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
 /// Why locks may not be given up before calls of a function as one that never comes back.
 fn not_ending(program: &Program, effects: &Effects, name: &str) -> Option<Finding> {
     let mut named = program.functions.iter().enumerate().filter(|(_, function)| function.call_name() == name).peekable();
-    let why = if named.peek().is_none() { "is not in the program" } else { "may come back" };
+    let why = if named.peek().is_none() { "is not in the program" } else { "may return" };
     let is_wrong = named.peek().is_none() || named.any(|(f, _)| effects.comes_back(f));
-    is_wrong.then(|| Finding { text: format!("{name} is listed among the endings, but {why}"), lock: None, part: Part::Whole })
+    is_wrong.then(|| Finding { text: format!("{name} is listed as noreturn (`endings`), but {why}"), lock: None, part: Part::Whole })
 }
 
 fn injected(lock: &AnyLock) -> Option<LockId> {
@@ -139,7 +139,7 @@ fn in_a_circle(program: &Program, plan: &Plan, effects: &Effects, wait: &Wait, f
     let names: Vec<&str> = functions.iter().map(|&f| program.functions[f].name.as_str()).collect();
     let title = |lock: &AnyLock| title(plan, effects, lock);
     let text = format!(
-        "part of a circle: {} is held in {held_mode} while {} is taken in {wanted_mode}, in {}",
+        "lock-order cycle: {} is held in {held_mode} while {} is taken in {wanted_mode}, in {}",
         title(held),
         title(wanted),
         names.join(", ")

@@ -132,7 +132,7 @@ fn certify(program: &Program, plan: &mut Plan, protects: &[BTreeSet<Place>]) -> 
         for lock in suspects {
             lock.enabled = false;
             any = true;
-            doubts.push(format!("{} is switched off, since the checker rejects it; this is a fault of the tool", lock.id));
+            doubts.push(format!("{} is switched off, since the checker rejects it; this is a bug in atomfix", lock.id));
         }
         if !any {
             return (verdict.certificate, doubts);
@@ -175,7 +175,7 @@ fn findings(facts: &Facts<'_>, admission: &Admission) -> Vec<String> {
             let at = function.nodes.iter().find_map(|node| node.source.0.first()).filter(|position| !position.file.is_empty());
             let at = at.map_or_else(String::new, |position| format!(" ({}:{})", position.file, position.line));
             let name = &function.name;
-            findings.push(format!("{bare} accesses to protected variables in {name}{at} stay bare, since it is left alone: {why}"));
+            findings.push(format!("{name}{at} cannot be instrumented ({why}), so its {bare} accesses to protected variables take no lock"));
         }
     }
     for (cause, count) in &facts.evidence.dropped {

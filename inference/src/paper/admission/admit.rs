@@ -103,11 +103,11 @@ fn sort_group(
     let ends = (node_text(facts, function, head), node_text(facts, function, tail));
     let body = &facts.program.functions[function.index()];
     let why = if let Some(why) = &body.refused {
-        Err(format!("its function is left alone: {why}"))
+        Err(format!("its function cannot be instrumented: {why}"))
     } else if evidence.seen < config.support {
         Err(format!("seen fewer than {} times", config.support))
     } else if confidence(evidence.near) < config.confidence {
-        Err(format!("it is less than {} % sure", config.confidence))
+        Err(format!("its confidence score is below {} %", config.confidence))
     } else {
         region(facts, place)
     };

@@ -75,9 +75,9 @@ pub fn finding(facts: &Facts<'_>, admission: &Admission, correlated: &Correlated
     let kept = admission.pairs.iter().filter(|pair| pair.variable == correlated.variable).count();
     let outcome = match kept {
         0 => "no pair of it needs a lock".to_owned(),
-        1 => "one lock keeps its pair".to_owned(),
-        _ => format!("one lock keeps {kept} pairs"),
+        1 => "one lock enforces its pair".to_owned(),
+        _ => format!("one lock enforces {kept} pairs"),
     };
     let runs = if correlated.runs == 1 { "1 run" } else { &format!("{} runs", correlated.runs) };
-    format!("correlated: {name}: {}, watched in {runs}; {outcome}", correlated.strength)
+    format!("correlated: {name}: {}, tracked in {runs}; {outcome}", correlated.strength)
 }

@@ -54,7 +54,7 @@ fn spins(facts: &Facts<'_>, writing: &mut Touching<'_>, reading: &mut Touching<'
     let tail = facts.program.function(pair.function).node(pair.tail).site?;
     let ran = facts.evidence.sites.get(&tail)?.seen;
     let entered = ran.saturating_sub(pair.seen).max(1);
-    (ran > entered.saturating_mul(LONGEST)).then(|| format!("it would be held around a loop of {} turns on average", ran / entered))
+    (ran > entered.saturating_mul(LONGEST)).then(|| format!("it would be held around a loop of {} iterations on average", ran / entered))
 }
 
 fn is_atomic(facts: &Facts<'_>, pair: &AdmittedPair, node: NodeId) -> bool {

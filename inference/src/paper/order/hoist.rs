@@ -101,7 +101,7 @@ fn hoisted(
 ) -> Result<Constraint, String> {
     let body = facts.program.function(witness.function);
     if let Some(why) = &body.refused {
-        return Err(format!("{} is left alone: {why}", body.name));
+        return Err(format!("{} cannot be instrumented: {why}", body.name));
     }
     let origin = crate::paper::order::Origin { lock: edge.held, from: witness.from };
     let within = region(order_facts, witness.function, injected, &origin);

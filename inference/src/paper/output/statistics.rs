@@ -64,7 +64,7 @@ impl Statistics {
         row("pairs that the program's locks guarantee", admission.guaranteed.to_string());
         row("pairs on memory of one thread", admission.private.to_string());
         row("pairs of unrelated types, on memory used twice", admission.unrelated.to_string());
-        row("pairs on memory that threads hand over", admission.handed_over.to_string());
+        row("pairs on memory whose ownership is transferred", admission.handed_over.to_string());
         row("pairs on memory written only before it is read", admission.constant.to_string());
         row("pairs before any thread is started", admission.early.to_string());
         row("accesses of locked variables before any thread is started", early(facts, resolution).to_string());
@@ -92,7 +92,7 @@ impl Statistics {
         }
         row("acquisitions added by deadlock resolution", resolution.hoists.to_string());
         row("pairs given up by deadlock resolution", resolution.refused.len().to_string());
-        row("locks tangled before modes are looked at", resolution.tangled.to_string());
+        row("locks on cycles, ignoring modes", resolution.tangled.to_string());
         row("the program's own locks", program_locks.to_string());
         row("cycles of the program's own locks", resolution.program_cycles.len().to_string());
         Self { rows }

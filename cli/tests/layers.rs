@@ -139,13 +139,13 @@ fn upward_imports(modules: &Modules, parent: &[String]) -> Vec<String> {
 }
 
 /// Imports that lead back to a child of `parent` from something that it imports, directly or not.
-fn cycles(modules: &Modules, parent: &[String], child: &String) -> Vec<String> {
+fn cycles(modules: &Modules, parent: &[String], child: &str) -> Vec<String> {
     let edges = edges(modules, parent);
     let mut reached = BTreeSet::from([child]);
-    while let Some((_, to)) = edges.keys().find(|(from, to)| reached.contains(from) && !reached.contains(to)) {
+    while let Some((_, to)) = edges.keys().find(|(from, to)| reached.contains(from.as_str()) && !reached.contains(to.as_str())) {
         reached.insert(to);
     }
-    let back = edges.iter().filter(|((from, to), _)| to == child && reached.contains(from));
+    let back = edges.iter().filter(|((from, to), _)| to == child && reached.contains(from.as_str()));
     back.map(|(_, module)| format!("{module} imports {child}")).collect()
 }
 

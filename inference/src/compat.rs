@@ -75,3 +75,11 @@ pub mod repair {
         (plan.predicted_ns() - plan.fixed_ns) as f64 / (plan.baseline_ns as f64 / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)
     }
 }
+
+impl crate::remedy::Execution {
+    /// Analyzes a trace in the flat form.
+    #[must_use]
+    pub fn of(code: &crate::remedy::UserCode<'_>, trace: &[model::trace::Entry]) -> Self {
+        Self::of_records(code, &model::trace::Entry::to_records(trace, model::ids::ThreadId(1)))
+    }
+}

@@ -11,8 +11,8 @@ use model::ids::SiteKey;
 use model::report::{CheckResult, Coverage};
 
 use super::exploration::{self, Task};
-use super::marking::{self, Code, Heuristic, Impacted};
-use super::options::Options;
+use super::marking::{self, Code, Impacted};
+use super::options::{Guide, Options};
 use super::parts::{self, Joined};
 use super::sequence::{self, followed_by};
 use crate::base::error::Failure;
@@ -23,19 +23,6 @@ use crate::build::source_files::SourceFiles;
 
 /// The most executions that changes get before the ordinary search. They are not pruned, so they might never end.
 const PRIORITIZED: u64 = 20_000;
-
-/// What guides a search.
-#[derive(Clone, Debug, Default)]
-pub struct Guide {
-    /// A git revision. Preemptions in code that has changed since then are explored first.
-    pub changed_since: Option<String>,
-    /// Which preemptions those are.
-    pub heuristic: Heuristic,
-    /// Functions, classes, namespaces, source files and folders that are assumed to be thread-safe.
-    pub trust: Vec<String>,
-    /// Whether `unpruned` explores breadth first.
-    pub breadth_first: bool,
-}
 
 /// The guided passes of one build's search; mostly none.
 pub(super) struct Passes<'a> {
@@ -168,12 +155,11 @@ impl<'a> Passes<'a> {
 
     /// Adds the passes to a result. A search that trusts is never complete.
     pub(super) fn describe(self, result: &mut CheckResult) {
-        result.strategy = self.name(&result.strategy);
         result.complete &= self.options.guide.trust.is_empty();
         result.notes.splice(0..0, self.notes);
     }
 
-    fn name(&self, ordinary: &str) -> String {
+    pub(super) fn name(&self, ordinary: &str) -> String {
         let guide = &self.options.guide;
         let name = if guide.breadth_first { "bfs" } else { ordinary };
         if guide.changed_since.is_some() { format!("capp:{}+{name}", guide.heuristic) } else { name.to_owned() }

@@ -9,14 +9,15 @@ use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
-use model::report::{Build, CheckResult, Report};
+use model::report::{Build, Report};
 
-use super::diagnosis::{Diagnosis, diagnose};
+use super::diagnosis::diagnose;
 use super::exploration::{self, Concluded, Task};
 use super::options::Options;
 use super::parts::{self, Joined, Parts};
 use super::prediction::{self, Division};
-use super::{cluster, guided, kept, precautions, summary};
+use super::summary::{self, CheckedBuild};
+use super::{cluster, guided, kept, precautions};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -32,19 +33,6 @@ pub struct Checked {
     pub builds: Vec<CheckedBuild>,
     /// An error that came after the first result, which it must not cost: a file that could not be written, or a second build that did not run.
     pub finished: Result<(), Failure>,
-}
-
-/// The exploration of one build.
-#[derive(Clone, Debug)]
-pub struct CheckedBuild {
-    /// Its entry in the JSON report.
-    pub result: CheckResult,
-    /// One for each of `result.failures`.
-    pub diagnoses: Vec<Diagnosis>,
-    /// The engine's own counts and findings.
-    pub explored: Explored,
-    /// Its source files.
-    pub files: SourceFiles,
 }
 
 /// Explores a program's schedules and stores one for each failure.
@@ -157,10 +145,9 @@ fn explore(
         (None, Some(parts)) => parts::run(task, &parts),
         (None, None) => prediction::portfolio(task),
     })?;
-    let mut concluded = exploration::conclude(&task, &explored, sources)?;
-    if let Some(prediction) = &options.prediction {
-        prediction.method.name().clone_into(&mut concluded.result.strategy);
-    }
+    let ordinary =
+        options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
+    let mut concluded = exploration::conclude_as(&task, guided.name(&ordinary), &explored, sources)?;
     guided.describe(&mut concluded.result);
     concluded.stored = concluded.stored.and(saved);
     if options.jobs.is_some() && parts::is_whole(options.strategy) {

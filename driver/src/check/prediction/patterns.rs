@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::SiteKey;
 use model::prediction::direction::{Adherence, Aim, Bias, Direction};
-use model::prediction::trace::mix;
 use model::report::{Build, Coverage};
+use model::trace::mix;
 use predictor::candidates::{Candidate, Code, Pattern, Scope, analyze};
 use predictor::execution::Execution;
 use predictor::{fuzzer, penelope};
 
 use super::launcher::Run;
-use super::options::{Method, Prediction};
+use super::options::{Division, Method, Prediction};
 use super::runs::Runs;
-use super::search::Division;
 use super::traces;
 use crate::base::error::Failure;
 use crate::base::wording::counted;

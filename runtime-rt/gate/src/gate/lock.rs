@@ -93,6 +93,11 @@ impl Lock {
         }
     }
 
+    /// Whether it cannot be told from one that was just initialized.
+    pub(crate) fn is_as_new(&self) -> bool {
+        self.is_free() && self.health == Health::Sound
+    }
+
     fn is_free(&self) -> bool {
         self.owner.is_none() && self.readers.is_empty()
     }

@@ -1,6 +1,6 @@
 //! The gate: what a thread may do at a scheduling point.
 //!
-//! In reading order: synchronization objects (`lock`, `waiting`, `holds`) and where they are found (`objects`); what a
+//! In reading order: synchronization objects (`lock`, `waiting`, `holds`) and where they are found (`objects`, `stamp`); what a
 //! thread asks for (`ask`, with `readiness` for system calls and `compare` for compare-and-swaps); the model of all of it (`model`), which says who is enabled (`pending`) and performs events (`perform`, with `words` for futexes and signals, `ends` for waits that end by themselves); which plain
 //! accesses are scheduling points (`shadow`).
 //!
@@ -19,6 +19,7 @@ pub(crate) mod pending;
 pub(crate) mod perform;
 pub(crate) mod readiness;
 pub(crate) mod shadow;
+pub(crate) mod stamp;
 pub(crate) mod thread;
 pub(crate) mod waiting;
 mod words;

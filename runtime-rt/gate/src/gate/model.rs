@@ -353,18 +353,19 @@ impl Model {
                 (Some(objects.at(condition, || State::Condition(Condition::default()))), Some(mutex))
             }
             Ask::Reacquire { mutex, kind } => (None, Some(objects.at(mutex, free(kind)))),
-            Ask::FutexWait { word: condition }
-            | Ask::FutexReturn { word: condition, .. }
-            | Ask::FutexWake { word: condition, .. }
-            | Ask::Signal { condition }
-            | Ask::Broadcast { condition } => (Some(objects.at(condition, || State::Condition(Condition::default()))), None),
+            Ask::FutexWait { word } | Ask::FutexReturn { word, .. } | Ask::FutexWake { word, .. } => {
+                (Some(objects.word_at(word, State::Condition(Condition::default()))), None)
+            }
+            Ask::Signal { condition } | Ask::Broadcast { condition } => {
+                (Some(objects.at(condition, || State::Condition(Condition::default()))), None)
+            }
             Ask::SemWait { semaphore, count, .. } | Ask::SemTryWait { semaphore, count } | Ask::SemPost { semaphore, count } => {
                 (Some(objects.at(semaphore, || State::Semaphore(count))), None)
             }
             Ask::BarrierArrive { barrier } | Ask::BarrierLeave { barrier } => {
                 (Some(objects.at(barrier, || State::Barrier(Barrier { size: 1, arrived: Vec::new() }))), None)
             }
-            Ask::OnceEnter { once, done } => (Some(objects.at(once, || State::Once(if done { Once::Done } else { Once::New }))), None),
+            Ask::OnceEnter { once, done } => (Some(objects.word_at(once, State::Once(if done { Once::Done } else { Once::New }))), None),
             Ask::OnceLeave { once } | Ask::OnceAbandon { once } => (Some(objects.at(once, || State::Once(Once::New))), None),
             _ => (None, None),
         };

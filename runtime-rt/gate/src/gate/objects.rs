@@ -4,6 +4,7 @@
 
 use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
+use core::mem::discriminant;
 
 use model::event::Range;
 use model::ids::{ObjectId, ThreadId};
@@ -87,26 +88,35 @@ impl Objects {
         }
     }
 
-    /// The object at this address, made by `new` if it is not known.
+    /// The object at this address, made by `new` if none is known there, or one of another type.
+    #[inline]
     pub(crate) fn at(&mut self, range: Range, new: impl FnOnce() -> State) -> ObjectId {
-        if let Some(id) = self.index.get(range.address) {
-            return ObjectId(id);
-        }
+        self.id(range).unwrap_or_else(|| self.add(range, new()))
+    }
+
+    /// The object of this size at this address, if it was used in this execution.
+    #[inline]
+    pub(crate) fn id(&self, range: Range) -> Option<ObjectId> {
+        self.index.get(range.address).map(ObjectId).filter(|&id| self.get(id).range.length == range.length)
+    }
+
+    fn add(&mut self, range: Range, state: State) -> ObjectId {
         let id = ObjectId::new(self.list.len());
-        self.list.push(Object { range, state: new(), hash: 0, is_stale: false });
+        self.list.push(Object { range, state, hash: 0, is_stale: false });
         self.index.insert(range.address, id.0);
         self.note(id);
         id
     }
 
-    /// Whether the object at this address was used in this execution.
-    pub(crate) fn knows(&self, range: Range) -> bool {
-        self.index.get(range.address).is_some()
-    }
-
     /// The state of the object at this address, if it was used in this execution.
     pub(crate) fn find(&self, range: Range) -> Option<&State> {
-        self.index.get(range.address).map(|id| &self.get(ObjectId(id)).state)
+        self.id(range).map(|id| &self.get(id).state)
+    }
+
+    /// As `at`, of objects of four bytes, whose size does not tell their type.
+    pub(crate) fn word_at(&mut self, range: Range, new: State) -> ObjectId {
+        let known = self.id(range).filter(|&id| discriminant(&self.get(id).state) == discriminant(&new));
+        known.unwrap_or_else(|| self.add(range, new))
     }
 
     /// Makes the object at this address anew: it was initialized, or destroyed and its memory used again.

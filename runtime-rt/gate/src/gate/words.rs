@@ -21,7 +21,7 @@ impl Model {
             // Whoever wakes is told how many there were.
             self.note_change(thread);
         }
-        let id = self.objects.at(word, || State::Condition(Condition::default()));
+        let id = self.objects.word_at(word, State::Condition(Condition::default()));
         self.objects.condition(id).waiters.push(thread);
     }
 

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 use core::ffi::{c_int, c_uint};
 
-use super::{export, storage};
+use super::{export, peek, storage};
 use crate::engine::host::real::real;
 use crate::engine::points::destroyed;
 use crate::engine::runtime::instance::running;
@@ -21,6 +21,9 @@ static WAIT: Real = Real::new(c"pthread_barrier_wait");
 
 /// All of them.
 pub(super) static REALS: &[&Real] = &[&INIT, &DESTROY, &WAIT];
+
+/// Where the C library keeps how many threads meet.
+const COUNT_AT: usize = 8;
 
 export! {
     fn pthread_barrier_init(barrier: *mut Barrier, attributes: *const Attributes, count: c_uint) -> c_int {
@@ -46,7 +49,12 @@ export! {
         match running() {
             Some(engine) => {
                 let site = engine.take_site();
+                // It may have been initialized before `main`, or copied.
+                let size = peek(barrier, COUNT_AT).cast_unsigned();
                 let barrier = storage(barrier);
+                if !matches!(engine.model.borrow().objects.find(barrier), Some(State::Barrier(_))) {
+                    engine.model.borrow_mut().objects.replace(barrier, State::Barrier(Model { size, arrived: Vec::new() }));
+                }
                 let last = engine.point_at(site, Ask::BarrierArrive { barrier });
                 engine.point_at(site, Ask::BarrierLeave { barrier });
                 if last == 0 { 0 } else { libc::PTHREAD_BARRIER_SERIAL_THREAD }

@@ -101,7 +101,7 @@ export! {
         if block.is_null() {
             return libc::ENOMEM;
         }
-        crate::interpose::store(place, block.cast());
+        crate::interpose::store(place, found(block));
         0
     }
 

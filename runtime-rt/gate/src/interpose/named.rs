@@ -14,6 +14,7 @@ use super::semaphore::Semaphore;
 use super::{export, fail, set_errno, storage};
 use crate::engine::host::control;
 use crate::engine::host::real::real;
+use crate::engine::points::{lifetime, stamps};
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::named::Named;
@@ -58,7 +59,9 @@ fn open(engine: &Engine, name: &[u8], flags: c_int, count: c_uint) -> Result<*mu
     if place.is_null() {
         return Err(libc::ENOMEM);
     }
+    lifetime::begin(engine, place.cast());
     engine.model.borrow_mut().objects.replace(storage(place), State::Semaphore(count));
+    stamps::renew_object(engine, storage(place));
     names.0.push(Named { name: Some(name.to_vec()), place, opened: 1 });
     Ok(place)
 }

@@ -6,12 +6,14 @@
 use core::cell::Cell;
 use core::ffi::c_int;
 
-use super::{export, peek, storage, store};
+use super::{export, peek, storage};
 use crate::engine::host::real::real;
 use crate::engine::points::request::leave_abandoned;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::once::{MARK, Running};
 use crate::gate::ask::Ask;
+use crate::gate::objects::State;
+use crate::gate::stamp::ONCE_DONE;
 use crate::sys::real::Real;
 
 type Once = libc::pthread_once_t;
@@ -22,9 +24,6 @@ static ONCE: Real = Real::new(c"pthread_once");
 /// All of them.
 pub(super) static REALS: &[&Real] = &[&ONCE];
 
-/// What the C library keeps in the storage when the routine has run.
-const DONE: c_int = 2;
-
 /// In a fiber: runs the routine, unless that was done, or waits for whoever does.
 pub(super) fn enter(engine: &Engine, once: *mut Once, routine: Routine) {
     let site = engine.take_site();
@@ -32,8 +31,8 @@ pub(super) fn enter(engine: &Engine, once: *mut Once, routine: Routine) {
     let mark = Cell::new(0_usize);
     let frame = mark.as_ptr().expose_provenance();
     leave_abandoned(engine, frame);
-    let done = peek(once, 0) == DONE;
-    if done && !engine.model.borrow().objects.knows(range) {
+    let done = peek(once, 0).cast_unsigned() == ONCE_DONE;
+    if done && !matches!(engine.model.borrow().objects.find(range), Some(State::Once(_))) {
         // What was done before the execution began is done for good, as what a thread's end needs of the C compiler's library.
         return;
     }
@@ -43,7 +42,6 @@ pub(super) fn enter(engine: &Engine, once: *mut Once, routine: Routine) {
         routine();
         mark.set(0);
         engine.with_current(|fiber| fiber.once.borrow_mut().pop());
-        store(once, DONE);
         engine.point_at(site, Ask::OnceLeave { once: range });
     }
 }

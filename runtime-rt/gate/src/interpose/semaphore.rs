@@ -27,7 +27,7 @@ static GET: Real = Real::new(c"sem_getvalue");
 /// All of them.
 pub(super) static REALS: &[&Real] = &[&INIT, &DESTROY, &WAIT, &TRY_WAIT, &TIMED_WAIT, &CLOCK_WAIT, &POST, &GET];
 
-/// The count that the C library's initialization has left in the storage.
+/// The count, which is kept in the storage too.
 fn initial(semaphore: *const Semaphore) -> u32 {
     peek(semaphore, 0).cast_unsigned()
 }
@@ -102,9 +102,7 @@ export! {
         match running() {
             Some(engine) => {
                 look(engine, storage(semaphore));
-                let mut model = engine.model.borrow_mut();
-                let id = model.objects.at(storage(semaphore), || State::Semaphore(initial(semaphore)));
-                store(place, model.objects.semaphore(id).cast_signed());
+                store(place, initial(semaphore).cast_signed());
                 0
             }
             None => real!(GET, fn(*mut Semaphore, *mut c_int) -> c_int, semaphore, place),

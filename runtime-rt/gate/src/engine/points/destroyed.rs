@@ -6,7 +6,8 @@
 //! that, such as the constructors of the C++ library. What else comes to stand there brings nothing back to life: often the object was
 //! on a stack whose frame is gone, and any code may run over it.
 //!
-//! invariant: while an execution is explored nobody locks or waits in earnest, so the storage of an object that lives stays as it was initialized.
+//! invariant: while an execution is explored nobody locks or waits in earnest, so the storage of an object that lives stays as it was initialized,
+//! but for its stamp.
 //! Not handled: objects that were destroyed before `main`, and those of a dead frame over which just zeros and small numbers were written. A mutex
 //! that somebody holds is not destroyed, and the caller is told so.
 
@@ -18,7 +19,7 @@ use model::ids::SiteKey;
 use model::pair::Rw;
 use model::report::FailureKind;
 
-use super::lifetime;
+use super::{lifetime, stamps};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::destroyed_objects::{By, MARK, words};
 use crate::gate::ask::Ask;
@@ -51,6 +52,7 @@ pub(crate) fn begin(engine: &Engine, object: Range) -> Option<SiteKey> {
     if let Some(by) = engine.lifetimes.destroyed.has(object) {
         fail(engine, by, site, "a synchronization object is destroyed that was destroyed already");
     }
+    stamps::verify_object(engine, object);
     site
 }
 

@@ -31,7 +31,7 @@ pub(crate) fn look(engine: &Engine, address: u64, site: Option<SiteKey>, what: &
     }
 }
 
-/// In a fiber: it is about to use a lock, condition, semaphore or barrier. Whoever gives its memory back has to wait for others to see that.
+/// In a fiber: it is about to use a lock, condition, semaphore or barrier. Freeing or overwriting its memory is then a scheduling point.
 pub(crate) fn note_object(engine: &Engine, me: ThreadId) {
     let objects = engine.model.borrow().threads[me.index()].request.ask.objects();
     objects.into_iter().flatten().for_each(|object| note(engine, me, object));
@@ -39,9 +39,7 @@ pub(crate) fn note_object(engine: &Engine, me: ThreadId) {
 
 /// As `note_object`, of this one.
 pub(crate) fn note(engine: &Engine, me: ThreadId, Range { address, .. }: Range) {
-    if heap::owns(address) {
-        engine.shadow.borrow_mut().touch(me, Range { address, length: 1 }, Rw::Read);
-    }
+    engine.shadow.borrow_mut().touch(me, Range { address, length: 1 }, Rw::Read);
 }
 
 /// As `look`, of the object that the thread has just used.

@@ -10,3 +10,4 @@ pub(crate) mod interrupts;
 pub(crate) mod keys;
 pub(crate) mod lifetime;
 pub(crate) mod request;
+pub(crate) mod stamps;

@@ -7,7 +7,7 @@ use explorer::target::page::Note;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
-use super::{interrupts, lifetime};
+use super::{interrupts, lifetime, stamps};
 use crate::engine::host::control;
 use crate::engine::liveness::circle;
 use crate::engine::runtime::instance::{Engine, Stop};
@@ -82,8 +82,10 @@ impl Engine {
     /// Asks for what was written down, and looks at what it was about.
     #[inline]
     fn ask_once(&self, me: ThreadId) -> i32 {
+        stamps::verify(self, me);
         let reply = self.ask(me);
         lifetime::look_at_object(self, me);
+        stamps::renew(self, me);
         reply
     }
 

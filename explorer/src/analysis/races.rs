@@ -45,6 +45,8 @@ pub struct Races {
     objects: BTreeMap<u64, Clock>,
     /// By eight bytes of memory: the last accesses of each thread.
     memory: BTreeMap<u64, Vec<Past>>,
+    /// The thread and address of an atomic write whose step was performed, and whose access is yet to be noted.
+    releasing: Option<(ThreadId, u64)>,
 }
 
 /// How much of each thread comes before.
@@ -101,6 +103,7 @@ impl Races {
     pub fn perform(&mut self, thread: ThreadId, event: &Event) {
         use EventKind as K;
         let object = event.range.map(|range| range.address);
+        self.releasing = None;
         match event.kind {
             K::Create { child } => {
                 let creator = self.clock(thread).clone();
@@ -141,6 +144,7 @@ impl Races {
             K::Access { atomic: true, .. } | K::CompareAndSwap { finds: Comparison::Equal, .. } => {
                 self.acquire(thread, object);
                 object.into_iter().for_each(|object| self.release(thread, object));
+                self.releasing = object.map(|object| (thread, object));
             }
             _ => {}
         }
@@ -183,7 +187,9 @@ impl Races {
     /// Notes an access, and says with which earlier one it races.
     pub fn access(&mut self, party: Party, range: Range) -> Option<Race> {
         let clock = self.clock(party.thread).clone();
-        let time = clock.get(party.thread);
+        // An atomic write happens before whatever acquires from it, though its thread's clock has moved on.
+        let is_release = self.releasing.take() == Some((party.thread, range.address)) && party.atomic;
+        let time = clock.get(party.thread) - u32::from(is_release);
         let (first, last) = granules(range);
         let mut race = None;
         for granule in first..=last {
@@ -245,8 +251,8 @@ mod tests {
                 b'w' => touch(Rw::Write, false),
                 b'r' => touch(Rw::Read, false),
                 b'a' => {
-                    touch(Rw::Update, true);
                     races.perform(thread, &event(EventKind::Access { rw: Rw::Update, atomic: true }, Some(x)));
+                    found |= races.access(Party { thread, site: SiteKey(1), rw: Rw::Update, atomic: true }, x).is_some();
                 }
                 b'+' => races.perform(thread, &event(EventKind::Lock, Some(object(bytes[2])))),
                 b'-' => races.perform(thread, &event(EventKind::Unlock, Some(object(bytes[2])))),
@@ -279,6 +285,8 @@ mod tests {
         check("0c1 0c2 1w new 2w", false);
         check("0c1 0c2 1r 2f", true);
         check("0c1 0c2 1a 2f", true);
+        check("0c1 0c2 1a 2a 2f", false);
+        check("0c1 0c2 1a 1w 2a 2f", true);
         check("0c1 1w 0j1 0f", false);
     }
 }

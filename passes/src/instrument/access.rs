@@ -200,6 +200,22 @@ impl<'m> Context<'_, 'm> {
             }
         }
         guarded.iter().for_each(|pointer| self.handed(pointer, call, site));
+        self.static_guard(call, site)
+    }
+
+    /// The C++ runtime orders a local static's initialization before its uses. An atomic range of no length tells the gate so.
+    fn static_guard(&self, call: &CallPoint<'m>, site: SiteKey) -> Result<(), PassError> {
+        let (Hooks::Gate, Target::External(callee), Some(guard)) = (self.hooks, call.target, call.instruction.argument(0)) else {
+            return Ok(());
+        };
+        let (at, rw) = match &*callee.name() {
+            "__cxa_guard_acquire" => (behind(call.instruction)?, Rw::Read),
+            "__cxa_guard_release" | "__cxa_guard_abort" => (call.instruction, Rw::Write),
+            _ => return Ok(()),
+        };
+        self.builder.before(at);
+        let arguments = [guard, self.declared.u64(0), self.declared.u32(kind(rw, true)), self.declared.u64(site.0)];
+        self.builder.call(self.declared.hook(&abi::GATE_RANGE), &arguments);
         Ok(())
     }
 

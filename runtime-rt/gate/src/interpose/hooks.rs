@@ -189,8 +189,11 @@ fn whole(address: u64, length: u64) -> Option<Range> {
 }
 
 extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame: usize) {
-    if let Some((engine, range)) = running().zip(whole(address, length)) {
+    let Some(engine) = running() else { return };
+    if let Some(range) = whole(address, length) {
         access(engine, range, kind, SiteKey(site), frame);
+    } else if kind & KIND_ATOMIC != 0 {
+        engine.note_order(address, rw(kind));
     }
 }
 

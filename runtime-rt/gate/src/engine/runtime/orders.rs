@@ -3,8 +3,9 @@
 //! Nothing is told, at next to no cost, when races are not looked for.
 
 use explorer::races::Party;
-use model::event::{Event, Range};
+use model::event::{Event, EventKind, Range};
 use model::ids::ThreadId;
+use model::pair::Rw;
 
 use super::instance::Engine;
 
@@ -17,6 +18,14 @@ impl Engine {
             && let Some(races) = self.races.borrow_mut().as_mut()
         {
             races.perform(thread, event);
+        }
+    }
+
+    /// In a fiber: uninstrumented code releases (if it writes) or acquires the object at this address. That is no step.
+    pub(crate) fn note_order(&self, address: u64, rw: Rw) {
+        if let Some(races) = self.races.borrow_mut().as_mut() {
+            let kind = if rw.writes() { EventKind::Unlock } else { EventKind::Lock };
+            races.perform(self.current(), &Event { kind, range: Some(Range { address, length: 1 }), object: None, site: None });
         }
     }
 

@@ -8,8 +8,9 @@ use alloc::vec::Vec;
 use model::report::{Coverage, Estimate};
 
 use super::classes::Classes;
+use crate::base::fairness::Fairness;
 use crate::base::random::Random;
-use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy};
 use crate::tree::sketch::Class;
 
 /// How the threads of a schedule are drawn.
@@ -35,6 +36,7 @@ pub trait Draw {
 pub struct Sampler<D> {
     draw: D,
     random: Random,
+    fairness: Fairness,
     classes: Classes,
     counts: Counts,
 }
@@ -42,7 +44,7 @@ pub struct Sampler<D> {
 impl<D: Draw> Sampler<D> {
     /// A sampler of this seed.
     pub(crate) fn drawing(seed: u64, draw: D) -> Self {
-        Self { draw, random: Random::new(seed), classes: Classes::default(), counts: Counts::default() }
+        Self { draw, random: Random::new(seed), fairness: Fairness::new(seed), classes: Classes::default(), counts: Counts::default() }
     }
 
     /// How many classes of schedules were seen: those of one class differ only in the order of independent steps.
@@ -59,13 +61,14 @@ impl<D: Draw> Strategy for Sampler<D> {
 
     fn begin(&mut self) -> bool {
         self.draw.begin(&mut self.random);
+        self.fairness.begin();
         self.classes.begin();
         true
     }
 
     #[inline]
     fn choose(&mut self, point: &Point<'_>) -> Choice {
-        self.draw.draw(point, &mut self.random)
+        self.fairness.overrule(point.enabled).map_or_else(|| self.draw.draw(point, &mut self.random), Choice::Run)
     }
 
     fn pick(&mut self, pick: &Pick<'_>) -> u32 {
@@ -82,6 +85,9 @@ impl<D: Draw> Strategy for Sampler<D> {
 
     fn end(&mut self, ending: &Ending<'_>) {
         self.counts.add(ending.outcome);
+        if ending.outcome == Outcome::Passed {
+            self.fairness.passed();
+        }
         self.classes.end();
         self.draw.end(&mut self.random);
     }
@@ -89,6 +95,7 @@ impl<D: Draw> Strategy for Sampler<D> {
     fn learnt(&mut self) -> bool {
         // Schedules with other points are of other classes.
         self.classes = Classes::default();
+        self.fairness.forget();
         true
     }
 

@@ -17,8 +17,9 @@ use model::ids::{SiteKey, ThreadId};
 use model::report::Coverage;
 
 use crate::base::dependence::dependent;
+use crate::base::fairness::Fairness;
 use crate::base::threads::ThreadSet;
-use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy};
 
 /// The most pairs that are kept; a program with more is not explored by pairs to its end.
 const MOST_PAIRS: usize = 200_000;
@@ -43,6 +44,7 @@ pub struct Pairs {
     /// What the current execution is to show; nothing in the first one.
     target: Option<Target>,
     phase: Phase,
+    fairness: Fairness,
     counts: Counts,
     begun: bool,
 }
@@ -203,6 +205,7 @@ impl Strategy for Pairs {
             visits.clear();
         }
         self.phase = Phase::First;
+        self.fairness.begin();
         if !self.begun {
             self.begun = true;
             return true;
@@ -217,7 +220,7 @@ impl Strategy for Pairs {
     }
 
     fn choose(&mut self, point: &Point<'_>) -> Choice {
-        let wanted = self.target.and_then(|target| self.wanted(point, &target));
+        let wanted = self.fairness.overrule(point.enabled).or_else(|| self.wanted(point, &self.target?));
         let Some(thread) = wanted.or_else(|| point.default_thread()) else { return Choice::Abandon };
         if let Some(event) = point.event(thread) {
             self.pass(thread, event);
@@ -233,10 +236,14 @@ impl Strategy for Pairs {
 
     fn end(&mut self, ending: &Ending<'_>) {
         self.counts.add(ending.outcome);
+        if ending.outcome == Outcome::Passed {
+            self.fairness.passed();
+        }
     }
 
     fn learnt(&mut self) -> bool {
         // The default schedule shows what is new in it, and so do those to come.
+        self.fairness.forget();
         self.begun = false;
         self.target = None;
         true

@@ -47,7 +47,7 @@ static void *fill(void *what) {
 static void *find(void *place) {
   char own[16] = "";
   struct timespec mine;
-  clock_gettime(CLOCK_REALTIME, &mine);
+  clock_getres(CLOCK_REALTIME, &mine);
   *(int *)place = getenv(name) == NULL && strlen(own) == 0;
   return NULL;
 }

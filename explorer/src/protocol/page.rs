@@ -330,6 +330,28 @@ impl Note {
 
 /// A further bit of `Word::Notes`: a test's schedule has a block event. Whether that leaves the search incomplete depends on the strategy.
 pub const BLOCK_EVENTS: u64 = 1 << 63;
+/// A further bit: several threads read the clock.
+pub const CLOCK_READS: u64 = 1 << 62;
+/// A further bit: the C library's `malloc` would return an address that the engine's does not.
+pub const ADDRESS_REUSE: u64 = 1 << 61;
+/// A further bit: a read and a write that count as one step are pending beside a conflicting write.
+pub const UNSPLIT_UPDATES: u64 = 1 << 60;
+
+/// The further bits that always leave a search incomplete, with what they say to people.
+pub const HIDDEN: &[(u64, &str)] = &[
+    (
+        CLOCK_READS,
+        "clocks: several threads read the time, which stands still while they run; the order of their time stamps is not explored",
+    ),
+    (ADDRESS_REUSE, "memory: a thread frees another thread's block and then allocates; getting the same address again is not explored"),
+    (
+        UNSPLIT_UPDATES,
+        "updates: a library call or an instruction that reads and then writes shared memory counts as one step; lost updates are not explored",
+    ),
+];
+
+/// A bit of `Setup::habits`: a sleep or a timeout ends only when its time has come, and each step takes a microsecond.
+pub const TIMELY: u64 = 1 << 5;
 
 #[cfg(test)]
 mod tests {

@@ -152,17 +152,23 @@ impl Ask {
     /// Whether it may end by a time-out.
     #[inline]
     pub(crate) fn has_time_limit(&self) -> bool {
-        matches!(
-            self,
-            Self::Lock { until: Until::Deadline(_), .. }
-                | Self::ReadLock { until: Until::Deadline(_), .. }
-                | Self::Waiting { until: Until::Deadline(_), .. }
-                | Self::TimedJoin { until: Until::Deadline(_), .. }
-                | Self::AwaitSignal { until: Until::Deadline(_), .. }
-                | Self::SemWait { until: Until::Deadline(_), .. }
-                | Self::Call { until: Until::Deadline(_), .. }
-                | Self::FutexReturn { until: Until::Deadline(_), .. }
-        )
+        self.deadline().is_some()
+    }
+
+    /// When it times out.
+    #[inline]
+    pub(crate) fn deadline(&self) -> Option<Nanoseconds> {
+        match *self {
+            Self::Lock { until: Until::Deadline(at), .. }
+            | Self::ReadLock { until: Until::Deadline(at), .. }
+            | Self::Waiting { until: Until::Deadline(at), .. }
+            | Self::TimedJoin { until: Until::Deadline(at), .. }
+            | Self::AwaitSignal { until: Until::Deadline(at), .. }
+            | Self::SemWait { until: Until::Deadline(at), .. }
+            | Self::Call { until: Until::Deadline(at), .. }
+            | Self::FutexReturn { until: Until::Deadline(at), .. } => Some(at),
+            _ => None,
+        }
     }
 
     /// Whether others have nothing to do with it: it can be granted at any moment, and is the same event all the time.

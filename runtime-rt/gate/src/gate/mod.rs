@@ -21,5 +21,6 @@ pub(crate) mod readiness;
 pub(crate) mod shadow;
 pub(crate) mod stamp;
 pub(crate) mod thread;
+mod timely;
 pub(crate) mod waiting;
 mod words;

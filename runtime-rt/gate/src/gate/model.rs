@@ -64,6 +64,8 @@ pub(crate) struct Model {
     pub(super) clock: Nanoseconds,
     /// Whether waits on conditions may end without a cause.
     pub(crate) spurious: Spurious,
+    /// Whether sleeps and timeouts wait for their time (`timely`).
+    pub(crate) is_timely: bool,
     /// How many changes of shared state there were.
     pub(super) changes: u64,
     /// How many threads live.
@@ -116,6 +118,7 @@ impl Model {
         self.threads.push(Thread {
             life: Life::Alive,
             request: Request { ask: Ask::Start, site: None },
+            asked_at: EPOCH,
             object: None,
             mutex: None,
             word: NOWHERE,
@@ -370,7 +373,9 @@ impl Model {
             _ => (None, None),
         };
         let keeps_mutex = self.holds.has_scopes() && self.keeps_mutex(thread);
+        let now = self.now();
         let entry = &mut self.threads[thread.index()];
+        entry.asked_at = now;
         entry.keeps_mutex = keeps_mutex;
         entry.object = object;
         entry.mutex = mutex;

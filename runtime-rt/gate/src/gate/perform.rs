@@ -5,7 +5,7 @@ use model::event::{Comparison, Event, EventKind};
 use model::ids::{ObjectId, ThreadId};
 use model::pair::Rw;
 
-use super::ask::{Ask, Nanoseconds, Until};
+use super::ask::{Ask, Nanoseconds};
 use super::holds::RESERVED;
 use super::model::{EPOCH, Model};
 use super::thread::{Life, Thread};
@@ -184,7 +184,7 @@ impl Model {
                 0
             }
             (Ask::Sleep { span, .. }, _, _) => {
-                self.advance(span);
+                self.end_sleep(thread, span);
                 0
             }
             _ => 0,
@@ -221,15 +221,7 @@ impl Model {
         let others = self.changes_by_others(thread);
         let entry = &mut self.threads[thread.index()];
         entry.time_outs.note(entry.place, others);
-        if let Ask::Waiting { until: Until::Deadline(at), .. }
-        | Ask::Lock { until: Until::Deadline(at), .. }
-        | Ask::ReadLock { until: Until::Deadline(at), .. }
-        | Ask::TimedJoin { until: Until::Deadline(at), .. }
-        | Ask::AwaitSignal { until: Until::Deadline(at), .. }
-        | Ask::SemWait { until: Until::Deadline(at), .. }
-        | Ask::Call { until: Until::Deadline(at), .. }
-        | Ask::FutexReturn { until: Until::Deadline(at), .. } = entry.request.ask
-        {
+        if let Some(at) = entry.request.ask.deadline() {
             self.clock = self.clock.max(Nanoseconds(at.0.saturating_sub(EPOCH.0)));
         }
         libc::ETIMEDOUT
@@ -305,7 +297,7 @@ fn changes_state(kind: EventKind) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::gate::ask::Request;
+    use crate::gate::ask::{Request, Until};
     use crate::gate::lock::LockKind;
     use crate::gate::thread::{Hope, Way};
     use alloc::vec::Vec;

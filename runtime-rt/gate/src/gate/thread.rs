@@ -98,6 +98,8 @@ pub(crate) struct Thread {
     pub(crate) life: Life,
     /// What it asks for.
     pub(crate) request: Request,
+    /// The virtual time at which it asked, unless that is for an access.
+    pub(super) asked_at: Nanoseconds,
     /// The object that the request is about.
     pub(super) object: Option<ObjectId>,
     /// The mutex of a wait.

@@ -101,7 +101,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if stops {
         locks::end_dead_frames(engine, fiber, frame);
         circle::stand(engine, fiber, place.site, frame);
-        engine.pieces.note(range, atomic);
+        engine.pieces.note(range, rw, atomic);
         fiber.ask_for(ordinal, ask);
     } else if rw.writes() && !is_local {
         engine.rounds.disturb();

@@ -33,6 +33,7 @@ fn read(engine: &Engine, clock: libc::clockid_t) -> Option<libc::timespec> {
     if engine.with_current(|fiber| fiber.circle.borrow().is_found()) {
         engine.point(Ask::Yield);
     }
+    clocks::note_read(engine);
     clocks::read(engine, clock).map(as_time)
 }
 

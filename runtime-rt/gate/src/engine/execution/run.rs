@@ -79,6 +79,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
 
 fn begin(engine: &Engine) {
     engine.model.borrow_mut().begin();
+    engine.model.borrow_mut().is_timely = engine.habits.has(Habit::Timely);
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
     engine.found_races.borrow_mut().clear();
@@ -131,7 +132,8 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     if at as u64 >= limit {
         return Err(Box::new(Ended::Cut(step_limit(&recorder.steps, limit))));
     }
-    let point = Point { current, enabled: model.found_enabled(), pending: &model.pending };
+    let timely = model.is_timely.then(|| model.timely_enabled());
+    let point = Point { current, enabled: timely.as_ref().unwrap_or_else(|| model.found_enabled()), pending: &model.pending };
     let thread = match strategy.choose(&point) {
         Choice::Run(thread) if point.enabled.contains(thread) => thread,
         Choice::Run(_) => control::broken("the strategy chose a thread that is not enabled"),
@@ -139,7 +141,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         Choice::Diverged => return Err(Box::new(Ended::Diverged)),
     };
     let preempts = point.preempts(thread);
-    engine.rounds.offer(point.enabled);
+    engine.rounds.offer(model.found_enabled());
     let Some(event) = point.event(thread) else { control::broken("a thread is enabled that is about to do nothing") };
     engine.pieces.step(thread, event, point.pending);
     let step = Step { thread, event: *event };

@@ -88,7 +88,12 @@ pub(crate) fn count_early(key: u64) {
 
 /// Sets a bit of the notes.
 pub(crate) fn note(note: Note) {
-    set(Word::Notes, get(Word::Notes) | note.bit());
+    note_bit(note.bit());
+}
+
+/// Sets one of the further bits of the notes.
+pub(crate) fn note_bit(bit: u64) {
+    set(Word::Notes, get(Word::Notes) | bit);
 }
 
 /// Whether a bit of the notes is set.

@@ -1,7 +1,8 @@
 //! The program's heap: `malloc` whose addresses depend on the schedule alone.
 //!
 //! Each thread allocates from a part of its own, so that an object's address depends on its thread's history and not on
-//! how threads were interleaved. Blocks go back to the part they came from. All of it is private memory: a forked child
+//! how threads were interleaved. Blocks go back to the part they came from, or with `Habit::ReusesFreed` small ones to
+//! the thread that frees them. All of it is private memory: a forked child
 //! has its own, and a restore undoes it.
 //!
 //! | bytes before the block | content |
@@ -16,14 +17,15 @@
 //! Not handled: OS threads that we do not control allocate without mutual exclusion from part 0 (they are reported).
 
 use core::ptr::{null_mut, with_exposed_provenance_mut};
-use core::sync::atomic::AtomicUsize;
 use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::{AtomicBool, AtomicUsize};
 
-use explorer::target::page::Note;
+use explorer::target::page::{ADDRESS_REUSE, Note};
 use model::event::Range;
 
-use super::instance::installed;
+use super::instance::{installed, running};
 use crate::engine::host::control;
+use crate::engine::state::habit_set::Habit;
 use crate::sys::memory::{Sharing, map_at};
 
 /// Parts, one a thread; further threads share the last.
@@ -39,6 +41,8 @@ const HEADER: usize = 16;
 /// No process has so much.
 const ALL_THERE_IS: usize = 1 << 47;
 const CLASSES: usize = 128;
+/// glibc keeps freed blocks of up to so many bytes for the thread that freed them.
+const CACHED: usize = 1032;
 /// Bits 48-63 of the header of a block in use, and of one that was given back.
 const IN_USE: usize = 0xa70f;
 const GIVEN_BACK: usize = 0xf4ee;
@@ -71,6 +75,8 @@ struct Part {
     /// The same in its small part; 0 before the first use.
     low: AtomicUsize,
     free: [AtomicUsize; CLASSES],
+    /// Whether the last block of a class that its thread freed went back to another part.
+    gave_away: [AtomicBool; CLASSES],
 }
 
 static START: AtomicUsize = AtomicUsize::new(0);
@@ -179,6 +185,9 @@ fn take(bytes: usize, align: usize) -> *mut u8 {
     let Some((start, class)) = start().zip(wanted.and_then(Class::holding)) else { return null_mut() };
     let owner = own_part();
     let part = part(start, owner);
+    if part.gave_away[class.0].load(Relaxed) {
+        control::note_bit(ADDRESS_REUSE);
+    }
     let free = &part.free[class.0];
     let begin = match free.load(Relaxed) {
         0 => match fresh(start, owner, class.bytes()) {
@@ -296,7 +305,13 @@ pub(crate) fn free(block: *mut u8) {
     let at = block.addr();
     let Some(header) = header(block).filter(|header| header.state == IN_USE) else { return };
     let Some(owner) = owner(at) else { return };
-    let free = &part(START.load(Relaxed), owner).free[header.class.0];
+    let (start, me) = (START.load(Relaxed), own_part());
+    // What the last thread reuses makes no difference between schedules.
+    let is_concurrent = running().is_some_and(|engine| engine.model.try_borrow().is_ok_and(|model| !model.is_last()));
+    let is_cached = owner != me && header.word <= CACHED && is_concurrent;
+    let keeps = is_cached && installed().is_some_and(|engine| engine.habits.has(Habit::ReusesFreed));
+    part(start, me).gave_away[header.class.0].store(is_cached && !keeps, Relaxed);
+    let free = &part(start, if keeps { me } else { owner }).free[header.class.0];
     Header { state: GIVEN_BACK, word: free.load(Relaxed), ..header }.write(at);
     free.store(at, Relaxed);
 }

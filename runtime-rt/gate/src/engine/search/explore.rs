@@ -14,13 +14,13 @@ use explorer::strategy::reads_from::ReadsFrom;
 use explorer::strategy::replay::{Discipline, Replay, What};
 use explorer::strategy::{Ending, Outcome, Strategy};
 use explorer::target::found::{Interleaved, TakenStep, class_text, most_steps_text, range_text};
-use explorer::target::page::{Phase, Word};
+use explorer::target::page::{ADDRESS_REUSE, Phase, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
 use model::pair::Mode;
 use model::prediction::direction::{LONG_REMARK, LONG_STEPS};
-use model::report::Estimate;
+use model::report::{Estimate, FailureKind};
 
 use super::limit::{self, Limit};
 use super::line::{Begun, Line};
@@ -32,7 +32,9 @@ use crate::engine::execution::run::Ended;
 use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::host::{arena, control};
 use crate::engine::libraries::output::{self, Endings};
+use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::{Points, expected};
 use crate::gate::model::Spurious;
 
@@ -73,7 +75,9 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     let strategy = loop {
         let mut strategy = build(engine, setup);
         let found = (&mut classes, &mut endings, &mut interleaved);
-        if explore_once(engine, setup, &mut driver, (&mut scouts, &mut limit), &mut *strategy, found) {
+        if explore_once(engine, setup, &mut driver, (&mut scouts, &mut limit), &mut *strategy, found)
+            && !goes_on_with_reuse(engine, setup, &*strategy, &classes)
+        {
             break strategy;
         }
         control::add(Word::Restarts, 1);
@@ -93,6 +97,19 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     }
     // What was remarked once is not remarked again.
     driver == begun && control::get(Word::Remarks) == 0
+}
+
+/// Whether a search that covered everything and found nothing is to be repeated with the other allocation policy. Prompt reuse hides
+/// uses after free, so it comes second.
+fn goes_on_with_reuse(engine: &Engine, setup: &Setup, strategy: &dyn Strategy, classes: &Classes) -> bool {
+    let is_whole = setup.part.is_none() && setup.replay.is_none() && setup.sequel == Sequel::Simplify;
+    let is_clean = strategy.coverage().is_complete() && classes.list.is_empty() && control::get(Word::Stop) == 0;
+    let goes_on = is_whole && is_clean && control::get(Word::Notes) & ADDRESS_REUSE != 0;
+    if goes_on {
+        control::set(Word::Notes, control::get(Word::Notes) & !ADDRESS_REUSE);
+        habits::learn(engine, Habit::ReusesFreed);
+    }
+    goes_on
 }
 
 fn begin_driver(engine: &Engine, setup: &Setup) -> InUse {
@@ -193,7 +210,7 @@ fn explore_once(
         if strategy.counts().executions().is_multiple_of(ESTIMATED) {
             publish_estimate(strategy);
         }
-        if outcome == Outcome::Failed && setup.end == End::FirstFailure {
+        if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
             return true;
         }
         if outcome == Outcome::Passed && leave_to_prediction(engine) {

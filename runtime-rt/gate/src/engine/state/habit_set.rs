@@ -16,6 +16,10 @@ pub(crate) enum Habit {
     SignalsForAll = 2,
     /// A thread asks for a name that another one gives: each name shows in a word.
     AsksForNames = 3,
+    /// A small block goes to the thread that frees it, as in glibc's thread cache, and not back to the one that allocated it.
+    ReusesFreed = 4,
+    /// Not learned but asked for (`page::TIMELY`): sleeps and timeouts never end early.
+    Timely = 5,
 }
 
 impl Habit {
@@ -25,6 +29,8 @@ impl Habit {
         Range { address: NOWHERE + 16 * self as u64, length: 1 }
     }
 }
+
+const _: () = assert!(1 << Habit::Timely as u8 == explorer::target::page::TIMELY);
 
 /// The habits of a program.
 #[derive(Default)]

@@ -8,9 +8,10 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::Note;
+use explorer::target::page::{Note, UNSPLIT_UPDATES};
 use model::event::{Event, EventKind, Range};
 use model::ids::ThreadId;
+use model::pair::Rw;
 
 use crate::engine::host::control;
 use crate::gate::compare::WORD;
@@ -32,8 +33,8 @@ impl Pieces {
 
     /// A thread is about to ask for an access to this.
     #[inline]
-    pub(crate) fn note(&self, range: Range, atomic: bool) {
-        if range.length > if atomic { LARGEST_ATOMIC } else { WORD } {
+    pub(crate) fn note(&self, range: Range, rw: Rw, atomic: bool) {
+        if if atomic { range.length > LARGEST_ATOMIC } else { range.length > WORD || rw == Rw::Update } {
             self.any.set(true);
         }
     }
@@ -41,14 +42,26 @@ impl Pieces {
     /// A thread takes this step, and this is what all of them were about to do.
     #[inline]
     pub(crate) fn step(&self, thread: ThreadId, event: &Event, pending: &[Option<Event>]) {
-        if self.any.get() && others(thread, pending).any(|other| comes_between(event, other)) {
+        if !self.any.get() {
+            return;
+        }
+        if others(thread, pending).any(|other| comes_between(event, other)) {
             control::note(Note::Pieces);
+        } else if others(thread, pending).any(|other| may_be_lost(event, other) || may_be_lost(other, event)) {
+            control::note_bit(UNSPLIT_UPDATES);
         }
     }
 }
 
 fn others(thread: ThreadId, pending: &[Option<Event>]) -> impl Iterator<Item = &Event> {
     pending.iter().enumerate().filter(move |(index, _)| *index != thread.index()).filter_map(|(_, event)| event.as_ref())
+}
+
+/// Whether a write could come between the read and the write of an update that is not atomic, such as `rand_r`'s of its seed.
+fn may_be_lost(write: &Event, update: &Event) -> bool {
+    matches!(update.kind, EventKind::Access { rw: Rw::Update, atomic: false })
+        && write.kind.access().is_some_and(|(rw, _)| rw.writes())
+        && write.range.zip(update.range).is_some_and(|(written, updated)| written.overlaps(updated))
 }
 
 /// Whether these accesses conflict, and one of them is made in pieces.
@@ -73,8 +86,6 @@ fn is_in_pieces(event: &Event, other: &Event) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use model::pair::Rw;
-
     use super::*;
 
     fn access(address: u64, length: u32, rw: Rw, atomic: bool) -> Event {

@@ -3,6 +3,8 @@
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
+use model::ids::ThreadId;
+
 /// What an execution has done so far that matters to them.
 #[derive(Default)]
 pub(crate) struct Unseen {
@@ -12,6 +14,8 @@ pub(crate) struct Unseen {
     pub(crate) own_files: OwnFiles,
     /// Whose state the kernel keeps.
     pub(crate) own_state: OwnState,
+    /// The last thread that read the time while others were about.
+    pub(crate) clock_reader: Cell<Option<ThreadId>>,
 }
 
 impl Unseen {
@@ -20,6 +24,7 @@ impl Unseen {
         self.mapped.begin();
         self.own_files.begin();
         self.own_state.begin();
+        self.clock_reader.set(None);
     }
 }
 

@@ -16,6 +16,9 @@ use crate::sys::call::{process, word};
 /// What the call returns, if it is one of these.
 pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<isize> {
     let [first, second, third, ..] = *arguments;
+    if matches!(number, libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time) {
+        clocks::note_read(engine);
+    }
     match number {
         libc::SYS_clock_gettime => Some(match clocks::read(engine, crate::sys::call::descriptor(first)) {
             Some(time) => {

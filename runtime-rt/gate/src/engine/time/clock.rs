@@ -49,6 +49,7 @@ pub(crate) fn answer(engine: &Engine, context: *mut c_void) -> bool {
         _ => return false,
     };
     engine.hope(Hope::Time);
+    super::clocks::note_read(engine);
     let mut model = engine.model.borrow_mut();
     model.advance(STEP);
     model.threads[engine.current().index()].worked.0 += STEP.0;

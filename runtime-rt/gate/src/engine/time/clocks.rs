@@ -4,8 +4,10 @@
 //! threads go round until it has, and by reading the processor's clock. Work itself takes none.
 //! Not handled: clocks of other processes, which say what this one's does; sleeping by a clock of work, which is by the world's.
 
+use explorer::target::page::CLOCK_READS;
 use model::ids::ThreadId;
 
+use crate::engine::host::control;
 use crate::engine::runtime::instance::{self, Engine};
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Nanoseconds};
@@ -57,6 +59,14 @@ pub(crate) fn of_thread(number: usize) -> libc::clockid_t {
 pub(crate) fn now(engine: &Engine) -> Nanoseconds {
     engine.hope(Hope::Time);
     engine.model.borrow().now()
+}
+
+/// The program reads the time. Two threads get equal time stamps here, where real ones could come in either order.
+pub(crate) fn note_read(engine: &Engine) {
+    let me = engine.current();
+    if !engine.model.borrow().is_last() && engine.unseen.clock_reader.replace(Some(me)).is_some_and(|last| last != me) {
+        control::note_bit(CLOCK_READS);
+    }
 }
 
 /// How long all threads have worked.

@@ -4,4 +4,4 @@
 pub use crate::parts::pool;
 pub use crate::protocol::{found, page, setup};
 #[cfg(feature = "host")]
-pub use crate::runner::{process, watch};
+pub use crate::runner::{process, surroundings, watch};

@@ -65,7 +65,7 @@ pub(crate) struct Arguments {
     /// End an execution after N steps [default: 20000, raised for longer programs]
     #[arg(help_heading = "Limits", long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     max_steps: Option<u64>,
-    /// Report an execution as hung after this time without a step
+    /// Give an execution up after this time without a step
     #[arg(help_heading = "Limits", long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
     step_timeout: Duration,
 
@@ -172,14 +172,17 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         eprintln!("atomfix: {}", interruption::told(options.checkpoint.as_deref(), schedules));
     }
     checked.finished?;
+    // A shard may get nothing to explore.
+    let is_share = options.shard.is_some() || options.job.is_some();
     let exit = match checked.builds.last().map(|build| &build.result) {
         Some(named) if !named.failures.is_empty() => Exit::Found,
         _ if interruption::requested() => Exit::Interrupted,
+        Some(named) if named.schedules == named.cut && !is_share => Exit::Incomplete,
         Some(named) if arguments.require_complete && !named.complete => Exit::Incomplete,
         _ => Exit::Clean,
     };
     if let Some((path, named)) = junit.zip(checked.builds.last()) {
-        let error = (exit != Exit::Clean || named.result.schedules == 0).then_some("the search is incomplete");
+        let error = (exit != Exit::Clean || named.result.schedules == named.result.cut).then_some("the search is incomplete");
         driver::write(&path, report::junit(&named.summary(), error).as_bytes())?;
     }
     Ok(exit.into())

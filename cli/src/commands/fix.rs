@@ -55,7 +55,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     Ok(match () {
         () if !fixed.left.is_empty() || fixed.given.is_some() => Exit::Found,
         () if interruption::requested() => Exit::Interrupted,
-        () if fixed.after.result.schedules == 0 => Exit::Incomplete,
+        () if fixed.after.result.schedules == fixed.after.result.cut => Exit::Incomplete,
         () => Exit::Clean,
     }
     .into())

@@ -42,7 +42,7 @@ fn with_relative_paths(result: &CheckResult) -> CheckResult {
 pub(super) fn verdict(result: &CheckResult) -> String {
     let verdict = match result.failures.len() {
         0 if result.complete => "no failure found (complete search)".to_owned(),
-        0 if result.schedules == 0 => "no result: no schedule ran to its end".to_owned(),
+        0 if result.schedules == result.cut => "no result: no schedule ran to its end".to_owned(),
         0 => "no failure found (incomplete search)".to_owned(),
         count => format!("{} found", counted(count, "failure")),
     };
@@ -53,7 +53,7 @@ pub(super) fn verdict(result: &CheckResult) -> String {
 pub(super) fn change(before: &CheckResult, after: &CheckResult) -> String {
     let classes = compare::classes(before, after);
     let fates = [
-        (Fate::Gone, if after.complete { "gone" } else { "no longer found" }),
+        (Fate::Gone, if compare::proves_gone(before, after) { "gone" } else { "no longer found" }),
         (Fate::Left, "left"),
         (Fate::New, if before.complete { "new" } else { "not found before" }),
     ];

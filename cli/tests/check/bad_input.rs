@@ -204,14 +204,14 @@ fn a_thread_that_never_comes_back_is_cut_by_either_driver() {
     sandbox.compile("app.c", source, &[]);
     for driver in ["fork", "restore"] {
         let said = sandbox.atomfix(&["check", "./app", "--step-timeout", "0.2", "--max-schedules", "1", "--driver", driver]);
-        assert_eq!(said.code, 1, "{}{}", said.out, said.err);
-        assert!(said.out.contains("failure: step-limit: the program neither ended"), "{}", said.out);
+        assert_eq!(said.code, 4, "{}{}", said.out, said.err);
+        assert!(said.out.contains("inconclusive: the program neither ended"), "{}", said.out);
     }
     // What would have come after it, had there been more time, is not known.
     let said = sandbox.atomfix(&["check", "./app", "--step-timeout", "0.2", "--strategy", "dfs"]);
     assert!(said.out.contains("covering part of the search space"), "{}", said.out);
     let said = sandbox.atomfix(&["check", "./app", "--timeout", "1"]);
-    assert_eq!(said.code, 0, "{}{}", said.out, said.err);
+    assert_eq!(said.code, 4, "{}{}", said.out, said.err);
     assert!(said.out.contains("no result: no schedule ran to its end"), "{}", said.out);
     assert!(said.out.contains("stopped after 1 s, in the first schedule: ") && said.out.contains("--step-timeout"), "{}", said.out);
 }
@@ -232,8 +232,8 @@ int main(void) {
     for driver in ["fork", "restore"] {
         let options = ["--strategy", "random", "--step-timeout", "0.2", "--max-schedules", "6", "--driver", driver];
         let said = sandbox.atomfix(&[&["check", "./app"], &options[..]].concat());
-        assert_eq!(said.code, 1, "{driver}: {}{}", said.out, said.err);
-        assert!(said.out.contains("failure: step-limit: the program neither ended"), "{}", said.out);
+        assert_eq!(said.code, 4, "{driver}: {}{}", said.out, said.err);
+        assert!(said.out.contains("inconclusive: the program neither ended"), "{}", said.out);
     }
 }
 
@@ -251,7 +251,7 @@ int main(void) {
 ";
     sandbox.compile("app.c", source, &[]);
     let said = sandbox.atomfix(&["check", "./app", "--step-timeout", "1", "--max-schedules", "1"]);
-    assert!(said.out.contains("failure: step-limit: the program waits for something outside of it"), "{}{}", said.out, said.err);
+    assert!(said.out.contains("inconclusive: the program waits for something outside of it"), "{}{}", said.out, said.err);
     assert!(said.out.contains("note: the program waits for external events"), "{}", said.out);
 }
 
@@ -542,8 +542,8 @@ fn a_loop_of_assembly_that_nobody_ends_is_cut() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", &assembly(source, "1"), &[]);
     let said = sandbox.atomfix(&["check", "./app", "--max-schedules", "2", "--step-timeout", "0.5"]);
-    assert_eq!(said.code, 1, "{}{}", said.out, said.err);
-    assert!(said.out.contains("failure: step-limit: the program neither ended nor reached a scheduling point"), "{}", said.out);
+    assert_eq!(said.code, 4, "{}{}", said.out, said.err);
+    assert!(said.out.contains("inconclusive: the program neither ended nor reached a scheduling point"), "{}", said.out);
     assert!(!said.out.contains("ended early"), "{}", said.out);
 }
 

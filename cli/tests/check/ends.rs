@@ -225,7 +225,7 @@ int main(void) {
     sandbox.compile("main.c", source, &[]);
     let check = |strategy: &str, schedules: &str, more: &[&str]| {
         let said = sandbox.atomfix(&[&["check", "./app", "--strategy", strategy, "--max-schedules", schedules], more].concat());
-        said.out.contains("found == 2") && !said.out.contains("step-limit")
+        said.out.contains("found == 2") && !said.out.contains("inconclusive: ")
     };
     for (strategy, schedules) in [("dpor", "2"), ("pairs", "10"), ("portfolio", "20")] {
         assert!(check(strategy, schedules, &[]), "{strategy}");

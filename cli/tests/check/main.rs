@@ -34,3 +34,4 @@ mod settings;
 mod test_schedules;
 mod trust;
 mod ui;
+mod verdicts;

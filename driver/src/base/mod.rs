@@ -1,5 +1,6 @@
 //! What every stage uses: errors, progress events, input files and the wording of names and counts.
 
+pub(crate) mod child;
 pub(crate) mod error;
 pub(crate) mod event;
 pub(crate) mod input;

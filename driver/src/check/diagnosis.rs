@@ -108,9 +108,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
     });
     let diagnosis = |(n, found): (usize, &FoundFailure)| {
         let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
-        // Replaying a hang would take as long again.
-        let is_worth = n < MOST_REPLAYED && found.kind != FailureKind::StepLimit;
-        let found = &if is_worth { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
+        let found = &if n < MOST_REPLAYED { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
         let steps = found.minimized.as_deref().unwrap_or_default();
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
@@ -131,8 +129,8 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
 }
 
 fn interleavings(found: &FoundFailure, sources: &Sources<'_>, protection: Option<&Protection<'_>>) -> Option<Vec<Interleaving>> {
-    use FailureKind::{DataRace, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, StepLimit};
-    if matches!(found.kind, DataRace | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | StepLimit) {
+    use FailureKind::{DataRace, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
+    if matches!(found.kind, DataRace | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock) {
         return None;
     }
     let steps = found.minimized.as_ref().unwrap_or(&found.steps);

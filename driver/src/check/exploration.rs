@@ -8,7 +8,7 @@ use std::time::Duration;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, NOTES, OUT_OF_SIGHT};
+use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT};
 use explorer::target::setup::{MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored, Limits};
 use explorer::violation::{Pairs, Violation, violations};
@@ -22,11 +22,12 @@ use rustix::process::{Resource, getrlimit};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::wording::{counted, not_covered, readable};
+use crate::base::wording::{counted, not_covered, pasted, readable};
 use crate::build::gated::{Gated, Subject};
 use crate::build::monitors::Monitors;
 use crate::build::sources::Sources;
 use crate::check::kept;
+use crate::check::plain::{self, Plain};
 use crate::project::linked::Linked;
 
 /// What to explore, and how.
@@ -131,10 +132,30 @@ pub(crate) fn schedules(task: &Task<'_>) -> Result<PathBuf, Failure> {
     task.subject.project.subfolder("schedules")
 }
 
+/// Whether something went wrong in an execution. To run out of steps, time or threads shows nothing.
+pub(crate) fn is_failure(found: &FoundFailure) -> bool {
+    found.kind != FailureKind::StepLimit
+}
+
+/// How many schedules hit a limit.
+pub(crate) fn cut(explored: &Explored) -> u64 {
+    let limited = explored.found.failures.iter().filter(|found| !is_failure(found)).map(|found| found.count);
+    explored.counts.cut.max(limited.sum()).min(explored.counts.schedules)
+}
+
 /// What an exploration says; stores its failing schedules.
 pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Result<Concluded, Failure> {
-    let folder = schedules(task)?;
-    let mut stored = Ok(());
+    const PLAIN_RUN: Duration = Duration::from_secs(1);
+    let mut concluded = conclude_in(&schedules(task)?, task, explored, sources);
+    if task.gated.build == Build::Original && plain::always_fails(task, explored) && plain::runs(task, PLAIN_RUN) == Plain::Pass {
+        concluded.result.notes.insert(0, plain::SUSPECT.to_owned());
+    }
+    Ok(concluded)
+}
+
+/// The same, with the schedules in this folder, and without running anything.
+pub(crate) fn conclude_in(folder: &Path, task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Concluded {
+    let (mut stored, mut inconclusive) = (Ok(()), Vec::new());
     let pairs = if explored.found.failures.is_empty() { Pairs::new() } else { learnt(task.subject) };
     let mut failures = Vec::new();
     for (index, found) in explored.found.failures.iter().enumerate() {
@@ -144,6 +165,11 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let violations = violations(steps, &pairs).iter().map(|violation| name(violation, steps, sources)).collect();
         let kept = store(&path, &schedule.to_string());
         stored = stored.and(kept);
+        if !is_failure(found) {
+            let (message, place) = (sources.resolve(&found.message), location(found, sources));
+            inconclusive.push(format!("inconclusive: {message}, at {place}; to see it: atomfix replay {}", pasted(&path)));
+            continue;
+        }
         failures.push(Reported {
             kind: found.kind,
             message: sources.resolve(&found.message),
@@ -165,10 +191,10 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         build: task.gated.build,
         strategy: task.setup.strategy.name.to_string(),
         schedules: counts.schedules,
-        complete: coverage.is_complete() && counts.diverged == 0 && counts.cut == 0 && !is_out_of_sight,
+        complete: coverage.is_complete() && counts.diverged == 0 && cut(explored) == 0 && !is_out_of_sight,
         coverage,
         abandoned: counts.abandoned,
-        cut: counts.cut,
+        cut: cut(explored),
         diverged: counts.diverged,
         failures,
         estimate: explored.estimate,
@@ -178,14 +204,15 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         outcomes: explored.found.outcomes.clone(),
         reads_from: explored.found.reads_from,
         interleaved: explored.found.interleaved.iter().map(|found| kept::sentence(found, sources)).collect(),
-        notes: [blind_spots, notes(explored, task, sources)].concat(),
+        notes: [inconclusive, blind_spots, notes(explored, task, sources)].concat(),
     };
-    Ok(Concluded { result, stored })
+    Concluded { result, stored }
 }
 
-/// Reasons why a search is not complete that the engine cannot notice: a call without pointer arguments shows it nothing of a library's state.
+/// Reasons why a search is not complete, besides the notes of `OUT_OF_SIGHT`.
 fn blind_spots(task: &Task<'_>, explored: &Explored) -> Vec<String> {
     let mut notes = Vec::new();
+    notes.extend(HIDDEN.iter().filter(|(bit, _)| explored.notes & bit != 0).map(|(_, text)| (*text).to_owned()));
     notes.extend(crate::base::stdin::unread().map(str::to_owned));
     if explored.threads > 1 && task.subject.uncovered().next().is_some() {
         notes.push("the program links uninstrumented code; interleavings inside it are not explored".to_owned());
@@ -258,7 +285,7 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
     } else if explored.timed_out {
         let seconds = task.limits.whole.unwrap_or(Duration::ZERO).as_secs_f64();
         let hint = match explored.counts.schedules {
-            0 if given_up < MANY_GIVEN_UP => ", in the first schedule: raise `--timeout`, or lower `--step-timeout` to report a hang",
+            0 if given_up < MANY_GIVEN_UP => ", in the first schedule: raise `--timeout`, or lower `--step-timeout` to see where it hangs",
             _ => "",
         };
         notes.push(format!("stopped after {seconds} s{hint}"));
@@ -293,7 +320,7 @@ fn limits(explored: &Explored) -> Vec<String> {
     }
     let mut notes = Vec::new();
     if reached.clone().any(is_hung) {
-        notes.push("an execution that takes no step within `--step-timeout` counts as hung".to_owned());
+        notes.push("an execution that takes no step within `--step-timeout` is given up".to_owned());
     }
     if explored.counts.cut > 0 {
         notes.push(format!(

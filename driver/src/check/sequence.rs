@@ -15,7 +15,7 @@ pub(super) fn remaining(task: &Task<'_>, done: &Explored) -> (Setup, Limits) {
 }
 
 /// Two searches as one. The later says what is covered.
-pub(super) fn followed_by(earlier: &Explored, later: Explored) -> Explored {
+pub(crate) fn followed_by(earlier: &Explored, later: Explored) -> Explored {
     let mut both = total([earlier, &later].into_iter());
     both.found.coverage = match later.found.coverage {
         Some(Coverage::Partial(_)) => Some(Coverage::Partial(both.counts.schedules)),

@@ -93,10 +93,15 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
 type Described = (CheckedBuild, Result<(), Failure>);
 
 pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
-    let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
-    let checked = CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files };
-    let stored = stored.and_then(|()| summary::store(task.subject, &checked));
+    let checked = diagnosed(task, result, explored, sources);
+    let stored = stored.and_then(|()| summary::store(task, &checked));
     (checked, stored)
+}
+
+pub(crate) fn diagnosed(task: &Task<'_>, result: CheckResult, mut explored: Explored, sources: &Sources<'_>) -> CheckedBuild {
+    explored.found.failures.retain(exploration::is_failure);
+    let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
+    CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files }
 }
 
 /// Writes what was found so far as JSON, if that is asked for.

@@ -1,10 +1,12 @@
 //! The last exploration of each build, kept for `report` beside the builds themselves.
 
 use explorer::compare;
-use model::report::{Build, Failure as Reported};
+use model::report::{Build, Failure as Reported, FailureKind};
 use report::{Finding, Search};
+use serde::{Deserialize, Serialize};
 
 use super::diagnosis::{Critical, Diagnosis, Step};
+use super::exploration::Task;
 use super::stage::CheckedBuild;
 use crate::base::error::Failure;
 use crate::base::wording::{pasted, readable};
@@ -60,12 +62,63 @@ fn name(subject: &Subject, build: Build) -> String {
     format!("build/search-{}.json", subject.identity(build))
 }
 
-pub(super) fn store(subject: &Subject, checked: &CheckedBuild) -> Result<(), Failure> {
-    let text = serde_json::to_string(&checked.summary()).expect("a summary has a JSON form");
-    subject.project.store_text(&name(subject, checked.result.build), &text).map(drop)
+/// A summary with what its search was given.
+#[derive(Serialize, Deserialize)]
+struct Stored {
+    #[serde(flatten)]
+    search: Search,
+    /// The arguments, the input file, and the options that decide what can fail. Empty in the summaries of older releases.
+    #[serde(default)]
+    conditions: String,
+    /// The schedules that hit a limit.
+    #[serde(default)]
+    cut: u64,
 }
 
-/// `None` if this build was not explored. Like all of the `build` folder, a summary that cannot be read counts as absent.
-pub(crate) fn last(subject: &Subject, build: Build) -> Option<Search> {
+pub(super) fn store(task: &Task<'_>, checked: &CheckedBuild) -> Result<(), Failure> {
+    let input = std::fs::read_link("/proc/self/fd/0").ok().filter(|path| path.is_file());
+    let conditions = format!("{:?}", (task.arguments, input, task.setup.races, task.setup.spurious));
+    let stored = Stored { search: checked.summary(), conditions, cut: checked.result.cut };
+    let text = serde_json::to_string(&stored).expect("a summary has a JSON form");
+    task.subject.project.store_text(&name(task.subject, checked.result.build), &text).map(drop)
+}
+
+/// Like all of the `build` folder, a summary that cannot be read counts as absent.
+fn read(subject: &Subject, build: Build) -> Option<Stored> {
     serde_json::from_slice(&std::fs::read(subject.project.folder.join(name(subject, build))).ok()?).ok()
+}
+
+/// The last search of a build; `None` if there was none.
+///
+/// Reports call a failure gone if only the original's search has it. Where the hardened build's search does not show that, it is left out
+/// if it found nothing; otherwise those failures of the original become notes.
+pub(crate) fn last(subject: &Subject, build: Build) -> Option<Search> {
+    let both = subject.plan.as_ref().and_then(|_| read(subject, Build::Original).zip(read(subject, Build::Hardened)));
+    let Some((mut before, after)) = both else { return Some(read(subject, build)?.search) };
+    let (why, left) = (why_incomparable(&before, &after), &after.search.failures);
+    if build == Build::Hardened {
+        return (why.is_none() || !left.is_empty()).then_some(after.search);
+    }
+    if let Some(why) = why.filter(|_| !left.is_empty()) {
+        for failure in before.search.failures.extract_if(.., |failure| !has(left, failure)) {
+            let Finding { kind, location, .. } = failure;
+            before.search.notes.push(format!("{kind} at {location} was found too, and may be left in the hardened build: {why}"));
+        }
+    }
+    Some(before.search)
+}
+
+fn has(failures: &[Finding], failure: &Finding) -> bool {
+    failures.iter().any(|other| (other.kind, &other.location) == (failure.kind, &failure.location))
+}
+
+fn why_incomparable(before: &Stored, after: &Stored) -> Option<&'static str> {
+    let is_new = |failure: &Finding| failure.kind != FailureKind::DataRace && !has(&before.search.failures, failure);
+    if before.conditions != after.conditions {
+        Some("that was explored with other arguments, input or options")
+    } else if after.search.schedules == after.cut {
+        Some("none of its schedules ran to its end")
+    } else {
+        after.search.failures.iter().any(is_new).then_some("another failure may end its executions first")
+    }
 }

@@ -62,7 +62,7 @@ impl fmt::Display for Unrepaired {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::AlwaysFails => {
-                "the program fails in every explored schedule, so no lock or order can help; check its arguments and input"
+                "the program fails in every explored schedule, so no lock or order can help; if plain runs pass, atomfix's model may be at fault"
             }
             Self::LostWakeUp => {
                 "a lost wake-up needs a change in the source: set and test the condition under the mutex, in a loop around the wait"

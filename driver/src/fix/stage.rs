@@ -72,7 +72,14 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
     Ok(Fixed {
         added: store(project, &inputs, best.added)?,
         hardened: harden::apply(project, original.subject.own(), best.inferred, &options.output, observer)?,
-        left: best.explored.found.failures.iter().map(|found| search.reason(found)).collect(),
+        left: best
+            .explored
+            .found
+            .failures
+            .iter()
+            .filter(|found| crate::check::exploration::is_failure(found))
+            .map(|found| search.reason(found))
+            .collect(),
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
         after: best.trial.conclude(best.explored, round)?,
         before: before.clone(),

@@ -1,4 +1,4 @@
-//! The failed expectations in the console output of GoogleTest and Catch2. Both frameworks go on after one and only set the exit status.
+//! The failed expectations in the console output of GoogleTest, Catch2 and doctest. These frameworks go on after one and only set the exit status.
 
 use alloc::vec::Vec;
 
@@ -24,13 +24,14 @@ pub fn failed(output: &str) -> Vec<Expectation<'_>> {
     for (at, line) in lines.iter().enumerate() {
         // Catch2 puts the name between two rules, the first of which follows an empty line.
         let is_heading = at >= 2 && lines[at - 2].is_empty() && is_rule(lines[at - 1], '-');
-        test = line.strip_prefix("[ RUN      ] ").or(is_heading.then_some(*line)).or(test);
+        test = line.strip_prefix("[ RUN      ] ").or(line.strip_prefix("TEST CASE:  ")).or(is_heading.then_some(*line)).or(test);
         if let Some((test, location)) = test.zip(location(line))
             && !found.iter().any(|known| (known.test, known.location) == (test, location))
         {
             let own =
                 lines[at + 1..].iter().take_while(|line| !line.is_empty() && !line.starts_with("[  ") && self::location(line).is_none());
-            found.push(Expectation { test, location, lines: own.take(LINES).copied().collect() });
+            let expression = doctest(line).map(|(_, expression)| expression);
+            found.push(Expectation { test, location, lines: expression.into_iter().chain(own.copied()).take(LINES).collect() });
         }
     }
     found
@@ -40,8 +41,13 @@ fn is_rule(line: &str, mark: char) -> bool {
     line.len() >= 40 && line.chars().all(|letter| letter == mark)
 }
 
+/// doctest has the location and the expression on one line.
+fn doctest(line: &str) -> Option<(&str, &str)> {
+    line.split_once(": ERROR: ").or_else(|| line.split_once(": FATAL ERROR: "))
+}
+
 fn location(line: &str) -> Option<&str> {
-    let location = line.strip_suffix(": Failure").or_else(|| line.strip_suffix(": FAILED:"))?;
+    let location = line.strip_suffix(": Failure").or_else(|| line.strip_suffix(": FAILED:")).or_else(|| Some(doctest(line)?.0))?;
     (location == "unknown file" || location.rsplit_once(':')?.1.parse::<u32>().is_ok()).then_some(location)
 }
 
@@ -63,6 +69,13 @@ mod tests {
             .replace('%', &"-".repeat(79));
         let lines = ["  CHECK( n == 2 )", "with expansion:", "  1 == 2"].into();
         assert_eq!(failed(&output), [Expectation { test: "counts", location: "a.cc:9", lines }]);
+    }
+
+    #[test]
+    fn doctest_has_the_expression_beside_the_location() {
+        let output = "a.cc:5:\nTEST CASE:  counts\n\na.cc:9: ERROR: CHECK( n == 2 ) is NOT correct!\n  values: CHECK( 1 == 2 )\n\n";
+        let lines = ["CHECK( n == 2 ) is NOT correct!", "  values: CHECK( 1 == 2 )"].into();
+        assert_eq!(failed(output), [Expectation { test: "counts", location: "a.cc:9", lines }]);
     }
 
     #[test]

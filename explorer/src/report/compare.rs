@@ -60,6 +60,12 @@ pub fn classes(before: &CheckResult, after: &CheckResult) -> Vec<Class> {
     classes.into_iter().map(class).collect()
 }
 
+/// Whether the failures that only the first build shows are known to be gone. A new failure may end an execution before it gets to them.
+#[must_use]
+pub fn proves_gone(before: &CheckResult, after: &CheckResult) -> bool {
+    after.complete && !classes(before, after).iter().any(|class| class.fate() == Fate::New && class.kind != FailureKind::DataRace)
+}
+
 /// Ways in which executions of one build ended without a failure, by what they printed, and those of the other did not. Exact when
 /// both explorations were complete.
 pub fn missing<'a>(in_one: &'a CheckResult, in_other: &'a CheckResult) -> impl Iterator<Item = &'a Outcome> {
@@ -122,7 +128,8 @@ pub fn table(before: &CheckResult, after: &CheckResult) -> String {
     both("covered", &|result| coverage(result).replace("sequentially consistent ", ""));
     both("seconds", &|result| format!("{:.2}", result.seconds));
     both("failures", &|result| result.failures.len().to_string());
-    let (lost, new) = (absent(after, ["gone", "not found"]), absent(before, ["NEW", "NEW, or not found before"]));
+    let lost = if proves_gone(before, after) { "gone" } else { "not found" };
+    let new = absent(before, ["NEW", "NEW, or not found before"]);
     for class in classes(before, after) {
         let fate = match class.fate() {
             Fate::Gone => lost,
@@ -203,7 +210,7 @@ schedules                42                   42
 covered                  up to 2 preemptions  up to 2 preemptions
 seconds                  0.50                 0.50
 failures                 2                    2
-  assert at app.c:31     in 7 schedules          none                 gone
+  assert at app.c:31     in 7 schedules          none                 not found
   signal at app.c:9      in 1 schedule          in 2 schedules          left
   deadlock-lock at app.c:3  none              in 1 schedule          NEW
 ";

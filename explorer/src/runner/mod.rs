@@ -1,4 +1,5 @@
 //! Starts the program under test and supervises it.
 
 pub mod process;
+pub mod surroundings;
 pub mod watch;

@@ -18,6 +18,7 @@ use std::vec::Vec;
 
 use model::abi::ENV_CHECK;
 
+use super::surroundings::Surroundings;
 use crate::guided::Guidance;
 use crate::protocol::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, EarlyEnd, FOUND, OF_A_PART, Phase, SETUP, Word};
 use crate::protocol::setup::Setup;
@@ -88,6 +89,7 @@ pub(super) fn start_tracing(
     let output = output_file()?;
     let mut command = Command::new(absolute(&program.path)?);
     command.arg0(&program.name).args(&program.arguments);
+    Surroundings::current().apply(&mut command);
     command.stdin(input_file()?.map_or_else(Stdio::null, Stdio::from)).stdout(output.try_clone()?).stderr(output);
     let descriptor = page.as_raw_fd();
     command.envs(environment(descriptor));

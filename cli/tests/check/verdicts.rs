@@ -1,0 +1,107 @@
+//! No false failure, and no false "complete" or "gone". Each program of `tests/verdicts` opens with what is right for it.
+
+use std::path::Path;
+
+use crate::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
+
+const COMPLETE: &str = "no failure found (complete search)";
+
+pub(crate) fn built(name: &str, flags: &[&str]) -> Sandbox {
+    let (sandbox, path) = (Sandbox::new(), Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/verdicts").join(name));
+    sandbox.compile(name, &std::fs::read_to_string(path).expect("a program"), flags);
+    sandbox
+}
+
+#[test]
+fn a_new_object_at_an_old_address_is_new() {
+    built("overwritten.c", &[]).shell("./app; atomfix check ./app").has(0, &[COMPLETE]);
+    built("promise_reused_address.cpp", &[]).shell("atomfix check ./app --max-schedules 300").has(0, &["no failure found"]);
+}
+
+#[test]
+fn a_constructor_that_wipes_a_condition_variable_loses_its_waiter() {
+    built("wiped_condition.cpp", &[]).shell("atomfix check ./app --until-failure").has(1, &["t1 waits on condition"]);
+}
+
+#[test]
+fn an_aligned_block_is_live_at_the_address_of_a_freed_one() {
+    built("aligned_reuse.c", &[]).shell("atomfix check ./app").has(0, &[COMPLETE]);
+}
+
+#[test]
+fn reference_counts_and_local_statics_are_no_races() {
+    for name in ["refcount.c", "local_static.cpp"] {
+        built(name, &[]).shell("atomfix check ./app --races").has(0, &["no failure found"]);
+    }
+}
+
+#[test]
+fn to_run_out_of_time_is_inconclusive() {
+    let endless = built("endless.c", &[]);
+    for (sandbox, limit) in [(&endless, "--timeout 0.3"), (&built("long_test.cpp", &[]), "--step-timeout 0.1 --max-schedules 1")] {
+        sandbox.shell(&format!("atomfix check ./app {limit} --junit out.xml")).has(4, &["no result: no schedule ran to its end"]);
+        assert!(sandbox.read("out.xml").contains(r#"failures="0" errors="1""#));
+    }
+}
+
+#[test]
+fn no_sampler_starves_the_thread_that_a_retry_loop_waits_for() {
+    let sandbox = built("counted_retries.c", &[]);
+    for strategy in ["pct:1", "pairs", "surw", "coverage"] {
+        let result = check(&sandbox, &format!("--strategy {strategy} --max-schedules 10 --max-steps 20000"));
+        assert!(result.schedules > 0 && result.cut == 0, "{result:?}");
+    }
+}
+
+#[test]
+fn the_model_is_doubted_if_only_plain_runs_pass() {
+    const DOUBT: &str = "may be at fault";
+    let source = |end: &str| format!("#include <time.h>\nint main(void) {{ return {end}; }}");
+    // Virtual time begins in 2023.
+    compiled(&source("time(0) < 1710000000")).shell("atomfix check ./app").has(1, &[DOUBT]);
+    assert!(!compiled(&source("1")).shell("atomfix check ./app").has(1, &[]).out.contains(DOUBT));
+}
+
+#[test]
+fn what_hides_schedules_is_named() {
+    let hidden = |sandbox: Sandbox, note: &str| drop(sandbox.shell("atomfix check ./app --require-complete").has(4, &[note]));
+    hidden(built("timestamp_order.c", &[]), "the order of their time stamps is not explored");
+    for call in ["-DSTRSEP", "-DSTRTOK_R", "-DRAND_R"] {
+        hidden(built("libc_update.c", &[call]), "lost updates are not explored");
+    }
+}
+
+#[test]
+fn a_freed_address_is_handed_out_again() {
+    let sandbox = built("address_reuse.c", &[]);
+    sandbox.shell("atomfix check ./app").has(1, &["value == *config"]);
+    sandbox.atomfix(&["replay", &sandbox.schedules()[0]]).has(1, &["reproduced"]);
+    sandbox.shell("atomfix check ./app -j 2 --require-complete").has(4, &["getting the same address again is not explored"]);
+}
+
+#[test]
+fn a_failure_is_not_gone_from_a_build_that_was_explored_with_other_input() {
+    let sandbox = compiled(&LOST_UPDATE.replace("main(void) {", "main(int argc, char **argv) {\n  if (argc > 1) return 0;"));
+    sandbox.write("atomfix.toml", "[[ignore]]\nvariable = 'fill'\n");
+    let script = "atomfix profile ./app --runs 2; atomfix harden ./app -o app.hard; atomfix check ./app.hard -- alone
+                  atomfix check ./app || true; atomfix report ./app.hard -o out.sarif";
+    sandbox.shell(script).has(0, &[]);
+    let log = sandbox.read("out.sarif");
+    assert!(log.contains("fill == 2") && !log.contains("not found in the hardened build"), "{log}");
+}
+
+#[test]
+fn a_failure_is_not_gone_if_a_new_one_comes_first() {
+    let sandbox = Sandbox::new();
+    sandbox.write("one.prop", r#"property One { event begin before call "append"; event end after call "append"; ere { (begin end)* } }"#);
+    sandbox.write(
+        "app.c",
+        LOST_UPDATE
+            .replace("pthread_create(&t, NULL, append,", "pthread_create(&t, NULL, late,")
+            .replace("int main", "static void *late(void *wait) { return append(wait); }\nint main"),
+    );
+    let script = "atomfix cc -g app.c -o app -pthread; atomfix enforce ./app --property one.prop --report-only -o watched
+                  atomfix check ./watched || atomfix report ./watched -o out.sarif";
+    let said = sandbox.shell(script).has(0, &["1 failure no longer found; 1 failure new"]);
+    assert!(!said.out.contains("gone") && !sandbox.read("out.sarif").contains("not found in the hardened build"), "{}", said.out);
+}

@@ -1,0 +1,41 @@
+//! Runs a helper or an unmodified program to its end, within a time limit.
+
+use std::io::{self, Read, Seek};
+use std::os::unix::process::CommandExt;
+use std::process::{Command, ExitStatus};
+use std::time::{Duration, Instant};
+
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
+
+const POLL: Duration = Duration::from_millis(5);
+/// So much of its standard output is kept.
+const MOST_BYTES: u64 = 64 << 20;
+
+/// A process that has ended.
+pub(crate) struct Ran {
+    /// `None` if it was killed at the limit, or on request.
+    pub(crate) status: Option<ExitStatus>,
+    /// Its standard output.
+    pub(crate) output: String,
+}
+
+/// Runs a command in a process group of its own, none of which outlives the call. Its standard error is dropped.
+pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Ran> {
+    // A pipe would be held open by processes that it leaves behind.
+    let mut file = tempfile::tempfile()?;
+    let mut child = command.stdout(file.try_clone()?).stderr(std::process::Stdio::null()).process_group(0).spawn()?;
+    let (group, begin) = (Pid::from_child(&child), Instant::now());
+    // It is reaped only after its group is killed, so that the group's number is still its own.
+    let is_running =
+        || matches!(waitid(WaitId::Pid(group), WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT), Ok(None));
+    while is_running() && begin.elapsed() < limit && !stop() {
+        std::thread::sleep(POLL);
+    }
+    let has_ended = !is_running();
+    // The group may be empty by now.
+    let _ = kill_process_group(group, Signal::KILL);
+    let (status, mut bytes) = (child.wait()?, Vec::new());
+    file.rewind()?;
+    file.take(MOST_BYTES).read_to_end(&mut bytes)?;
+    Ok(Ran { status: has_ended.then_some(status), output: String::from_utf8_lossy(&bytes).into_owned() })
+}

@@ -1,0 +1,55 @@
+//! A second opinion on a program that fails in every schedule: runs of the program itself, on real threads.
+
+use std::os::unix::process::CommandExt;
+use std::process::Command;
+use std::time::Duration;
+
+use explorer::target::found::FoundFailure;
+use explorer::target::setup::End;
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Explored;
+use model::report::FailureKind::{BadFree, DataRace, DoubleFree, Misuse, StepLimit, UseAfterFree};
+
+use super::exploration::Task;
+use crate::base::{child, stdin};
+
+const RUNS: u32 = 3;
+
+/// What is said if they pass.
+pub(crate) const SUSPECT: &str = "every explored schedule fails, but plain runs of the program pass: atomfix's model of threads, time or \
+                                  the system may be at fault";
+
+/// How plain runs end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Plain {
+    Pass,
+    Fail,
+    /// One did not end in time, or did not start.
+    Unknown,
+}
+
+/// Whether no schedule is known to pass, and plain runs would show the failures.
+pub(crate) fn always_fails(task: &Task<'_>, explored: &Explored) -> bool {
+    let (failures, counts) = (&explored.found.failures, explored.counts);
+    let is_visible = |found: &FoundFailure| !matches!(found.kind, BadFree | DataRace | DoubleFree | Misuse | StepLimit | UseAfterFree);
+    // A search that stops at its first failure says little, unless random schedules failed too.
+    let is_telling = (task.setup.end == End::Strategy && !explored.timed_out && counts.schedules > 1)
+        || explored.threads == 1
+        || failures.iter().all(|found| found.critical == Some(0));
+    counts.failed > 0 && counts.failed == counts.schedules && is_telling && failures.iter().all(is_visible)
+}
+
+/// Runs the program a few times, each for at most `limit`.
+pub(crate) fn runs(task: &Task<'_>, limit: Duration) -> Plain {
+    let name = task.subject.name(task.gated.build);
+    let run = || {
+        let mut command = Command::new(std::path::absolute(name).ok()?);
+        Surroundings::current().apply(command.arg0(name).args(task.arguments).stdin(stdin::for_run().ok()?));
+        child::run(&mut command, limit, task.limits.stop).ok()?.status
+    };
+    match (0..RUNS).map(|_| run()).find(|status| !status.is_some_and(|status| status.success())) {
+        None => Plain::Pass,
+        Some(Some(_)) => Plain::Fail,
+        Some(None) => Plain::Unknown,
+    }
+}

@@ -29,6 +29,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("report", &["events"]),
     ("report", &["patch"]),
     ("driver", &[]),
+    ("driver", &["suite"]),
     ("driver", &["fix"]),
     ("driver", &["migrate"]),
     ("cli", &[]),

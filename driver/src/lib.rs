@@ -1,4 +1,4 @@
-//! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`enforce()`], [`check()`], [`replay()`],
+//! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`enforce()`], [`check()`], [`replay()`], [`test()`],
 //! [`fix()`] and [`report()`].
 //!
 //! Each function takes options, reports progress to an [`Observer`] and returns data. None prints or installs a signal handler. They work on
@@ -34,6 +34,8 @@ pub mod check;
 
 pub mod replay;
 
+pub mod suite;
+
 pub mod fix;
 
 pub mod report;
@@ -56,3 +58,4 @@ pub use profile::profile;
 pub use project::captured::refuse_unwritable;
 pub use replay::replay;
 pub use report::report;
+pub use suite::test;

@@ -15,6 +15,8 @@ mod sarif;
 
 pub mod events;
 
+pub mod suite;
+
 pub use html::html;
 pub use input::{Finding, Search, SourceFile, Step, Subject, line_of};
 pub use junit::junit;

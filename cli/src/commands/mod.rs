@@ -16,6 +16,7 @@ mod migrate;
 mod profile;
 mod replay;
 mod report;
+mod test;
 
 use std::process::ExitCode;
 
@@ -45,13 +46,13 @@ const EPILOG: &str = "Example:
 
 Exit codes (cc and c++ return the compiler's):
     0  success; no failure found
-    1  check, replay, fix: the named build fails
+    1  check, test, replay, fix: the named build fails
     2  wrong usage or input, or every profiling run failed
     3  a tool is missing or failed; run `atomfix doctor`
-    4  check --require-complete: no failure found, but the search was incomplete;
-       fix: no schedule ran to its end
+    4  check, test, fix: no schedule ran to its end; with --require-complete: no failure found,
+       but the search was incomplete
    70  a bug in atomfix
-  130  check, fix: interrupted before any failure was found";
+  130  check, test, fix: interrupted before any failure was found";
 
 #[derive(Subcommand)]
 enum Command {
@@ -73,6 +74,8 @@ enum Command {
     Enforce(enforce::Arguments),
     /// Search thread schedules for failures; compare a hardened build with its original
     Check(check::Arguments),
+    /// Search the thread schedules of every test in a build directory or a test program
+    Test(test::Arguments),
     /// Reproduce a failure from its schedule file
     Replay(replay::Arguments),
     /// Harden and explore in turns, adding locks and orders until no failure is found
@@ -109,6 +112,7 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Harden(arguments) => harden::run(arguments, detail),
         Command::Enforce(arguments) => enforce::run(arguments, detail),
         Command::Check(arguments) => check::run(arguments, detail),
+        Command::Test(arguments) => test::run(arguments, detail),
         Command::Replay(arguments) => replay::run(arguments, detail),
         Command::Fix(arguments) => fix::run(arguments, detail),
         Command::Report(arguments) => report::run(arguments, detail),

@@ -19,6 +19,11 @@ pub(super) fn short(build: &CheckedBuild, index: usize) -> String {
 
 /// The failure with this index, with its source and causes.
 pub(super) fn long(build: &CheckedBuild, index: usize, detail: Detail) -> String {
+    explained(build, index, detail) + &replay(&build.result.failures[index])
+}
+
+/// The same, without the command that replays it.
+pub(super) fn explained(build: &CheckedBuild, index: usize, detail: Detail) -> String {
     let (failure, diagnosis) = (&build.result.failures[index], &build.diagnoses[index]);
     let pairs = diagnosis.interleavings.as_deref().unwrap_or_default();
     let mut labels = vec![(diagnosis.location.as_str(), "fails here".to_owned())];
@@ -45,7 +50,7 @@ pub(super) fn long(build: &CheckedBuild, index: usize, detail: Detail) -> String
     }
     lines.extend(diagnosis.critical.as_ref().map(critical));
     let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
-    heading(build, index) + &excerpt(&build.files, &labels) + &lines + &replay(failure)
+    heading(build, index) + &excerpt(&build.files, &labels) + &lines
 }
 
 fn heading(CheckedBuild { result, explored, diagnoses, .. }: &CheckedBuild, index: usize) -> String {

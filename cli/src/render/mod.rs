@@ -14,6 +14,7 @@ pub(crate) mod paths;
 pub(crate) mod profile;
 pub(crate) mod replay;
 pub(crate) mod report;
+pub(crate) mod test;
 
 /// How much to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

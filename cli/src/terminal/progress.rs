@@ -14,6 +14,11 @@ const INTERVAL: Duration = Duration::from_secs(15);
 
 /// Runs a stage under a spinner, which is gone when this returns.
 pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
+    shown_with_output(|observer, _| stage(observer))
+}
+
+/// The same, for a stage that prints lines to stdout meanwhile.
+pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str)) -> T) -> T {
     let spinner = ProgressBar::new_spinner();
     let (running, ended) = channel::<()>();
     if spinner.is_hidden() {
@@ -27,7 +32,7 @@ pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
     } else {
         spinner.enable_steady_tick(Duration::from_millis(100));
     }
-    let result = stage(&|event| match event {
+    let observer = |event: Event<'_>| match event {
         Event::Warning(text) => spinner.suspend(|| eprintln!("atomfix: {text}")),
         Event::Trying { constraint, failure } => spinner.suspend(|| eprintln!("{failure}: trying: {constraint}")),
         Event::Reading => spinner.set_message("reading bitcode and profiles"),
@@ -35,9 +40,11 @@ pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
         Event::Measuring => spinner.set_message("timing both builds"),
         Event::Building => spinner.set_message("building"),
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),
+        Event::Testing { ended, tests } => spinner.set_message(format!("{ended} of {} done", counted(tests, "test"))),
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
         _ => {}
-    });
+    };
+    let result = stage(&observer, &|line| spinner.suspend(|| println!("{line}")));
     drop(running);
     spinner.finish_and_clear();
     result

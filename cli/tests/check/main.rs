@@ -31,6 +31,7 @@ mod races;
 mod reports;
 mod sandbox;
 mod settings;
+mod suites;
 mod test_schedules;
 mod trust;
 mod ui;

@@ -35,6 +35,13 @@ pub enum Event<'a> {
         /// What it should exclude.
         failure: &'a str,
     },
+    /// The tests of a suite are being run.
+    Testing {
+        /// Those that have their verdict.
+        ended: usize,
+        /// All of them.
+        tests: usize,
+    },
     /// Schedules are being explored. Sent several times a second.
     Exploring {
         /// The name of the program.

@@ -1,0 +1,96 @@
+//! `atomfix test`: explores the tests of a project's existing suite.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use driver::suite::{Options, Outcome, Status};
+
+use crate::options;
+use crate::render::{self, Detail};
+use crate::terminal::exit::Exit;
+use crate::terminal::{interruption, progress};
+
+const EXAMPLES: &str = "Examples:
+  atomfix test build -j 4 --timeout 300     Explore the tests of a CMake, Meson or Automake build
+  atomfix test ./unit_tests --filter Queue  Explore some cases of one test program";
+
+/// The command line of `test`.
+#[derive(clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Arguments {
+    /// A build directory, or one test program, built with `atomfix cc`
+    #[arg(value_name = "BUILD_DIR|BINARY")]
+    target: PathBuf,
+    /// Further arguments of every test
+    #[arg(last = true, value_name = "ARGS")]
+    arguments: Vec<OsString>,
+    /// Run only tests whose name contains this text; repeatable
+    #[arg(long, value_name = "TEXT")]
+    filter: Vec<String>,
+    /// Spend this time on all tests together, after building
+    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
+    timeout: Duration,
+    /// Give an execution up after this time without a step
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
+    step_timeout: Duration,
+    /// Run N tests at a time
+    #[arg(short = 'j', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: u16,
+    /// Seed the randomized strategies
+    #[arg(long, value_name = "S", default_value_t = 0)]
+    seed: u64,
+    /// Report data races as failures
+    #[arg(long)]
+    races: bool,
+    /// Count a failure that needs a sleep or a timeout to end early
+    #[arg(long)]
+    fail_on_timing: bool,
+
+    /// Also write the results as JSON
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    /// Also write the results as JUnit XML
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    junit: Option<PathBuf>,
+    /// Also write the bugs as a SARIF log
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    sarif: Option<PathBuf>,
+    /// Also write the bugs as an HTML page
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    html: Option<PathBuf>,
+    /// Exit with 4 if no failure was found but some test was not explored completely
+    #[arg(help_heading = "Report", long)]
+    require_complete: bool,
+}
+
+/// Runs the command.
+pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+    let mut options = Options::new(arguments.target);
+    (options.arguments, options.filters) = (arguments.arguments, arguments.filter);
+    (options.timeout, options.step_timeout) = (arguments.timeout, arguments.step_timeout);
+    (options.jobs, options.seed) = (arguments.jobs.into(), arguments.seed);
+    (options.races, options.timing_fails) = (arguments.races, arguments.fail_on_timing);
+    (options.json, options.junit, options.sarif, options.html) = (arguments.json, arguments.junit, arguments.sarif, arguments.html);
+    options.stop = interruption::requested;
+    interruption::catch()?;
+    let tested =
+        progress::shown_with_output(|observer, print| driver::test(&options, observer, &|outcome| print(&render::test::line(outcome))));
+    let tested = tested.map_err(interruption::explain)?;
+    render::test::show(&tested, detail);
+    tested.finished?;
+    let is_explored = |outcome: &Outcome| matches!(outcome.status, Status::Passed | Status::Timing);
+    let is_settled = |outcome: &Outcome| match outcome.status {
+        Status::Passed => outcome.checked.as_ref().is_some_and(|checked| checked.result.complete),
+        status => status == Status::Skipped,
+    };
+    Ok(match () {
+        () if !tested.bugs.is_empty() => Exit::Found,
+        () if interruption::requested() => Exit::Interrupted,
+        () if !tested.outcomes.iter().any(is_explored) => Exit::Incomplete,
+        () if arguments.require_complete && !tested.outcomes.iter().all(is_settled) => Exit::Incomplete,
+        () => Exit::Clean,
+    }
+    .into())
+}

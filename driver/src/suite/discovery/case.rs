@@ -1,0 +1,70 @@
+//! One test, as its suite would start it.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use explorer::target::surroundings::Surroundings;
+
+use crate::base::child;
+use crate::base::error::Failure;
+use crate::base::wording::pasted;
+
+/// The exit status by which a test skips itself in Automake and Meson.
+pub(crate) const SKIP_STATUS: i32 = 77;
+/// How long a build system or a test program may take to list its tests.
+pub(super) const LISTING: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Case {
+    pub(crate) name: String,
+    /// Absolute.
+    pub(crate) program: PathBuf,
+    pub(crate) arguments: Vec<OsString>,
+    pub(crate) surroundings: Surroundings,
+    /// Whether no other test may run beside it.
+    pub(crate) is_serial: bool,
+    /// The exit status by which it skips itself.
+    pub(crate) skip_status: i32,
+    /// Why it is not to be run.
+    pub(crate) excluded: Option<&'static str>,
+}
+
+impl Case {
+    /// The test that runs a command in a folder.
+    pub(super) fn new(name: String, folder: &Path, command: Vec<String>) -> Self {
+        let (mut words, mut surroundings) = (command.into_iter(), Surroundings::default());
+        surroundings.folder = Some(folder.to_owned());
+        let program = words.next();
+        Self {
+            name,
+            excluded: program.is_none().then_some("its program is not built"),
+            program: folder.join(program.unwrap_or_default()),
+            arguments: words.map(OsString::from).collect(),
+            surroundings,
+            is_serial: false,
+            skip_status: SKIP_STATUS,
+        }
+    }
+
+    /// The shell words that give a command this test's folder and variables; empty if they are ours.
+    pub(crate) fn prefix(&self) -> String {
+        let Surroundings { folder, variables, .. } = &self.surroundings;
+        let folder = folder.iter().filter(|&folder| std::env::current_dir().ok().as_ref() != Some(folder));
+        let variables = variables.iter().map(|(name, value)| pasted(format!("{}={}", name.display(), value.display()).as_ref()) + " ");
+        let words: String = folder.map(|folder| format!("-C {} ", pasted(folder))).chain(variables).collect();
+        if words.is_empty() { words } else { format!("env {words}") }
+    }
+}
+
+/// What a build tool prints in a folder.
+pub(super) fn ask(tool: &str, arguments: &[&str], folder: &Path, stop: fn() -> bool) -> Result<String, Failure> {
+    let ran = child::run(Command::new(tool).args(arguments).current_dir(folder).stdin(Stdio::null()), LISTING, stop)
+        .map_err(|error| Failure::toolchain(format!("{tool}: cannot be run: {error}"), "install it, or name one test program"))?;
+    if ran.status.is_some_and(|status| status.success()) {
+        return Ok(ran.output);
+    }
+    let what = format!("{}: {tool} did not list the tests", folder.display());
+    Err(Failure::usage(what, format!("check that {tool} works in that folder, or name one test program")))
+}

@@ -1,0 +1,132 @@
+//! The cases within one test program of GoogleTest, Catch2 or doctest.
+//!
+//! A framework is recognized by a string in the program, so that no other program is ever run with options that it does not know.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use super::case::{Case, LISTING};
+use crate::base::child;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Framework {
+    GoogleTest,
+    Catch2,
+    /// Catch2 before version 3.
+    OldCatch2,
+    Doctest,
+}
+
+/// The first that matches counts. Linkage names are there when the framework is a shared library too.
+const SIGNS: [(&str, Framework); 4] = [
+    ("_ZN7testing4Test", Framework::GoogleTest),
+    ("--list-test-names-only", Framework::OldCatch2),
+    ("_ZN5Catch7AutoReg", Framework::Catch2),
+    ("_ZN7doctest6detail", Framework::Doctest),
+];
+
+impl Framework {
+    pub(crate) fn of(program: &Path) -> Option<Self> {
+        let bytes = std::fs::read(program).ok()?;
+        let text = String::from_utf8_lossy(&bytes);
+        SIGNS.iter().find(|(sign, _)| text.contains(sign)).map(|&(_, framework)| framework)
+    }
+
+    /// One test for each case that the command runs; the command itself if it runs just one, or does not list them.
+    pub(crate) fn split(self, command: Case, stop: fn() -> bool) -> Vec<Case> {
+        let names = if self.is_selected(&command) { Vec::new() } else { self.list(&command, stop).unwrap_or_default() };
+        if names.is_empty() {
+            return vec![command];
+        }
+        let case = |name: &String| {
+            let mut case = Case { name: format!("{} {name}", command.name), ..command.clone() };
+            case.arguments.push(self.selector(name).into());
+            case
+        };
+        names.iter().map(case).collect()
+    }
+
+    /// Whether a further selector would be needless, or would add to the command's own. Catch2 runs what any of them matches.
+    fn is_selected(self, command: &Case) -> bool {
+        let mut arguments = command.arguments.iter().map(|argument| argument.to_string_lossy());
+        match self {
+            Self::GoogleTest => arguments.any(|word| word.starts_with("--gtest_filter=") && !word[2..].contains(['*', '?', ':', '-'])),
+            Self::Catch2 | Self::OldCatch2 | Self::Doctest => arguments.next().is_some(),
+        }
+    }
+
+    fn list(self, command: &Case, stop: fn() -> bool) -> Option<Vec<String>> {
+        let options: &[&str] = match self {
+            Self::GoogleTest => &["--gtest_list_tests"],
+            Self::Catch2 => &["--list-tests", "--verbosity", "quiet"],
+            Self::OldCatch2 => &["--list-test-names-only"],
+            Self::Doctest => &["--list-test-cases"],
+        };
+        let mut listing = Command::new(&command.program);
+        command.surroundings.apply(listing.args(&command.arguments).args(options).stdin(Stdio::null()));
+        let ran = child::run(&mut listing, LISTING, stop).ok()?;
+        // The old Catch2 exits with the number of cases.
+        ran.status?.code().filter(|&code| code == 0 || self == Self::OldCatch2).map(|_| self.names(&ran.output))
+    }
+
+    fn names(self, listing: &str) -> Vec<String> {
+        let lines = listing.lines().filter(|line| !line.trim().is_empty());
+        match self {
+            Self::GoogleTest => {
+                let mut suite = None;
+                let name = |line: &str| {
+                    // A comment with the parameter may follow.
+                    let word = line.split_whitespace().next()?;
+                    if !line.starts_with("  ") {
+                        suite = word.ends_with('.').then(|| word.to_owned());
+                        return None;
+                    }
+                    Some(suite.clone()? + word).filter(|name| !name.split(['.', '/']).any(|part| part.starts_with("DISABLED_")))
+                };
+                lines.filter_map(name).collect()
+            }
+            Self::Catch2 | Self::OldCatch2 => {
+                // A name that begins with `#` is listed in quotes.
+                lines.map(|line| if line.starts_with("\"#") { line.trim_matches('"') } else { line }.to_owned()).collect()
+            }
+            Self::Doctest => {
+                let is_name = |line: &&str| !line.starts_with("=====");
+                lines.skip_while(is_name).skip(1).take_while(is_name).map(str::to_owned).collect()
+            }
+        }
+    }
+
+    /// The argument that runs one case.
+    fn selector(self, name: &str) -> String {
+        let escaped = |special: &str| -> String {
+            name.chars().flat_map(|letter| special.contains(letter).then_some('\\').into_iter().chain([letter])).collect()
+        };
+        match self {
+            Self::GoogleTest => format!("--gtest_filter={name}"),
+            // A leading dash would begin an option.
+            Self::Catch2 | Self::OldCatch2 => if name.starts_with('-') { "\\" } else { "" }.to_owned() + &escaped("\\,[]*~\""),
+            Self::Doctest => format!("--test-case={}", escaped("\\,")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check(framework: Framework, listing: &str, expected: &[&str]) {
+        assert_eq!(framework.names(listing).iter().map(|name| framework.selector(name)).collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn googletest_cases_lose_their_comments_and_disabled_ones_are_left_out() {
+        let listing = "Running main() from gtest_main.cc\nA.\n  b\n  DISABLED_c\nAll/P.  # TypeParam = int\n  d/0  # GetParam() = 1\n";
+        check(Framework::GoogleTest, listing, &["--gtest_filter=A.b", "--gtest_filter=All/P.d/0"]);
+    }
+
+    #[test]
+    fn names_of_catch2_and_doctest_are_escaped() {
+        check(Framework::Catch2, "a, [b]\n\"#1\"\n-1\n", &[r"a\, \[b\]", "#1", r"\-1"]);
+        check(Framework::Doctest, "[doctest] listing\n======\na, b\n======\n[doctest] unskipped: 1\n", &[r"--test-case=a\, b"]);
+    }
+}

@@ -1,0 +1,12 @@
+//! Finds tests: the commands that a build system runs, and the cases of a test framework within each.
+
+mod automake;
+mod case;
+mod ctest;
+mod frameworks;
+mod meson;
+mod systems;
+
+pub(super) use case::{Case, SKIP_STATUS};
+pub(super) use frameworks::Framework;
+pub(super) use systems::commands;

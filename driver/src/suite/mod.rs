@@ -1,0 +1,23 @@
+//! Explores the tests of a project's existing suite, one by one, within one time limit.
+//!
+//! The modules are declared from the bottom layer up.
+
+mod options;
+
+mod discovery;
+
+mod outcome;
+
+mod portable;
+
+mod pool;
+
+mod trial;
+
+mod reports;
+
+mod stage;
+
+pub use options::Options;
+pub use outcome::{Bug, Outcome, Status, Tested};
+pub use stage::test;

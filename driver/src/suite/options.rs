@@ -1,0 +1,61 @@
+//! What a caller may choose about a run of a suite.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// The options of [`test()`](super::test).
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Options {
+    /// A build directory of CMake, Meson or Automake, or one test program.
+    pub target: PathBuf,
+    /// Further arguments of every test.
+    pub arguments: Vec<OsString>,
+    /// If not empty, only tests whose name contains one of these are run.
+    pub filters: Vec<String>,
+    /// The time for all tests together, without the time to build.
+    pub timeout: Duration,
+    /// How long an execution may go without a step before it is given up.
+    pub step_timeout: Duration,
+    /// How many tests run at a time.
+    pub jobs: usize,
+    /// The seed of randomized strategies.
+    pub seed: u64,
+    /// Whether data races are failures.
+    pub races: bool,
+    /// Whether a failure counts that needs a sleep or a timeout to end early.
+    pub timing_fails: bool,
+    /// A file for the results as JSON.
+    pub json: Option<PathBuf>,
+    /// A file for the results as JUnit XML.
+    pub junit: Option<PathBuf>,
+    /// A file for the bugs as a SARIF log.
+    pub sarif: Option<PathBuf>,
+    /// A file for the bugs as an HTML page.
+    pub html: Option<PathBuf>,
+    /// Polled throughout; `true` ends the run and keeps the results so far.
+    pub stop: fn() -> bool,
+}
+
+impl Options {
+    /// The defaults of `atomfix test TARGET`.
+    pub fn new(target: impl Into<PathBuf>) -> Self {
+        Self {
+            target: target.into(),
+            arguments: Vec::new(),
+            filters: Vec::new(),
+            timeout: Duration::from_secs(60),
+            step_timeout: Duration::from_secs(10),
+            jobs: 1,
+            seed: 0,
+            races: false,
+            timing_fails: false,
+            json: None,
+            junit: None,
+            sarif: None,
+            html: None,
+            stop: || false,
+        }
+    }
+}

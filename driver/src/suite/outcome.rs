@@ -1,0 +1,94 @@
+//! What came of each test, and the distinct bugs among them.
+
+use std::time::Duration;
+
+use model::report::FailureKind;
+use serde::Serialize;
+
+use crate::base::error::Failure;
+use crate::base::wording::pasted;
+use crate::check::CheckedBuild;
+
+/// The verdict on one test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Status {
+    /// No explored schedule fails.
+    Passed,
+    /// A schedule fails.
+    Failed,
+    /// It fails only if a sleep or a timeout ends while other threads could still run.
+    Timing,
+    /// It could not be explored.
+    Inconclusive,
+    /// It has no threads, or is not to be run.
+    Skipped,
+}
+
+/// The result of one test.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// Its name in the build system, and then in its framework.
+    pub name: String,
+    /// The verdict.
+    pub status: Status,
+    /// The verdict's reason, or what was explored, in one line.
+    pub summary: String,
+    /// The time spent on it.
+    pub time: Duration,
+    /// Its exploration, if there was one.
+    pub checked: Option<CheckedBuild>,
+    /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.
+    pub prefix: String,
+}
+
+impl Outcome {
+    /// The command that reproduces its failure with this index.
+    #[must_use]
+    pub fn replay(&self, failure: usize) -> Option<String> {
+        Some(format!("{}atomfix replay {}", self.prefix, pasted(self.checked.as_ref()?.result.failures.get(failure)?.schedule.as_ref())))
+    }
+}
+
+/// Failures of one kind at one place.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Bug {
+    /// The tests that show it, as indices into [`Tested::outcomes`]. Never empty.
+    pub tests: Vec<usize>,
+    /// Its index among the failures of the first of them.
+    pub failure: usize,
+}
+
+/// The result of [`test()`](super::test).
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Tested {
+    /// One for each test, in the suite's order.
+    pub outcomes: Vec<Outcome>,
+    /// The distinct failures of the failed tests.
+    pub bugs: Vec<Bug>,
+    /// The time that the tests took, without building.
+    pub time: Duration,
+    /// An error in writing the reports, which must not cost the results.
+    pub finished: Result<(), Failure>,
+}
+
+pub(super) fn bugs(outcomes: &[Outcome]) -> Vec<Bug> {
+    let mut bugs: Vec<(_, Bug)> = Vec::new();
+    for (test, outcome) in outcomes.iter().enumerate().filter(|(_, outcome)| outcome.status == Status::Failed) {
+        let failures = outcome.checked.iter().flat_map(|checked| checked.result.failures.iter().zip(&checked.diagnoses));
+        for (index, (failure, diagnosis)) in failures.enumerate() {
+            // These places say nothing about the cause: an exit status is found at the end of `main`.
+            let is_vague = failure.kind == FailureKind::ExitStatus || report::line_of(&diagnosis.location).is_none();
+            let key = (failure.kind, &diagnosis.location, is_vague.then_some(test));
+            match bugs.iter_mut().find(|(known, _)| *known == key) {
+                Some((_, bug)) => bug.tests.extend((bug.tests.last() != Some(&test)).then_some(test)),
+                None => bugs.push((key, Bug { tests: vec![test], failure: index })),
+            }
+        }
+    }
+    bugs.into_iter().map(|(_, bug)| bug).collect()
+}

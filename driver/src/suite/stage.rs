@@ -1,0 +1,149 @@
+//! A suite from start to end: find its tests, build their programs, run each once, and search those with threads in two rounds.
+//!
+//! The first round gives every test the same share of half the time. The second divides the rest among those that are not finished, by the
+//! chance that a further schedule is a new one.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use super::discovery::{self, Case, Framework};
+use super::options::Options;
+use super::outcome::{self, Outcome, Status, Tested};
+use super::pool::{self, Job};
+use super::portable::Portable;
+use super::reports;
+use super::trial::{Program, Trial};
+use crate::base::error::{Cause, Failure};
+use crate::base::event::{Event, Observer};
+use crate::build::gated::Subject;
+use crate::project::captured::refuse_unwritable;
+
+/// No test's first run gets more than this part of the time that is left, unless its share is larger.
+const PROBE_PART: u32 = 4;
+/// A search for less time would be over before its process has started.
+const LEAST_SEARCH: Duration = Duration::from_millis(200);
+/// A longer limit is as good as none, and may not fit the clock.
+const MOST_TIME: Duration = Duration::from_secs(1 << 32);
+
+/// By path.
+type Programs<T> = BTreeMap<PathBuf, Result<T, Failure>>;
+
+type Opened = (Subject, Option<Framework>);
+
+/// Explores the tests of a build directory, or the cases of one test program. `ended` gets each test's result as soon as it is final.
+pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
+    [&options.json, &options.junit, &options.sarif, &options.html].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))?;
+    let (cases, mut subjects) = find(options, observer)?;
+    let mut programs = Programs::new();
+    for case in cases.iter().filter(|case| case.excluded.is_none()).take_while(|_| !(options.stop)()) {
+        if let Some(subject) = subjects.remove(&case.program) {
+            let build = |(subject, _): (Subject, _)| Ok(Program { gated: subject.gated(subject.named(), observer)?, subject });
+            programs.insert(case.program.clone(), subject.and_then(build));
+        }
+    }
+    // If nothing at all can be explored, the fault is not one test's.
+    if let Some(Err(failure)) = programs.values().next().filter(|_| programs.values().all(Result::is_err) && !(options.stop)()) {
+        return Err(failure.clone());
+    }
+    let (begin, mut outcomes) = (Instant::now(), BTreeMap::new());
+    let mut record = |index: usize, outcome: Outcome| {
+        ended(&outcome);
+        outcomes.insert(index, outcome);
+        observer(Event::Testing { ended: outcomes.len(), tests: cases.len() });
+    };
+    observer(Event::Testing { ended: 0, tests: cases.len() });
+    let mut trials = Vec::new();
+    for (index, case) in cases.iter().enumerate() {
+        match (case.excluded, programs.get(&case.program)) {
+            (Some(why), _) => record(index, unexplored(case, Status::Skipped, why)),
+            (None, Some(Ok(program))) => trials.push((index, Trial::new(options, case, program))),
+            (None, Some(Err(failure))) if !(options.stop)() => {
+                // A suite may have scripts among its tests.
+                let is_foreign =
+                    failure.cause == Cause::Usage && capture::find::record_of(&case.program).is_none() && case.program.is_file();
+                record(index, unexplored(case, if is_foreign { Status::Skipped } else { Status::Inconclusive }, &failure.what));
+            }
+            (None, _) => record(index, unexplored(case, Status::Inconclusive, "interrupted before it was built")),
+        }
+    }
+    explore(options, trials, &mut record);
+    let outcomes: Vec<Outcome> = outcomes.into_values().collect();
+    let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, time: begin.elapsed(), finished: Ok(()) };
+    tested.finished = reports::write(options, &tested);
+    Ok(tested)
+}
+
+/// The tests that the options select, and their programs.
+fn find(options: &Options, observer: Observer<'_>) -> Result<(Vec<Case>, Programs<Opened>), Failure> {
+    let (mut cases, mut subjects) = (Vec::new(), Programs::new());
+    for command in discovery::commands(options)? {
+        let open = || {
+            let subject = Subject::open(&command.program, &command.arguments, observer)?;
+            let framework = Framework::of(&subject.own().path);
+            Ok((subject, framework))
+        };
+        let subject =
+            (command.excluded.is_none() && !(options.stop)()).then(|| &*subjects.entry(command.program.clone()).or_insert_with(open));
+        match subject {
+            Some(Ok((_, Some(framework)))) => cases.extend(framework.split(command, options.stop)),
+            _ => cases.push(command),
+        }
+    }
+    let name = options.target.display();
+    if cases.is_empty() {
+        return Err(Failure::usage(format!("{name}: it has no tests"), "configure the project with its tests enabled"));
+    }
+    cases.retain(|case| options.filters.is_empty() || options.filters.iter().any(|filter| case.name.contains(filter)));
+    if cases.is_empty() {
+        return Err(Failure::usage(format!("{name}: no test's name contains the text of --filter"), "leave it out to see all names"));
+    }
+    Ok((cases, subjects))
+}
+
+fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
+    Outcome { name: case.name.clone(), status, summary: why.to_owned(), time: Duration::ZERO, checked: None, prefix: case.prefix() }
+}
+
+/// Tests by their place in the suite.
+type Trials<'a> = Vec<(usize, Trial<'a>)>;
+
+fn explore(options: &Options, trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
+    let deadline = Instant::now() + options.timeout.min(MOST_TIME);
+    let left = || if (options.stop)() { Duration::ZERO } else { deadline.saturating_duration_since(Instant::now()) };
+    let mut trials = round(options, trials, deadline, record, |trial, share| {
+        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(left() / PROBE_PART).max(LEAST_SEARCH)) })
+    });
+    // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
+    let halfway = (trials.len() > options.jobs).then(|| Instant::now() + left() / 2);
+    for (number, end) in (0..).zip(halfway.into_iter().chain([deadline])) {
+        trials = round(options, trials, end, record, |trial, share| {
+            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search(share.max(LEAST_SEARCH), number) })
+        });
+    }
+    round(options, trials, deadline, record, |trial, _| trial.advance(Trial::finish));
+}
+
+/// Gives each test its share of the time up to `end`. Returns those that have no verdict yet.
+fn round<'a>(
+    options: &Options,
+    trials: Trials<'a>,
+    end: Instant,
+    record: &mut dyn FnMut(usize, Outcome),
+    work: impl Fn(&mut Trial<'a>, Duration) -> Option<Outcome> + Sync,
+) -> Trials<'a> {
+    let job = |item: (usize, Trial<'a>)| Job { weight: item.1.weight, is_serial: item.1.case.is_serial, item };
+    let mut open = Vec::new();
+    pool::run(
+        trials.into_iter().map(job).collect(),
+        options.jobs,
+        end,
+        |(index, mut trial), share| (index, work(&mut trial, share).map(Portable::from), trial),
+        |(index, outcome, trial)| match outcome {
+            Some(outcome) => record(index, outcome.unpack()),
+            None => open.push((index, trial)),
+        },
+    );
+    open.sort_by_key(|(index, _)| *index);
+    open
+}

@@ -1,0 +1,278 @@
+//! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, and then searches.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::page::{Note, TIMELY};
+use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::watch::{Ending, Explored, Limits};
+use model::event::EventKind;
+use model::ids::fnv1a;
+use model::prediction::direction::LONG_STEPS;
+use model::report::{Estimate, FailureKind};
+
+use super::discovery::{Case, SKIP_STATUS};
+use super::options::Options;
+use super::outcome::{Outcome, Status};
+use super::portable::Portable;
+use crate::base::error::Failure;
+use crate::base::wording::{counted, readable};
+use crate::build::gated::{Gated, Subject};
+use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task, is_failure};
+use crate::check::plain::{self, Plain};
+use crate::check::sequence::followed_by;
+use crate::check::{CheckedBuild, prediction, stage};
+use crate::replay;
+
+/// The executions of a search with timely timers, as of any sampler that would not end by itself.
+const SAMPLES: u64 = 10_000;
+/// The least claim to more time: an estimate that nothing new will appear is no proof.
+const LEAST_WEIGHT: f64 = 0.05;
+
+/// A test program, built with the gate.
+pub(super) struct Program {
+    pub(super) subject: Subject,
+    pub(super) gated: Gated,
+}
+
+pub(super) struct Trial<'a> {
+    options: &'a Options,
+    pub(super) case: &'a Case,
+    program: &'a Program,
+    spent: Duration,
+    /// Whether its first run passed.
+    has_passed: bool,
+    /// Its searches so far, none of which failed.
+    searched: Option<Portable<Explored>>,
+    /// The chance that a further schedule is of a new class.
+    pub(super) weight: f64,
+    /// A failure that needs a timer to fire early. Timers are timely in all searches after it.
+    timing: Option<Portable<CheckedBuild>>,
+}
+
+/// A verdict, or `None` while more time could change it.
+type Judged = Result<Option<Outcome>, Failure>;
+
+impl<'a> Trial<'a> {
+    pub(super) fn new(options: &'a Options, case: &'a Case, program: &'a Program) -> Self {
+        Self { options, case, program, spent: Duration::ZERO, has_passed: false, searched: None, weight: 1.0, timing: None }
+    }
+
+    /// Does one stage in the test's folder and environment. An error is the verdict on this test alone.
+    pub(super) fn advance(&mut self, stage: impl FnOnce(&mut Self) -> Judged) -> Option<Outcome> {
+        let (begin, case) = (Instant::now(), self.case);
+        let judged = case.surroundings.enter(|| stage(self));
+        self.spent += begin.elapsed();
+        let outcome = judged.unwrap_or_else(|failure| Some(self.outcome(Status::Inconclusive, failure.what, None)));
+        outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
+    }
+
+    /// Replays the schedules that failed before, and runs the default schedule.
+    pub(super) fn probe(&mut self, time: Duration) -> Judged {
+        for path in std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path()) {
+            if let Some(replayed) = self.replay_stored(&path, time)?
+                && let Some(outcome) = self.judge(replayed, time)?
+            {
+                return Ok(Some(outcome));
+            }
+        }
+        let setup = Setup {
+            steps: MostSteps::Number(LONG_STEPS as u64),
+            habits: TIMELY,
+            sequel: Sequel::Nothing,
+            ..self.setup(Name::Pairs, Some(1), 0)
+        };
+        let task = self.task(&setup, time);
+        // A long computation is ended in good order, so that its threads are counted.
+        let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
+        let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
+        self.has_passed = first.is_none() && run.counts.schedules > 0;
+        let has = |note: Note| run.notes & note.bit() != 0;
+        let (status, why) = match first {
+            Some(found) if self.skips_itself(found) => (Status::Skipped, "it skips itself".to_owned()),
+            _ if run.threads > 1 => return Ok(None),
+            Some(found) if is_failure(found) => (Status::Inconclusive, format!("it fails before it starts a thread: {}", told(found))),
+            Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
+            None if !self.has_passed => (Status::Inconclusive, self.unfinished("its first run ended")),
+            None if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
+            None if has(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
+            None => (Status::Skipped, "no threads".to_owned()),
+        };
+        Ok(Some(self.outcome(status, why, None)))
+    }
+
+    /// Searches for so long.
+    pub(super) fn search(&mut self, time: Duration, round: u64) -> Judged {
+        let (begin, is_timely) = (Instant::now(), self.timing.is_some());
+        // The systematic searches do not know that one step can make another thread's timer due.
+        let setup = if is_timely {
+            Setup { habits: TIMELY, ..self.setup(Name::Pos, Some(SAMPLES), round) }
+        } else {
+            self.setup(Name::Portfolio, None, round)
+        };
+        let joined = prediction::portfolio(&self.task(&setup, time))?;
+        let explored = joined.saved.map(|()| joined.explored)?;
+        if explored.found.failures.iter().any(is_failure) {
+            return match self.judge(explored, time)? {
+                None => self.search(time.saturating_sub(begin.elapsed()), round),
+                verdict => Ok(verdict),
+            };
+        }
+        let is_over = !explored.timed_out;
+        if let Some(Estimate::Unseen(new)) = explored.estimate {
+            self.weight = new.max(LEAST_WEIGHT);
+        }
+        self.searched = Some(match self.searched.take() {
+            Some(earlier) => followed_by(&earlier.unpack(), explored).into(),
+            None => explored.into(),
+        });
+        if is_over { self.finish() } else { Ok(None) }
+    }
+
+    /// The verdict on a test in which no search has found a bug.
+    pub(super) fn finish(&mut self) -> Judged {
+        if let Some(timing) = self.timing.take().map(Portable::unpack) {
+            let summary = format!("only if a sleep or a timeout ends early: {}", headline(&timing));
+            return Ok(Some(self.outcome(Status::Timing, summary, Some(timing))));
+        }
+        let Some(searched) = self.searched.take().map(Portable::unpack) else {
+            return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
+        };
+        let limit = searched.found.failures.first().map(|found| found.message.clone());
+        let checked = self.describe(searched, &self.folder().join("inconclusive"))?;
+        let (ended, result) = (checked.result.schedules - checked.result.cut, &checked.result);
+        let (status, summary) = match (ended, result.cut) {
+            (0, _) => (Status::Inconclusive, limit.unwrap_or_else(|| self.unfinished("a schedule ended"))),
+            _ if result.complete => (Status::Passed, format!("{}, complete", counted(ended, "schedule"))),
+            (_, 0) => (Status::Passed, counted(ended, "schedule")),
+            (_, cut) => (Status::Passed, format!("{}; {cut} more hit a limit", counted(ended, "schedule"))),
+        };
+        Ok(Some(self.outcome(status, summary, Some(checked))))
+    }
+
+    /// The verdict on a failure; `None` if it needs a timer to fire early.
+    fn judge(&mut self, explored: Explored, time: Duration) -> Judged {
+        if !self.options.timing_fails && explored.habits & TIMELY == 0 && self.needs_early_timer(&explored, time)? {
+            (self.timing, self.searched) = (Some(self.describe(explored, &self.folder().join("timing"))?.into()), None);
+            return Ok(None);
+        }
+        let setup = self.setup(Name::Portfolio, None, 0);
+        let task = self.task(&setup, time);
+        let plain = (!self.has_passed && plain::always_fails(&task, &explored)).then(|| plain::runs(&task, self.options.step_timeout));
+        let folder = if plain == Some(Plain::Pass) { self.folder().join("inconclusive") } else { self.folder() };
+        let checked = self.describe(explored, &folder)?;
+        let (status, summary) = match plain {
+            Some(Plain::Pass) => (Status::Inconclusive, format!("{}: {}", plain::SUSPECT, headline(&checked))),
+            Some(Plain::Fail) => (Status::Failed, format!("{}; plain runs fail too", headline(&checked))),
+            Some(Plain::Unknown) | None => (Status::Failed, headline(&checked)),
+        };
+        Ok(Some(self.outcome(status, summary, Some(checked))))
+    }
+
+    /// Whether the schedule that ended the search has a timer, and cannot be followed to a failure when timers are timely.
+    fn needs_early_timer(&self, explored: &Explored, time: Duration) -> Result<bool, Failure> {
+        let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
+        let is_timer = |step: &TakenStep| timers.contains(&step.kind);
+        let ends = |found: &&FoundFailure| is_failure(found) && found.kind != FailureKind::DataRace;
+        let Some(found) = explored.found.failures.iter().find(ends) else { return Ok(false) };
+        let steps = found.minimized.as_ref().unwrap_or(&found.steps);
+        if !steps.iter().any(is_timer) {
+            return Ok(false);
+        }
+        let setup = exploration::replaying(steps.clone(), Some(found.kind), explored.habits | TIMELY);
+        let timely = exploration::run(&self.task(&setup, time.max(self.options.step_timeout)))?;
+        Ok(timely.found.divergence.is_some() || !timely.found.failures.iter().any(|again| again.kind == found.kind))
+    }
+
+    /// The failure that a stored schedule still leads to. One that is damaged or no longer fits is passed over: the search follows anyway.
+    fn replay_stored(&self, path: &Path, time: Duration) -> Result<Option<Explored>, Failure> {
+        let Ok(schedule) = replay::read(path) else { return Ok(None) };
+        let failure = schedule.failure.as_ref().filter(|failure| failure.kind != FailureKind::StepLimit);
+        let failure = failure.filter(|failure| failure.kind != FailureKind::DataRace || self.options.races);
+        let (Some(failure), Ok(setup)) = (failure, replay::setup(&schedule, path)) else { return Ok(None) };
+        let mut replayed = exploration::run(&self.task(&setup, time))?;
+        replayed.found.failures.retain(is_failure);
+        for found in &mut replayed.found.failures {
+            // A stored failure was judged before, so its critical step is no reason to doubt it again.
+            (found.minimized, found.critical) = (setup.replay.clone(), failure.critical.filter(|&step| step > 0));
+        }
+        Ok((replayed.found.divergence.is_none() && !replayed.found.failures.is_empty()).then_some(replayed))
+    }
+
+    fn skips_itself(&self, found: &FoundFailure) -> bool {
+        let status = found.message.rsplit(' ').next().and_then(|number| number.parse().ok());
+        found.kind == FailureKind::ExitStatus && status.is_some_and(|status| [self.case.skip_status, SKIP_STATUS].contains(&status))
+    }
+
+    /// Stores the schedules in a folder, and finds their source positions.
+    fn describe(&self, mut explored: Explored, folder: &Path) -> Result<CheckedBuild, Failure> {
+        if !explored.found.failures.is_empty() {
+            // Storing the schedules reports what went wrong here.
+            let _ = std::fs::create_dir_all(folder);
+        }
+        // To be stopped at the end of its share of the time is a test's ordinary end.
+        if std::mem::take(&mut explored.timed_out) {
+            explored.ending = Ending::Ended;
+        }
+        let setup = self.setup(if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos }, None, 0);
+        let (task, sources) = (self.task(&setup, self.options.step_timeout), Sources::of(&self.program.subject, &|_| ()));
+        let concluded = exploration::conclude_in(folder, &task, &explored, &sources);
+        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources))
+    }
+
+    /// Where its failing schedules are kept. Tests of one program differ in their names or their arguments.
+    fn folder(&self) -> PathBuf {
+        const LONGEST: usize = 60;
+        let Case { name, arguments, .. } = self.case;
+        let plain: String = name.chars().take(LONGEST).map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' }).collect();
+        let words = arguments.iter().map(|argument| argument.as_encoded_bytes()).chain([name.as_bytes()]);
+        let hash = fnv1a(&words.collect::<Vec<_>>().join(&0)) >> 32;
+        self.program.subject.project.folder.join(format!("tests/{plain}-{hash:08x}"))
+    }
+
+    fn setup(&self, name: Name, executions: Option<u64>, round: u64) -> Setup {
+        // The portfolio's members take the seeds that follow its own.
+        let seed = self.options.seed.wrapping_add(round << 32);
+        let strategy = Config { name, preemptions: Preemptions::Unlimited, executions, seed };
+        Setup { end: End::FirstFailure, races: self.options.races, ..Setup::exploring(strategy) }
+    }
+
+    fn task<'t>(&'t self, setup: &'t Setup, time: Duration) -> Task<'t> {
+        let Program { subject, gated } = self.program;
+        let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
+        Task { subject, gated, arguments: &self.case.arguments, setup, limits, observer: &|_| () }
+    }
+
+    fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
+        Outcome {
+            name: self.case.name.clone(),
+            status,
+            summary: readable(summary.as_ref()),
+            time: self.spent,
+            checked,
+            prefix: self.case.prefix(),
+        }
+    }
+
+    fn unfinished(&self, what: &str) -> String {
+        if (self.options.stop)() {
+            format!("interrupted before {what}")
+        } else {
+            format!("its time ran out before {what}; raise --timeout")
+        }
+    }
+}
+
+fn headline(checked: &CheckedBuild) -> String {
+    let failures = checked.result.failures.iter().zip(&checked.diagnoses);
+    failures.take(1).map(|(failure, diagnosis)| format!("{} at {}", failure.kind, diagnosis.location)).collect()
+}
+
+/// A failure's message with the last line of its details, which is the program's last output.
+fn told(found: &FoundFailure) -> String {
+    found.details.last().map_or_else(|| found.message.clone(), |last| format!("{} ({})", found.message, last.trim()))
+}

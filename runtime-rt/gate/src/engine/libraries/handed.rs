@@ -24,7 +24,7 @@ use super::{static_results, variables};
 use crate::engine::host::control;
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::known_streams::Standard;
+use crate::engine::state::library::known_streams::Standard;
 use crate::sys::text;
 
 /// What functions keep is no memory that anybody could name: behind this.

@@ -12,7 +12,7 @@ use model::external::handed::{Callee, Handed, Handing, handed, only_reads};
 use model::pair::Rw;
 
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::callees::Outsider;
+use crate::engine::state::library::callees::Outsider;
 use crate::sys::text;
 
 /// What a callee does with what it is handed.

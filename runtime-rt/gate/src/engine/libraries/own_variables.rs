@@ -8,7 +8,7 @@ use object::elf::{ET_EXEC, FileHeader64, SHT_SYMTAB, STT_OBJECT, SectionHeader64
 use object::{LittleEndian as LE, Pod, pod};
 
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::extents::Extent;
+use crate::engine::state::library::extents::Extent;
 use crate::sys::call;
 
 /// In a fiber: how many bytes there are from here to the end of the variable.

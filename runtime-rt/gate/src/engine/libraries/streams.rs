@@ -16,8 +16,8 @@ use model::pair::Rw;
 use super::reading::{GUARDED, read};
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::known_streams::{Known, Standard, Streams};
-use crate::engine::state::printed;
+use crate::engine::state::library::known_streams::{Known, Standard, Streams};
+use crate::engine::state::library::printed;
 use crate::sys::text;
 
 /// Bytes of an address.

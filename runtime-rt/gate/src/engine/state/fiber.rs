@@ -7,7 +7,7 @@ use core::ffi::c_void;
 use model::event::Range;
 use model::ids::SiteKey;
 
-use super::kept::Kept;
+use super::library::kept::Kept;
 use super::multi_lock::TakesSeveral;
 use super::once::Running;
 use super::spinning::Circle;

@@ -1,23 +1,19 @@
 //! The data that the engine and its fibers hold. Nothing here knows `Engine`.
 
 pub(crate) mod call_stack;
-pub(crate) mod callees;
 pub(crate) mod destroyed_objects;
-pub(crate) mod extents;
 pub(crate) mod fault;
 pub(crate) mod fiber;
 pub(crate) mod follower;
 pub(crate) mod freed;
 pub(crate) mod guide;
 pub(crate) mod habit_set;
-mod kept;
-pub(crate) mod known_streams;
 pub(crate) mod leftovers;
+pub(crate) mod library;
 mod multi_lock;
 pub(crate) mod named;
 pub(crate) mod once;
 pub(crate) mod pieces;
-pub(crate) mod printed;
 pub(crate) mod recorder;
 pub(crate) mod restorer;
 pub(crate) mod rounds;

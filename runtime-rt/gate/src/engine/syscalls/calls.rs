@@ -17,7 +17,7 @@ use super::{answers, futexes, seen, thread_names};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
-use crate::engine::state::printed;
+use crate::engine::state::library::printed;
 use crate::engine::time::{clocks, timers};
 use crate::engine::unmodeled::unseen;
 use crate::gate::ask::{Ask, Nanoseconds, Request, Until};

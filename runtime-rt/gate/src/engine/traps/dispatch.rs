@@ -257,7 +257,9 @@ fn is_question(number: libc::c_long) -> bool {
 fn traceless(number: libc::c_long, arguments: &[usize; 6]) -> Option<Written> {
     let at = |index: usize, length: usize| Some(Some((arguments[index], length)));
     match number {
-        libc::SYS_write | libc::SYS_writev if crate::engine::state::printed::is_kept(i32::try_from(arguments[0]).unwrap_or(-1)) => {
+        libc::SYS_write | libc::SYS_writev
+            if crate::engine::state::library::printed::is_kept(i32::try_from(arguments[0]).unwrap_or(-1)) =>
+        {
             Some(None)
         }
         libc::SYS_fstat => at(1, size_of::<libc::stat>()),

@@ -68,10 +68,19 @@ pub(super) fn candidates(tree: &Tree<'_>, seed: u64) -> Result<Vec<Candidate>> {
     Ok(all)
 }
 
-/// Correct programs that poll, such as zstd, reach the step limit under unfair schedules. That is no failure while it is rare.
-pub(super) fn without_rare_cuts(mut result: CheckResult) -> CheckResult {
-    if result.cut * 20 <= result.schedules {
-        result.failures.retain(|failure| failure.kind != FailureKind::StepLimit);
+/// Correct programs that poll, such as zstd, reach the step limit under unfair schedules. `check` calls that inconclusive; here it
+/// counts as a failure unless it is rare.
+pub(super) fn with_frequent_cuts(mut result: CheckResult) -> CheckResult {
+    if result.cut * 20 > result.schedules {
+        result.failures.push(Failure {
+            kind: FailureKind::StepLimit,
+            message: "many executions did not end".to_owned(),
+            location: "?".to_owned(),
+            schedule: String::new(),
+            violations: Vec::new(),
+            count: result.cut,
+            first: None,
+        });
     }
     result
 }
@@ -145,6 +154,6 @@ impl<'a> Screen<'a> {
         let check = atomfix(self.tree.environment, &self.folder, "check").env("MUTANT", mutant);
         let check = check.args(["./app", "--until-failure", "--max-schedules", &self.tree.subject.schedules.to_string()]);
         let report = check.explore(&self.folder.join("report.json"), &self.tree.arguments(test))?;
-        Ok(without_rare_cuts(result(&report, Build::Original)?).failures.into_iter().next())
+        Ok(with_frequent_cuts(result(&report, Build::Original)?).failures.into_iter().next())
     }
 }

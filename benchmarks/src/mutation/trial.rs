@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::build::Tree;
 use super::operators;
-use super::screen::{Candidate, without_rare_cuts};
+use super::screen::{Candidate, with_frequent_cuts};
 use crate::real::session::shell;
 use crate::score::result;
 use crate::verdict::Verdict;
@@ -51,7 +51,8 @@ pub(super) fn run(tree: &Tree<'_>, candidate: &Candidate) -> Result<Trial> {
     let Ok(report) = end.report(&folder.join("report.json")) else {
         return Ok(Trial { verdict: Verdict::Error, detail: format!("see {}", folder.join("repair.log").display()) });
     };
-    let (original, hardened) = (without_rare_cuts(result(&report, Build::Original)?), without_rare_cuts(result(&report, Build::Hardened)?));
+    let (original, hardened) =
+        (with_frequent_cuts(result(&report, Build::Original)?), with_frequent_cuts(result(&report, Build::Hardened)?));
     let coverage = || format!("{} schedules, {} cut, {}", hardened.schedules, hardened.cut, hardened.coverage);
     let detail = if hardened.failures.is_empty() { coverage() } else { words(&hardened) };
     Ok(Trial { verdict: Verdict::of(&original, &hardened, tree.subject.schedules), detail })

@@ -50,7 +50,7 @@ fn contradicting_edits_are_named_with_their_line() {
         names_the_line(&sandbox, "acquire X l0", "release l0", "[[lock.operation]]", "is not covered at 'before n");
         names_the_line(&sandbox, "do = \"release l0\"", "do = \"degrade l0\"", "[[lock.operation]]", "still held when the function exits");
         names_the_line(&sandbox, "at = \"edge n", "at = \"edge n99", "[[lock.operation]]", "there is no edge");
-        names_the_line(&sandbox, "head = ", "head = 99", "[[lock.pair]]", "names a node that does not exist");
+        names_the_line(&sandbox, "\nhead = ", "\nhead = 99", "[[lock.pair]]", "names a node that does not exist");
     }
     // Only the paper's plans name what they protect by its variable.
     names_the_line(&sandbox, "variable = \"", "variable = \"no_", "[[lock]]", "it is unknown what it protects");

@@ -7,7 +7,7 @@ use explorer::target::watch::Limits;
 use model::hardening::Class;
 use model::report::Build;
 
-use super::exploration::{Task, location};
+use super::exploration::{Task, is_failure, location};
 use super::options::Options;
 use super::prediction;
 use crate::base::error::Failure;
@@ -31,7 +31,7 @@ pub(super) fn note(options: &Options, subject: &Subject, effort: u64, observer: 
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
     let gated = subject.gated(Build::Hardened, observer)?;
     let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, observer };
-    Ok(prediction::portfolio(&task)?.explored.found.failures.first().map(|found| {
+    Ok(prediction::portfolio(&task)?.explored.found.failures.iter().find(|found| is_failure(found)).map(|found| {
         let place = location(found, &Sources::of(subject, observer));
         format!("only precautions keep out {} at {place}, and they pause under load; `atomfix fix` makes that a repair", found.kind)
     }))

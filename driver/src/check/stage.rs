@@ -70,7 +70,9 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
             Err(failure) => return Ok(Checked { finished: Err(failure), ..checked }),
         };
         let stored = options.job.iter().try_for_each(|job| job.store(options, &build.explored, &stored)).and(stored);
-        let effort = checked.builds.first().and_then(|original| original.explored.found.failures.iter().map(|found| found.first).max());
+        let effort = checked.builds.first().and_then(|original| {
+            original.explored.found.failures.iter().filter(|found| exploration::is_failure(found)).map(|found| found.first).max()
+        });
         if let Some(effort) = effort.filter(|_| build.result.failures.is_empty() && options.job.is_none() && !(options.stop)()) {
             let note = precautions::note(options, subject, effort, observer);
             build.result.notes.extend(note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what))));
@@ -86,10 +88,15 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
 type Described = (CheckedBuild, Result<(), Failure>);
 
 pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
-    let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
-    let checked = CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files };
-    let stored = stored.and_then(|()| summary::store(task.subject, &checked));
+    let checked = diagnosed(task, result, explored, sources);
+    let stored = stored.and_then(|()| summary::store(task, &checked));
     (checked, stored)
+}
+
+pub(crate) fn diagnosed(task: &Task<'_>, result: CheckResult, mut explored: Explored, sources: &Sources<'_>) -> CheckedBuild {
+    explored.found.failures.retain(exploration::is_failure);
+    let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
+    CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files }
 }
 
 /// Writes what was found so far as JSON, if that is asked for.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
 use explorer::target::watch::Limits;
-use model::report::{Build, FailureKind};
+use model::report::Build;
 
 use super::parts::{Part, parts};
 use super::search::{Goal, Locks, Problem, Search, in_part};
@@ -14,6 +14,7 @@ use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::build::gated::Subject;
+use crate::check::exploration::is_failure;
 use crate::infer;
 use crate::profile::{Options, Profiled};
 use crate::project::constraints::Justified;
@@ -71,7 +72,7 @@ pub fn experiment(
     let original = Trial::build(subject, Build::Original, conditions)?;
     let deadline = Instant::now() + (started.elapsed() + round) * ROUNDS;
     let before = original.search(End::FirstFailure, round)?;
-    let failed = before.found.failures.iter().any(|found| found.kind != FailureKind::StepLimit);
+    let failed = before.found.failures.iter().any(is_failure);
     let mut done = Experiments { schedules: before.counts.schedules, failed, ..Experiments::default() };
     if !failed {
         return Ok(Some(done));
@@ -90,6 +91,6 @@ pub fn experiment(
         part.store(part.project.constraints()?, in_part(&added, n))?;
     }
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
-    done.left = best.explored.found.failures.iter().map(|found| search.title(found)).collect();
+    done.left = best.failures().map(|found| search.title(found)).collect();
     Ok(Some(done))
 }

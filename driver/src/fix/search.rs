@@ -24,7 +24,7 @@ use crate::base::event::Event;
 use crate::build::gated::{Subject, joined};
 use crate::build::sources::Sources;
 use crate::check::Diagnosis;
-use crate::check::exploration::location;
+use crate::check::exploration::{is_failure, location};
 use crate::infer::Decision;
 use crate::project::constraints::Stored;
 
@@ -328,6 +328,11 @@ pub(super) fn in_part(added: &[Added], part: usize) -> impl Iterator<Item = (&St
 }
 
 impl State<'_> {
+    /// What went wrong in its executions. To hit a limit shows nothing.
+    pub(super) fn failures(&self) -> impl Iterator<Item = &FoundFailure> {
+        self.explored.found.failures.iter().filter(|found| is_failure(found))
+    }
+
     pub(super) fn is_exhausted(&self) -> bool {
         self.explored.found.coverage.is_some_and(|coverage| coverage.is_complete())
     }

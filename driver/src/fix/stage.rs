@@ -89,9 +89,9 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
         part.store(part.inputs.constraints.clone(), in_part(&best.added, n))?;
     }
     Ok(Fixed {
+        left: best.failures().map(|found| search.reason(found)).collect(),
         added: best.added.into_iter().map(|added| added.entry.into()).collect(),
         hardened: write(&parts, best.decisions, &options.output, observer)?,
-        left: best.explored.found.failures.iter().map(|found| search.reason(found)).collect(),
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
         after: best.trial.conclude(best.explored, round)?,
         before: before.clone(),
@@ -107,7 +107,7 @@ fn add_precautions<'a>(options: &Options, search: &Search<'a>, best: &mut State<
         && !(options.stop)()
         && let Some(state) = search.explore(best.added.clone(), Locks::All)?.filter(|_| !(options.stop)())
     {
-        for found in best.explored.found.failures.iter().filter(|_| state.explored.found.failures.is_empty()) {
+        for found in best.failures().filter(|_| state.failures().next().is_none()) {
             observer(Event::Warning(&format!("only precautions keep out {}, and they pause under load", search.title(found))));
         }
         *best = state;

@@ -64,6 +64,8 @@ pub(crate) struct Model {
     pub(super) clock: Nanoseconds,
     /// Whether waits on conditions may end without a cause.
     pub(crate) spurious: Spurious,
+    /// Whether sleeps and timeouts wait for their time (`timely`).
+    pub(crate) is_timely: bool,
     /// How many changes of shared state there were.
     pub(super) changes: u64,
     /// How many threads live.
@@ -116,6 +118,7 @@ impl Model {
         self.threads.push(Thread {
             life: Life::Alive,
             request: Request { ask: Ask::Start, site: None },
+            asked_at: EPOCH,
             object: None,
             mutex: None,
             word: NOWHERE,
@@ -353,23 +356,26 @@ impl Model {
                 (Some(objects.at(condition, || State::Condition(Condition::default()))), Some(mutex))
             }
             Ask::Reacquire { mutex, kind } => (None, Some(objects.at(mutex, free(kind)))),
-            Ask::FutexWait { word: condition }
-            | Ask::FutexReturn { word: condition, .. }
-            | Ask::FutexWake { word: condition, .. }
-            | Ask::Signal { condition }
-            | Ask::Broadcast { condition } => (Some(objects.at(condition, || State::Condition(Condition::default()))), None),
+            Ask::FutexWait { word } | Ask::FutexReturn { word, .. } | Ask::FutexWake { word, .. } => {
+                (Some(objects.word_at(word, State::Condition(Condition::default()))), None)
+            }
+            Ask::Signal { condition } | Ask::Broadcast { condition } => {
+                (Some(objects.at(condition, || State::Condition(Condition::default()))), None)
+            }
             Ask::SemWait { semaphore, count, .. } | Ask::SemTryWait { semaphore, count } | Ask::SemPost { semaphore, count } => {
                 (Some(objects.at(semaphore, || State::Semaphore(count))), None)
             }
             Ask::BarrierArrive { barrier } | Ask::BarrierLeave { barrier } => {
                 (Some(objects.at(barrier, || State::Barrier(Barrier { size: 1, arrived: Vec::new() }))), None)
             }
-            Ask::OnceEnter { once, done } => (Some(objects.at(once, || State::Once(if done { Once::Done } else { Once::New }))), None),
+            Ask::OnceEnter { once, done } => (Some(objects.word_at(once, State::Once(if done { Once::Done } else { Once::New }))), None),
             Ask::OnceLeave { once } | Ask::OnceAbandon { once } => (Some(objects.at(once, || State::Once(Once::New))), None),
             _ => (None, None),
         };
         let keeps_mutex = self.holds.has_scopes() && self.keeps_mutex(thread);
+        let now = self.now();
         let entry = &mut self.threads[thread.index()];
+        entry.asked_at = now;
         entry.keeps_mutex = keeps_mutex;
         entry.object = object;
         entry.mutex = mutex;

@@ -9,7 +9,7 @@ use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
-use model::report::{Build, Report};
+use model::report::{Build, CheckResult, Report};
 
 use super::diagnosis::diagnose;
 use super::exploration::{self, Concluded, Task};

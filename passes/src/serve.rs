@@ -4,14 +4,14 @@
 
 use std::collections::BTreeSet;
 
+use model::hardening::Hardening;
 use model::pass::{Answer, Order, Work};
-use model::repair::Repair;
 use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
 use crate::llvm::defined;
-use crate::transform::rewrite_with_events;
+use crate::transform::rewrite_whole;
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite};
 
@@ -32,9 +32,9 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         Work::Transform { plan, hooks } => {
             let plan = parsed(plan)?;
             let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own(&units) } else { BTreeSet::new() };
-            let what = Rewrite { plan: plan.as_ref(), hooks, own: &own };
-            let table = plan.as_ref().map(|plan| inject::lock_table(&plan.plan()).map(ByteBuf::from));
-            Answer::Transformed(units.par_iter().map(|unit| rewrite(unit, &what)).collect(), table)
+            let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
+            let table = plan.as_ref().map(|plan| inject::hardening_table(plan).map(ByteBuf::from));
+            Answer::Transformed(units.par_iter().map(|unit| rewrite_whole(unit, &what, plan.as_ref(), None)).collect(), table)
         }
     };
     postcard::to_stdvec(&answer).map_err(unwritable)
@@ -45,12 +45,12 @@ fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave:
     let survey = units.par_iter().filter_map(|unit| Survey::of(unit, &pointcuts).ok()).reduce(Survey::default, Survey::and);
     let (weaver, plan) = (Weaver::new(pointcuts, survey), parsed(plan)?);
     let own = own(&units.iter().chain(&neighbors).filter(|_| hooks.is_some()).map(|unit| Bytes::new(unit)).collect::<Vec<_>>());
-    let what = Rewrite { plan: plan.as_ref(), hooks, own: &own };
-    let units = units.par_iter().map(|unit| rewrite_with_events(unit, &what, Some(&weaver))).collect();
+    let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
+    let units = units.par_iter().map(|unit| rewrite_whole(unit, &what, plan.as_ref(), Some(&weaver))).collect();
     Ok(weave::Answer { units, code: rewrite(&code, &Rewrite { plan: None, ..what }), found: std::mem::take(&mut weaver.found()) })
 }
 
-fn parsed(plan: Option<String>) -> Result<Option<Repair>, PassError> {
+fn parsed(plan: Option<String>) -> Result<Option<Hardening>, PassError> {
     plan.map(|text| toml::from_str(&text)).transpose().map_err(|error| PassError::Internal { what: format!("no plan: {error}") })
 }
 

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::hardening::Hardening;
 use model::operation::is_standard_library;
 use model::plan::Plan;
 use model::repair::Repair;
@@ -49,22 +50,37 @@ pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, Pa
     rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks: what.hooks, own: what.own })
 }
 
-/// Transforms a module.
+/// Transforms a module. Every lock of the plan is injected as a lock that is always on.
 pub fn rewrite(bitcode: &[u8], what: &Rewrite<'_>) -> Result<Transformed, PassError> {
-    rewrite_with_events(bitcode, what, None)
+    rewrite_whole(bitcode, what, None, None)
 }
 
-/// The same, and inserts the events of properties.
-pub(crate) fn rewrite_with_events(bitcode: &[u8], what: &Rewrite<'_>, weaver: Option<&Weaver>) -> Result<Transformed, PassError> {
+/// Injects a plan with the class and mechanism of each lock. The program needs [`inject::hardening_table`].
+pub fn harden(bitcode: &[u8], plan: &Hardening, hooks: Option<Hooks>) -> Result<Transformed, PassError> {
+    rewrite_whole(bitcode, &Rewrite { plan: Some(plan), hooks, own: &BTreeSet::new() }, Some(plan), None)
+}
+
+/// Transforms a module, and inserts the events of properties. `terms` is the whole of `what.plan`.
+pub(crate) fn rewrite_whole(
+    bitcode: &[u8],
+    what: &Rewrite<'_>,
+    terms: Option<&Hardening>,
+    weaver: Option<&Weaver>,
+) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
-        let mut done = transform_module(module, what, weaver)?;
+        let mut done = transform_module(module, what, terms, weaver)?;
         done.bitcode = module.bitcode();
         Ok(done)
     })
 }
 
 /// Transforms a live module; the result's bitcode is left empty.
-pub(crate) fn transform_module(module: Module<'_>, what: &Rewrite<'_>, weaver: Option<&Weaver>) -> Result<Transformed, PassError> {
+pub(crate) fn transform_module(
+    module: Module<'_>,
+    what: &Rewrite<'_>,
+    terms: Option<&Hardening>,
+    weaver: Option<&Weaver>,
+) -> Result<Transformed, PassError> {
     let hooks = what.hooks;
     let bodies = extract::bodies(module)?;
     let mut joins = weaver.map(|weaver| weaver.select(module, &bodies)).unwrap_or_default().into_iter();
@@ -102,6 +118,9 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Rewrite<'_>, weaver: O
             inject::give_up_before(module, body.function, &waits);
         }
         events.into_iter().for_each(Inserter::finish);
+        if let Some(plan) = terms.filter(|plan| hooks.is_none() && planned.len() > 0 && inject::has_switches(plan)) {
+            inject::add_switches(module, body.function, planned, plan);
+        }
     }
     leaves.realign(module);
     if what.hooks.is_some() {

@@ -98,9 +98,9 @@ pub fn examine(subject: &Subject<'_>, archive: &Path, folder: &Path, extent: &Ex
             break;
         }
         let seed = own.wrapping_add(extent.seed.wrapping_mul(1 << 32)).wrapping_add(number);
-        let plan = random::repair(&variables, door.build(), Random(seed));
+        let plan = random::hardening(&variables, door.build(), Random(seed));
         let program = folder.join(format!("{}-{seed:016x}", subject.name));
-        match door.repair(&plan, &program) {
+        match door.apply(&plan, &program) {
             Ok(operations) => tally.operations += operations,
             Err(error) if is_unplaceable(&error) => {
                 tally.unplaceable += 1;
@@ -111,7 +111,8 @@ pub fn examine(subject: &Subject<'_>, archive: &Path, folder: &Path, extent: &Ex
         tally.plans += 1;
         let before = tally.problems.len();
         // Mostly short inspection intervals, so that many happen; now and then the one that users get.
-        let options = if number % 8 == 7 { "" } else { ":inspect_ms=2" };
+        // Kernels are too short for the budget, so precautions also pause and resume all the time.
+        let options = if number % 8 == 7 { "" } else { ":inspect_ms=2:flicker=1" };
         run(subject, &program, options, extent, &mut tally);
         if tally.problems.len() == before {
             fs::remove_file(&program)?;

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use explorer::random::split_mix;
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{Label, LockId, NodeId};
 use model::pair::Mode;
 use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
@@ -90,6 +91,17 @@ pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Rep
         lock.accesses = variables.0[&lock.variable].iter().filter_map(listed).collect();
     }
     repair
+}
+
+/// The seed's repair with about half of its locks as precautions.
+#[must_use]
+pub fn hardening(variables: &Variables<'_>, build: &str, random: Random) -> Hardening {
+    let mut plan = Hardening::from(Repair { schema: HARDENING_SCHEMA, ..repair(variables, build, random) });
+    let mut classes = Random(!random.0);
+    for lock in plan.plan.locks.iter().filter(|_| classes.below(2) == 0) {
+        plan.terms.entry(lock.id).or_default().class = Class::Precaution;
+    }
+    plan
 }
 
 /// Acquires before the access or, now and then, anywhere in its function; releases behind some node, or where the function returns,

@@ -1,4 +1,4 @@
-//! What hardening adds to a program: at most 104 KiB of code, none of std's machinery, and few functions of libc.
+//! What hardening adds to a program: at most 108 KiB of code, none of std's machinery, and few functions of libc.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -52,7 +52,7 @@ fn facts(program: &Path) -> (u64, BTreeSet<String>, BTreeSet<String>) {
 }
 
 #[test]
-fn a_hardened_program_has_at_most_104_kib_of_code_more_without_formatting_or_allocator() {
+fn a_hardened_program_has_at_most_108_kib_of_code_more_without_formatting_or_allocator() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let source = format!("{HEAD}{BODY}");
     let door = compile(folder.path(), &source, &[]);
@@ -62,7 +62,7 @@ fn a_hardened_program_has_at_most_104_kib_of_code_more_without_formatting_or_all
     let (after, names, taken) = facts(&hardened);
     let added = after - before;
     assert!(added > 4096, "the archive is linked in");
-    assert!(added <= 104 * 1024, "{added} bytes");
+    assert!(added <= 108 * 1024, "{added} bytes");
 
     assert!(names.contains("__atomfix_acquire") && names.contains("pthread_cond_wait"));
     // Mangled paths: core's formatting, std, alloc.

@@ -1,6 +1,7 @@
 //! What the driver, the passes and the runtimes ask of each other.
 
 pub mod abi;
+pub mod budget;
 pub mod cause;
 #[cfg(feature = "std")]
 pub mod pass;

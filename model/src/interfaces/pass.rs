@@ -9,8 +9,15 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteBuf, Bytes};
 
-use crate::base::ids::{FunctionKey, NodeId};
+use crate::base::ids::{FunctionKey, LockId, NodeId};
 use crate::code::program::Module;
+
+/// Before an [`Order`] to transform, asks instead which of the plan's atomic locks cannot be made atomic instructions. The answer is a
+/// `Vec<Result<Unlowered, PassError>>`, unit by unit.
+pub const MECHANISMS: &[u8] = b"mechanisms";
+
+/// Locks that cannot be made atomic instructions, each with a reason.
+pub type Unlowered = BTreeMap<LockId, String>;
 
 /// Which hooks to add.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,6 +9,7 @@ use model::abi::{
     LOCK_ACQUIRE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_GIVE_UP, LOCK_RELEASE, LOCK_UNWIND, MODE_RESUMES, ORDER, SCOPE_CLOSE,
     SCOPE_OPEN,
 };
+use model::budget::METERED;
 use model::ids::{FunctionKey, LockId};
 use model::order::Role;
 use model::plan::{Action, At};
@@ -44,6 +45,11 @@ impl PlannedBody {
     /// How many there are.
     pub(crate) fn len(&self) -> usize {
         self.operations.len() + self.accesses.len() + self.orders.len()
+    }
+
+    /// The locks that it has operations or accesses of.
+    pub(super) fn locks(&self) -> BTreeSet<LockId> {
+        self.operations.iter().map(|(_, lock, _)| lock.id).chain(self.accesses.iter().map(|access| access.lock)).collect()
     }
 
     /// Whether any of them belongs to an activation.
@@ -209,7 +215,11 @@ fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>,
 
 /// Tells LLVM that the hooks, which use a frame's address only as a name, do not capture it: a captured local forbids tail calls.
 pub(crate) fn keep_frames_local(module: Module<'_>) {
-    for hook in [LOCK_ACQUIRE, LOCK_RELEASE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_UNWIND, SCOPE_OPEN, SCOPE_CLOSE] {
+    let with_metered = |hook| METERED.into_iter().filter(move |(plain, _)| *plain == hook).map(|(_, metered)| metered).chain([hook]);
+    for hook in [LOCK_ACQUIRE, LOCK_RELEASE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_UNWIND, SCOPE_OPEN, SCOPE_CLOSE]
+        .into_iter()
+        .flat_map(with_metered)
+    {
         if let Some(function) = module.function(hook.name) {
             function.mark_last_parameter_uncaptured(module);
         }

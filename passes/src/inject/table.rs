@@ -1,15 +1,24 @@
-//! The module that defines a plan's locks: the table, their number, and their names for statistics.
+//! The module that defines a plan's locks: the table, their number, their names for statistics, and their switches and meters.
 
 use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE};
+use model::budget;
+use model::hardening::{Class, Hardening};
 use model::ids::LockId;
 use model::plan::Plan;
+use model::repair::{Repair, Risk};
 
+use super::switches::has_switches;
 use crate::PassError;
 use crate::llvm::{Module, Value, with_new_module};
 
 /// Bitcode that defines `__atomfix_locks`, `__atomfix_lock_count` and `__atomfix_lock_names`. An empty plan has a table of
 /// one slot and a count of zero, so that the runtime's references link.
 pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
+    hardening_table(&Repair::from(plan.clone()).into())
+}
+
+/// The same for modules that went through [`crate::harden`]: it also defines what lets their locks pause.
+pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
     let count = plan.locks.iter().map(|lock| lock.id.0 + 1).max().unwrap_or(0);
     with_new_module("atomfix-locks", |module| {
         let bytes = module.array(module.integer(8), u64::from(count.max(1)) * LOCK_BYTES as u64);
@@ -33,9 +42,39 @@ pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
         names.push(module.zero(module.pointer()));
         let array = module.constant_array(module.pointer(), &names);
         module.define(module.global(LOCK_NAMES, array.ty()), array);
+        if has_switches(plan) {
+            define_budget(module, plan, count as usize);
+        }
         module.verify()?;
         Ok(module.bitcode())
     })
+}
+
+fn define_budget(module: Module<'_>, plan: &Hardening, count: usize) {
+    const WORD: usize = size_of::<u64>();
+    let meter = |number: usize| (budget::meters(count) + number * budget::LINE) / WORD;
+    let mut words = vec![0; meter(count)];
+    words[..2].copy_from_slice(&[1, millionths(plan.max_overhead)]);
+    for lock in plan.of_class(Class::Precaution) {
+        let risk = lock.pairs.iter().filter_map(|pair| pair.risk).min().unwrap_or(Risk::Opportunity);
+        words[meter(lock.id.index())] = weight(risk);
+    }
+    let word = module.integer(64);
+    let array = module.constant_array(word, &words.into_iter().map(|value| module.constant(word, value)).collect::<Vec<_>>());
+    let table = module.global(budget::TABLE, array.ty());
+    module.define(table, array);
+    module.align(table, u32::try_from(budget::LINE).expect("a cache line"));
+    module.hide(table);
+}
+
+/// Each class of risk may cost four times as much as the next weaker one.
+fn weight(risk: Risk) -> u64 {
+    1 << (2 * (Risk::UnrunWrite as u32 - risk as u32))
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is not negative, and saturates to `UNLIMITED`")]
+fn millionths(percent: Option<f64>) -> u64 {
+    percent.filter(|&percent| percent >= 0.0).map_or(budget::DEFAULT, |percent| (percent * budget::PERCENT as f64).ceil() as u64)
 }
 
 /// The address of a lock in the table.

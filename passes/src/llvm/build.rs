@@ -12,7 +12,7 @@ use super::shim;
 /// Inserts instructions before others. Each gets the location of the instruction that it is inserted before, or line 0 of
 /// the function: the verifier demands one on calls in functions with debug information.
 pub(crate) struct Builder<'m> {
-    raw: LLVMBuilderRef,
+    pub(super) raw: LLVMBuilderRef,
     module: Module<'m>,
     // invariant: the function that the builder stands in; its subprogram gives the fallback location.
     function: Function<'m>,
@@ -22,7 +22,7 @@ pub(crate) struct Builder<'m> {
 /// A declared hook: what a call of it needs.
 #[derive(Clone, Copy)]
 pub(crate) struct Signature<'m> {
-    function: Value<'m>,
+    pub(super) function: Value<'m>,
     ty: Type<'m>,
 }
 

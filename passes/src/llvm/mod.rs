@@ -26,6 +26,7 @@ mod memory;
 mod module;
 mod plugin;
 mod reading;
+mod reshape;
 mod shim;
 
 pub(crate) use build::{Builder, Signature};
@@ -36,3 +37,4 @@ pub(crate) use memory::{Step, demangle};
 pub(crate) use module::{Module, defined, with_module, with_new_module};
 pub use plugin::{PluginInfo, atomfix_plugin_run, llvmGetPassPluginInfo};
 pub(crate) use reading::{Opcode, Predicate, ValueKind};
+pub(crate) use reshape::{Odds, Ordering, Update};

@@ -10,13 +10,15 @@
 //! `ATOMFIX_PASSES` lists, separated by commas, at the start of their pipeline. A plan can only be injected before hooks: both number the
 //! nodes of the module as they find it.
 //!
-//! Not here: the table of locks, which belongs to a program and not to a module.
+//! Not here: the table of locks, which belongs to a program and not to a module. Nor are classes and mechanisms, which depend
+//! on that table and on all modules: every lock is injected as a lock that is always on.
 
 use std::collections::BTreeSet;
 use std::ffi::{c_char, c_void};
 use std::path::PathBuf;
 
 use inkwell::llvm_sys::prelude::LLVMModuleRef;
+use model::hardening::HARDENING_SCHEMA;
 use model::plan::PLAN_SCHEMA;
 use model::repair::{REPAIR_SCHEMA, Repair};
 
@@ -91,7 +93,7 @@ fn run(module: Module<'_>, name: &str) -> Result<(), String> {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
         }
     };
-    transform_module(module, &what, None).map(drop).map_err(|error| error.to_string())
+    transform_module(module, &what, None, None).map(drop).map_err(|error| error.to_string())
 }
 
 /// The plan for a module of this name.
@@ -100,7 +102,7 @@ fn read_plan(module: &str) -> Result<Repair, String> {
     let text = std::fs::read_to_string(&path)
         .map_err(|error| format!("{}: {error}; name the plan by the environment variable ATOMFIX_PLAN", path.display()))?;
     let plan: Repair = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
-    if matches!(plan.schema, PLAN_SCHEMA | REPAIR_SCHEMA) {
+    if matches!(plan.schema, PLAN_SCHEMA | REPAIR_SCHEMA | HARDENING_SCHEMA) {
         Ok(plan)
     } else {
         Err(format!("{}: schema {} is not known", path.display(), plan.schema))

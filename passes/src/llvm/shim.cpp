@@ -265,8 +265,6 @@ LLVMBool atomfix_split_indirect_edges(LLVMValueRef function) {
 /// The instruction before which code stands that is to run when the block is entered, whatever the edge.
 LLVMValueRef atomfix_block_start(LLVMBasicBlockRef block) { return wrap(firstInsertionPoint(*unwrap(block))); }
 
-/// The instruction before which code stands that is to run exactly when control goes from one block to the other. Splits
-/// the edge where it has to. Null when that is impossible. Instructions other than phis and landing pads stay where they are.
 /// A load between a call that acquires a lock (its first argument) and one that releases it: the load alone does where the glance
 /// holds, and the calls with a copy of the load come where it does not. `offset` is where the lock tells the one from the other.
 void atomfix_read_at_a_glance(LLVMValueRef glanceRef, LLVMValueRef loadRef, LLVMValueRef acquireRef, LLVMValueRef releaseRef,
@@ -303,6 +301,51 @@ void atomfix_read_at_a_glance(LLVMValueRef glanceRef, LLVMValueRef loadRef, LLVM
   read->addIncoming(again, end->getParent());
 }
 
+/// Moves the instructions from `first` to `last` into a block that runs if the condition holds. Otherwise the result of `last` is zero.
+void atomfix_only_if(LLVMValueRef firstRef, LLVMValueRef lastRef, LLVMValueRef condition, LLVMBool rarely) {
+  auto *first = unwrap<Instruction>(firstRef), *last = unwrap<Instruction>(lastRef);
+  BasicBlock *head = first->getParent();
+  MDNode *weights = rarely ? MDBuilder(head->getContext()).createUnlikelyBranchWeights() : nullptr;
+  Instruction *end = SplitBlockAndInsertIfThen(unwrap(condition), first, false, weights);
+  BasicBlock *tail = first->getParent();
+  while (last->getParent() == tail)
+    tail->front().moveBefore(end->getIterator());
+  if (last->use_empty())
+    return;
+  PHINode *result = PHINode::Create(last->getType(), 2, "", tail->begin());
+  last->replaceAllUsesWith(result);
+  result->addIncoming(Constant::getNullValue(last->getType()), head);
+  result->addIncoming(last, end->getParent());
+}
+
+/// Repeats what stands between an atomic load and `before` until a compare-and-swap has replaced the loaded value by `next`. The
+/// load's users get the value that was replaced.
+void atomfix_swap_in_loop(LLVMValueRef loadRef, LLVMValueRef nextRef, LLVMValueRef before) {
+  auto *load = unwrap<LoadInst>(loadRef);
+  Type *type = load->getType();
+  BasicBlock *head = load->getParent();
+  BasicBlock *loop = head->splitBasicBlock(load->getNextNode());
+  BasicBlock *tail = loop->splitBasicBlock(unwrap<Instruction>(before));
+  PHINode *old = PHINode::Create(type, 2, "", loop->begin());
+  load->replaceAllUsesWith(old);
+  Value *next = unwrap(nextRef) == load ? old : unwrap(nextRef);
+
+  Instruction *onward = loop->getTerminator();
+  IRBuilder<> builder(onward);
+  builder.SetCurrentDebugLocation(load->getDebugLoc());
+  Type *bits = type->isFloatingPointTy() ? builder.getIntNTy(type->getScalarSizeInBits()) : type;
+  Value *expected = builder.CreateBitCast(old, bits);
+  AtomicCmpXchgInst *swap = builder.CreateAtomicCmpXchg(load->getPointerOperand(), expected, builder.CreateBitCast(next, bits),
+                                                        load->getAlign(), load->getOrdering(), load->getOrdering());
+  swap->setVolatile(load->isVolatile());
+  old->addIncoming(load, head);
+  old->addIncoming(builder.CreateBitCast(builder.CreateExtractValue(swap, 0), type), loop);
+  builder.CreateCondBr(builder.CreateExtractValue(swap, 1), tail, loop);
+  onward->eraseFromParent();
+}
+
+/// The instruction before which code stands that is to run exactly when control goes from one block to the other. Splits
+/// the edge where it has to. Null when that is impossible. Instructions other than phis and landing pads stay where they are.
 LLVMValueRef atomfix_edge(LLVMBasicBlockRef fromRef, LLVMBasicBlockRef toRef) {
   BasicBlock *from = unwrap(fromRef), *to = unwrap(toRef);
   Instruction *terminator = from->getTerminator();

@@ -6,11 +6,12 @@
 
 use model::pair::Mode;
 
+use crate::budget::live;
 use crate::protocol::atomic::{Ordering, fence};
 use crate::protocol::enter::attempt;
 use crate::protocol::graph::{Fate, fate};
 use crate::protocol::hold::Origin;
-use crate::protocol::leave::{Keep, disown};
+use crate::protocol::leave::{Keep, abandon, disown};
 use crate::protocol::lock::{Attempt, Lock, Me, Obstacle, Request, obstructors, tenure};
 use crate::protocol::thread::LOOKING;
 use crate::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
@@ -26,7 +27,7 @@ pub(crate) const MOMENT: Nanoseconds = Nanoseconds::milliseconds(5);
 /// Rounds of a pause after which stores of other processors have arrived: a microsecond or so.
 const DRAIN: u32 = 25;
 
-/// Enters, whatever it takes.
+/// Enters, whatever it takes, unless the lock pauses meanwhile.
 #[cold]
 pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     if lock.word().has(OFF) {
@@ -37,15 +38,18 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     if spin(me, lock, Request { mode, origin, turn }) {
         return;
     }
-    if order == Order::Bound && lobby::pass(me, lock, Request { mode, origin, turn }) {
-        return lobby::call_next(lock);
+    live::waiting(lock, &mut || queue(me, lock, Request { mode, origin, turn }, order));
+    lobby::call_next(lock);
+}
+
+fn queue(me: Me, lock: &Lock, request: Request, order: Order) {
+    if order == Order::Bound && lobby::pass(me, lock, request) {
+        return;
     }
     let stamp = Stamp(lock.stamp.fetch_add(1, Ordering::Relaxed));
     let turn = if order == Order::Bound { Turn::After(stamp) } else { Turn::Passes };
-    let waiting = Waiting { lock: lock.address(), mode, order, stamp, patience: Patience::Fresh };
-    park(me, lock, Request { mode, origin, turn }, waiting);
-    wait::end(me, lock);
-    lobby::call_next(lock);
+    let waiting = Waiting { lock: lock.address(), mode: request.mode, order, stamp, patience: Patience::Fresh };
+    park(me, lock, Request { turn, ..request }, waiting);
 }
 
 /// Tries for a short while. How long is the average of what was enough lately, as in glibc's adaptive mutex.
@@ -85,7 +89,7 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
         fence(Ordering::SeqCst);
         for look in 0..2 {
             match attempt(me, lock, request) {
-                Attempt::Done => return,
+                Attempt::Done => return wait::end(me, lock),
                 Attempt::Wait(now) => obstacle = now,
             }
             if look == 1 || lock.word().exclusive().is_some() && lock.word().owner() != Some(me.slot()) {
@@ -96,6 +100,9 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
             // A pause is enough for that, and where it is not, this thread looks again after a moment. A barrier would
             // interrupt everybody each time that somebody parks.
             (0..DRAIN).for_each(|_| core::hint::spin_loop());
+        }
+        if live::is_paused(lock) {
+            return abandon(me, lock);
         }
         if obstacle == Obstacle::Queue && (now().since(began) >= options::inspection() || is_needed_by_a_holder(me, lock)) {
             request.turn = Turn::Passes;

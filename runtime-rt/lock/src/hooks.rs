@@ -288,7 +288,12 @@ pub extern "C" fn __atomfix_give_up() {
 
 /// Ends every hold of the frames that are chosen.
 pub fn leave_frames(me: Me, chosen: impl Fn(Frame) -> bool) {
-    held::close_frames(me, &chosen);
+    leave_chosen(me, &chosen);
+}
+
+#[inline(never)]
+fn leave_chosen(me: Me, chosen: &dyn Fn(Frame) -> bool) {
+    held::close_frames(me, chosen);
     if me.thread.holds_nothing() || me.thread.busy.load(Ordering::Relaxed) != 0 {
         return;
     }

@@ -1,7 +1,8 @@
 //! Linked into the program under test: the lock archive. Fast locks that can be taken away from a holder that cannot go on.
 //!
 //! `hooks` are the doors for hardened code, `interpose` those for calls that block or leave; both act on `protocol`, which is
-//! the locks as data, with `block` (spin, park, inspect) and `revoke` beside it. `docs/internals/locks.md` states the semantics.
+//! the locks as data, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
+//! `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocation, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
 #![no_std]
@@ -28,6 +29,8 @@ pub mod text;
 #[cfg(not(feature = "loom"))]
 pub mod block;
 #[cfg(not(feature = "loom"))]
+mod budget;
+#[cfg(not(feature = "loom"))]
 mod deadlock;
 #[cfg(not(feature = "loom"))]
 mod held;
@@ -53,6 +56,8 @@ pub mod statistics;
 pub mod hooks;
 #[cfg(not(feature = "loom"))]
 pub mod interpose;
+#[cfg(not(feature = "loom"))]
+pub mod metered;
 #[cfg(not(feature = "loom"))]
 pub mod order;
 #[cfg(not(feature = "loom"))]

@@ -6,13 +6,17 @@
 //! | `log=FILE` | append them to this file |
 //! | `inspect_ms=N` | the inspection interval, 100 if not given |
 //! | `sandbox=1` | make no optional system calls (`start` handles it) |
+//! | `max_overhead=PERCENT`, `max_overhead=none` | the budget of precautions (`start` handles it) |
+//! | `flicker=1` | for testing: precautions pause and resume at random, all the time (`start` handles it) |
 //! | `off=1` | no lock does anything |
-//! | `off=LOCK` | this one does not: its name, or `lockN` |
+//! | `off=LOCK` | this one does not: one of its variables, or `lockN` |
 //!
 //! They are joined by `:`; a double one belongs to a C++ name. What is not understood is warned of, and skipped.
 
 use core::ffi::CStr;
 use core::sync::atomic::{AtomicBool, AtomicPtr, AtomicU32, AtomicU64, Ordering};
+
+use model::budget::{PERCENT, UNLIMITED};
 
 use crate::sys::clock::Nanoseconds;
 
@@ -108,6 +112,18 @@ fn number(value: &[u8]) -> Option<u64> {
     })
 }
 
+/// A value of `max_overhead=` in millionths: `none`, or percent with any decimals and an optional `%`.
+pub(crate) fn budget(value: &[u8]) -> Option<u64> {
+    if value == b"none" {
+        return Some(UNLIMITED);
+    }
+    let mut parts = value.strip_suffix(b"%").unwrap_or(value).splitn(2, |&byte| byte == b'.');
+    let whole = number(parts.next()?)?.checked_mul(PERCENT)?;
+    let Some(decimals) = parts.next() else { return Some(whole) };
+    let digits = decimals.iter().zip([1000, 100, 10, 1]).map(|(digit, worth)| u64::from(digit.wrapping_sub(b'0')) * worth);
+    whole.checked_add(digits.sum()).filter(|_| !decimals.is_empty() && decimals.iter().all(u8::is_ascii_digit))
+}
+
 /// Puts a setting into force. The locks are `start`'s part.
 pub fn set(setting: Setting<'static>) {
     match setting {
@@ -188,7 +204,17 @@ mod tests {
     use std::vec::Vec;
 
     use super::Setting::{Inspect, Log, Off, OffLock, Statistics, Unknown};
-    use super::parse;
+    use super::{budget, parse};
+
+    #[test]
+    fn a_budget_is_a_percentage_or_none() {
+        for (text, millionths) in [("5", 50_000), ("0", 0), ("2.5%", 25_000), ("0.123456", 1234), ("250", 2_500_000), ("none", u64::MAX)] {
+            assert_eq!(budget(text.as_bytes()), Some(millionths), "{text}");
+        }
+        for text in ["", "%", "-1", "5.", ".5", "1.2.3", "1e3", "five", "5 ", "99999999999999999"] {
+            assert_eq!(budget(text.as_bytes()), None, "{text}");
+        }
+    }
 
     #[test]
     fn options_are_understood_or_named() {

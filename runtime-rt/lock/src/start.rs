@@ -4,6 +4,7 @@
 
 use core::ffi::{c_char, c_int};
 
+use crate::budget::live;
 use crate::options::{self, Setting};
 use crate::protocol::lock::Lock;
 use crate::protocol::word::OFF;
@@ -28,9 +29,12 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
     let secure = unsafe { libc::getauxval(libc::AT_SECURE) } != 0;
     // SAFETY: the loader's promise to the functions that it calls.
     let text = if secure { None } else { unsafe { options::find(environment) } };
+    live::prepare();
     for setting in text.into_iter().flat_map(options::parse) {
         apply(setting);
     }
+    table::locks().iter().enumerate().for_each(|(number, lock)| live::show(number, lock));
+    live::start();
     if let Err(log) = statistics::prepare() {
         warn(b"counters go to standard error at exit, since nothing can be written to '", log);
     }
@@ -74,7 +78,12 @@ fn apply(setting: Setting<'static>) {
         }
         Setting::Unknown(b"sandbox=1") => sys::sandbox::confine(),
         Setting::Unknown(b"sandbox=0") => {}
-        Setting::Unknown(option) => warn(b"not understood: '", option),
+        Setting::Unknown(b"flicker=1") => live::flicker(),
+        Setting::Unknown(option) => match option.strip_prefix(b"max_overhead=").map(options::budget) {
+            Some(Some(budget)) => live::set(budget),
+            Some(None) => warn(b"the default budget applies, since max_overhead takes a percentage or 'none': '", option),
+            None => warn(b"not understood: '", option),
+        },
         Setting::Statistics(_) | Setting::Log(_) | Setting::Inspect(_) => options::set(setting),
     }
 }
@@ -87,7 +96,7 @@ fn switch(lock: &Lock, off: bool) {
     }
 }
 
-/// Whether a name means the lock of this number: `lockN`, or the variable that it protects.
+/// Whether a name means the lock of this number: `lockN`, or a variable that it protects.
 fn is_named(number: u64, name: &[u8]) -> bool {
     let digits = name.strip_prefix(b"lock").filter(|digits| !digits.is_empty() && digits.iter().all(u8::is_ascii_digit));
     let by_number = digits.is_some_and(|digits| {
@@ -95,8 +104,16 @@ fn is_named(number: u64, name: &[u8]) -> bool {
         value == number
     });
     let by_variable =
-        || usize::try_from(number).ok().and_then(|number| table::names().nth(number)).is_some_and(|own| own.to_bytes() == name);
+        || usize::try_from(number).ok().and_then(|number| table::names().nth(number)).is_some_and(|own| lists(own.to_bytes(), name));
     by_number || by_variable()
+}
+
+/// Whether `name` is an item of a list with `, ` between its items, or several in a row: names of templates have that in them too.
+fn lists(list: &[u8], name: &[u8]) -> bool {
+    (0..list.len()).filter_map(|at| list.split_at_checked(at)).any(|(before, rest)| {
+        (before.is_empty() || before.ends_with(b", "))
+            && rest.strip_prefix(name).is_some_and(|after| after.is_empty() || after.starts_with(b", "))
+    })
 }
 
 fn warn(what: &[u8], which: &[u8]) {

@@ -48,3 +48,32 @@ pub fn names() -> impl Iterator<Item = &'static CStr> {
 pub fn names() -> impl Iterator<Item = &'static CStr> {
     core::iter::empty()
 }
+
+// What stands in for `model::budget::TABLE` in a program that does not define it.
+#[cfg(panic = "abort")]
+core::arch::global_asm!(
+    ".pushsection .rodata.atomfix_no_budget,\"a\"",
+    ".balign 64",
+    ".weak __atomfix_budget",
+    ".hidden __atomfix_budget",
+    "__atomfix_budget:",
+    ".zero 64",
+    ".popsection",
+);
+
+/// The start of `model::budget::TABLE`, if the program defines it.
+#[cfg(panic = "abort")]
+pub(crate) fn budget() -> Option<*const u8> {
+    unsafe extern "C" {
+        static mut __atomfix_budget: [u64; 0];
+    }
+    let first = (&raw const __atomfix_budget).cast::<u64>();
+    // SAFETY: either definition begins with a word that never changes.
+    (unsafe { first.read() } != 0).then_some(first.cast())
+}
+
+/// No program, no budget.
+#[cfg(not(panic = "abort"))]
+pub(crate) fn budget() -> Option<*const u8> {
+    None
+}

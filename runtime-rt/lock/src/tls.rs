@@ -1,4 +1,4 @@
-//! Two words of thread-local storage, in the static block, so that reading one calls nothing.
+//! Three words of thread-local storage, in the static block, so that reading one calls nothing.
 //!
 //! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. Initial-exec access works in shared libraries
 //! too, and the linker makes a constant of it in executables.
@@ -12,9 +12,9 @@ global_asm!(
     ".pushsection .tbss,\"awT\",@nobits",
     ".balign 8",
     ".type __atomfix_lock_self, @object",
-    ".size __atomfix_lock_self, 16",
+    ".size __atomfix_lock_self, 24",
     "__atomfix_lock_self:",
-    ".zero 16",
+    ".zero 24",
     ".popsection",
 );
 
@@ -76,6 +76,7 @@ pub fn set_record(record: Option<&'static Thread>) {
 
 /// The address of the first word.
 #[cfg(target_arch = "x86_64")]
+#[inline(always)]
 fn word() -> *mut *const Thread {
     let word: *mut *const Thread;
     // SAFETY: computes an address in this thread's own block.
@@ -95,4 +96,44 @@ pub(crate) fn registered() -> Option<&'static Thread> {
 pub(crate) fn set_registered(record: Option<&'static Thread>) {
     // SAFETY: the second word lives as long as the thread, and only this module knows it.
     unsafe { word().wrapping_add(1).cast::<Option<&'static Thread>>().write_volatile(record) };
+}
+
+/// The two counters in the third word.
+#[derive(Clone, Copy)]
+pub(crate) enum Countdown {
+    /// Calls of precautions' hooks until the next sample.
+    Sample,
+    /// Interposed calls until the next reading of the clock.
+    Resume,
+}
+
+impl Countdown {
+    #[inline(always)]
+    fn cell(self) -> *mut u32 {
+        word().wrapping_add(2).cast::<u32>().wrapping_add(self as usize)
+    }
+
+    #[inline(always)]
+    pub(crate) fn set(self, value: u32) {
+        // SAFETY: the counter lives as long as the thread, and only this module knows it.
+        unsafe { self.cell().write_volatile(value) };
+    }
+
+    /// Counts down, unless that would reach zero.
+    #[inline(always)]
+    pub(crate) fn runs_out(self, steps: u32) -> bool {
+        let cell = self.cell();
+        // SAFETY: as in `set`.
+        let left = unsafe { cell.read_volatile() };
+        if left > steps {
+            // SAFETY: as in `set`.
+            unsafe { cell.write_volatile(left - steps) };
+        }
+        left <= steps
+    }
+
+    pub(crate) fn was_never_set(self) -> bool {
+        // SAFETY: as in `set`.
+        unsafe { self.cell().read_volatile() == 0 }
+    }
 }

@@ -13,7 +13,7 @@ use atomfix_rt_lock::protocol::enter::attempt;
 use atomfix_rt_lock::protocol::glance::{glance, holds};
 use atomfix_rt_lock::protocol::graph::Needed;
 use atomfix_rt_lock::protocol::hold::{Frame, Origin, Slot};
-use atomfix_rt_lock::protocol::leave::{drop_tenure, leave, weaken};
+use atomfix_rt_lock::protocol::leave::{abandon, drop_tenure, leave, weaken};
 use atomfix_rt_lock::protocol::lock::{Attempt, Lock, Me, Request, tenure};
 use atomfix_rt_lock::protocol::thread::{LOOKING, TOLD, Thread};
 use atomfix_rt_lock::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
@@ -446,4 +446,40 @@ fn a_revoked_tenure_and_its_release_do_not_disturb_the_next_owner() {
             },
         ],
     );
+}
+
+/// `number` is the switch. Hardened code tests it before it acquires. A thread that has to wait finds the lock paused, and abandons the wait.
+#[test]
+fn a_lock_that_pauses_and_resumes_during_holds_stays_whole() {
+    fn acquire(w: World, s: u16, mode: Mode) -> bool {
+        let (me, is_on) = (w.me(s), || w.number.load(Ordering::SeqCst) == 0);
+        let waiting = Waiting { lock: w.lock.address(), mode, order: Order::Free, stamp: Stamp(0), patience: Patience::Fresh };
+        if !is_on() {
+            w.leave(s);
+            return false;
+        }
+        let entered = attempt(me, w.lock, World::request(mode, 1)) == Attempt::Done;
+        if !entered {
+            w.domain.waiting(Slot(s)).store(waiting.pack(), Ordering::SeqCst);
+            w.lock.set(WAITERS);
+            abandon(me, w.lock);
+        }
+        entered
+    }
+    fn upgrades(w: World, s: u16) {
+        if acquire(w, s, U) && acquire(w, s, X) {
+            w.touch(X);
+            w.leave(s);
+        }
+        assert!(w.lock.word().owner() != Some(Slot(s)));
+        assert!(w.me(s).thread.holds_nothing() && w.domain.waiting(Slot(s)).load(Ordering::Relaxed) == 0);
+    }
+    fn pauses_while_it_holds(w: World, s: u16, mode: Mode) {
+        w.number.store(1, Ordering::SeqCst);
+        w.touch(mode);
+        w.number.store(0, Ordering::SeqCst);
+        w.leave(s);
+    }
+    explore(|w| w.enter(0, X, 1), [|w, s| pauses_while_it_holds(w, s, X), upgrades]);
+    explore(|w| w.enter(0, R, 1), [|w, s| pauses_while_it_holds(w, s, R), upgrades]);
 }

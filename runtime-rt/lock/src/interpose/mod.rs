@@ -32,8 +32,10 @@ pub mod leave;
 
 pub use crate::owner;
 
+use crate::budget::live::{self, Call};
 use crate::process;
 use crate::protocol::atomic::Ordering;
+use crate::protocol::cycle::{self, Cycle};
 use crate::protocol::graph::{Blocked, Link};
 use crate::protocol::lock::{Cause, Me};
 use crate::{deadlock, hooks};
@@ -54,8 +56,9 @@ fn cause(blocked: Blocked) -> Cause {
 /// Before a call that may wait for another thread or a peer, if it may. The result goes to `end_blocking`.
 #[inline(never)]
 fn begin_blocking(blocked: Option<Blocked>) -> Option<Me> {
-    let me = process::me()?;
     let blocked = blocked?;
+    live::expect(if blocked == Blocked::Stream { Call::Stream } else { Call::Wait });
+    let me = process::me()?;
     if me.thread.can_block_others() {
         hooks::give_up(me, cause(blocked));
     }
@@ -97,6 +100,7 @@ fn end_blocking(blocking: Option<Me>) {
         me.thread.blocked.store(0, Ordering::Release);
         process::rouse();
     }
+    live::tick(Call::Lock);
 }
 
 /// Before a call that waits for a lock of the program or for a thread. The result goes to `end_lock`.
@@ -105,7 +109,9 @@ fn begin_lock(blocked: Blocked) -> Option<Me> {
     let me = process::me_or_register()?;
     me.thread.blocked.store(blocked.pack(), Ordering::Release);
     me.thread.stall.begin();
-    if let Some(cycle) = deadlock::find(me).filter(|cycle| cycle.closing.link != Link::Program) {
+    // Giving up would end this thread's repairs too, so a precaution in the cycle is revoked instead.
+    let gives_up = |found: &Cycle| found.closing.link != Link::Program && !cycle::is_of_precaution(me.domain, found.victim.link);
+    if let Some(cycle) = deadlock::find(me).filter(gives_up) {
         me.thread.stall.end();
         deadlock::sever(me, cycle.closing.link, Cause::ProgramLock);
         hooks::give_up(me, Cause::ProgramLock);
@@ -135,6 +141,7 @@ fn joining<T>(thread: usize, call: impl FnOnce() -> T) -> T {
     let shown = begin_lock(Blocked::Join(thread));
     let result = call();
     end_lock(shown);
+    live::tick(Call::Wait);
     result
 }
 

@@ -8,6 +8,7 @@ use core::sync::atomic::Ordering;
 
 use super::next::{Next, interpose, original};
 use super::{begin_lock, end_lock};
+use crate::budget::live::{self, Call};
 use crate::process;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
@@ -125,6 +126,7 @@ macro_rules! interpose_family {
             fn $lock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex.
                 let mutex = unsafe { Mutex::at(mutex) };
+                live::tick(Call::Lock);
                 $family.finish(mutex, $family.lock(mutex), move || $family.lock(mutex))
             }
         }

@@ -7,6 +7,7 @@ use core::ffi::c_int;
 
 use super::next::{Next, interpose, original};
 use super::{begin_lock, end_lock};
+use crate::budget::live::{self, Call};
 use crate::process;
 use crate::protocol::graph::{Blocked, TO_READ};
 
@@ -39,6 +40,7 @@ macro_rules! interpose_lock {
             fn $name($lock: usize $(, $argument: $type)*) -> c_int,
             Next::new($symbol),
             |original| {
+                live::tick(Call::Lock);
                 // SAFETY: the caller's deadline.
                 if false $(|| !unsafe { super::is_deadline($clock, $until) })? {
                     // SAFETY: the caller's duty, passed on.

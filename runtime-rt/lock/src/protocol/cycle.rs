@@ -10,6 +10,7 @@ use super::atomic::{AtomicU32, AtomicU64, Ordering, constructor, fence};
 use super::domain::Domain;
 use super::graph::{Edge, Link, edges};
 use super::hold::Slot;
+use super::lock::Lock;
 
 /// How many stalled threads a search visits. A longer cycle ends by a timeout.
 const REACH: usize = 128;
@@ -30,7 +31,7 @@ pub struct Stall {
 pub struct Cycle {
     /// The edge to the thread that searched.
     pub closing: Edge,
-    /// The edge to break. Threads that find the same cycle choose the same one.
+    /// The edge to break: that of a precaution, if there is one. Threads that find the same cycle choose the same one.
     pub victim: Edge,
 }
 
@@ -95,13 +96,14 @@ fn confirm(domain: &'static Domain, visits: &[Visit; REACH], last: u8) -> Option
     let start = visits[0].slot;
     let at = |index: u8| visits.get(usize::from(index));
     let backwards = || core::iter::successors(at(last), |visit| at(visit.parent).filter(|_| visit.slot != start));
+    let rank = |edge: Edge| (is_of_precaution(domain, edge.link), edge.to);
     let (mut to, mut closing, mut victim) = (start, None, None::<Edge>);
     for visit in backwards() {
         let mut found = None;
         edges(domain, visit.slot, &mut |edge| found = found.or((edge.to == to && is_held(domain, edge)).then_some(edge)));
         let edge = found?;
         closing = closing.or(found);
-        if edge.link != Link::Program && victim.is_none_or(|victim| edge.to > victim.to) {
+        if edge.link != Link::Program && victim.is_none_or(|victim| rank(edge) > rank(victim)) {
             victim = found;
         }
         to = visit.slot;
@@ -109,6 +111,16 @@ fn confirm(domain: &'static Domain, visits: &[Visit; REACH], last: u8) -> Option
     fence(Ordering::SeqCst);
     let unchanged = backwards().all(|visit| domain.thread(visit.slot).stall.current() == Some(visit.stall));
     unchanged.then_some(Cycle { closing: closing?, victim: victim? })
+}
+
+/// Whether what a thread waits for is held for a precaution.
+#[must_use]
+pub fn is_of_precaution(domain: &Domain, link: Link) -> bool {
+    match link {
+        Link::Lock(lock, _) => Lock::at(lock).is_precaution(),
+        Link::Keyed(blocker) => domain.thread(blocker.slot).scopes.is_of_precaution(blocker.index),
+        Link::Program => false,
+    }
 }
 
 /// While a bias ends or a revocation is under way, a lock's word can briefly name a thread that no longer holds it.

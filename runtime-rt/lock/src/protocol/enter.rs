@@ -36,11 +36,20 @@ pub fn attempt(me: Me, lock: &Lock, request: Request) -> Attempt {
     if share.mode() != Bits::NONE {
         return again(me, lock, request, share);
     }
-    let Some(place) = me.thread.vacancy() else {
+    let Some(place) = me.thread.vacancy().or_else(|| make_room(me, lock)) else {
         lock.count(Cause::Full);
         return Attempt::Done;
     };
     enter(me, lock, request, place)
+}
+
+/// When all of a thread's entries are in use, a repair takes that of a precaution.
+#[cold]
+fn make_room(me: Me, lock: &Lock) -> Option<Place> {
+    let precaution = me.thread.entries().map(|view| Lock::at(view.lock)).find(|held| held.is_precaution() && !lock.is_precaution())?;
+    precaution.count(Cause::Full);
+    drop_tenure(me, precaution);
+    me.thread.vacancy()
 }
 
 /// Adds the hold of another frame to a tenure that is at least as strong, or a label to a frame's own; whether it did. Who looks at this

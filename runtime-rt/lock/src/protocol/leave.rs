@@ -143,3 +143,12 @@ pub fn drop_tenure(me: Me, lock: &Lock) {
         leave(me, lock, view);
     }
 }
+
+/// Ends a wait without the lock, because it has paused. What the thread had of it ends too: its frame will release by the new label, and
+/// an upgrade that was begun bars readers. A wake-up that was meant for this thread is passed on.
+#[cold]
+pub fn abandon(me: Me, lock: &Lock) {
+    wait::end(me, lock);
+    drop_tenure(me, lock);
+    wait::wake(me.domain, lock);
+}

@@ -11,7 +11,7 @@ use super::domain::Domain;
 use super::hold::{Origin, Slot, Ticket, View};
 use super::thread::Thread;
 use super::wait::Turn;
-use super::word::Word;
+use super::word::{PRECAUTION, Word};
 
 /// An injected lock: its 64 bytes in the table. All zero is a free one.
 #[derive(Debug)]
@@ -123,6 +123,12 @@ impl Lock {
     #[must_use]
     pub fn word(&self) -> Word {
         Word(self.word.load(Ordering::Acquire))
+    }
+
+    /// Whether it gives way to repairs.
+    #[must_use]
+    pub fn is_precaution(&self) -> bool {
+        self.word().has(PRECAUTION)
     }
 
     /// Replaces a word that is still as it was read.

@@ -276,7 +276,8 @@ impl Scopes {
     /// Any thread: the label of the outermost scope of a lock for which the thread has an entry.
     #[must_use]
     pub fn label(&self, lock: &Lock) -> Option<u32> {
-        self.open.iter().find(|scope| scope.mode_of(lock).is_some()).map(|scope| scope.origin().label)
+        // Hidden from the optimizer, which would unroll the search.
+        core::hint::black_box(self.open.as_slice()).iter().find(|scope| scope.mode_of(lock).is_some()).map(|scope| scope.origin().label)
     }
 
     /// Gives the first entry to `lock` while no other is in use. Its stale age is right: older than all that follow.
@@ -295,10 +296,17 @@ impl Scopes {
         State(state.0 | 1 << index.0)
     }
 
-    /// The oldest entry, when all are in use.
+    /// Any thread: whether an entry belongs to a precaution.
+    #[must_use]
+    pub fn is_of_precaution(&self, index: Index) -> bool {
+        self.origins[index.0 as usize % MAX_ENTRIES].0.load(Relaxed) != 0 && self.lock_of(index).is_precaution()
+    }
+
+    /// When all entries are in use: the oldest of a precaution, or else the oldest.
     #[must_use]
     pub fn oldest(&self) -> Index {
-        Index((0..).zip(&self.origins).min_by_key(|(_, origin)| origin.1.load(Relaxed)).map_or(0, |(index, _)| index))
+        let age = |index: &Index| (!self.is_of_precaution(*index), self.origins[index.0 as usize % MAX_ENTRIES].1.load(Relaxed));
+        State(USED).used().min_by_key(age).unwrap_or(Index(0))
     }
 
     #[inline(always)]

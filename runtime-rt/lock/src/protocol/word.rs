@@ -15,6 +15,7 @@
 //! | 7 | `BIASED` | only the owner may enter, by publishing an entry alone; kind is 0 |
 //! | 8 | `OFF` | switched off: hooks do nothing |
 //! | 9 | `RESUMES` | holds are taken again after a condition wait |
+//! | 10 | `PRECAUTION` | it gives way to repairs: in a cycle, and when a thread has no room for more holds |
 //! | 16-31 | owner | slot of the thread that owns kind or bias, plus one |
 //! | 32-63 | ticket | of the owner's hold; 0 with `BIASED` |
 //!
@@ -59,6 +60,8 @@ pub const BIASED: u64 = 1 << 7;
 pub const OFF: u64 = 1 << 8;
 /// See the module's table.
 pub const RESUMES: u64 = 1 << 9;
+/// See the module's table.
+pub const PRECAUTION: u64 = 1 << 10;
 const OWNER_SHIFT: u32 = 16;
 const TICKET_SHIFT: u32 = 32;
 /// Everything that says who owns the lock.

@@ -188,6 +188,7 @@ extern "C" fn close_among_others(lock: &'static Lock, label: u32, frame: usize, 
 /// # Safety
 /// `lock` is an entry of the table of locks.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
+#[inline(never)]
 pub unsafe extern "C" fn __atomfix_scope_pin(lock: &'static Lock) {
     let Some(me) = process::me() else { return };
     let (scopes, state) = (&me.thread.scopes, me.thread.scopes.state());

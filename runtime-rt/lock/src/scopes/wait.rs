@@ -5,6 +5,7 @@
 use core::sync::atomic::{AtomicU32, Ordering};
 
 use crate::block::MOMENT;
+use crate::budget::live;
 use crate::held::{HEAD_START, OBJECTS};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
@@ -38,6 +39,9 @@ pub(super) fn take(me: Me, index: Index, wanted: Entry) {
         match OBJECTS.attempt(me, index, wanted) {
             Outcome::Taken => return,
             Outcome::Raced => {}
+            Outcome::Blocked(blocker) if me.thread.scopes.is_of_precaution(index) => {
+                live::waiting(me.thread.scopes.lock_of(index), &mut || wait.uncharged(me, blocker, wanted));
+            }
             Outcome::Blocked(blocker) => wait.until_released(me, blocker, wanted),
         }
     }
@@ -61,17 +65,24 @@ fn defer(me: Me, wanted: Entry, wait: &Wait) {
     }
 }
 
+#[inline(never)]
 fn spin(is_done: &dyn Fn() -> bool) -> bool {
+    // The bound is hidden, or both loops are unrolled into 2 KiB of code.
     options::processors() > 1
-        && (1..=LOOKS).any(|pauses| {
+        && (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {
             (0..pauses).for_each(|_| core::hint::spin_loop());
             is_done()
         })
 }
 
 impl Wait {
-    /// Returns when the entry has changed, if need be by revoking it.
+    /// Returns when the entry has changed, if need be by revoking it. The wait is charged to the holder's lock.
     pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
+        live::waiting(me.domain.thread(blocker.slot).scopes.lock_of(blocker.index), &mut || self.uncharged(me, blocker, wanted));
+    }
+
+    #[inline(never)]
+    fn uncharged(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
         self.rounds = self.rounds.saturating_add(1);
         if self.rounds <= SPINS && !blocker.entry.is_awaited() && spin(&|| blocker.current(me.domain).is_none()) {
             return;

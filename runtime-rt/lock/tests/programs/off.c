@@ -1,7 +1,7 @@
-// Locks that are switched off by name and by number; an option that nobody knows is warned of.
+// Locks that are switched off by number and by one of their variables; an option that nobody knows is warned of.
 // languages: c c++
 // stats: none
-// options: off=first:off=lock2:nonsense=1
+// options: off=lock0:off=third:nonsense=1
 // stderr: atomfix: ATOMFIX_OPTIONS: not understood: 'nonsense=1'
 #include "hooks.h"
 int main(void) {

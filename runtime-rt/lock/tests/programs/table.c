@@ -2,4 +2,4 @@
 #include "hooks.h"
 atomfix_lock __atomfix_locks[4];
 uint32_t __atomfix_lock_count = 4;
-const char *__atomfix_lock_names[] = {"first", "second", "third", "fourth", 0};
+const char *__atomfix_lock_names[] = {"first", "second", "one, third, other", "fourth", 0};

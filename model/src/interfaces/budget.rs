@@ -1,0 +1,45 @@
+//! What a hardened build of schema 3 defines so that its locks can pause, and the hooks that precautions call.
+//!
+//! [`TABLE`] is a row of lines of [`LINE`] bytes, which are zero but for the 64-bit words named here.
+//!
+//! | lines | content |
+//! |---|---|
+//! | 1 | word 0: 1. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
+//! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
+//! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the *weight* of a precaution, which its cost is divided by when one must pause |
+
+use super::abi::{self, Archive, Hook};
+
+/// The symbol, which is hidden. A program that does not define it has no precautions.
+pub const TABLE: &str = "__atomfix_budget";
+/// The bytes of a line, and the table's alignment.
+pub const LINE: usize = 64;
+/// Where the switch of the first lock is, in bytes.
+pub const SWITCHES: usize = LINE;
+/// The budget of a plan that names none.
+pub const DEFAULT: u64 = u64::MAX - 1;
+/// The budget under which nothing pauses.
+pub const UNLIMITED: u64 = u64::MAX;
+/// One percent as a budget.
+pub const PERCENT: u64 = 10_000;
+
+/// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and now and then times it.
+pub const METERED: [(Hook, Hook); 7] = [
+    metered(abi::LOCK_ACQUIRE, "__atomfix_metered_acquire"),
+    metered(abi::LOCK_RELEASE, "__atomfix_metered_release"),
+    metered(abi::LOCK_GLANCE, "__atomfix_metered_glance"),
+    metered(abi::SCOPE_OPEN, "__atomfix_metered_scope_open"),
+    metered(abi::SCOPE_CLOSE, "__atomfix_metered_scope_close"),
+    metered(abi::SCOPE_LOCK, "__atomfix_metered_scope_lock"),
+    metered(abi::SCOPE_PIN, "__atomfix_metered_scope_pin"),
+];
+
+const fn metered(hook: Hook, name: &'static str) -> (Hook, Hook) {
+    (hook, Hook { name, archives: &[Archive::Lock], ..hook })
+}
+
+/// Where the meter of the first lock is, in bytes.
+#[must_use]
+pub const fn meters(locks: usize) -> usize {
+    SWITCHES + locks.next_multiple_of(LINE)
+}

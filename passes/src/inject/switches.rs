@@ -1,0 +1,151 @@
+//! Puts each hook of a lock behind a test of the lock's switch (`model::budget`), so that a lock that is paused or off calls nothing.
+//!
+//! A switch may change during a hold. So an activation keeps, for each lock, the label of its hold in a local, which LLVM mostly folds away.
+//!
+//! | hook | is called if |
+//! |---|---|
+//! | acquire, `scope_open` | the lock is on. If not, a hold that the frame has is released: the plan would release it by the new label |
+//! | release, `scope_close`, degrade | the frame's hold has that label |
+//! | `scope_lock`, `scope_pin` | the lock is on |
+//! | glance | the lock is on, or the frame has a hold |
+//! | unwind | the frame has any hold |
+
+use std::collections::{BTreeMap, HashMap};
+
+use model::abi::{self, Hook};
+use model::budget::{METERED, SWITCHES, TABLE};
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
+use model::ids::LockId;
+
+use super::apply::PlannedBody;
+use super::table::address_of;
+use crate::instrument::Declared;
+use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
+
+/// Whether a plan's hardened build has switches. Plans of earlier schemas apply as they always did.
+pub(crate) fn has_switches(plan: &Hardening) -> bool {
+    plan.schema >= HARDENING_SCHEMA || plan.of_class(Class::Precaution).next().is_some()
+}
+
+/// One lock in one function.
+#[derive(Clone, Copy)]
+struct Switched<'a, 'm> {
+    id: LockId,
+    class: Class,
+    /// A local: the label of the frame's hold plus one, or 0.
+    held: Value<'m>,
+    builder: &'a Builder<'m>,
+    declared: Declared<'m>,
+}
+
+/// Adds the tests to a function. Comes after all hooks are in it.
+pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, planned: &PlannedBody, plan: &Hardening) {
+    let calls: Vec<Instruction<'m>> = function.instructions().filter(|one| one.opcode() == Opcode::LLVMCall).collect();
+    let (builder, declared) = (&Builder::new(module, function), Declared::new(module));
+    let (Some(first), Some(start)) = (function.instructions().next(), function.blocks().next().and_then(|entry| entry.start())) else {
+        return;
+    };
+    let mut locks = BTreeMap::new();
+    for id in planned.locks() {
+        builder.before(first);
+        let held = builder.alloca(module.integer(64));
+        builder.before(start);
+        builder.store(declared.u64(0), held);
+        locks.insert(id, Switched { id, class: plan.class(id), held, builder, declared });
+    }
+    let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
+    let hook_of = |call: Instruction<'m>| Some(call.called().name()).and_then(|name| abi::HOOKS.iter().find(|hook| hook.name == name));
+    let mut hooks: Vec<_> = calls.into_iter().filter_map(|call| Some((call, *hook_of(call)?))).collect();
+    // A glance finds its other half in its own block, so it comes before that is split.
+    hooks.sort_by_key(|&(_, hook)| hook != abi::LOCK_GLANCE);
+    for (call, hook) in hooks {
+        builder.before(call);
+        if hook == abi::LOCK_UNWIND {
+            let any = locks.values().map(|lock| lock.is_held()).reduce(|any, held| builder.or(any, held));
+            any.into_iter().for_each(|any| call.only_if(call, any, Odds::Unknown));
+        } else if let Some(lock) = call.argument(0).and_then(|address| by_address.get(&address)) {
+            lock.guard(call, hook);
+        }
+    }
+}
+
+impl<'m> Switched<'_, 'm> {
+    fn guard(self, call: Instruction<'m>, hook: Hook) {
+        match hook {
+            abi::LOCK_ACQUIRE => self.acquire(call, abi::LOCK_RELEASE),
+            abi::SCOPE_OPEN => self.acquire(call, abi::SCOPE_CLOSE),
+            abi::LOCK_RELEASE | abi::SCOPE_CLOSE => {
+                let is_mine = self.builder.equals(self.held(), self.mark(call, 1));
+                call.only_if(self.note(call, self.declared.u64(0)), is_mine, self.odds());
+            }
+            abi::LOCK_DEGRADE | abi::LOCK_DEGRADE_TO_UPDATE => {
+                call.only_if(call, self.builder.equals(self.held(), self.mark(call, 1)), self.odds());
+            }
+            abi::SCOPE_LOCK | abi::SCOPE_PIN => call.only_if(call, self.is_on(), self.odds()),
+            abi::LOCK_GLANCE => self.glance(call),
+            _ => return,
+        }
+        call.redirect(self.declared.hook(&self.variant(hook)));
+    }
+
+    fn acquire(self, call: Instruction<'m>, release: Hook) {
+        let (builder, declared) = (self.builder, self.declared);
+        let (Some(lock), Some(frame)) = (call.argument(0), call.argument(3)) else { return };
+        let (is_on, no) = (self.is_on(), declared.module().zero(declared.module().integer(1)));
+        let is_left = builder.select(is_on, no, self.is_held());
+        let label = builder.resize(builder.add(self.held(), declared.u64(u64::MAX)), declared.module().integer(32));
+        if let Some(release) = builder.call(declared.hook(&release), &[lock, label, frame]).as_instruction() {
+            release.only_if(self.note(release, declared.u64(0)), is_left, Odds::Rarely);
+        }
+        call.only_if(self.note(call, self.mark(call, 2)), is_on, self.odds());
+    }
+
+    /// The check behind the load runs from a fence to the condition of the block's branch (`Builder::read_at_a_glance`).
+    fn glance(self, call: Instruction<'m>) {
+        let fence = std::iter::successors(call.next(), |one| one.next()).find(|one| one.opcode() == Opcode::LLVMFence);
+        let (Some(fence), Some(failed)) = (fence, call.block().terminator().and_then(Instruction::previous)) else { return };
+        let is_needed = self.builder.or(self.is_on(), self.is_held());
+        call.only_if(call, is_needed, self.odds());
+        fence.only_if(failed, is_needed, self.odds());
+    }
+
+    fn is_on(self) -> Value<'m> {
+        let module = self.declared.module();
+        let table = module.global(TABLE, module.array(module.integer(8), 0));
+        module.hide(table);
+        let switch = self.builder.load(module.integer(8), module.constant_address(table, (SWITCHES + self.id.index()) as u64));
+        switch.set_ordering(Ordering::LLVMAtomicOrderingUnordered);
+        self.builder.equals(switch.into(), module.zero(module.integer(8)))
+    }
+
+    fn held(self) -> Value<'m> {
+        self.builder.load(self.declared.module().integer(64), self.held).into()
+    }
+
+    fn is_held(self) -> Value<'m> {
+        self.builder.is_not_null(self.held())
+    }
+
+    /// What the local holds for the label in this argument of a call.
+    fn mark(self, call: Instruction<'m>, argument: u8) -> Value<'m> {
+        let label = call.argument(argument).and_then(Value::as_integer).expect("a hook's label is a constant");
+        self.declared.u64((label.cast_unsigned() & u64::from(u32::MAX)) + 1)
+    }
+
+    /// Sets the local behind a call, and returns the store.
+    fn note(self, call: Instruction<'m>, mark: Value<'m>) -> Instruction<'m> {
+        let behind = || call.next().expect("a call does not end its block");
+        self.builder.before(behind());
+        self.builder.store(mark, self.held);
+        behind()
+    }
+
+    /// Where a precaution's test is hot, the precaution is paused.
+    fn odds(self) -> Odds {
+        if self.class == Class::Precaution { Odds::Rarely } else { Odds::Unknown }
+    }
+
+    fn variant(self, hook: Hook) -> Hook {
+        METERED.iter().find(|(plain, _)| *plain == hook && self.class == Class::Precaution).map_or(hook, |&(_, metered)| metered)
+    }
+}

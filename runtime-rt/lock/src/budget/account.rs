@@ -1,0 +1,136 @@
+//! Which precautions pause, and when they resume. Times are in nanoseconds; nothing here reads a clock.
+//!
+//! The account is a token bucket: wall time adds the budget's share of itself, up to `ALLOWANCE`, and the precautions' cost in all
+//! threads is taken out. When it is empty, the dearest per risk pause until the recent cost of the others is within the budget. One that
+//! has just resumed pauses without emptying it first.
+//!
+//! A review takes no lock, so a signal, a jump or a fork may interrupt it anywhere.
+
+use core::sync::atomic::AtomicU64;
+use core::sync::atomic::Ordering::Relaxed;
+
+use model::budget::PERCENT;
+
+use super::meter::Precaution;
+
+/// What precautions may cost at once. A short program never gets to the end of it.
+const ALLOWANCE: u64 = 20_000_000;
+/// The least time between two reviews.
+const PERIOD: u64 = 1_000_000;
+
+/// The state of the bucket.
+#[derive(Debug)]
+#[repr(align(64))]
+pub(super) struct Account {
+    /// How much of the allowance is spent.
+    spent: AtomicU64,
+    reviewed: AtomicU64,
+    /// The wall time, halved at each review as the precautions' recent cost is.
+    recent: AtomicU64,
+    /// When the next precaution is to resume; 0: none is paused.
+    due: AtomicU64,
+}
+
+impl Account {
+    pub(super) const fn new() -> Self {
+        Self { spent: AtomicU64::new(0), reviewed: AtomicU64::new(0), recent: AtomicU64::new(0), due: AtomicU64::new(0) }
+    }
+
+    pub(super) fn open(&self, now: u64) {
+        self.reviewed.store(now, Relaxed);
+    }
+
+    pub(super) fn due(&self) -> Option<u64> {
+        Some(self.due.load(Relaxed)).filter(|&due| due != 0)
+    }
+
+    /// Pauses and resumes precautions, unless that was done a moment ago. `budget` is in millionths.
+    pub(super) fn review<'a>(&self, all: impl Iterator<Item = Precaution<'a>> + Clone, budget: u64, now: u64) {
+        let last = self.reviewed.load(Relaxed);
+        let elapsed = now.saturating_sub(last);
+        if elapsed < PERIOD || self.reviewed.compare_exchange(last, now, Relaxed, Relaxed).is_err() {
+            return;
+        }
+        let share = |time: u64| (time / PERCENT).saturating_mul(budget) / 100;
+        let cost: u64 = all.clone().map(Precaution::review).sum();
+        let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(ALLOWANCE);
+        let recent = self.recent.load(Relaxed) / 2 + elapsed;
+        self.spent.store(spent, Relaxed);
+        self.recent.store(recent, Relaxed);
+        while all.clone().map(Precaution::recent).sum::<u64>() > share(recent) {
+            match all.clone().filter(|one| one.recent() != 0).max_by_key(|one| one.recent() / one.meter.weight.max(1)) {
+                Some(dearest) if spent == ALLOWANCE || dearest.is_on_trial(now) => dearest.pause(now),
+                _ => break,
+            }
+        }
+        all.clone().filter(|one| one.due().is_some_and(|due| due <= now)).for_each(|one| one.resume(now));
+        self.due.store(all.filter_map(Precaution::due).min().unwrap_or(0), Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core::sync::atomic::AtomicU8;
+    use std::vec::Vec;
+
+    use super::super::meter::Meter;
+    use super::*;
+
+    const MILLISECOND: u64 = 1_000_000;
+
+    /// Runs precautions of these weights under a budget of 5 %. `cost` gives the microseconds that one costs in a millisecond in which it
+    /// is on. Returns each one's percent of time on and pauses, and the cost of all in milliseconds.
+    fn run(weights: &[u64], milliseconds: u64, cost: impl Fn(usize, u64) -> u64) -> (Vec<(u64, u32)>, u64) {
+        let line = |&weight| {
+            let mut meter = Meter::default();
+            meter.weight = weight;
+            (AtomicU8::new(0), meter)
+        };
+        let (table, account): (Vec<_>, _) = (weights.iter().map(line).collect(), Account::new());
+        let all = table.iter().map(|(switch, meter)| Precaution { switch, meter });
+        for time in 1..=milliseconds {
+            all.clone().enumerate().filter(|(_, one)| one.is_on()).for_each(|(index, one)| one.charge(cost(index, time) * 1000));
+            account.review(all.clone(), 5 * PERCENT, time * MILLISECOND);
+        }
+        let end = milliseconds * MILLISECOND;
+        let each = all.clone().map(|one| (one.time_on(0, end) * 100 / end, one.pauses())).collect();
+        (each, all.map(Precaution::cost).sum::<u64>() / MILLISECOND)
+    }
+
+    #[test]
+    fn a_short_run_a_cheap_one_and_bursts_pause_nothing() {
+        assert_eq!(run(&[1], 20, |_, _| 1000).0, [(100, 0)]);
+        assert_eq!(run(&[1, 1], 10_000, |_, _| 24).0, [(100, 0), (100, 0)]);
+        assert_eq!(run(&[1], 10_000, |_, time| if time % 1000 < 15 { 1000 } else { 0 }).0, [(100, 0)]);
+    }
+
+    #[test]
+    fn a_hot_precaution_is_tried_less_and_less_often_and_a_cold_one_stays_on() {
+        let (each, cost) = run(&[1, 1], 60_000, |index, _| [500, 1][index]);
+        assert_eq!(each, [(0, 11), (100, 0)]);
+        assert!(cost < 60 + 20 + 11 * 5, "{cost} ms");
+    }
+
+    #[test]
+    fn the_dearest_per_risk_pauses_first() {
+        let (each, cost) = run(&[16, 1], 60_000, |index, _| [40, 30][index]);
+        assert!(each[0] == (100, 0) && each[1].1 > 0, "{each:?}");
+        assert!(cost <= 60_000 * 5 / 100 + 20, "{cost} ms");
+    }
+
+    #[test]
+    fn a_precaution_that_has_cooled_down_stays_on() {
+        assert_eq!(run(&[1], 10_000, |_, time| if time < 500 { 500 } else { 1 }).0, [(93, 3)]);
+    }
+
+    #[test]
+    fn waits_at_the_same_time_count_once_and_the_first_long_one_in_part() {
+        let (switch, meter) = (AtomicU8::new(0), Meter::default());
+        let one = Precaution { switch: &switch, meter: &meter };
+        one.charge_wait(0, 100);
+        one.charge_wait(50, 120);
+        assert_eq!(one.cost(), 120);
+        one.charge_wait(1000, 1000 * MILLISECOND);
+        assert!(one.cost() < ALLOWANCE / 4);
+    }
+}

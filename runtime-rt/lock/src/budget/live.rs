@@ -1,0 +1,192 @@
+//! The budget of this process: its table, and the three ways in which threads attend to it.
+//!
+//! | a thread | does |
+//! |---|---|
+//! | calls a precaution's hook | times about one call in `SAMPLE`, and charges it for all |
+//! | has waited for a precaution | charges the wait |
+//! | calls an interposed function | now and then looks whether a precaution is due to resume |
+
+use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
+
+use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
+
+use super::account::Account;
+use super::meter::{Meter, OFF, ON, Precaution};
+use crate::protocol::lock::Lock;
+use crate::protocol::word::PRECAUTION;
+use crate::sys::clock::{Nanoseconds, now};
+use crate::table;
+use crate::tls::Countdown;
+
+/// The budget if neither the plan nor an option names one.
+const DEFAULT_BUDGET: u64 = 5 * PERCENT;
+/// The mean number of calls from one sample to the next.
+const SAMPLE: u32 = 128;
+/// A hook that seems to take longer, in nanoseconds, was preempted, or has waited and charged that by itself.
+const LONGEST: u64 = 20_000;
+/// The least that a call of a hook costs, in nanoseconds. The clock's own time hides so little.
+const SHORTEST: u64 = 3;
+
+static ACCOUNT: Account = Account::new();
+/// In millionths.
+static BUDGET: AtomicU64 = AtomicU64::new(UNLIMITED);
+static FLICKERS: AtomicBool = AtomicBool::new(false);
+static START: AtomicU64 = AtomicU64::new(0);
+
+/// How long an interposed call takes. The longer, the fewer of them pass between two readings of the clock.
+#[derive(Clone, Copy)]
+pub(crate) enum Call {
+    Lock = 1,
+    Stream = 64,
+    Wait = 1024,
+}
+
+/// Before the options are read: takes the plan's budget, and marks the precautions.
+pub(crate) fn prepare() {
+    // SAFETY: the table begins with two words that never change.
+    let Some([_, planned]) = table::budget().map(|table| unsafe { table.cast::<[u64; 2]>().read() }) else { return };
+    set(if planned == DEFAULT { DEFAULT_BUDGET } else { planned });
+    for (_, lock) in table::locks().iter().enumerate().filter(|&(number, _)| numbered(number).is_some()) {
+        lock.set(PRECAUTION);
+    }
+}
+
+/// Changes the budget, before `start`.
+pub(crate) fn set(millionths: u64) {
+    BUDGET.store(millionths, Relaxed);
+}
+
+/// For testing: every hook of a precaution may pause it, and every interposed call resumes all.
+pub(crate) fn flicker() {
+    FLICKERS.store(true, Relaxed);
+}
+
+/// After the options are read.
+pub(crate) fn start() {
+    if table::budget().is_some() {
+        START.store(now().0, Relaxed);
+        ACCOUNT.open(START.load(Relaxed));
+    }
+    if BUDGET.load(Relaxed) == 0 {
+        precautions().for_each(|one| one.switch.store(OFF, Relaxed));
+    }
+}
+
+/// Tells hardened code whether an option has disabled a lock of any class.
+pub(crate) fn show(number: usize, lock: &Lock) {
+    if let Some(one) = entry(number) {
+        one.switch.store(if lock.word().has(crate::protocol::word::OFF) { OFF } else { ON }, Relaxed);
+    }
+}
+
+fn entry(number: usize) -> Option<Precaution<'static>> {
+    let count = table::locks().len();
+    let table = table::budget().filter(|_| number < count)?;
+    // SAFETY: the table has a switch for each lock, and lives for ever.
+    let switch = unsafe { &*table.wrapping_add(budget::SWITCHES + number).cast::<AtomicU8>() };
+    // SAFETY: it has an aligned line for each lock too, and any bytes are a meter.
+    let meter = unsafe { &*table.wrapping_add(budget::meters(count) + number * budget::LINE).cast::<Meter>() };
+    Some(Precaution { switch, meter })
+}
+
+/// The lock of this number, if it is a precaution.
+#[inline(never)]
+pub(crate) fn numbered(number: usize) -> Option<Precaution<'static>> {
+    entry(number).filter(|one| one.meter.weight != 0)
+}
+
+fn of(lock: &Lock) -> Option<Precaution<'static>> {
+    numbered(lock.address().wrapping_sub(table::locks().as_ptr().addr()) / size_of::<Lock>())
+}
+
+fn precautions() -> impl Iterator<Item = Precaution<'static>> + Clone {
+    (0..table::locks().len()).filter_map(numbered)
+}
+
+pub(crate) fn is_paused(lock: &Lock) -> bool {
+    of(lock).is_some_and(|one| !one.is_on())
+}
+
+/// The thousandths of the process's time so far in which a precaution was on.
+pub(crate) fn share_on(one: Precaution<'_>) -> u64 {
+    let start = START.load(Relaxed);
+    let end = now().0.max(start + 1);
+    // After 200 days the product would overflow, so both times lose their lowest bits.
+    let shift = 10_u32.saturating_sub((end - start).leading_zeros());
+    (one.time_on(start, end) >> shift) * 1000 / ((end - start) >> shift).max(1)
+}
+
+/// Whether this call of a precaution's hook is to go through `sample`.
+#[inline(always)]
+pub(crate) fn is_sampled() -> bool {
+    Countdown::Sample.runs_out(1)
+}
+
+/// Calls a hook and charges its time.
+#[inline(never)]
+pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
+    let is_first = Countdown::Sample.was_never_set();
+    let (before, began) = (now(), now());
+    // Random, since a fixed period would always pick the same hook of a loop.
+    let random = (began.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32;
+    Countdown::Sample.set(1 + random % (2 * SAMPLE - 1));
+    hook();
+    if FLICKERS.load(Relaxed) {
+        Countdown::Sample.set(1);
+        return of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
+    }
+    let ended = now();
+    // A thread's first call registers it, and stands for no others.
+    if let Some(one) = of(lock).filter(|_| !is_first) {
+        one.charge(ended.since(began).since(began.since(before)).0.clamp(SHORTEST, LONGEST) * u64::from(SAMPLE));
+        review(ended);
+    }
+}
+
+/// Runs a wait for `lock`, and charges its time if that is a precaution.
+#[inline(never)]
+pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
+    let Some(one) = of(lock) else { return wait() };
+    let began = now();
+    wait();
+    let ended = now();
+    one.charge_wait(began.0, ended.0);
+    review(ended);
+}
+
+/// Before an interposed call that may wait: counts it, and leaves the clock to the `tick` after it.
+#[inline(always)]
+pub(crate) fn expect(call: Call) {
+    if Countdown::Resume.runs_out(call as u32) {
+        Countdown::Resume.set(0);
+    }
+}
+
+/// In an interposed call: a paused precaution calls no hook, so it is resumed from here.
+#[inline(always)]
+pub(crate) fn tick(call: Call) {
+    if Countdown::Resume.runs_out(call as u32) {
+        resume();
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn resume() {
+    if FLICKERS.load(Relaxed) {
+        return precautions().for_each(|one| one.resume(now().0));
+    }
+    Countdown::Resume.set(Call::Wait as u32);
+    if let Some(now) = ACCOUNT.due().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
+        review(now);
+    }
+}
+
+#[inline(never)]
+fn review(now: Nanoseconds) {
+    let budget = BUDGET.load(Relaxed);
+    if budget != UNLIMITED {
+        ACCOUNT.review(precautions(), budget, now.0);
+    }
+}

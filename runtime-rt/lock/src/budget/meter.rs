@@ -1,0 +1,136 @@
+//! One precaution's switch and meter (`model::budget`). Times are in nanoseconds.
+//!
+//! | switch | meaning |
+//! |---|---|
+//! | `ON` | hardened code calls the hooks |
+//! | `PAUSED` | it does not, until the account resumes it |
+//! | `OFF` | it never does: an option says so |
+//!
+//! All accesses are relaxed. A lost update only makes a figure a little wrong.
+
+use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
+
+pub(crate) const ON: u8 = 0;
+const PAUSED: u8 = 1;
+pub(crate) const OFF: u8 = 2;
+
+/// The first pause. Each one that follows soon is twice as long, up to `DOUBLINGS` times.
+pub(super) const DELAY: u64 = 100_000_000;
+const DOUBLINGS: u32 = 7;
+/// A wait counts for at most this much more than all the precaution's cost so far, so that one descheduled holder pauses nothing.
+const FIRST_WAIT: u64 = 4_000_000;
+
+/// A lock's line in the table.
+#[derive(Debug, Default)]
+#[repr(C, align(64))]
+pub(crate) struct Meter {
+    /// 0 for a repair.
+    pub(super) weight: u64,
+    /// All its cost.
+    cost: AtomicU64,
+    /// The part of that which reviews have seen.
+    reviewed: AtomicU64,
+    /// Its cost, halved at each review.
+    recent: AtomicU64,
+    /// When the last wait for it ended.
+    waited: AtomicU64,
+    /// When it last paused or resumed.
+    since: AtomicU64,
+    /// The length of all pauses that have ended.
+    paused: AtomicU64,
+    pauses: AtomicU32,
+    doublings: AtomicU32,
+}
+
+const _: () = assert!(size_of::<Meter>() == model::budget::LINE);
+
+/// A lock that may pause.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Precaution<'a> {
+    pub(super) switch: &'a AtomicU8,
+    pub(super) meter: &'a Meter,
+}
+
+impl Precaution<'_> {
+    pub(crate) fn is_on(self) -> bool {
+        self.switch.load(Relaxed) == ON
+    }
+
+    pub(super) fn charge(self, cost: u64) {
+        self.meter.cost.fetch_add(cost, Relaxed);
+    }
+
+    /// Charges the time of a wait. Time in which several threads wait counts once.
+    pub(super) fn charge_wait(self, began: u64, ended: u64) {
+        let from = self.meter.waited.fetch_max(ended, Relaxed).max(began);
+        self.charge(ended.saturating_sub(from).min(self.cost() + FIRST_WAIT));
+    }
+
+    pub(crate) fn cost(self) -> u64 {
+        self.meter.cost.load(Relaxed)
+    }
+
+    pub(crate) fn pauses(self) -> u32 {
+        self.meter.pauses.load(Relaxed)
+    }
+
+    /// For how long it has been on.
+    pub(super) fn time_on(self, start: u64, now: u64) -> u64 {
+        let end = match self.switch.load(Relaxed) {
+            ON => now,
+            PAUSED => self.meter.since.load(Relaxed),
+            _ => start,
+        };
+        end.saturating_sub(start).saturating_sub(self.meter.paused.load(Relaxed))
+    }
+
+    /// Returns its cost since the last review.
+    pub(super) fn review(self) -> u64 {
+        let cost = self.cost();
+        let fresh = cost.saturating_sub(self.meter.reviewed.load(Relaxed));
+        if fresh != 0 || self.recent() != 0 {
+            self.meter.reviewed.store(cost, Relaxed);
+            self.meter.recent.store(if self.is_on() { self.recent() / 2 + fresh } else { 0 }, Relaxed);
+        }
+        fresh
+    }
+
+    pub(super) fn recent(self) -> u64 {
+        self.meter.recent.load(Relaxed)
+    }
+
+    /// Whether it has just resumed, and so has to show that it is cheap now.
+    pub(super) fn is_on_trial(self, now: u64) -> bool {
+        self.pauses() != 0 && self.lasted(now) < DELAY
+    }
+
+    /// When it is to resume, if it is paused.
+    pub(super) fn due(self) -> Option<u64> {
+        (self.switch.load(Relaxed) == PAUSED).then(|| self.meter.since.load(Relaxed) + self.delay())
+    }
+
+    pub(super) fn pause(self, now: u64) {
+        self.meter.recent.store(0, Relaxed);
+        if self.switch.compare_exchange(ON, PAUSED, Relaxed, Relaxed).is_ok() {
+            let again = self.meter.pauses.fetch_add(1, Relaxed) != 0 && self.lasted(now) < self.delay();
+            self.meter.doublings.store(if again { DOUBLINGS.min(self.meter.doublings.load(Relaxed) + 1) } else { 0 }, Relaxed);
+            self.meter.since.store(now, Relaxed);
+        }
+    }
+
+    pub(super) fn resume(self, now: u64) {
+        if self.switch.compare_exchange(PAUSED, ON, Relaxed, Relaxed).is_ok() {
+            self.meter.paused.fetch_add(self.lasted(now), Relaxed);
+            self.meter.since.store(now, Relaxed);
+        }
+    }
+
+    fn lasted(self, now: u64) -> u64 {
+        now.saturating_sub(self.meter.since.load(Relaxed))
+    }
+
+    fn delay(self) -> u64 {
+        DELAY << self.meter.doublings.load(Relaxed)
+    }
+}

@@ -1,0 +1,10 @@
+//! Keeps the cost of precautions within a share of the wall time. Repairs are neither metered nor paused.
+//!
+//! `meter` is what is known of one precaution, `account` decides which ones pause and when they resume, and `live` feeds both with the
+//! times of this process. There is no thread and no signal: the program's threads do the work in passing.
+//!
+//! Pausing changes no lock. Hardened code skips its next acquisitions and still releases what it holds, and waiters stop waiting.
+
+pub(crate) mod account;
+pub(crate) mod live;
+pub(crate) mod meter;

@@ -14,7 +14,7 @@ use crate::base::stdin;
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
-use crate::build::variant;
+use crate::build::{mechanisms, variant};
 use crate::infer::{self, Decision, Inferred, Inputs};
 use crate::measure::{Overhead, Workload, measure};
 use crate::project::captured::refuse_to_overwrite;
@@ -81,12 +81,12 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
             stdin::unread().into_iter().for_each(|warning| observer(Event::Warning(warning)));
             // A library has no arguments of its own.
             let workload = Workload { swap: workload.swap || linked.is_library(), ..workload.clone() };
-            within_budget(inputs.infer(), |plan| {
+            within_budget(inputs.infer()?, |plan| {
                 observer(Event::Measuring);
                 timed(&project, &linked, &inputs, plan, &workload).inspect(|overhead| measured.push(*overhead))
             })?
         }
-        None => inputs.infer(),
+        None => inputs.infer()?,
     };
     Ok(Hardened { measured, ..apply(&project, &linked, decision, &options.output, observer)? })
 }
@@ -162,7 +162,11 @@ pub(crate) fn named_plan(
         PLAN_SCHEMA => inference::check_plan(&program, &project.profile()?.evidence(), &plan.plan()),
         _ => inference::decide::check(&program, &plan),
     };
-    if certificate.checked { Ok((plan, certificate)) } else { Err(rejected(path, &text, &certificate)) }
+    if !certificate.checked {
+        return Err(rejected(path, &text, &certificate));
+    }
+    mechanisms::refuse_unlowered(linked, &plan, &project.cache(), &path.display().to_string())?;
+    Ok((plan, certificate))
 }
 
 /// Lowers the precautions' budget by the error of the program's own estimate, until the measured overhead holds. Repairs stay.

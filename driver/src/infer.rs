@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use capture::cache::Cache;
 use inference::decide::{self, Decided, Proposal};
 use inference::{Statistics, repair};
 use model::certificate::Certificate;
@@ -18,6 +19,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
+use crate::build::mechanisms::settle_mechanisms;
 use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::settings::Settings;
@@ -92,7 +94,7 @@ pub struct Planned {
 /// Infers a plan from the program's profile, and stores it with its certificate.
 pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let decision = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer();
+    let decision = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer()?;
     let plan_path = decision.store(&project, observer)?;
     let certificate_path = certificate::store(&project, &decision.plan, &decision.inferred.certificate)?;
     Ok(Planned { inferred: decision.inferred, plan_path, certificate_path })
@@ -150,6 +152,8 @@ pub(crate) struct Inputs {
     blocking: Vec<String>,
     changed: Vec<String>,
     build: String,
+    linked: Linked,
+    cache: Cache,
     /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.
     pub(crate) paper: bool,
 }
@@ -189,6 +193,8 @@ impl Inputs {
             implicated,
             given: options.clone(),
             build: linked.capture.build.clone(),
+            linked: linked.clone(),
+            cache: project.cache(),
             program,
             observations,
             settings,
@@ -240,12 +246,12 @@ impl Inputs {
         rules.chain(constraints.map(lost)).collect()
     }
 
-    pub(crate) fn infer(&self) -> Decision {
+    pub(crate) fn infer(&self) -> Result<Decision, Failure> {
         self.infer_with(&[])
     }
 
     /// The plan with further constraints.
-    pub(crate) fn infer_with(&self, more: &[&Stored]) -> Decision {
+    pub(crate) fn infer_with(&self, more: &[&Stored]) -> Result<Decision, Failure> {
         let (mut plan, mut certificate, mut findings, statistics, unused): (Hardening, _, _, _, _) = if self.paper {
             let inferred = self.by_paper();
             let has_more = !self.settings.rules.is_empty() || !self.constraints.is_empty();
@@ -262,6 +268,7 @@ impl Inputs {
             findings.push("the profile has no timings, so the paper's algorithm was used and --max-overhead does not apply; `atomfix profile` adds them".to_owned());
         }
         plan.blocking.clone_from(&self.blocking);
+        settle_mechanisms(&self.linked, &mut plan, &self.cache)?;
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.
         certificate.refused = plan.plan().refused;
@@ -278,7 +285,7 @@ impl Inputs {
             changed: self.changed.clone(),
             unused,
         };
-        Decision { plan, inferred }
+        Ok(Decision { plan, inferred })
     }
 }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use model::hardening::Hardening;
-use model::pass::{Answer, Order, Work};
+use model::pass::{Answer, MECHANISMS, Order, Work};
 use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
@@ -25,6 +25,11 @@ fn own(units: &[&Bytes]) -> BTreeSet<String> {
 pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     if let Some(order) = order.strip_prefix(weave::TAG) {
         return postcard::to_stdvec(&woven(postcard::from_bytes(order).map_err(unreadable)?)?).map_err(unwritable);
+    }
+    if let Some(order) = order.strip_prefix(MECHANISMS) {
+        let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
+        let plan = if let Work::Transform { plan, .. } = work { parsed(plan)? } else { None }.unwrap_or_default();
+        return postcard::to_stdvec(&units.par_iter().map(|unit| inject::unlowered(unit, &plan)).collect::<Vec<_>>()).map_err(unwritable);
     }
     let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
     let answer = match work {

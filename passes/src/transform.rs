@@ -12,7 +12,7 @@ use model::plan::Plan;
 use model::repair::Repair;
 
 use crate::extract::{self, Body, Calls};
-use crate::inject::{Glances, PlannedBody, operations_of};
+use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Declared, WaysOut, add_frame, begin_locks, cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses,
     quiet_functions, takes_several,
@@ -82,14 +82,17 @@ pub(crate) fn transform_module(
     weaver: Option<&Weaver>,
 ) -> Result<Transformed, PassError> {
     let hooks = what.hooks;
-    let bodies = extract::bodies(module)?;
+    let mut bodies = extract::bodies(module)?;
     let mut joins = weaver.map(|weaver| weaver.select(module, &bodies)).unwrap_or_default().into_iter();
+    let marked = bodies.iter_mut().map(|body| terms.map_or_else(|| Ok(Atomics::default()), |plan| Atomics::mark(body, plan)));
+    let atomics = marked.collect::<Result<Vec<_>, _>>()?;
+    let is_atomic: Vec<bool> = atomics.iter().map(|atomics| atomics.len() > 0).collect();
     if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) {
         // What functions of the C library only read. Not before, since which locals are nodes depends on whether functions keep addresses.
         module.run_passes("inferattrs")?;
     }
     let planned = match what.plan {
-        Some(plan) => operations_of(plan, &bodies)?,
+        Some(plan) => operations_of(terms.and_then(inject::beside_atomics).as_ref().unwrap_or(plan), &bodies)?,
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
     let private = private_addresses(&bodies);
@@ -97,7 +100,7 @@ pub(crate) fn transform_module(
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };
     let leaves = Leaves::of(module);
     let mut locking = Vec::new();
-    for (body, planned) in bodies.iter().zip(&planned) {
+    for ((body, planned), atomics) in bodies.iter().zip(&planned).zip(atomics) {
         let waits = what.plan.map_or_else(Vec::new, |plan| inject::listed_calls(module, plan, body));
         let open = is_open(body, hooks);
         count(body, planned, open, &mut done);
@@ -106,18 +109,19 @@ pub(crate) fn transform_module(
             done.refused.push((body.function.name(), why.to_owned()));
         }
         let joins = joins.next().unwrap_or_default();
-        done.operations += (waits.len() + joins.len()) as u64;
-        if planned.len() + waits.len() + joins.len() > 0 {
+        done.operations += (waits.len() + joins.len() + atomics.len()) as u64;
+        if planned.len() + waits.len() + joins.len() + atomics.len() > 0 {
             locking.push(body.function);
         }
         let events = Inserter::begin(module, body.function, &joins, hooks)?;
         if open {
-            let glances = if hooks.is_none() && events.is_none() { Glances::Yes } else { Glances::No };
+            let glances = if hooks.is_none() && events.is_none() && atomics.len() == 0 { Glances::Yes } else { Glances::No };
             change(module, (body, planned, &waits), hooks, glances, &bare)?;
         } else {
             inject::give_up_before(module, body.function, &waits);
         }
         events.into_iter().for_each(Inserter::finish);
+        atomics.lower(module, body.function);
         if let Some(plan) = terms.filter(|plan| hooks.is_none() && planned.len() > 0 && inject::has_switches(plan)) {
             inject::add_switches(module, body.function, planned, plan);
         }
@@ -133,6 +137,7 @@ pub(crate) fn transform_module(
     }
     let changed = |(body, planned): (&Body<'_>, &PlannedBody)| is_open(body, hooks) && (hooks.is_some() || planned.len() > 0);
     bodies.iter().zip(&planned).filter(|pair| changed(*pair)).for_each(|(body, _)| keep_body(body.function));
+    bodies.iter().zip(is_atomic).filter(|&(_, is_atomic)| is_atomic).for_each(|(body, _)| keep_body(body.function));
     if what.hooks == Some(Hooks::Gate) {
         look_once(module);
     }

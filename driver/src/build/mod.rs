@@ -2,6 +2,7 @@
 
 pub(crate) mod extracted;
 pub(crate) mod gated;
+pub(crate) mod mechanisms;
 pub(crate) mod monitors;
 pub(crate) mod recorded;
 pub(crate) mod runtime;

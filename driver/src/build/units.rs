@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use capture::Unit;
 use capture::cache::Cache;
 use model::hardening::Hardening;
-use model::pass::{Answer, Hooks, Order, PassError, Transformed, Work};
+use model::pass::{Answer, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
 use model::program::Module;
 use model::weave;
 use serde::de::DeserializeOwned;
@@ -82,6 +82,16 @@ pub(super) fn transform<'u>(
     let done =
         units.iter().zip(done).map(|(&unit, done)| done.map(|done| (&*unit.bitcode, done)).map_err(|error| in_unit(error, &unit.origin)));
     Ok((done.collect::<Result<_, _>>()?, table.transpose()?.map(serde_bytes::ByteBuf::into_vec)))
+}
+
+/// The plan's atomic locks that one of these units cannot lower.
+pub(super) fn unlowered(units: &[&Unit], plan: &Hardening) -> Result<Unlowered, Failure> {
+    let work = Work::Transform { plan: Some(plan_text(plan)), hooks: None };
+    let order = Order { work, units: units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect() };
+    let answer: Vec<Result<Unlowered, PassError>> =
+        exchange(postcard::to_extend(&order, MECHANISMS.to_vec()).expect("an order has a binary form"))?;
+    let each = answer.into_iter().zip(units).map(|(found, unit)| found.map_err(|error| in_unit(error, &unit.origin)));
+    Ok(each.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
 /// The error, with the unit that it is about.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
 use capture::{Capture, Hardened, Relink, Unit, relink_cached};
-use model::hardening::Hardening;
+use model::hardening::{Hardening, Mechanism};
 use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::program::{Gap, Uncovered};
@@ -23,9 +23,23 @@ const TABLE: &str = "the table of locks";
 /// Builds a program or library for production at `out`, whole or not at all. Returns how many operations were inserted.
 pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
     let scratch = scratch()?;
-    let (request, operations) = with_locks(linked, &with_unseen_waits(linked, plan), cache, scratch.path(), out)?;
+    let (request, operations) = if is_all_atomic(plan) {
+        let mut plan = plan.clone();
+        // No thread has a hold to give up.
+        (plan.blocking, plan.endings) = Default::default();
+        let (request, operations) = with_locks(linked, &plan, cache, scratch.path(), out)?;
+        (Relink { extra_bitcode: Vec::new(), archives: Vec::new(), link_args: Vec::new(), ..request }, operations)
+    } else {
+        with_locks(linked, &with_unseen_waits(linked, plan), cache, scratch.path(), out)?
+    };
     relink_cached(&linked.capture, &Relink { hardened: origin, ..request }, Some(cache))?;
     Ok(operations)
+}
+
+/// Whether a plan has only atomic instructions, and so needs no runtime.
+fn is_all_atomic(plan: &Hardening) -> bool {
+    let mut enabled = plan.locks.iter().filter(|lock| lock.enabled).peekable();
+    enabled.peek().is_some() && enabled.all(|lock| plan.mechanism(lock.id) == Mechanism::Atomic)
 }
 
 /// The same with monitors, and with the plan that they were woven with.
@@ -74,7 +88,7 @@ fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, 
 }
 
 /// The units that a plan may change.
-fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
     let all: Vec<&Unit> = capture.units.iter().collect();
     if !plan.blocking.is_empty() || !plan.endings.is_empty() {
         return Ok(all);

@@ -163,7 +163,7 @@ impl<'a> Search<'a> {
         let mut decisions = Vec::new();
         for (n, part) in parts.iter().enumerate() {
             let own: Vec<&Stored> = added.iter().filter(|added| added.part == n).map(|added| &added.entry).collect();
-            let decision = part.inputs.infer_with(&own);
+            let decision = part.inputs.infer_with(&own)?;
             if !decision.inferred.certificate.checked {
                 return Ok(None);
             }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::{FunctionKey, LockId, NodeId};
-use model::pair::Rw;
-use model::plan::{Lock, Operation, PLAN_SCHEMA, Plan};
+use model::pair::{Atomicity, Rw};
+use model::plan::{Lock, Operation, PLAN_SCHEMA, Plan, PlannedPair};
 use model::repair::{Key, LockedAccess, REPAIR_SCHEMA, Repair};
 use passes::extract::extract;
 
@@ -47,6 +48,38 @@ pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Repair {
             }),
             _ => panic!("unknown directive: {line}"),
         }
+    }
+    plan
+}
+
+/// The same of schema 3, with what its `PRECAUTION: lockN` and `ATOMIC: lockN FUNCTION HEAD TAIL` lines say.
+#[allow(dead_code, reason = "the plugin's tests share this file, and have no such plans")]
+pub(crate) fn hardening(text: &str, bitcode: &[u8]) -> Hardening {
+    let (module, mut plan) = (extract(bitcode).expect("extracts"), Hardening::from(plan(text, bitcode)));
+    let number = |word: &str| word.trim_start_matches(char::is_alphabetic).parse().expect("a number");
+    plan.schema = HARDENING_SCHEMA;
+    for lock in directives(text, "PRECAUTION:") {
+        plan.terms.entry(LockId(number(lock))).or_default().class = Class::Precaution;
+    }
+    for line in directives(text, "ATOMIC:") {
+        let [lock, name, head, tail] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("unknown directive: {line}") };
+        let function = module.functions.iter().find(|function| function.name == name).expect("the function").key;
+        let (head, tail, from, to) = (NodeId(number(head)), NodeId(number(tail)), String::new(), String::new());
+        let pair = PlannedPair {
+            function,
+            head,
+            tail,
+            atomicity: Atomicity::Exclusive,
+            seen: 1,
+            near: 0,
+            threads: 1,
+            runs: 1,
+            from,
+            to,
+            except: None,
+        };
+        plan.terms.entry(LockId(number(lock))).or_default().mechanism = Mechanism::Atomic;
+        plan.locks[number(lock) as usize].pairs.push(pair.into());
     }
     plan
 }

@@ -4,6 +4,7 @@
 //!
 //! - `COMPILE: FLAGS`: compiler flags (once, optional);
 //! - `RUN: WHAT PREFIX`: `extract`, `record`, `inline`, `gate`, `plan`, `plan+gate`, `plan+record`, `plan+O2`, and the prefix of its checks;
+//!   `harden`, `harden+gate` and `harden+O2` apply a plan of schema 3, with `PRECAUTION: lock0` and `ATOMIC: lock0 FUNCTION HEAD TAIL`;
 //! - `PLAN: lock0 FUNCTION PLACE: ACTION`, in the plan's own words;
 //! - `LOCK: lock0 object`, `mutex` or `resumes`, and `ACCESS: lock0 FUNCTION NODE read` or `write`;
 //! - `ENDINGS: NAME ..`: functions that never come back, as calls name them.
@@ -12,9 +13,9 @@
 
 use std::path::Path;
 
-use passes::{Hooks, Rewrite, extract::extract, rewrite};
+use passes::{Hooks, Rewrite, extract::extract, harden, rewrite};
 
-use crate::directives::{directives, plan};
+use crate::directives::{directives, hardening, plan};
 use crate::support;
 
 #[test]
@@ -51,13 +52,17 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
         let hooks = match what {
             "record" | "plan+record" => Some(Hooks::Record),
             "inline" => Some(Hooks::RecordInline),
-            "gate" | "plan+gate" => Some(Hooks::Gate),
-            "plan" | "plan+O2" => None,
+            "gate" | "plan+gate" | "harden+gate" => Some(Hooks::Gate),
+            "plan" | "plan+O2" | "harden" | "harden+O2" => None,
             other => panic!("RUN: {other}?"),
         };
-        let done = rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() })
-            .map_err(|error| error.to_string())?;
-        let bitcode = if what == "plan+O2" { support::run("opt-22", &["-O2"], folder, &done.bitcode) } else { done.bitcode };
+        let done = if what.starts_with("harden") {
+            harden(bitcode, &hardening(text, bitcode), hooks)
+        } else {
+            rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() })
+        };
+        let done = done.map_err(|error| error.to_string())?;
+        let bitcode = if what.ends_with("+O2") { support::run("opt-22", &["-O2"], folder, &done.bitcode) } else { done.bitcode };
         support::run("llvm-dis-22", &["-", "-o", "-"], folder, &bitcode)
     };
     let result = support::try_run("FileCheck-22", &[file, "--check-prefix", prefix, "--dump-input-context=12"], folder, &output);

@@ -72,7 +72,17 @@ impl Family {
     #[inline(always)]
     fn finish(&self, mutex: Mutex, result: c_int, again: impl Fn() -> c_int) -> c_int {
         let is_plain = result != 0 || mutex.spare().load(Ordering::Relaxed) == 0 && reserve::pinned().is_none();
-        if is_plain { result } else { self.finish_tracked(mutex, again) }
+        if is_plain { result } else { self.finish_hinted(mutex, again) }
+    }
+
+    /// The common cases need no stack frame.
+    #[inline(never)]
+    fn finish_hinted(&self, mutex: Mutex, again: impl Fn() -> c_int) -> c_int {
+        let Some(me) = process::me().filter(|&me| reserve::is_clear(me, mutex)) else { return self.finish_tracked(mutex, again) };
+        if me.thread.scopes.state().is_pinned() {
+            me.thread.scopes.locked(mutex.address());
+        }
+        0
     }
 
     #[inline(never)]
@@ -143,7 +153,11 @@ macro_rules! interpose_family {
             fn $unlock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex, which is not used after it was unlocked.
                 let mutex = unsafe { Mutex::at(mutex) };
-                if reserve::pinned().is_some() { $family.unlock_pinned(mutex) } else { $family.unlock(mutex) }
+                if reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
+                    $family.unlock(mutex)
+                } else {
+                    $family.unlock_pinned(mutex)
+                }
             }
         }
     };
@@ -164,7 +178,10 @@ macro_rules! interpose_timed {
                 let mutex = unsafe { Mutex::at(address) };
                 // SAFETY: the caller's arguments.
                 let lock = || contended(mutex, || unsafe { original(address, $($argument),*) });
-                $family.finish(mutex, lock(), lock)
+                match lock() {
+                    0 => $family.finish_tracked(mutex, lock),
+                    error => error,
+                }
             }
         }
     };

@@ -79,6 +79,12 @@ impl Entry {
         self.0 & KIND == SHARED
     }
 
+    /// Whether it is a reservation.
+    #[must_use]
+    pub fn is_reservation(self) -> bool {
+        self.0 & KIND == RESERVATION
+    }
+
     /// Whether a thread with this entry already has `wanted`.
     #[inline(always)]
     #[must_use]

@@ -40,6 +40,16 @@ impl Later {
         }
     }
 
+    /// When `mutex` was locked, if no other one is recorded.
+    #[inline(always)]
+    pub(super) fn only(&self, mutex: usize) -> Option<Tick> {
+        match self.length.load(Relaxed) {
+            0 => Some(Tick(0)),
+            1 if self.mutexes[0].0.load(Relaxed) == mutex => Some(Tick(self.mutexes[0].1.load(Relaxed))),
+            _ => None,
+        }
+    }
+
     /// Forgets the latest locking of `mutex`, and returns when it was.
     #[inline(always)]
     pub(super) fn remove(&self, mutex: usize) -> Tick {

@@ -15,6 +15,9 @@ pub const MAX_ENTRIES: usize = if cfg!(feature = "loom") { 2 } else { 16 };
 /// How many scopes a thread can have open; more are left out.
 pub const MAX_SCOPES: usize = if cfg!(feature = "loom") { 1 } else { 32 };
 
+/// Of how many other threads one remembers how far their reservations have ended.
+const KNOWN: usize = if cfg!(feature = "loom") { 1 } else { 16 };
+
 /// Bits 0-15: the entries in use. 16-23: how many scopes are open. 24: there was a pin. 25: a hook is at work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct State(u32);
@@ -48,6 +51,8 @@ pub struct Scopes {
     /// For each entry: the address of the plan's lock that it belongs to, and a `Tick` that orders it by age.
     origins: [(AtomicUsize, AtomicU64); MAX_ENTRIES],
     later: Later,
+    /// For some other threads: a `Tick` before which all their reservations have ended, above 16 bits with the slot.
+    ended: [AtomicU64; KNOWN],
 }
 
 impl State {
@@ -161,6 +166,7 @@ impl Scopes {
                 open: array![Scope::new(); MAX_SCOPES],
                 origins: array![(AtomicUsize::new(0), AtomicU64::new(0)); MAX_ENTRIES],
                 later: Later::new(),
+                ended: array![AtomicU64::new(0); KNOWN],
             }
         }
     }
@@ -312,8 +318,31 @@ impl Scopes {
     #[inline(always)]
     fn tick(&self) -> Tick {
         let now = self.clock.load(Relaxed) + 1;
-        self.clock.store(now, Relaxed);
+        self.clock.store(now, Release);
         Tick(now)
+    }
+
+    /// The stamp of a reservation that the thread makes now. Its entry is written before the next tick.
+    #[inline(always)]
+    #[must_use]
+    pub fn now(&self) -> Tick {
+        Tick(self.clock.load(Relaxed))
+    }
+
+    /// Whether this thread knows that the reservation with this stamp, of the thread in `slot`, has ended.
+    #[inline(always)]
+    #[must_use]
+    pub fn knows_ended(&self, slot: Slot, stamp: Tick) -> bool {
+        let known = self.ended[usize::from(slot.0) % KNOWN].load(Relaxed);
+        known & 0xffff == u64::from(slot.0) && stamp.0 < known >> 16
+    }
+
+    /// Remembers it if the thread in `slot`, whose record is `other`, has no reservation now.
+    pub fn learn(&self, slot: Slot, other: &Self) {
+        let now = other.clock.load(Acquire);
+        if !State(USED).used().any(|index| other.entry(index).is_reservation()) {
+            self.ended[usize::from(slot.0) % KNOWN].store(now << 16 | u64::from(slot.0), Relaxed);
+        }
     }
 
     /// Records a pin in the open scopes of `lock`.
@@ -321,6 +350,13 @@ impl Scopes {
     #[must_use]
     pub fn pin(&self, state: State, lock: &Lock) -> State {
         let (now, mut after) = (self.tick(), state);
+        if state.depth() == 1 && self.scope(0).mode_of(lock).is_some() {
+            self.scope(0).pinned.store(now.0, Relaxed);
+            if !state.is_pinned() {
+                self.later.clear();
+            }
+            return State(state.0 | PINNED);
+        }
         for scope in self.all(state) {
             if scope.mode_of(lock).is_some() {
                 scope.pinned.store(now.0, Relaxed);
@@ -346,6 +382,26 @@ impl Scopes {
     pub fn unlocking(&self, state: State, mutex: usize) -> impl Iterator<Item = &'static Lock> {
         let locked = self.later.remove(mutex);
         self.all(state).filter(move |scope| Tick(scope.pinned.load(Relaxed)) > locked).map(Scope::lock)
+    }
+
+    /// The common case of `unlocking`, with the reservation: there is one scope, and it involves no other mutex. Returns whether that scope
+    /// has pinned `mutex`. `None`: it is another case, and nothing has changed.
+    #[inline(always)]
+    #[must_use]
+    pub fn unlocking_only(&self, mutex: usize) -> Option<bool> {
+        let (state, first) = (self.state(), Index(0));
+        let locked = self.later.only(mutex).filter(|_| state.without(first) == State(SCOPE | PINNED))?;
+        let is_pinned = Tick(self.scope(0).pinned.load(Relaxed)) > locked;
+        if is_pinned && state == State(SCOPE | PINNED) {
+            self.begin();
+            self.assign_first(self.scope(0).lock());
+            self.cell(first).store(Entry::reservation(mutex).0, Release);
+            self.commit(State(SCOPE | PINNED | 1));
+        } else if is_pinned && !self.entry(first).covers(Entry::reservation(mutex)) {
+            return None;
+        }
+        self.later.clear();
+        Some(is_pinned)
     }
 
     /// Forgets all scopes and entries, and wakes nobody.

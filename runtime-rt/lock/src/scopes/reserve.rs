@@ -3,6 +3,9 @@
 //! A reservation is an entry in its thread's record. The mutex carries only a hint that names this thread, and the hint is read and
 //! written only while the mutex is held. So ending a reservation never touches the mutex, which may be gone, and a locker checks a
 //! cache line that it already has. A stale hint is cleared by the next thread that locks the mutex.
+//!
+//! Most hints are stale, and reading the record that one names costs both threads a cache miss. So a hint comes with a stamp, the time
+//! on its author's own clock, and a locker remembers up to which time that thread's reservations have ended.
 
 use core::sync::atomic::Ordering;
 
@@ -11,6 +14,7 @@ use crate::process::{self, DOMAIN};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Slot;
 use crate::protocol::lock::Me;
+use crate::protocol::pins::Tick;
 use crate::sys::mutex::Mutex;
 
 /// The bit of a hint that a library's runtime wrote. Its calls pass through a hardened executable's, which must leave the hint alone.
@@ -35,8 +39,26 @@ pub(crate) fn of_another_thread(mutex: Mutex) -> Option<Blocker> {
     if process::me().is_some_and(|me| me.slot() == slot) { None } else { look_up(mutex, slot) }
 }
 
+/// Whether this thread can tell from the mutex alone, which it has just locked, that no other one has reserved it.
+#[inline(always)]
+pub(crate) fn is_clear(me: Me, mutex: Mutex) -> bool {
+    let hint = mutex.spare().load(Ordering::Relaxed);
+    let slot = Slot((hint ^ author()).wrapping_sub(1));
+    if hint == 0 || slot == me.slot() {
+        return true;
+    }
+    let is_stale = mutex.stamp().is_some_and(|stamp| me.thread.scopes.knows_ended(slot, Tick(stamp.load(Ordering::Relaxed))));
+    if is_stale {
+        mutex.spare().store(0, Ordering::Relaxed);
+    }
+    is_stale
+}
+
 #[inline(never)]
 fn look_up(mutex: Mutex, slot: Slot) -> Option<Blocker> {
+    if let Some(me) = process::me() {
+        me.thread.scopes.learn(slot, &DOMAIN.thread(slot).scopes);
+    }
     let blocker = DOMAIN.thread(slot).scopes.blocker(slot, Entry::reservation(mutex.address()));
     if blocker.is_none() {
         mutex.spare().store(0, Ordering::Relaxed);
@@ -56,7 +78,25 @@ pub(crate) fn before_unlock(me: Me, mutex: Mutex) {
             (state, index) = held::allocate(me, state, lock);
             scopes.cell(index).store(wanted.0, Ordering::Release);
         }
-        mutex.spare().store((me.slot().0 + 1) | author(), Ordering::Relaxed);
+        leave_hint(me, mutex);
     }
     scopes.commit(state);
+}
+
+/// The same without a loop or a call, in the common case. Returns whether it was that.
+#[inline(always)]
+pub(crate) fn before_simple_unlock(me: Me, mutex: Mutex) -> bool {
+    let is_pinned = me.thread.scopes.unlocking_only(mutex.address());
+    if is_pinned == Some(true) {
+        leave_hint(me, mutex);
+    }
+    is_pinned.is_some()
+}
+
+#[inline(always)]
+fn leave_hint(me: Me, mutex: Mutex) {
+    mutex.spare().store((me.slot().0 + 1) | author(), Ordering::Relaxed);
+    if let Some(stamp) = mutex.stamp() {
+        stamp.store(me.thread.scopes.now().0, Ordering::Relaxed);
+    }
 }

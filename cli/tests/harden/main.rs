@@ -11,6 +11,7 @@ mod explain;
 mod given_back;
 mod guards;
 mod measure;
+mod mechanisms;
 mod misaligned;
 mod overlap;
 mod released;

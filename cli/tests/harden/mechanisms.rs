@@ -1,0 +1,80 @@
+//! Repairs that are atomic instructions, and precautions that keep their budget while the program runs.
+
+use std::fs;
+
+use crate::sandbox::Sandbox;
+
+/// `app N` counts N times in each of two threads.
+const PROGRAM: &str = "#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+static struct PACKING { char tag; long count; } totals;
+static long rounds = 1;
+static __attribute__((noinline)) void count(void) { totals.count++; }
+static void *work(void *unused) {
+  for (long i = 0; i < rounds; i++) count();
+  return unused;
+}
+int main(int argc, char **argv) {
+  pthread_t threads[2];
+  if (argc > 1) rounds = atol(argv[1]);
+  for (int i = 0; i < 2; i++) pthread_create(&threads[i], 0, work, 0);
+  for (int i = 0; i < 2; i++) pthread_join(threads[i], 0);
+  assert(argc > 2 || totals.count == 2 * rounds);
+}
+";
+
+const ATOMIC: &str = "mechanism = \"atomic\"\n";
+
+/// Hardens the program as `counter.hard`, and returns its plan.
+fn hardened(sandbox: &Sandbox, packing: &str) -> String {
+    fs::write(sandbox.path("counter.c"), PROGRAM.replace("PACKING", packing)).expect("a writable folder");
+    sandbox.succeed("cc -g -O2 counter.c -o counter -pthread");
+    sandbox.succeed("profile ./counter --seed 1");
+    sandbox.succeed("harden ./counter -o counter.hard");
+    fs::read_to_string(sandbox.path("counter.atomfix/plan.toml")).expect("a plan")
+}
+
+/// What a run that must pass prints with `stats=1`.
+fn statistics(sandbox: &Sandbox, options: &str, arguments: &str) -> String {
+    let said = sandbox.shell(&format!("ATOMFIX_OPTIONS=stats=1:{options} ./counter.hard {arguments}"));
+    assert_eq!(said.code, 0, "{said:?}");
+    said.err
+}
+
+#[test]
+fn a_lost_update_is_repaired_without_the_runtime() {
+    let sandbox = Sandbox::new();
+    let plan = hardened(&sandbox, "");
+    assert!(plan.contains(ATOMIC), "{plan}");
+    assert_eq!(statistics(&sandbox, "", "500000"), "");
+    sandbox.succeed("check ./counter.hard --require-complete");
+}
+
+#[test]
+fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load() {
+    let sandbox = Sandbox::new();
+    let plan = hardened(&sandbox, "__attribute__((packed))");
+    assert!(!plan.contains(ATOMIC), "{plan}");
+    assert!(statistics(&sandbox, "max_overhead=0", "100000").contains(": 1 lock, "));
+
+    fs::write(sandbox.path("edited.toml"), plan.replace("class = \"repair\"\n", &format!("class = \"repair\"\n{ATOMIC}")))
+        .expect("written");
+    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./counter --plan edited.toml -o counter.hard");
+    assert!(
+        said.code == 2 && said.err.contains("lock0 cannot be an atomic instruction: in count, an access may be misaligned"),
+        "{said:?}"
+    );
+
+    fs::write(sandbox.path("edited.toml"), plan.replace("class = \"repair\"", "class = \"precaution\"")).expect("written");
+    sandbox.succeed("harden ./counter --plan edited.toml -o counter.hard");
+    for (options, arguments, share) in
+        [("", "10", "on=100.0% pauses=0"), ("max_overhead=none", "100000", "on=100.0%"), ("off=1", "1 any", "on=0.0%")]
+    {
+        let said = statistics(&sandbox, options, arguments);
+        assert!(said.contains(&format!(": precaution lock0 {share} ")), "{options}: {said}");
+    }
+    let said = statistics(&sandbox, "", "20000000 any");
+    assert!(said.contains(" pauses=") && !said.contains(" pauses=0 "), "{said}");
+    statistics(&sandbox, "flicker=1", "100000 any");
+}

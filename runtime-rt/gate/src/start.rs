@@ -158,7 +158,7 @@ extern "C" fn on_own_stack() -> ! {
     let here = 0_u8;
     engine.own_stack.set((&raw const here).expose_provenance());
     crate::interpose::look_up_all();
-    engine.streams.look();
+    engine.libraries.streams.look();
     signals::install(engine.active_address() + FLAG_BYTES);
     vdso::redirect();
     clock::take();
@@ -171,7 +171,7 @@ extern "C" fn on_own_stack() -> ! {
     }
     let line = Line::open();
     let setup = if control::is_told() { control::setup() } else { line.as_ref().and_then(Line::wait) };
-    engine.guide.adopt(control::guidance());
+    engine.search.guide.adopt(control::guidance());
     match setup {
         Some(setup) => explore::explore(engine, line, setup),
         None if !control::is_told() => crate::sys::call::exit_process(0),

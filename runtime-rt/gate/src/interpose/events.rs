@@ -102,7 +102,7 @@ export! {
     fn __atomfix_gate_event_progress() {
         if let Some(engine) = running() {
             engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-            engine.rounds.disturb();
+            engine.liveness.rounds.disturb();
             engine.model.borrow_mut().threads.iter_mut().for_each(|thread| thread.defers_timeouts = false);
         }
     }

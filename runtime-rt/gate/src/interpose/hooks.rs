@@ -69,13 +69,13 @@ struct Place {
 #[inline(always)]
 fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Place, frame: usize, ask: impl FnOnce()) -> bool {
     let Party { thread: me, site, rw, atomic } = party;
-    if engine.hangs.get() {
+    if engine.liveness.hangs.get() {
         signals::end_hanging(engine);
     }
     if fiber.is_full(frame) {
         signals::end_full(engine, site);
     }
-    engine.guide.pass(me, site);
+    engine.search.guide.pass(me, site);
     let ordinal = fiber.count_access();
     let shared = engine.shadow.borrow_mut().touch(me, range, rw);
     let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or(shared || place.always) || interrupts::is_due(engine, me);
@@ -101,10 +101,10 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if stops {
         locks::end_dead_frames(engine, fiber, frame);
         circle::stand(engine, fiber, place.site, frame);
-        engine.pieces.note(range, rw, atomic);
+        engine.points.pieces.note(range, rw, atomic);
         fiber.ask_for(ordinal, ask);
     } else if rw.writes() && !is_local {
-        engine.rounds.disturb();
+        engine.liveness.rounds.disturb();
     }
     if !stops {
         engine.trace(me, || trace::Kind::Done(EventKind::Access { rw, atomic }.code()), Some(site), Some(range));
@@ -113,7 +113,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     lifetime::look(engine, range.address, Some(site), if rw.writes() { "memory is written" } else { "memory is read" });
     let before = if is_word && (stops || in_doubt) { word(range) } else { None };
     if stops && is_word {
-        engine.overwritten.set(before);
+        engine.liveness.overwritten.set(before);
     }
     if in_doubt {
         fiber.circle.borrow_mut().doubt(range, before);
@@ -236,7 +236,7 @@ extern "C" fn gate_handed(address: u64, what: u64, callee: u64, site: u64, frame
 
 extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
     if let Some(engine) = running() {
-        if engine.hangs.get() {
+        if engine.liveness.hangs.get() {
             signals::end_hanging(engine);
         }
         let site = SiteKey(site);
@@ -249,7 +249,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
         }
         engine.with_current(|fiber| {
             locks::end_dead_frames(engine, fiber, frame);
-            engine.guide.pass(engine.current(), site);
+            engine.search.guide.pass(engine.current(), site);
             fiber.call_site.set(Some(site));
             fiber.last_site.set(Some(site));
             circle::pass(engine, fiber, &mut fiber.circle.borrow_mut(), site, frame);
@@ -265,7 +265,7 @@ fn note_unseen(engine: &Engine, unseen: u32) {
     match Unseen::from_abi(unseen) {
         Some(Unseen::State) => {
             engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-            engine.rounds.disturb();
+            engine.liveness.rounds.disturb();
         }
         Some(Unseen::Numbers) => engine.hope(Hope::Luck),
         Some(Unseen::Nothing) | None => {}
@@ -297,7 +297,7 @@ export! {
     fn __atomfix_gate_enter(site: u64) {
         if let Some(engine) = running() {
             engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);
-            engine.guide.pass(engine.current(), SiteKey(site));
+            engine.search.guide.pass(engine.current(), SiteKey(site));
         }
     }
 
@@ -333,7 +333,7 @@ export! {
 
     fn __atomfix_gate_locks_begin(frame: u64) {
         if let Some(engine) = running() {
-            let since = engine.rounds.next_step();
+            let since = engine.liveness.rounds.next_step();
             engine.with_current(|fiber| fiber.takes_several.begin(frame, since));
         }
     }

@@ -55,7 +55,7 @@ export! {
     fn __atomfix_gate_monitor_progress() {
         if let Some(engine) = running() {
             engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-            engine.rounds.disturb();
+            engine.liveness.rounds.disturb();
         }
     }
 
@@ -67,7 +67,7 @@ export! {
         if name.is_null() {
             return identified.is_some_and(lives);
         }
-        let fibers = engine.fibers.borrow();
+        let fibers = engine.execution.fibers.borrow();
         let has_name = |thread: usize| fibers[thread].told.name.get().is_some_and(|own| own.bytes() == text(name).to_bytes_with_nul());
         (0..fibers.len()).any(|thread| Some(thread) != identified && lives(thread) && has_name(thread))
     }

@@ -44,7 +44,7 @@ fn bytes(name: *const c_char) -> Vec<u8> {
 
 /// In a fiber: the semaphore, or the error.
 fn open(engine: &Engine, name: &[u8], flags: c_int, count: c_uint) -> Result<*mut Semaphore, c_int> {
-    let mut names = engine.names.borrow_mut();
+    let mut names = engine.syscalls.names.borrow_mut();
     if let Some(known) = names.find(name) {
         if flags & libc::O_CREAT != 0 && flags & libc::O_EXCL != 0 {
             return Err(libc::EEXIST);
@@ -85,7 +85,7 @@ export! {
     fn sem_close(semaphore: *mut Semaphore) -> c_int {
         let Some(engine) = running() else { return real!(CLOSE, fn(*mut Semaphore) -> c_int, semaphore) };
         point(engine);
-        let mut names = engine.names.borrow_mut();
+        let mut names = engine.syscalls.names.borrow_mut();
         match names.0.iter_mut().find(|one| one.place == semaphore && one.opened > 0) {
             Some(known) => {
                 known.opened -= 1;
@@ -98,7 +98,7 @@ export! {
     fn sem_unlink(name: *const c_char) -> c_int {
         let Some(engine) = running() else { return real!(UNLINK, fn(*const c_char) -> c_int, name) };
         point(engine);
-        match engine.names.borrow_mut().find(&bytes(name)) {
+        match engine.syscalls.names.borrow_mut().find(&bytes(name)) {
             Some(known) => {
                 known.name = None;
                 0

@@ -27,7 +27,7 @@ pub(super) fn perform(address: u64, role: Role) {
     let before = advance();
     if role.next(before) != before {
         engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-        engine.rounds.disturb();
+        engine.liveness.rounds.disturb();
     }
     if role.wakes(before) {
         engine.point_at(None, Ask::FutexWake { word, count: u32::MAX, bits: ORDER_BITS });

@@ -86,15 +86,15 @@ fn is_detached(attributes: *const Attributes) -> bool {
 
 /// The thread with this identity, unless it was joined or detached.
 fn find(engine: &Engine, identity: libc::pthread_t) -> Option<ThreadId> {
-    owner(engine, identity).filter(|thread| !engine.fibers.borrow()[thread.index()].forgotten.get())
+    owner(engine, identity).filter(|thread| !engine.execution.fibers.borrow()[thread.index()].forgotten.get())
 }
 
 /// The thread that has this identity.
 pub(super) fn owner(engine: &Engine, identity: libc::pthread_t) -> Option<ThreadId> {
     // Who has one has it from the parked thread of its number.
-    let lent = || engine.lenders.borrow().iter().position(|lender| lender.identity == identity).map(|at| at + 1);
+    let lent = || engine.execution.lenders.borrow().iter().position(|lender| lender.identity == identity).map(|at| at + 1);
     let at = if identity == engine.initial.get().identity { Some(0) } else { lent() };
-    at.filter(|&at| at < engine.fibers.borrow().len()).map(ThreadId::new)
+    at.filter(|&at| at < engine.execution.fibers.borrow().len()).map(ThreadId::new)
 }
 
 /// In a fiber: does this to the thread with this identity, detached or not. It is a step also where the thread has been joined: in other schedules it may
@@ -107,7 +107,7 @@ fn reach(engine: &Engine, identity: libc::pthread_t, act: impl FnOnce(ThreadId) 
 }
 
 fn forget(engine: &Engine, thread: ThreadId) -> *mut c_void {
-    let fibers = engine.fibers.borrow();
+    let fibers = engine.execution.fibers.borrow();
     let fiber = &fibers[thread.index()];
     fiber.forgotten.set(true);
     fiber.result.get()

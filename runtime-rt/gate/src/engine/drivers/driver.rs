@@ -85,19 +85,19 @@ fn begin_fork(why: &str) -> InUse {
 }
 
 fn begin_restore(engine: &Engine) -> Result<(), &'static str> {
-    if !lenders::all_asleep(&engine.lenders.borrow()) {
+    if !lenders::all_asleep(&engine.execution.lenders.borrow()) {
         return Err("parked threads do not come to rest");
     }
     if !dispatch::begin(engine) {
         return Err("the kernel lacks Syscall User Dispatch");
     }
     engine.restorer.snapshot(engine.own_stack.get()).inspect_err(|_| dispatch::end())?;
-    engine.printed.begin();
+    engine.libraries.printed.begin();
     Ok(())
 }
 
 fn end_restore(engine: &Engine) {
-    engine.printed.end();
+    engine.libraries.printed.end();
     engine.restorer.release();
     dispatch::end();
 }
@@ -110,7 +110,7 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
         InUse::Exec => exec::execute(engine, strategy, limit),
         InUse::Debugged => run::execute(engine, strategy, limit),
     };
-    engine.leftovers.remove();
+    engine.syscalls.leftovers.remove();
     ended
 }
 
@@ -125,8 +125,8 @@ pub(crate) fn lend_more(engine: &Engine, driver: InUse) -> bool {
     if driver == InUse::Restore {
         end_restore(engine);
     }
-    let before = engine.lenders.borrow().len();
-    let more = lenders::ensure(&mut engine.lenders.borrow_mut(), before * 2) > before;
+    let before = engine.execution.lenders.borrow().len();
+    let more = lenders::ensure(&mut engine.execution.lenders.borrow_mut(), before * 2) > before;
     if driver == InUse::Restore && begin_restore(engine).is_err() {
         control::broken("memory can no longer be protected");
     }

@@ -42,7 +42,7 @@ pub(crate) fn is_possible(engine: &Engine) -> bool {
 /// Runs one execution in a fresh process. The strategy lies in the engine's memory.
 pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) -> Ended {
     let own = (engine.main.get(), engine.initial.get(), engine.own_stack.get());
-    let lenders: Vec<Lender> = core::mem::take(&mut *engine.lenders.borrow_mut());
+    let lenders: Vec<Lender> = core::mem::take(&mut *engine.execution.lenders.borrow_mut());
     let strategy = &raw mut *strategy;
     if !arena::is_shared(strategy.expose_provenance()) {
         control::broken("a strategy outside of the engine's memory");
@@ -69,7 +69,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     engine.initial.set(own.1);
     engine.own_stack.set(own.2);
     engine.come_home();
-    *engine.lenders.borrow_mut() = lenders;
+    *engine.execution.lenders.borrow_mut() = lenders;
     if control::get(Word::Phase) == Phase::Broken as u64 {
         call::exit_process(70);
     }
@@ -134,7 +134,7 @@ impl Job {
     /// On the engine's stack: does it, and ends the process.
     pub(crate) fn run(&self, engine: &Engine) -> ! {
         output::keep();
-        lenders::ensure(&mut engine.lenders.borrow_mut(), self.lenders);
+        lenders::ensure(&mut engine.execution.lenders.borrow_mut(), self.lenders);
         // Where it is missing, calls pass unseen, as has been said.
         let _ = dispatch::begin(engine);
         // SAFETY: the process that asks waits, and uses it no more until this one has ended.

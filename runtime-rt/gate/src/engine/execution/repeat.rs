@@ -42,7 +42,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, before: &Step) -> Option<T
     let thread = before.thread;
     let (step, result) = {
         let mut model = engine.model.borrow_mut();
-        if engine.rounds.is_watching() || model.holds.has_news() {
+        if engine.liveness.rounds.is_watching() || model.holds.has_news() {
             return None;
         }
         let event = model.ready(thread).filter(|event| event.kind == before.event.kind && event.site == before.event.site)?;

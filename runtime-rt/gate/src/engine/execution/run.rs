@@ -79,27 +79,27 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
 
 fn begin(engine: &Engine) {
     engine.model.borrow_mut().begin();
-    engine.model.borrow_mut().is_timely = engine.habits.has(Habit::Timely);
+    engine.model.borrow_mut().is_timely = engine.points.habits.has(Habit::Timely);
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
-    engine.found_races.borrow_mut().clear();
+    engine.races.found.borrow_mut().clear();
     engine.follow(Follower::begin);
-    engine.lifetimes.begin();
-    engine.rounds.begin();
-    engine.pieces.begin();
-    engine.streams.begin();
-    engine.guide.begin();
-    engine.refuges.borrow_mut().begin();
-    engine.hangs.set(false);
-    if let Some(races) = engine.races.borrow_mut().as_mut() {
+    engine.points.lifetimes.begin();
+    engine.liveness.rounds.begin();
+    engine.points.pieces.begin();
+    engine.libraries.streams.begin();
+    engine.search.guide.begin();
+    engine.traps.refuges.borrow_mut().begin();
+    engine.liveness.hangs.set(false);
+    if let Some(races) = engine.races.clocks.borrow_mut().as_mut() {
         races.begin();
     }
-    engine.spare.borrow_mut().extend(engine.fibers.borrow_mut().drain(..).rev());
-    engine.names.borrow_mut().clear();
+    engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
+    engine.syscalls.names.borrow_mut().clear();
     engine.timers.borrow_mut().clear();
-    engine.supplies.begin();
+    engine.syscalls.supplies.begin();
     engine.unseen.begin();
-    engine.entropy.set(0);
+    engine.syscalls.entropy.set(0);
     control::set(Word::AwaitsOutside, 0);
     add_fiber(engine, engine.initial.get(), None);
     engine.model.borrow_mut().threads[0].name(engine.initial.get().identity);
@@ -140,11 +140,11 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         Choice::Diverged => return Err(Box::new(Ended::Diverged)),
     };
     let preempts = point.preempts(thread);
-    engine.rounds.offer(model.found_enabled());
+    engine.liveness.rounds.offer(model.found_enabled());
     let Some(event) = point.event(thread) else { control::broken("a thread is enabled that is about to do nothing") };
-    engine.pieces.step(thread, event, point.pending);
+    engine.points.pieces.step(thread, event, point.pending);
     let step = Step { thread, event: *event };
-    let ordinal = engine.fibers.borrow()[thread.index()].asks_for.get();
+    let ordinal = engine.execution.fibers.borrow()[thread.index()].asks_for.get();
     // Not from `step`: the processor waits where what was written in parts is copied as a whole.
     recorder.push(Recorded { step: Step { thread, event: *event }, ordinal, preempts });
     let result = model.perform(thread, &step.event, &mut |pick| {
@@ -171,24 +171,24 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     if matches!(event.kind, EventKind::WaitTimeout { .. } | EventKind::LockTimeout { .. }) && !event.leaves_call() {
         control::note(Note::BoundedTimeouts);
     }
-    engine.overwritten.set(None);
+    engine.liveness.overwritten.set(None);
     let is_call = event.is_call();
     if is_call {
-        engine.supplies.call_begins();
+        engine.syscalls.supplies.call_begins();
     }
     let stop = if matches!(event.kind, EventKind::Exit) { Stop::Point } else { engine.resume(thread, result) };
     if is_call {
-        engine.supplies.call_ended();
+        engine.syscalls.supplies.call_ended();
     }
-    let before = engine.overwritten.take();
+    let before = engine.liveness.overwritten.take();
     if let Some(before) = before {
         strategy.overwrote(before);
         if event.range.and_then(word) == Some(before) {
             engine.model.borrow_mut().changed_nothing(thread, event);
         }
     }
-    if engine.supplies.has_news() {
-        engine.supplies.take_news().into_iter().for_each(|supply| strategy.supplied(thread, supply));
+    if engine.syscalls.supplies.has_news() {
+        engine.syscalls.supplies.take_news().into_iter().for_each(|supply| strategy.supplied(thread, supply));
     }
     if engine.model.borrow().holds.is_any() && matches!(stop, Stop::Point) {
         guard_holds(engine, strategy, thread);
@@ -196,9 +196,9 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     if engine.model.borrow().holds.has_news() {
         tell_released(engine, strategy);
     }
-    engine.rounds.step(step, result, before);
+    engine.liveness.rounds.step(step, result, before);
     match stop {
-        Stop::Point if engine.rounds.is_watching() => look_for_round(engine, strategy, thread).map_or(Ok(thread), Err),
+        Stop::Point if engine.liveness.rounds.is_watching() => look_for_round(engine, strategy, thread).map_or(Ok(thread), Err),
         Stop::Point => Ok(thread),
         stop => Err(ended(engine, thread, stop)),
     }
@@ -207,21 +207,21 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
 /// Whether threads go round with the step that this one has taken, and so end the execution.
 #[inline(never)]
 fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId) -> Option<Box<Ended>> {
-    engine.fibers.borrow()[thread.index()].leave_place();
-    if !engine.rounds.looks_at_states() {
+    engine.execution.fibers.borrow()[thread.index()].leave_place();
+    if !engine.liveness.rounds.looks_at_states() {
         return None;
     }
-    let round = engine.rounds.come_round(|digest| state(engine, digest))?;
+    let round = engine.liveness.rounds.come_round(|digest| state(engine, digest))?;
     let kept = engine.model.borrow().kept_waiting();
     if round.is_fair && revoke_for_one(engine, strategy, &kept) {
         return None;
     }
     if round.is_fair && engine.model.borrow_mut().wake_held() {
-        engine.rounds.disturb();
+        engine.liveness.rounds.disturb();
         return None;
     }
     if several::go_round(engine, &round) {
-        if engine.rounds.ignores_library() {
+        if engine.liveness.rounds.ignores_library() {
             return None;
         }
         control::note(Note::SeveralLocks);
@@ -253,7 +253,7 @@ fn revoke_for_one(engine: &Engine, strategy: &mut dyn Strategy, kept: &[ThreadId
         _ => pick(engine, strategy, kept),
     };
     engine.model.borrow_mut().revoke_for(chosen);
-    engine.rounds.disturb();
+    engine.liveness.rounds.disturb();
     control::note(Note::Revocations);
     tell_released(engine, strategy);
     true
@@ -269,7 +269,7 @@ fn tell_released(engine: &Engine, strategy: &mut dyn Strategy) {
         if left.is_none() {
             engine.follow(|follower| follower.add(Record::Released(thread, lock)));
         }
-        if let Some(races) = engine.races.borrow_mut().as_mut() {
+        if let Some(races) = engine.races.clocks.borrow_mut().as_mut() {
             races.released(thread, lock);
         }
     }
@@ -349,7 +349,7 @@ fn ended(engine: &Engine, thread: ThreadId, stop: Stop) -> Box<Ended> {
         Stop::Point => control::broken("a point is no end"),
         Stop::Exited(0) => Ended::Passed,
         Stop::Exited(status) => {
-            let site = engine.fibers.borrow()[thread.index()].last_site.get();
+            let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
             let message = alloc::format!("the program ended with exit status {}", status & 0xff);
             Ended::Failed(Failed::new(FailureKind::ExitStatus, Some(thread), site, &message))
         }
@@ -372,7 +372,7 @@ fn pick(engine: &Engine, strategy: &mut dyn Strategy, threads: &[ThreadId]) -> T
 /// What the execution does next depends on this, on memory, and on the strategy alone.
 fn state(engine: &Engine, digest: &mut Digest) {
     engine.model.borrow_mut().digest(digest);
-    for fiber in engine.fibers.borrow().iter() {
+    for fiber in engine.execution.fibers.borrow().iter() {
         fiber.stood.get().hash(digest);
     }
 }
@@ -420,13 +420,13 @@ pub(crate) fn make_room(engine: &Engine) {
 /// In a fiber that has created a thread, in the same step: gives it a fiber. Its identity; `None` when no parked thread is left to lend
 /// its own.
 pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Option<libc::pthread_t> {
-    let lender = engine.lenders.borrow().get(child.index().checked_sub(1)?).copied()?;
+    let lender = engine.execution.lenders.borrow().get(child.index().checked_sub(1)?).copied()?;
     let name = engine.with_current(|creator| creator.told.name.get());
     add_fiber(engine, lender, Some(routine));
-    engine.fibers.borrow()[child.index()].told.name.set(name);
+    engine.execution.fibers.borrow()[child.index()].told.name.set(name);
     let mut model = engine.model.borrow_mut();
     model.threads[child.index()].name(lender.identity);
-    if engine.habits.has(Habit::SignalsForAll) {
+    if engine.points.habits.has(Habit::SignalsForAll) {
         model.threads[child.index()].word = model.threads[0].word;
     }
     Some(lender.identity)
@@ -435,14 +435,14 @@ pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Optio
 fn add_fiber(engine: &Engine, lender: crate::engine::state::fiber::Lender, routine: Option<Routine>) {
     // SAFETY: a parked thread's free stack, or the initial thread's below our caller in `start`.
     let stack: StackPointer = unsafe { prepare(lender.stack, entry) };
-    let fiber = match engine.spare.borrow_mut().pop() {
+    let fiber = match engine.execution.spare.borrow_mut().pop() {
         Some(mut fiber) => {
             fiber.renew(stack, lender, routine);
             fiber
         }
         None => Box::new(Fiber::new(stack, lender, routine)),
     };
-    engine.fibers.borrow_mut().push(fiber);
+    engine.execution.fibers.borrow_mut().push(fiber);
 }
 
 /// The first thing that a fiber runs.

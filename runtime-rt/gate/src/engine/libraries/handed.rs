@@ -108,12 +108,12 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
         Object::Memory => access(object()),
         Object::Given => {
             let object = object();
-            engine.streams.give(object.range);
+            engine.libraries.streams.give(object.range);
             access(object);
         }
         Object::Guarded => {
             access(Touch { guarded: true, ..Touch::of(address, GUARDED, rw) });
-            for (range, rw) in engine.streams.given_to(address) {
+            for (range, rw) in engine.libraries.streams.given_to(address) {
                 access(Touch { range, rw, guarded: true });
             }
         }
@@ -219,7 +219,7 @@ pub(crate) fn name(engine: &Engine, handing: Handing, callee: u64, site: SiteKey
     }
     control::note(Note::Handed);
     let ran = engine.suspend();
-    engine.outsiders.name(callee, |name| match kept {
+    engine.libraries.outsiders.name(callee, |name| match kept {
         Some(Kept::Locale) => format!("`{}` affects other library functions, which is not modeled: {site}", text_at(callee)),
         Some(Kept::Heap) => format!("`{}` reports on libc's heap, which exploration replaces: {site}", text_at(callee)),
         Some(_) => format!("`{}` returns shared static storage, which is tracked only in part: {site}", text_at(callee)),

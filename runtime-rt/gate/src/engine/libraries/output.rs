@@ -80,7 +80,7 @@ fn expectations(engine: &Engine, failed: &Failed) -> Vec<Failed> {
         details: lines.into_iter().map(String::from).collect(),
         ..Failed::new(FailureKind::Assert, None, None, &alloc::format!("an expectation of test {test} failed"))
     };
-    expectations::failed(&String::from_utf8_lossy(&engine.printed.end_of(SEARCHED_BYTES))).into_iter().map(failure).collect()
+    expectations::failed(&String::from_utf8_lossy(&engine.libraries.printed.end_of(SEARCHED_BYTES))).into_iter().map(failure).collect()
 }
 
 /// Counts the failure of the execution that has just ended, or each expectation behind it.
@@ -99,7 +99,7 @@ pub(crate) fn shows(engine: &Engine, failed: &Failed, class: &FoundFailure) -> b
 
 /// The last lines.
 fn tail(engine: &Engine) -> Vec<String> {
-    let text = String::from_utf8_lossy(&engine.printed.end_of(SHOWN_BYTES)).into_owned();
+    let text = String::from_utf8_lossy(&engine.libraries.printed.end_of(SHOWN_BYTES)).into_owned();
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(SHOWN)..].iter().map(|line| alloc::format!("output: {line}")).collect()
 }

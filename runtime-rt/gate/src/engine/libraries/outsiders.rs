@@ -20,20 +20,20 @@ pub(crate) fn handed_by(engine: &Engine, handing: Handing, callee: u64) -> Hande
     if handing.callee == Callee::Known {
         return Handed::Pointed;
     }
-    if let Some(known) = engine.outsiders.by_address.borrow().get(&callee) {
+    if let Some(known) = engine.libraries.outsiders.by_address.borrow().get(&callee) {
         return known.handed;
     }
     let ran = engine.suspend();
     let found = if handing.callee == Callee::Unknown { named(text_at(callee)) } else { at(callee, None) };
     let handed = found.handed;
-    engine.outsiders.by_address.borrow_mut().insert(callee, found);
+    engine.libraries.outsiders.by_address.borrow_mut().insert(callee, found);
     engine.go_on(ran);
     handed
 }
 
 /// Whether a function that a pointer names only reads what it is handed there.
 pub(crate) fn only_reads_at(engine: &Engine, handing: Handing, callee: u64) -> bool {
-    let known = engine.outsiders.by_address.borrow();
+    let known = engine.libraries.outsiders.by_address.borrow();
     let Some(name) = known.get(&callee).and_then(|outsider| outsider.symbol.as_deref()) else { return false };
     let argument = handing.argument;
     let ranges = external::lookup(name).map_or(&[][..], |known| known.ranges);

@@ -110,21 +110,21 @@ fn is_read_only(stream: u64) -> bool {
 
 /// Which standard stream it lies in, if it does and leads to where the process's does.
 pub(crate) fn standard(engine: &Engine, address: u64) -> Option<Standard> {
-    let known = engine.streams.known.borrow();
+    let known = engine.libraries.streams.known.borrow();
     let stream = known.iter().find(|stream| stream.object.contains(&address))?;
-    if stream.kind == Standard::Output && engine.streams.touched.replace(false) {
+    if stream.kind == Standard::Output && engine.libraries.streams.touched.replace(false) {
         let ran = engine.suspend();
-        engine.streams.elsewhere.set(![1, 2].into_iter().all(printed::is_kept));
+        engine.libraries.streams.elsewhere.set(![1, 2].into_iter().all(printed::is_kept));
         engine.go_on(ran);
     }
-    let is_elsewhere = stream.kind == Standard::Output && engine.streams.elsewhere.get();
+    let is_elsewhere = stream.kind == Standard::Output && engine.libraries.streams.elsewhere.get();
     let has_other_buffer = stream.buffer.is_some_and(|(place, first)| read(place) != Some(first));
     (!is_elsewhere && !has_other_buffer).then_some(stream.kind)
 }
 
 /// The stream of C that this standard one is now.
 pub(crate) fn of_c(engine: &Engine, object: Object) -> Option<u64> {
-    let [input, output] = engine.streams.variables.get();
+    let [input, output] = engine.libraries.streams.variables.get();
     read(if object == Object::Input { input } else { output })
 }
 
@@ -139,7 +139,7 @@ pub(crate) fn state_of(stream: u64) -> Option<u64> {
 
 /// The buffer of the stream whose state this is.
 pub(crate) fn buffer_of(engine: &Engine, state: u64) -> Option<u64> {
-    let offset = engine.streams.buffer.get();
+    let offset = engine.libraries.streams.buffer.get();
     (offset != 0).then(|| read(state + offset)).flatten().filter(|buffer| *buffer != 0)
 }
 

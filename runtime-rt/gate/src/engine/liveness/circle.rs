@@ -51,7 +51,7 @@ pub(crate) fn pass(engine: &Engine, fiber: &Fiber, circle: &mut Circle, site: Si
 /// In a fiber: others may go on while it stands at this place, so `rounds` wants to know its state. To take it at every access would cost more than all else.
 #[inline]
 pub(crate) fn stand(engine: &Engine, fiber: &Fiber, site: SiteKey, frame: usize) {
-    if !engine.rounds.looks_at_states() {
+    if !engine.liveness.rounds.looks_at_states() {
         return;
     }
     if fiber.has(frame) {

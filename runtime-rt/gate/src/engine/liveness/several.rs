@@ -15,7 +15,7 @@ use crate::engine::state::rounds::Round;
 
 /// Whether threads go round within the library: at least two get in each other's way there, and nobody else does.
 pub(crate) fn go_round(engine: &Engine, round: &Round) -> bool {
-    let fibers = engine.fibers.borrow();
+    let fibers = engine.execution.fibers.borrow();
     let within = |thread: &ThreadId| fibers[thread.index()].takes_several.has_since(round.first);
     let within: ThreadSet = round.took.iter().filter(within).collect();
     within.len() > 1 && round.changed.difference(&within).is_empty()

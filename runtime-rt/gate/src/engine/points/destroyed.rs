@@ -30,15 +30,15 @@ use crate::gate::objects::State;
 pub(crate) fn initialize(engine: &Engine, object: Range, state: State) {
     engine.take_site();
     engine.model.borrow_mut().objects.replace(object, state);
-    if engine.lifetimes.destroyed.any() {
-        engine.lifetimes.destroyed.list.borrow_mut().remove(&object.address);
+    if engine.points.lifetimes.destroyed.any() {
+        engine.points.lifetimes.destroyed.list.borrow_mut().remove(&object.address);
     }
 }
 
 /// In a fiber, right after an object was used: the execution fails if it was destroyed.
 #[inline]
 pub(crate) fn look(engine: &Engine, object: Range, site: Option<SiteKey>) {
-    if let Some(by) = engine.lifetimes.destroyed.has(object) {
+    if let Some(by) = engine.points.lifetimes.destroyed.has(object) {
         fail(engine, by, site, "a synchronization object is used that was destroyed");
     }
 }
@@ -49,7 +49,7 @@ pub(crate) fn begin(engine: &Engine, object: Range) -> Option<SiteKey> {
     lifetime::note(engine, engine.current(), object);
     engine.point_at(site, Ask::Access { range: object, rw: Rw::Write, atomic: true });
     lifetime::look(engine, object.address, site, "a synchronization object is destroyed");
-    if let Some(by) = engine.lifetimes.destroyed.has(object) {
+    if let Some(by) = engine.points.lifetimes.destroyed.has(object) {
         fail(engine, by, site, "a synchronization object is destroyed that was destroyed already");
     }
     stamps::verify_object(engine, object);
@@ -62,13 +62,13 @@ pub(crate) fn finish(engine: &Engine, object: Range, site: Option<SiteKey>) {
         lifetime::fail(engine, site, FailureKind::Misuse, "a synchronization object is destroyed that threads have or wait for", None);
     }
     engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-    engine.rounds.disturb();
+    engine.liveness.rounds.disturb();
     let is_semaphore = matches!(engine.model.borrow().objects.find(object), Some(State::Semaphore(_)));
     if is_semaphore {
         // Who waits, or comes to wait, gets as far as to find out.
         engine.model.borrow_mut().objects.replace(object, State::Semaphore(1));
     }
-    let destroyed = &engine.lifetimes.destroyed;
+    let destroyed = &engine.points.lifetimes.destroyed;
     destroyed.any.set(true);
     destroyed.list.borrow_mut().insert(object.address, By { thread: engine.current(), site });
     for word in words(object) {

@@ -20,7 +20,7 @@ pub(crate) fn end_thread(engine: &Engine, result: *mut c_void) -> ! {
     for lock in left {
         engine.point_at(None, Ask::Orphan { lock });
     }
-    if engine.habits.has(Habit::LooksForEnds) || engine.habits.has(Habit::Interrupts) {
+    if engine.points.habits.has(Habit::LooksForEnds) || engine.points.habits.has(Habit::Interrupts) {
         let range = engine.model.borrow().threads[me.index()].end;
         engine.point_at(None, Ask::Access { range, rw: Rw::Write, atomic: true });
         engine.model.borrow_mut().threads[me.index()].ending = true;

@@ -136,7 +136,7 @@ pub(crate) fn run_exit_handlers(engine: &Engine, status: i32) {
     if has_own() || (!engine.restorer.is_protecting() && has_loaded()) {
         real!(FINALIZE, fn(*mut c_void), core::ptr::null_mut());
     }
-    stream::empty(|descriptor, address, length| engine.printed.take(descriptor, address, length));
+    stream::empty(|descriptor, address, length| engine.libraries.printed.take(descriptor, address, length));
     // Flushing writes to two pages, even where there is nothing to flush.
     if stream::any_waits() {
         real!(FLUSH, fn(*mut c_void) -> c_int, core::ptr::null_mut());

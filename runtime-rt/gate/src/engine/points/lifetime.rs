@@ -26,7 +26,7 @@ use crate::gate::ask::{Ask, Request};
 /// In a fiber, right before memory is used: the execution fails if it was given back.
 #[inline]
 pub(crate) fn look(engine: &Engine, address: u64, site: Option<SiteKey>, what: &str) {
-    if engine.lifetimes.any.get() && engine.shadow.borrow_mut().is_freed(address) {
+    if engine.points.lifetimes.any.get() && engine.shadow.borrow_mut().is_freed(address) {
         use_after_free(engine, address, site, what);
     }
 }
@@ -45,7 +45,7 @@ pub(crate) fn note(engine: &Engine, me: ThreadId, Range { address, .. }: Range) 
 /// As `look`, of the object that the thread has just used.
 #[inline(always)]
 pub(crate) fn look_at_object(engine: &Engine, me: ThreadId) {
-    if engine.lifetimes.any.get() || engine.lifetimes.destroyed.any() {
+    if engine.points.lifetimes.any.get() || engine.points.lifetimes.destroyed.any() {
         look_at_objects(engine, me);
     }
 }
@@ -61,7 +61,7 @@ fn look_at_objects(engine: &Engine, me: ThreadId) {
 
 #[cold]
 fn use_after_free(engine: &Engine, address: u64, site: Option<SiteKey>, what: &str) -> ! {
-    let detail = engine.lifetimes.whose(address);
+    let detail = engine.points.lifetimes.whose(address);
     fail(engine, site, FailureKind::UseAfterFree, &format!("{what} that was freed"), Some(detail))
 }
 
@@ -91,11 +91,11 @@ pub(crate) fn free(engine: &Engine, block: *mut u8) {
     announce(engine, range, site);
     engine.follow(|follower| follower.free(engine.current(), range));
     if heap::standing(block) != Standing::InUse {
-        let detail = engine.lifetimes.whose(range.address);
+        let detail = engine.points.lifetimes.whose(range.address);
         fail(engine, site, FailureKind::DoubleFree, "a block is freed that was freed already", Some(detail));
     }
     engine.shadow.borrow_mut().mark(range, true);
-    engine.lifetimes.add(GivenBack { block: range, by: engine.current(), site });
+    engine.points.lifetimes.add(GivenBack { block: range, by: engine.current(), site });
     heap::free(block);
 }
 
@@ -106,7 +106,7 @@ pub(crate) fn announce(engine: &Engine, block: Range, site: Option<SiteKey>) {
         fiber.circle.borrow_mut().progress();
         fiber.count_access()
     });
-    engine.rounds.disturb();
+    engine.liveness.rounds.disturb();
     let shared = engine.shadow.borrow_mut().touch_all(me, block);
     if shared {
         note_write_at_exit(engine);
@@ -141,7 +141,7 @@ pub(crate) fn access_out_of_sight(engine: &Engine, ordinal: u64, (range, rw): (R
 /// In a fiber: a block was handed out.
 pub(crate) fn begin(engine: &Engine, block: *mut u8) {
     let Some(extent) = heap::extent(block) else { return };
-    if engine.lifetimes.any.get() {
+    if engine.points.lifetimes.any.get() {
         engine.shadow.borrow_mut().mark(extent, false);
     }
     engine.note_allocation(extent);

@@ -41,7 +41,7 @@ impl Engine {
     #[inline(always)]
     pub(crate) fn request(&self, me: ThreadId, request: Request) -> i32 {
         self.put(me, request);
-        if self.habits.has(Habit::Interrupts) {
+        if self.points.habits.has(Habit::Interrupts) {
             return interrupts::request(self, me);
         }
         self.ask_once(me)
@@ -76,7 +76,7 @@ impl Engine {
     fn note_place(&self, me: ThreadId, frame: usize) {
         let (place, repeats) = self.with_current(|fiber| (circle::callers(fiber, frame), fiber.circle.borrow().repeats()));
         let entry = &mut self.model.borrow_mut().threads[me.index()];
-        (entry.place, entry.repeats, entry.heeds_others) = (place, repeats, self.habits.has(Habit::Interrupts));
+        (entry.place, entry.repeats, entry.heeds_others) = (place, repeats, self.points.habits.has(Habit::Interrupts));
     }
 
     /// Asks for what was written down, and looks at what it was about.
@@ -93,7 +93,7 @@ impl Engine {
     #[inline(always)]
     pub(crate) fn request_access(&self, fiber: &Fiber, range: Range, party: Party) {
         let Party { thread: me, site, rw, atomic } = party;
-        if self.habits.has(Habit::Interrupts) || !fiber.once.borrow().is_empty() {
+        if self.points.habits.has(Habit::Interrupts) || !fiber.once.borrow().is_empty() {
             self.request(me, Request { ask: Ask::Access { range, rw, atomic }, site: Some(site) });
             return;
         }
@@ -103,7 +103,7 @@ impl Engine {
             model.publish_access(me, range, rw, atomic, Some(site));
             if let Some((hope, way)) = circle {
                 self.goes_in_circle(&mut model, me, hope, way);
-            } else if model.is_last() && !self.tells_all.get() {
+            } else if model.is_last() && !self.points.tells_all.get() {
                 let event = model.event(me);
                 model.perform(me, &event, &mut |_| 0);
                 self.follow(|follower| follower.perform(&model, me, &event, 0));
@@ -127,12 +127,12 @@ impl Engine {
             model.publish(me);
             if let Ask::Call { ready, .. } = model.threads[me.index()].request.ask {
                 // Not before, as others may have come between: who may be interrupted has looked for that first.
-                self.supplies.is_awaited(ready);
+                self.syscalls.supplies.is_awaited(ready);
             }
             if let Some((hope, way)) = circle {
                 self.goes_in_circle(&mut model, me, hope, way);
             }
-            let alone = model.is_last() && circle.is_none() && !self.tells_all.get();
+            let alone = model.is_last() && circle.is_none() && !self.points.tells_all.get();
             if alone && may_be_silent(&model.threads[me.index()].request.ask) && model.enabled().contains(me) {
                 // Nobody else lives, or could have come later: no choice, nothing for a schedule to say.
                 let event = model.event(me);
@@ -151,7 +151,7 @@ impl Engine {
 
     #[inline]
     fn show_to_debugger(&self) {
-        if self.stop_at.get().is_some() {
+        if self.search.stop_at.get().is_some() {
             crate::engine::runtime::debugger::stop_if_there(self);
         }
     }

@@ -14,8 +14,8 @@ extern "C" fn __atomfix_stop(thread: u32, steps: u64) {
 /// In a fiber that was let on: stops when that was the step, once.
 pub(crate) fn stop_if_there(engine: &Engine) {
     let steps = engine.recorder.borrow().steps.len() as u64;
-    if engine.stop_at.get().is_some_and(|stop| steps >= stop) {
-        engine.stop_at.set(None);
+    if engine.search.stop_at.get().is_some_and(|stop| steps >= stop) {
+        engine.search.stop_at.set(None);
         let ThreadId(thread) = engine.current();
         __atomfix_stop(thread, steps);
     }

@@ -19,24 +19,24 @@ impl Engine {
         let mut bytes = alloc::vec![0; call::length(given).unwrap_or(0)];
         match call::read_at(given, &mut bytes, 0).ok().and_then(|_| Request::decode(&bytes)) {
             Some(Request::UntilLong) => {
-                self.stops_if_long.set(true);
+                self.search.stops_if_long.set(true);
                 return call::close(given);
             }
             Some(Request::Direct { direction, subject, functions }) => {
-                *self.follower.borrow_mut() = Some(Follower::new(direction, subject, &functions));
+                *self.search.follower.borrow_mut() = Some(Follower::new(direction, subject, &functions));
                 call::truncate(given);
             }
-            None => *self.follower.borrow_mut() = Some(Follower::default()),
+            None => *self.search.follower.borrow_mut() = Some(Follower::default()),
         }
         // The program is to get the same descriptors as in a replay.
-        self.trace_file.set(Some(call::duplicate(given).inspect(|_| call::close(given)).unwrap_or(given)));
+        self.search.trace_file.set(Some(call::duplicate(given).inspect(|_| call::close(given)).unwrap_or(given)));
     }
 
     /// Does something with the follower, if the run is traced.
     #[inline(always)]
     pub(crate) fn follow<T>(&self, act: impl FnOnce(&mut Follower) -> T) -> Option<T> {
-        self.trace_file.get()?;
-        self.follower.try_borrow_mut().ok()?.as_mut().map(act)
+        self.search.trace_file.get()?;
+        self.search.follower.try_borrow_mut().ok()?.as_mut().map(act)
     }
 
     /// Whether a direction steers the run.

@@ -309,7 +309,7 @@ pub(crate) fn free(block: *mut u8) {
     // What the last thread reuses makes no difference between schedules.
     let is_concurrent = running().is_some_and(|engine| engine.model.try_borrow().is_ok_and(|model| !model.is_last()));
     let is_cached = owner != me && header.word <= CACHED && is_concurrent;
-    let keeps = is_cached && installed().is_some_and(|engine| engine.habits.has(Habit::ReusesFreed));
+    let keeps = is_cached && installed().is_some_and(|engine| engine.points.habits.has(Habit::ReusesFreed));
     part(start, me).gave_away[header.class.0].store(is_cached && !keeps, Relaxed);
     let free = &part(start, if keeps { me } else { owner }).free[header.class.0];
     Header { state: GIVEN_BACK, word: free.load(Relaxed), ..header }.write(at);

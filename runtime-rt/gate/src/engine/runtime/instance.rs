@@ -4,34 +4,18 @@
 //! stays borrowed over a switch.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
-use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::sync::atomic::AtomicPtr;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::races::{Race, Races};
-use model::ids::{SiteKey, ThreadId};
+use model::ids::ThreadId;
 
+use super::groups::{Execution, Libraries, Liveness, Points, RaceDetection, Search, Syscalls, Traps};
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
-use crate::engine::state::fault::{Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
-use crate::engine::state::follower::Follower;
-use crate::engine::state::freed::Lifetimes;
-use crate::engine::state::guide::Guide;
-use crate::engine::state::habit_set::Habits;
-use crate::engine::state::leftovers::Leftovers;
-use crate::engine::state::library::callees::Outsiders;
-use crate::engine::state::library::extents::OwnVariables;
-use crate::engine::state::library::known_streams::Streams;
-use crate::engine::state::library::printed::Printed;
-use crate::engine::state::named::Names;
-use crate::engine::state::pieces::Pieces;
 use crate::engine::state::recorder::Recorder;
 use crate::engine::state::restorer::Restorer;
-use crate::engine::state::rounds::Rounds;
-use crate::engine::state::supplies::Supplies;
 use crate::engine::state::timer_table::Timers;
 use crate::engine::state::unmodeled_use::Unseen;
 use crate::gate::model::Model;
@@ -88,82 +72,31 @@ pub(crate) struct Engine {
     active: &'static Cell<bool>,
     /// Whose TLS block is in place.
     tls: Cell<TlsBase>,
-    /// By `ThreadId`.
-    #[expect(clippy::vec_box, reason = "a fiber leaves its stack pointer in its own memory, which must not move")]
-    pub(crate) fibers: RefCell<Vec<Box<Fiber>>>,
-    /// Those of earlier executions, whose memory is used again. None is ever freed.
-    #[expect(clippy::vec_box, reason = "as above")]
-    pub(crate) spare: RefCell<Vec<Box<Fiber>>>,
     /// Timers that are descriptors.
     pub(crate) timers: RefCell<Timers>,
-    /// What it has done that no step tells of.
+    /// What the execution has done that is not modeled.
     pub(crate) unseen: Unseen,
-    /// How long its variables are.
-    pub(crate) own_variables: OwnVariables,
-    /// What its calls left nothing of.
-    pub(crate) supplies: Supplies,
-    /// What it has made in the kernel that would stay.
-    pub(crate) leftovers: Leftovers,
-    /// Semaphores with a name.
-    pub(crate) names: RefCell<Names>,
-    /// What needs more points than usual.
-    pub(crate) habits: Habits,
-    /// What guides the search, if anything.
-    pub(crate) guide: Guide,
-    /// Accesses that are several.
-    pub(crate) pieces: Pieces,
-    /// Parked threads.
-    pub(crate) lenders: RefCell<Vec<Lender>>,
     /// The state of the execution.
     pub(crate) model: RefCell<Model>,
     /// Which memory is shared.
     pub(crate) shadow: RefCell<Shadow>,
     /// What happened so far in it.
     pub(crate) recorder: RefCell<Recorder>,
-    /// Who is ordered before whom, when data races are looked for.
-    pub(crate) races: RefCell<Option<Races>>,
-    /// Whether they are: asked at each access.
-    pub(crate) looks_for_races: Cell<bool>,
-    /// The data races of the current execution.
-    pub(crate) found_races: RefCell<Vec<Race>>,
-    /// Where the trace of the last execution goes, if anywhere.
-    pub(crate) trace_file: Cell<Option<i32>>,
-    /// The state of a traced run.
-    pub(crate) follower: RefCell<Option<Follower>>,
-    /// Whether the search ends once executions prove to be long.
-    pub(crate) stops_if_long: Cell<bool>,
-    /// What the execution has freed.
-    pub(crate) lifetimes: Lifetimes,
     /// What the restore driver puts back.
     pub(crate) restorer: Restorer,
-    /// What the execution has printed, as far as it is kept in memory.
-    pub(crate) printed: Printed,
-    /// What is known of functions outside the program.
-    pub(crate) outsiders: Outsiders,
-    /// The streams that all threads may use.
-    pub(crate) streams: Streams,
-    /// Assembly that was named in the result.
-    pub(crate) assembly: RefCell<BTreeSet<SiteKey>>,
-    /// Whether all threads together go round.
-    pub(crate) rounds: Rounds,
-    /// What the step that is being taken overwrites in memory, if that is a word.
-    pub(crate) overwritten: Cell<Option<u64>>,
-    /// After how many steps a debugger is told to stop.
-    pub(crate) stop_at: Cell<Option<u64>>,
-    /// Whether steps without a choice are told to the strategy too.
-    pub(crate) tells_all: Cell<bool>,
-    /// Whether the process was asked to end the execution while a hook was at work, which then does so at its next beginning.
-    pub(crate) hangs: Cell<bool>,
-    /// What the fiber dies of which runs next.
-    pub(crate) fault: Cell<Fault>,
-    /// Stacks for those whose own has no room left.
-    pub(crate) refuges: RefCell<Refuges>,
     /// Why the fiber that ran last stopped, if not at a point.
     stop: RefCell<Option<Stop>>,
-    /// Where the execution's random numbers have got to.
-    pub(crate) entropy: Cell<u64>,
     /// What the model answers to the request of the fiber that runs next.
     reply: Cell<i32>,
+    // The state of the layers above, by their folders.
+    pub(crate) liveness: Liveness,
+    pub(crate) libraries: Libraries,
+    pub(crate) points: Points,
+    pub(crate) syscalls: Syscalls,
+    pub(crate) traps: Traps,
+    pub(crate) execution: Execution,
+    pub(crate) races: RaceDetection,
+    pub(crate) search: Search,
 }
 
 static ENGINE: AtomicPtr<Engine> = AtomicPtr::new(core::ptr::null_mut());
@@ -192,49 +125,28 @@ impl Engine {
         let engine = Box::leak(Box::new(Self {
             main: Cell::new(main),
             initial: Cell::new(initial),
-            stop_at: Cell::new(None),
             own_stack: Cell::new(0),
             home: Cell::new(StackPointer(0)),
             current: Cell::new(ThreadId(0)),
             current_fiber: Cell::new(core::ptr::null()),
             active,
             tls: Cell::new(initial.tls),
-            fibers: RefCell::default(),
-            spare: RefCell::default(),
-            names: RefCell::default(),
             timers: RefCell::default(),
             unseen: Unseen::default(),
-            own_variables: OwnVariables::default(),
-            supplies: Supplies::default(),
-            leftovers: Leftovers::default(),
-            habits: Habits::default(),
-            guide: Guide::default(),
-            pieces: Pieces::default(),
-            lenders: RefCell::default(),
             model: RefCell::default(),
             shadow: RefCell::default(),
             recorder: RefCell::default(),
-            races: RefCell::default(),
-            looks_for_races: Cell::new(false),
-            found_races: RefCell::default(),
-            trace_file: Cell::new(None),
-            follower: RefCell::default(),
-            stops_if_long: Cell::new(false),
-            lifetimes: Lifetimes::default(),
-            printed: Printed::default(),
-            outsiders: Outsiders::default(),
-            streams: Streams::default(),
-            assembly: RefCell::default(),
-            rounds: Rounds::default(),
-            overwritten: Cell::default(),
             restorer: Restorer::default(),
-            tells_all: Cell::new(false),
-            hangs: Cell::new(false),
-            fault: Cell::new(Fault::Stack),
-            refuges: RefCell::default(),
             stop: RefCell::default(),
-            entropy: Cell::new(0),
             reply: Cell::new(0),
+            liveness: Liveness::default(),
+            libraries: Libraries::default(),
+            points: Points::default(),
+            syscalls: Syscalls::default(),
+            traps: Traps::default(),
+            execution: Execution::default(),
+            races: RaceDetection::default(),
+            search: Search::default(),
         }));
         ENGINE.store(engine, Relaxed);
         engine
@@ -272,7 +184,7 @@ impl Engine {
     #[inline(always)]
     pub(crate) fn resume(&self, thread: ThreadId, reply: i32) -> Stop {
         let (stack, tls) = {
-            let fibers = self.fibers.borrow();
+            let fibers = self.execution.fibers.borrow();
             let fiber = &*fibers[thread.index()];
             self.current_fiber.set(&raw const *fiber);
             (fiber.stack.get(), fiber.tls)
@@ -280,7 +192,7 @@ impl Engine {
         self.reply.set(reply);
         self.current.set(thread);
         self.put_in_place(tls);
-        self.hangs.set(false);
+        self.liveness.hangs.set(false);
         self.active.set(true);
         // SAFETY: the fiber stands there, and nobody else goes on from it.
         unsafe { swap(self.home.as_ptr(), stack) };
@@ -335,7 +247,7 @@ impl Engine {
     /// In a fiber: the thread looks at what may end its circle, and will not look the same again.
     pub(crate) fn hope(&self, hope: Hope) {
         self.with_current(|fiber| fiber.circle.borrow_mut().hope(hope));
-        self.rounds.look();
+        self.liveness.rounds.look();
     }
 }
 

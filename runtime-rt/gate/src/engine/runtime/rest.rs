@@ -10,19 +10,22 @@ impl Engine {
         fn is_free<T>(cell: &RefCell<T>) -> bool {
             cell.try_borrow_mut().is_ok()
         }
-        let tables =
-            is_free(&self.fibers) && is_free(&self.timers) && is_free(&self.names) && is_free(&self.lenders) && is_free(&self.assembly);
+        let tables = is_free(&self.execution.fibers)
+            && is_free(&self.timers)
+            && is_free(&self.syscalls.names)
+            && is_free(&self.execution.lenders)
+            && is_free(&self.traps.assembly);
         let state = is_free(&self.model)
             && is_free(&self.shadow)
-            && self.outsiders.is_at_rest()
-            && self.streams.is_at_rest()
-            && self.own_variables.is_at_rest()
-            && self.supplies.is_at_rest()
-            && self.leftovers.is_at_rest()
+            && self.libraries.outsiders.is_at_rest()
+            && self.libraries.streams.is_at_rest()
+            && self.libraries.own_variables.is_at_rest()
+            && self.syscalls.supplies.is_at_rest()
+            && self.syscalls.leftovers.is_at_rest()
             && is_free(&self.recorder)
-            && is_free(&self.races)
-            && is_free(&self.found_races)
-            && self.lifetimes.is_at_rest();
+            && is_free(&self.races.clocks)
+            && is_free(&self.races.found)
+            && self.points.lifetimes.is_at_rest();
         tables && state && self.with_current(|fiber| is_free(&fiber.circle) && is_free(&fiber.once) && is_free(&fiber.destructors))
     }
 }

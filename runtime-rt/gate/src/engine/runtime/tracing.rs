@@ -16,7 +16,7 @@ impl Engine {
     /// A thread makes a call, or has passed an operation.
     #[inline(always)]
     pub(crate) fn trace(&self, thread: ThreadId, kind: impl FnOnce() -> Kind, site: Option<SiteKey>, range: Option<Range>) {
-        if self.trace_file.get().is_some() {
+        if self.search.trace_file.get().is_some() {
             self.add_to_trace(thread, kind(), site, range);
         }
     }
@@ -32,8 +32,8 @@ impl Engine {
 
     /// After the last execution: writes its trace.
     pub(crate) fn write_trace(&self) {
-        let follower = self.follower.borrow();
-        let Some((file, follower)) = self.trace_file.get().zip(follower.as_ref().filter(|follower| !follower.is_cut_short())) else {
+        let follower = self.search.follower.borrow();
+        let Some((file, follower)) = self.search.trace_file.get().zip(follower.as_ref().filter(|follower| !follower.is_cut_short())) else {
             return;
         };
         let mut buffer = Vec::new();

@@ -63,14 +63,14 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     let mut classes = Classes::default();
     let mut endings = Endings::default();
     let mut interleaved = BTreeSet::new();
-    *engine.races.borrow_mut() = setup.races.then(Races::default);
-    engine.looks_for_races.set(setup.races);
-    engine.tells_all.set(setup.reads_from);
+    *engine.races.clocks.borrow_mut() = setup.races.then(Races::default);
+    engine.races.is_on.set(setup.races);
+    engine.points.tells_all.set(setup.reads_from);
     engine.model.borrow_mut().spurious = if setup.spurious { Spurious::Possible } else { Spurious::Never };
     engine.shadow.borrow_mut().share(&setup.shared);
-    engine.habits.know(&setup.shared);
-    engine.habits.adopt(setup.habits);
-    control::set(Word::Habits, engine.habits.all());
+    engine.points.habits.know(&setup.shared);
+    engine.points.habits.adopt(setup.habits);
+    control::set(Word::Habits, engine.points.habits.all());
     let (mut scouts, mut limit) = (Scouts::new(setup), Limit::new(setup.steps));
     let strategy = loop {
         let mut strategy = build(engine, setup);
@@ -115,13 +115,13 @@ fn goes_on_with_reuse(engine: &Engine, setup: &Setup, strategy: &dyn Strategy, c
 fn begin_driver(engine: &Engine, setup: &Setup) -> InUse {
     let Some(debug) = setup.debug else {
         output::keep();
-        lenders::ensure(&mut engine.lenders.borrow_mut(), lenders_for(setup.threads));
+        lenders::ensure(&mut engine.execution.lenders.borrow_mut(), lenders_for(setup.threads));
         return driver::begin(engine, setup.driver);
     };
     // What is printed goes to the user. Nothing can be begun anew, so all that an execution needs is there from the beginning.
-    engine.habits.adopt(debug.habits);
-    engine.stop_at.set(Some(debug.stop));
-    lenders::ensure(&mut engine.lenders.borrow_mut(), lenders_for(debug.threads));
+    engine.points.habits.adopt(debug.habits);
+    engine.search.stop_at.set(Some(debug.stop));
+    lenders::ensure(&mut engine.execution.lenders.borrow_mut(), lenders_for(debug.threads));
     driver::begin_debugged(engine)
 }
 
@@ -143,7 +143,7 @@ fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
         None => match (&setup.part, setup.strategy.executions) {
             (Some(part), Some(executions)) => Box::new(Budget::new(part.build(), executions)),
             (Some(part), None) => part.build(),
-            (None, _) => engine.guide.strategy(&setup.strategy),
+            (None, _) => engine.search.guide.strategy(&setup.strategy),
         },
     }
 }
@@ -177,7 +177,7 @@ fn explore_once(
     (classes, endings, interleaved): (&mut Classes, &mut Endings, &mut BTreeSet<Interleaved>),
 ) -> bool {
     while control::get(Word::Stop) == 0 && strategy.begin() {
-        engine.printed.clear();
+        engine.libraries.printed.clear();
         control::add(Word::Executions, 1);
         let ended = driver::execute(engine, *driver, strategy, limit.steps());
         if must_begin_anew(engine, driver, &ended) {
@@ -202,7 +202,7 @@ fn explore_once(
             }
         }
         if matches!(ended, Ended::Passed) && setup.outcomes {
-            endings.add(&engine.printed);
+            endings.add(&engine.libraries.printed);
         }
         control::add(Word::Revocations, engine.model.borrow().revoked);
         strategy.end(&Ending { outcome, pending: &engine.model.borrow().pending });
@@ -234,7 +234,7 @@ fn explore_once(
 
 /// Whether the search ends here, because one of its first executions was long.
 fn leave_to_prediction(engine: &Engine) -> bool {
-    let is_long = engine.stops_if_long.get() && engine.recorder.borrow().steps.len() > LONG_STEPS;
+    let is_long = engine.search.stops_if_long.get() && engine.recorder.borrow().steps.len() > LONG_STEPS;
     let leaves = is_long && control::get(Word::Threads) > 1 && control::get(Word::Executions) < limit::SOON;
     if leaves {
         control::remark(LONG_REMARK);
@@ -253,7 +253,7 @@ fn send(engine: &Engine, driver: &mut InUse, scouts: &mut Scouts, count: u64, li
         if !strategy.begin() {
             continue;
         }
-        engine.printed.clear();
+        engine.libraries.printed.clear();
         let ended = driver::execute(engine, *driver, strategy, limit);
         strategy.end(&Ending { outcome: outcome(&ended), pending: &engine.model.borrow().pending });
         if must_begin_anew(engine, driver, &ended) {
@@ -276,7 +276,7 @@ fn measure(engine: &Engine, driver: &mut InUse, limit: &mut Limit) {
         if control::get(Word::Stop) != 0 || !strategy.begin() {
             return;
         }
-        engine.printed.clear();
+        engine.libraries.printed.clear();
         let ended = driver::execute(engine, *driver, &mut *strategy, limit::LONGEST);
         if must_begin_anew(engine, driver, &ended) {
             return;
@@ -344,7 +344,7 @@ fn report_interleaved(all: &BTreeSet<Interleaved>) {
 
 /// Races do not end an execution: each is a class of its own, seen once an execution.
 fn report_races(engine: &Engine, classes: &mut Classes) {
-    let races = core::mem::take(&mut *engine.found_races.borrow_mut());
+    let races = core::mem::take(&mut *engine.races.found.borrow_mut());
     let mut seen: Vec<Failed> = Vec::new();
     for race in &races {
         let failed = Failed::race(race);

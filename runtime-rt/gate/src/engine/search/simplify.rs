@@ -41,7 +41,7 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
             if control::get(Word::Stop) != 0 || !strategy.begin() {
                 return None;
             }
-            engine.printed.clear();
+            engine.libraries.printed.clear();
             control::add(Word::Executions, 1);
             match driver::execute(engine, driver, &mut *strategy, limit) {
                 Ended::Failed(failed) if output::shows(engine, &failed, class) => {
@@ -81,11 +81,11 @@ const WAY_OUT: u64 = 2_000;
 fn always_fails(engine: &Engine, limit: u64, driver: InUse, class: &FoundFailure, beginning: &[Expected]) -> bool {
     let goes_round = class.kind == FailureKind::Livelock;
     let limit = if goes_round { limit.min(beginning.len() as u64 + WAY_OUT) } else { limit };
-    engine.rounds.ignore(if goes_round { Ignored::All } else { Ignored::Library });
+    engine.liveness.rounds.ignore(if goes_round { Ignored::All } else { Ignored::Library });
     let always = ends_all(engine, driver, limit, beginning, |failed| {
         output::shows(engine, failed, class) || (goes_round && matches!(failed.kind, FailureKind::StepLimit | FailureKind::Livelock))
     });
-    engine.rounds.ignore(Ignored::None);
+    engine.liveness.rounds.ignore(Ignored::None);
     always
 }
 
@@ -93,7 +93,7 @@ fn always_fails(engine: &Engine, limit: u64, driver: InUse, class: &FoundFailure
 fn ends_all(engine: &Engine, driver: InUse, limit: u64, beginning: &[Expected], fails: impl Fn(&Failed) -> bool) -> bool {
     let mut ends = Box::new(Prefix::new(beginning.to_vec(), ENDS, 1));
     while control::get(Word::Stop) == 0 && ends.begin() {
-        engine.printed.clear();
+        engine.libraries.printed.clear();
         control::add(Word::Executions, 1);
         match driver::execute(engine, driver, &mut *ends, limit) {
             Ended::Failed(failed) if fails(&failed) => {}

@@ -4,11 +4,12 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 /// What a fiber dies of.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Fault {
     /// A deadly signal, and its address.
     Signal(i32, usize),
     /// Its stack has no room left.
+    #[default]
     Stack,
 }
 

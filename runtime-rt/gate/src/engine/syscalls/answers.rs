@@ -104,9 +104,9 @@ pub(crate) fn fill(engine: &Engine, address: usize, length: usize) {
 }
 
 fn next(engine: &Engine) -> u8 {
-    let mut state = engine.entropy.get();
+    let mut state = engine.syscalls.entropy.get();
     let [first, ..] = explorer::random::split_mix(&mut state).to_le_bytes();
-    engine.entropy.set(state);
+    engine.syscalls.entropy.set(state);
     first
 }
 

@@ -62,7 +62,7 @@ impl Caller<'_> {
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
         let result = unsafe { system_call(number, arguments) };
         unseen::after(self.engine, number, &arguments, result);
-        self.engine.leftovers.look(number, &arguments, result);
+        self.engine.syscalls.leftovers.look(number, &arguments, result);
         self.engine.go_on(true);
         result
     }
@@ -98,7 +98,7 @@ fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 6]) -> Resu
         libc::SYS_tkill | libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo => {
             if let Some(signal) = own_signal(number, &arguments) {
                 let named = if number == libc::SYS_tkill { arguments[0] } else { arguments[1] };
-                let thread = named.checked_sub(process()).filter(|&at| at < engine.fibers.borrow().len());
+                let thread = named.checked_sub(process()).filter(|&at| at < engine.execution.fibers.borrow().len());
                 interrupts::send(engine, thread.map_or(engine.current(), ThreadId::new), signal);
                 return Ok(0);
             }
@@ -136,14 +136,14 @@ fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 6]) -> Resu
         libc::SYS_setsockopt if poll::is_time_limit(arguments[2]) => engine.timers.borrow_mut().limit_sockets(),
         libc::SYS_close => {
             engine.timers.borrow_mut().close(descriptor(arguments[0]));
-            engine.streams.replaced(descriptor(arguments[0]));
+            engine.libraries.streams.replaced(descriptor(arguments[0]));
         }
         libc::SYS_dup2 | libc::SYS_dup3 => {
-            engine.streams.replaced(descriptor(arguments[1]));
-            engine.supplies.reach(descriptor(arguments[1]));
+            engine.libraries.streams.replaced(descriptor(arguments[1]));
+            engine.syscalls.supplies.reach(descriptor(arguments[1]));
         }
         libc::SYS_fcntl if matches!(descriptor(arguments[1]), libc::F_DUPFD | libc::F_DUPFD_CLOEXEC) => {
-            engine.supplies.reach(descriptor(arguments[2]));
+            engine.syscalls.supplies.reach(descriptor(arguments[2]));
         }
         _ => {}
     }

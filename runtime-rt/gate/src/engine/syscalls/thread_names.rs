@@ -33,7 +33,7 @@ pub(crate) fn answer(engine: &Engine, what: usize, place: usize) -> Option<isize
 
 /// Whether the fiber makes this `prctl` itself: it has a scheduling point.
 pub(crate) fn is_seen(engine: &Engine, what: usize) -> bool {
-    matches!(c_int::try_from(what), Ok(libc::PR_SET_NAME | libc::PR_GET_NAME)) && engine.habits.has(Habit::AsksForNames)
+    matches!(c_int::try_from(what), Ok(libc::PR_SET_NAME | libc::PR_GET_NAME)) && engine.points.habits.has(Habit::AsksForNames)
 }
 
 /// The name at this address, cut to the length that names have.
@@ -66,7 +66,7 @@ fn announce(engine: &Engine, thread: ThreadId, rw: Rw) {
         _ => GIVEN_BY_ANOTHER,
     };
     let used = {
-        let fibers = engine.fibers.borrow();
+        let fibers = engine.execution.fibers.borrow();
         let used = &fibers[thread.index()].told.used;
         used.set(used.get() | how);
         used.get()
@@ -75,7 +75,7 @@ fn announce(engine: &Engine, thread: ThreadId, rw: Rw) {
     if by_several && !engine.model.borrow().is_last() {
         habits::show(engine, Habit::AsksForNames);
     }
-    if engine.habits.has(Habit::AsksForNames) {
+    if engine.points.habits.has(Habit::AsksForNames) {
         let range = engine.model.borrow().threads[thread.index()].called;
         engine.point_at(None, Ask::Access { range, rw, atomic: true });
     }
@@ -84,13 +84,13 @@ fn announce(engine: &Engine, thread: ThreadId, rw: Rw) {
 /// In a fiber: names a thread.
 pub(crate) fn set(engine: &Engine, thread: ThreadId, name: Name) {
     announce(engine, thread, Rw::Write);
-    engine.fibers.borrow()[thread.index()].told.name.set(Some(name));
+    engine.execution.fibers.borrow()[thread.index()].told.name.set(Some(name));
 }
 
 /// In a fiber: the name of a thread.
 pub(crate) fn get(engine: &Engine, thread: ThreadId) -> Name {
     announce(engine, thread, Rw::Read);
-    engine.fibers.borrow()[thread.index()].told.name.get().unwrap_or_else(|| of_process(engine))
+    engine.execution.fibers.borrow()[thread.index()].told.name.get().unwrap_or_else(|| of_process(engine))
 }
 
 /// What the kernel calls a process: its file's name. The file that is explored is another one, but the program is told its own.

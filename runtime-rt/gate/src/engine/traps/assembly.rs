@@ -11,7 +11,7 @@ use crate::engine::runtime::instance::Engine;
 impl Engine {
     /// In a fiber: assembly is about to run that cannot be controlled. The site stands for its source position, which `atomfix` knows.
     pub(crate) fn name_assembly(&self, what: u32, site: SiteKey) {
-        if self.hangs.get() {
+        if self.liveness.hangs.get() {
             signals::end_hanging(self);
         }
         self.with_current(|fiber| fiber.last_site.set(Some(site)));
@@ -19,7 +19,7 @@ impl Engine {
             control::note(Note::Assembly);
         }
         let ran = self.suspend();
-        if self.assembly.borrow_mut().insert(site) {
+        if self.traps.assembly.borrow_mut().insert(site) {
             let what = match what {
                 ASSEMBLY_NUMBERS => "a hardware random number differs between executions:",
                 ASSEMBLY_UNSEEN => "assembly accesses memory without a memory operand:",

@@ -125,13 +125,13 @@ fn as_caller(engine: &Engine, number: libc::c_long, mut arguments: [usize; 6]) -
 fn print(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<isize> {
     let [descriptor, address, length, ..] = *arguments;
     match number {
-        libc::SYS_write if engine.printed.take(descriptor, address, length) => isize::try_from(length).ok(),
+        libc::SYS_write if engine.libraries.printed.take(descriptor, address, length) => isize::try_from(length).ok(),
         libc::SYS_write | libc::SYS_writev => {
-            engine.printed.pass(descriptor);
+            engine.libraries.printed.pass(descriptor);
             None
         }
         libc::SYS_fstat | libc::SYS_newfstatat | libc::SYS_lseek => {
-            engine.printed.spill(descriptor);
+            engine.libraries.printed.spill(descriptor);
             None
         }
         _ => None,

@@ -72,7 +72,7 @@ extern "C" fn on_signal(signal: i32, info: *mut libc::siginfo_t, context: *mut c
     let of_stack = signal == libc::SIGSEGV && fault::is_of_stack(context, address);
     let fault = if of_stack { Fault::Stack } else { Fault::Signal(signal, address) };
     if engine.is_at_rest() && land(engine, context, fault) {
-        engine.fault.set(fault);
+        engine.traps.fault.set(fault);
         engine.go_on(true);
         return;
     }
@@ -83,7 +83,7 @@ extern "C" fn on_signal(signal: i32, info: *mut libc::siginfo_t, context: *mut c
 
 fn land(engine: &Engine, context: *mut c_void, fault: Fault) -> bool {
     if fault == Fault::Stack {
-        fault::land_on(context, engine.refuges.borrow_mut().next_end(), die);
+        fault::land_on(context, engine.traps.refuges.borrow_mut().next_end(), die);
         return true;
     }
     fault::land(context, die)
@@ -92,7 +92,7 @@ fn land(engine: &Engine, context: *mut c_void, fault: Fault) -> bool {
 /// Where a fiber goes on that has got a deadly signal: there its end can be a step.
 extern "C" fn die() -> ! {
     let Some(engine) = running() else { control::broken("a deadly signal of no fiber has landed") };
-    let fault = engine.fault.get();
+    let fault = engine.traps.fault.get();
     endings::fail(engine, |site| deadly(engine, site, fault))
 }
 
@@ -118,13 +118,13 @@ extern "C" fn on_hang(_: i32, _: *mut libc::siginfo_t, _: *mut c_void) {
     }
     // A hook is at work, or the engine: what hangs is ended at its next hook, unless it has come to a point by then.
     if let Some(engine) = installed() {
-        engine.hangs.set(true);
+        engine.liveness.hangs.set(true);
     }
 }
 
 /// In a fiber: ends an execution in which nothing moves.
 pub(crate) fn end_hanging(engine: &Engine) -> ! {
-    engine.hangs.set(false);
+    engine.liveness.hangs.set(false);
     engine.suspend();
     let site = engine.with_current(|fiber| fiber.last_site.get());
     engine.leave_for_good(Stop::Failed(hung(Some(engine.current()), site)))

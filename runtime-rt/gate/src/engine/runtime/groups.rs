@@ -1,0 +1,125 @@
+//! The fields of `Engine`, grouped by the folder that mostly uses them.
+
+use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
+
+use explorer::races::{Race, Races};
+use model::ids::SiteKey;
+
+use crate::engine::state::fault::{Fault, Refuges};
+use crate::engine::state::fiber::{Fiber, Lender};
+use crate::engine::state::follower::Follower;
+use crate::engine::state::freed::Lifetimes;
+use crate::engine::state::guide::Guide;
+use crate::engine::state::habit_set::Habits;
+use crate::engine::state::leftovers::Leftovers;
+use crate::engine::state::library::callees::Outsiders;
+use crate::engine::state::library::extents::OwnVariables;
+use crate::engine::state::library::known_streams::Streams;
+use crate::engine::state::library::printed::Printed;
+use crate::engine::state::named::Names;
+use crate::engine::state::pieces::Pieces;
+use crate::engine::state::rounds::Rounds;
+use crate::engine::state::supplies::Supplies;
+
+/// How spinning and hanging threads are noticed.
+#[derive(Default)]
+pub(crate) struct Liveness {
+    /// The states seen so far: a return to one is a livelock.
+    pub(crate) rounds: Rounds,
+    /// What the step that is being taken overwrites in memory, if that is a word.
+    pub(crate) overwritten: Cell<Option<u64>>,
+    /// Whether the process was asked to end the execution while a hook was at work, which then does so at its next beginning.
+    pub(crate) hangs: Cell<bool>,
+}
+
+/// What is known of code without instrumentation, and its state.
+#[derive(Default)]
+pub(crate) struct Libraries {
+    /// The sizes of the program's global variables.
+    pub(crate) own_variables: OwnVariables,
+    /// What is known of functions outside the program.
+    pub(crate) outsiders: Outsiders,
+    /// The streams that all threads may use.
+    pub(crate) streams: Streams,
+    /// What the execution has printed, as far as it is kept in memory.
+    pub(crate) printed: Printed,
+}
+
+/// Which accesses are scheduling points, and what each is checked for.
+#[derive(Default)]
+pub(crate) struct Points {
+    /// The features in use that need extra scheduling points.
+    pub(crate) habits: Habits,
+    /// Bulk accesses that count as one step.
+    pub(crate) pieces: Pieces,
+    /// What the execution has freed.
+    pub(crate) lifetimes: Lifetimes,
+    /// Whether steps without a choice are told to the strategy too.
+    pub(crate) tells_all: Cell<bool>,
+}
+
+/// The kernel objects of an execution.
+#[derive(Default)]
+pub(crate) struct Syscalls {
+    /// The descriptors that calls have left full or empty.
+    pub(crate) supplies: Supplies,
+    /// The IPC objects that would outlive the execution.
+    pub(crate) leftovers: Leftovers,
+    /// Semaphores with a name.
+    pub(crate) names: RefCell<Names>,
+    /// Where the execution's random numbers have got to.
+    pub(crate) entropy: Cell<u64>,
+}
+
+/// Faults, and instructions that cannot be controlled.
+#[derive(Default)]
+pub(crate) struct Traps {
+    /// What the fiber that runs next dies of.
+    pub(crate) fault: Cell<Fault>,
+    /// Spare stacks for fibers that overflow their own.
+    pub(crate) refuges: RefCell<Refuges>,
+    /// Assembly that was named in the result.
+    pub(crate) assembly: RefCell<BTreeSet<SiteKey>>,
+}
+
+/// What each execution runs on.
+#[derive(Default)]
+pub(crate) struct Execution {
+    /// The fibers, by `ThreadId`.
+    #[expect(clippy::vec_box, reason = "a fiber leaves its stack pointer in its own memory, which must not move")]
+    pub(crate) fibers: RefCell<Vec<Box<Fiber>>>,
+    /// Those of earlier executions, whose memory is used again. None is ever freed.
+    #[expect(clippy::vec_box, reason = "as above")]
+    pub(crate) spare: RefCell<Vec<Box<Fiber>>>,
+    /// Parked threads.
+    pub(crate) lenders: RefCell<Vec<Lender>>,
+}
+
+/// The search for data races.
+#[derive(Default)]
+pub(crate) struct RaceDetection {
+    /// Happens-before, if data races are looked for.
+    pub(crate) clocks: RefCell<Option<Races>>,
+    /// Whether they are: asked at each access.
+    pub(crate) is_on: Cell<bool>,
+    /// The data races of the current execution.
+    pub(crate) found: RefCell<Vec<Race>>,
+}
+
+/// How the search is steered and traced.
+#[derive(Default)]
+pub(crate) struct Search {
+    /// What guides the search, if anything.
+    pub(crate) guide: Guide,
+    /// Where the trace of the last execution goes, if anywhere.
+    pub(crate) trace_file: Cell<Option<i32>>,
+    /// The state of a traced run.
+    pub(crate) follower: RefCell<Option<Follower>>,
+    /// Whether the search ends once executions prove to be long.
+    pub(crate) stops_if_long: Cell<bool>,
+    /// After how many steps a debugger is told to stop.
+    pub(crate) stop_at: Cell<Option<u64>>,
+}

@@ -7,7 +7,7 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Output};
 
 use super::CaptureError;
 use super::toolchain::{self, Tool};
@@ -140,9 +140,14 @@ pub fn c_to_bitcode(text: &str, arguments: &[&OsStr], scratch: &Path) -> Result<
 
 /// Runs a tool to its end; what it says matters only if it fails.
 pub(super) fn run(command: &mut Command, tool: &str, origin: &str) -> Result<(), CaptureError> {
+    output(command, tool, origin).map(drop)
+}
+
+/// The same, with what it printed.
+pub(super) fn output(command: &mut Command, tool: &str, origin: &str) -> Result<Output, CaptureError> {
     let output = command.output().map_err(|source| CaptureError::ToolStart { tool: PathBuf::from(command.get_program()), source })?;
     if output.status.success() {
-        return Ok(());
+        return Ok(output);
     }
     let mut stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     if stderr.trim().is_empty() {

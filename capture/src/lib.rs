@@ -36,6 +36,6 @@ mod version_script;
 pub use command::{c_to_bitcode, compile_c};
 pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};
-pub use recompile::recompile;
+pub use recompile::{preprocess, recompile, recompile_with_warnings};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
 pub use relink::{Relink, relink, relink_cached};

@@ -9,18 +9,49 @@ use super::open::Unit;
 use super::toolchain::{self, Tool};
 use super::{CaptureError, command};
 
+/// A unit's own warning flags are not stored with it, so these stand in for them.
+const WARNINGS: [&str; 4] = ["-Wall", "-Wextra", "-Wshadow", "-Wthread-safety"];
+
 /// The bitcode of a unit whose main file is `source`, with more arguments of `clang -cc1`. `scratch` is a folder for temporary files.
 pub fn recompile(unit: &Unit, source: &str, more: &[OsString], scratch: &Path) -> Result<Vec<u8>, CaptureError> {
+    Ok(to_bitcode(unit, source, more, &["-w"], scratch)?.0)
+}
+
+/// The same with the common warnings on. Returns their messages too, without positions.
+pub fn recompile_with_warnings(
+    unit: &Unit,
+    source: &str,
+    more: &[OsString],
+    scratch: &Path,
+) -> Result<(Vec<u8>, Vec<String>), CaptureError> {
+    let (bitcode, said) = to_bitcode(unit, source, more, &WARNINGS, scratch)?;
+    Ok((bitcode, said.lines().filter_map(|line| Some(line.split_once(": warning: ")?.1.to_owned())).collect()))
+}
+
+/// What the preprocessor makes of a unit, with line markers and macro definitions.
+pub fn preprocess(unit: &Unit, source: &str, more: &[OsString]) -> Result<String, CaptureError> {
+    let mut clang = front_end(unit, source, more, &["-w", "-E", "-dD"])?;
+    Ok(String::from_utf8_lossy(&command::output(&mut clang, "clang", source)?.stdout).into_owned())
+}
+
+fn to_bitcode(unit: &Unit, source: &str, more: &[OsString], warnings: &[&str], scratch: &Path) -> Result<(Vec<u8>, String), CaptureError> {
     let out = scratch.join("recompiled.bc");
+    let mut clang = front_end(unit, source, more, warnings)?;
+    let said = command::output(clang.args(["-emit-llvm-bc", "-disable-llvm-passes", "-o"]).arg(&out), "clang", source)?.stderr;
+    let bitcode = fs::read(&out).map_err(|source| CaptureError::Read { path: out, source })?;
+    Ok((bitcode, String::from_utf8_lossy(&said).into_owned()))
+}
+
+fn front_end(unit: &Unit, source: &str, more: &[OsString], flags: &[&str]) -> Result<Command, CaptureError> {
     let is_cpp = |argument: &String| argument == "-fdeprecated-macro" || (argument.starts_with("-std=") && argument.contains("++"));
     let mut clang = Command::new(toolchain::find(Tool::Clang)?);
-    clang.args(command::again(&unit.command).iter().filter(|argument| *argument != "-emit-obj"));
-    clang.args(unit.command.windows(2).filter(|pair| pair[0] == "-include").flatten()).args(more);
-    clang.args(["-emit-llvm-bc", "-disable-llvm-passes", "-o"]).arg(&out);
+    clang.args(
+        command::again(&unit.command).iter().filter(|argument| !["-emit-obj", "-w", "-fcolor-diagnostics"].contains(&argument.as_str())),
+    );
+    clang.args(unit.command.windows(2).filter(|pair| pair[0] == "-include").flatten()).args(more).args(flags);
     clang.args(unit.command.iter().any(is_cpp).then_some("-xc++")).arg(source);
     if let Some(folder) = command::folder(&unit.command) {
         clang.current_dir(folder);
     }
-    command::run(&mut clang, "clang", source)?;
-    fs::read(&out).map_err(|source| CaptureError::Read { path: out, source })
+    Ok(clang)
 }

@@ -1,5 +1,5 @@
 //! The atomfix pipeline as a library: [`profile()`], [`infer()`], [`harden()`], [`enforce()`], [`check()`], [`replay()`],
-//! [`fix()`] and [`report()`].
+//! [`fix()`], [`patch()`] and [`report()`].
 //!
 //! Each function takes options, reports progress to an [`Observer`] and returns data. None prints or installs a signal handler. They work on
 //! programs built with `atomfix cc` and keep their files in `PROGRAM.atomfix/`, as the commands of the same names do.
@@ -36,6 +36,8 @@ pub mod replay;
 
 pub mod fix;
 
+pub mod patch;
+
 pub mod report;
 
 pub mod migrate;
@@ -52,6 +54,7 @@ pub use fix::{experiment, fix};
 pub use harden::harden;
 pub use infer::infer;
 pub use migrate::migrate;
+pub use patch::patch;
 pub use profile::profile;
 pub use project::captured::refuse_unwritable;
 pub use replay::replay;

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use model::certificate::LockTitle;
+use model::hardening::Class;
+use model::ids::SiteKey;
 use model::report::Build;
+use report::bugs::Diagnosed;
 use report::{SourceFile, line_of};
 
 use crate::base::error::Failure;
@@ -16,6 +19,7 @@ use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::check::summary;
 use crate::harden::named_plan;
+use crate::patch;
 use crate::project::captured::refuse_unwritable;
 
 /// What to write.
@@ -49,29 +53,36 @@ pub struct Reported {
     pub patch: Option<report::Patch>,
 }
 
-/// Writes a report. It runs nothing: failures are those of the last `check` or `fix`.
+/// Writes a report. Failures are those of the last `check` or `fix`. Only a patch that was not found before makes it run the program.
 pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Failure> {
     refuse_unwritable(&options.output)?;
     observer(Event::Reading);
-    let here = std::env::current_dir().unwrap_or_default();
-    let root = here.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(&here).to_owned();
-    let subject = gather(options, &root, observer)?;
+    let root = patch::root(&[]);
+    let (subject, diagnosed) = gather(options, &root, observer)?;
     let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
     if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {
         let what = format!("{}: the report would overwrite the program or its source", options.output.display());
         return Err(Failure::usage(what, "choose another name with -o"));
     }
-    let mut patch = None;
     let text = match options.format {
-        Format::Html => report::html(&subject),
-        Format::Sarif => report::sarif(&subject),
-        Format::Patch => patch.insert(report::patch(&subject)).diff.clone(),
+        Format::Html => report::html_with(&subject, &diagnosed),
+        Format::Sarif => report::sarif_with(&subject, &diagnosed),
+        Format::Patch => return Ok(patch(&patch::Options::new(&options.program, &options.output), observer)?.into()),
     };
     input::write(&options.output, text.as_bytes())?;
-    Ok(Reported { root, patch })
+    Ok(Reported { root, patch: None })
 }
 
-fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<report::Subject, Failure> {
+impl From<Diagnosed> for Reported {
+    fn from(diagnosed: Diagnosed) -> Self {
+        let left = diagnosed.bugs.iter().filter(|bug| bug.patch.is_none());
+        let left_out: Vec<String> = left.map(|bug| format!("{} at {}: {}", bug.kind, bug.location, bug.reasons.join("\n    "))).collect();
+        let patch = report::Patch { diff: diagnosed.patch_file(), patched: diagnosed.bugs.len() - left_out.len(), left_out };
+        Self { root: diagnosed.root, patch: Some(patch) }
+    }
+}
+
+fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(report::Subject, Diagnosed), Failure> {
     let mut subject = Subject::open_any(&options.program, &[], observer)?;
     let (project, own) = (&subject.project, subject.own());
     if own.capture.record.hardened.is_none() && project.plan_path().exists() {
@@ -79,7 +90,7 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<repo
         subject.plan = [plan].into_iter().chain(subject.plan).reduce(joined);
     }
     let before = summary::last(&subject, Build::Original);
-    if subject.plan.is_none() && (before.is_none() || options.format == Format::Patch) {
+    if subject.plan.is_none() && before.is_none() {
         let what = format!("{}: there is no plan to report on", options.program.display());
         return Err(Failure::usage(what, format!("run `atomfix fix {} -o OUT`, or `profile` and `harden`", pasted(&options.program))));
     }
@@ -88,6 +99,9 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<repo
     let sources = Sources::of(&subject, observer);
     let named = |name: &str| LockTitle::Program(readable(&sources.resolve(&name.replace(" *", " at "))));
     let title = |lock| if let LockTitle::Program(name) = &lock { named(name) } else { lock };
+    let mut diagnosed = Diagnosed::default();
+    diagnosed.precautions = plan.of_class(Class::Precaution).map(|lock| lock.id).collect();
+    (diagnosed.bugs, diagnosed.root) = (patch::known(&subject), root.to_owned());
     let mut gathered = report::Subject {
         name: options.program.display().to_string(),
         lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
@@ -99,7 +113,36 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<repo
         ..report::Subject::default()
     };
     add_sources(&mut gathered, &SourceFiles::of(&project.program, &subject.linked), root, observer);
-    Ok(gathered)
+    name_as_in_source(&mut gathered, &sources);
+    Ok((gathered, diagnosed))
+}
+
+/// Takes linkage names, site keys and offsets out of what the plan says to people.
+fn name_as_in_source(subject: &mut report::Subject, sources: &Sources<'_>) {
+    let name = |variable: &mut String, place: &str| {
+        let is_raw = variable.contains("::+") || variable.split(['*', ' ', ',']).any(|word| word.parse::<SiteKey>().is_ok());
+        *variable =
+            if is_raw && !place.is_empty() { format!("the data at {}", readable(place)) } else { readable(&sources.resolve(variable)) };
+    };
+    for lock in &mut subject.plan.locks {
+        name(&mut lock.variable, lock.pairs.first().map_or("", |pair| &pair.from));
+        lock.pairs.iter_mut().flat_map(|pair| [&mut pair.from, &mut pair.to]).for_each(|place| *place = readable(place));
+    }
+    for pair in &mut subject.plan.refused {
+        name(&mut pair.variable, &pair.from);
+        [&mut pair.from, &mut pair.to, &mut pair.why].into_iter().for_each(|text| *text = readable(text));
+    }
+    for title in subject.lock_order.iter_mut().flatten() {
+        if let LockTitle::Injected(id, variable) = title {
+            variable.clone_from(&subject.plan.locks[id.index()].variable);
+        }
+    }
+    for finding in subject.before.iter_mut().chain(&mut subject.after).flat_map(|search| &mut search.failures) {
+        finding.details.iter_mut().chain([&mut finding.message]).for_each(|text| *text = readable(text));
+        for step in finding.timeline.iter_mut().filter(|step| step.action.contains("::+")) {
+            step.action = step.action.split("::+").next().unwrap_or_default().replacen(' ', " a field of ", 1);
+        }
+    }
 }
 
 /// Reads the files that the plan and the failures name.

@@ -3,20 +3,26 @@
 
 mod input;
 
+mod syntax;
+
+pub mod bugs;
+
 mod template;
 
 mod html;
 
 mod junit;
 
-mod patch;
+pub mod patch;
 
 mod sarif;
 
 pub mod events;
 
-pub use html::html;
+mod compat;
+
+pub use compat::{Patch, patch};
+pub use html::{html, html_with};
 pub use input::{Finding, Search, SourceFile, Step, Subject, line_of};
 pub use junit::junit;
-pub use patch::{Patch, patch};
-pub use sarif::sarif;
+pub use sarif::{sarif, sarif_with};

@@ -7,7 +7,9 @@ use model::repair::Risk;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use serde_sarif::sarif::{SCHEMA_URL, Sarif};
+use similar::{DiffOp, DiffTag, TextDiff};
 
+use crate::bugs::{Bug, Diagnosed};
 use crate::input::{Finding, Step, Subject, line_of};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
@@ -23,13 +25,23 @@ struct Log {
 /// The log. A failure that the plan leaves is an error, one that it suppresses a warning.
 #[must_use]
 pub fn sarif(subject: &Subject) -> String {
+    sarif_with(subject, &Diagnosed::default())
+}
+
+/// The same, with each bug's accesses as related locations and its patch as a fix.
+#[must_use]
+pub fn sarif_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
+    let mut bugs: Vec<usize> = (0..diagnosed.bugs.len()).collect();
     let (mut log, mut seen) = (Log::default(), BTreeSet::new());
     let searches =
         [&subject.after, &subject.before].into_iter().flatten().zip([("error", ""), ("warning", " (not found in the hardened build)")]);
     for (search, (level, fate)) in searches {
         for failure in search.failures.iter().filter(|failure| seen.insert((failure.kind, &failure.location))) {
             let text = format!("{}{fate}. To reproduce: {}", failure.message, failure.replay);
-            let result = json!({ "level": level, "message": message(&text), "codeFlows": flows(subject, failure) });
+            let mut result = json!({ "level": level, "message": message(&text), "codeFlows": flows(subject, failure) });
+            if let Some(n) = bugs.extract_if(.., |&mut n| diagnosed.bugs[n].is(failure)).next() {
+                add_bug(subject, diagnosed, n, &mut result);
+            }
             log.add(
                 subject,
                 [&failure.kind.to_string(), &format!("A thread schedule fails: {}", failure.kind)],
@@ -38,11 +50,44 @@ pub fn sarif(subject: &Subject) -> String {
             );
         }
     }
+    for n in bugs {
+        let Bug { kind, location, .. } = &diagnosed.bugs[n];
+        let description = format!("A thread schedule fails: {kind}");
+        let mut result = json!({ "level": "warning", "message": message(&description) });
+        add_bug(subject, diagnosed, n, &mut result);
+        log.add(subject, [kind, &description], &[location], result);
+    }
     add_pairs(subject, &mut log);
     let rules: Value = log.rules.iter().map(|(id, text)| json!({ "id": id, "shortDescription": { "text": text } })).collect();
     let tool = json!({ "driver": { "name": "atomfix", "version": env!("CARGO_PKG_VERSION"), "rules": rules } });
     let log = json!({ "$schema": SCHEMA_URL, "version": "2.1.0", "runs": [{ "tool": tool, "results": log.results }] });
     serde_json::from_value::<Sarif>(log).and_then(|typed| serde_json::to_string_pretty(&typed)).expect("the log fits the schema") + "\n"
+}
+
+/// A fix is relative to the unpatched files, so it includes the earlier patches that it was verified on.
+fn add_bug(subject: &Subject, diagnosed: &Diagnosed, n: usize, result: &mut Value) {
+    let related = diagnosed.bugs[n].accesses.iter().enumerate().map(|(id, access)| {
+        let mut related = location(subject, &access.stack[0].place);
+        (related["id"], related["message"]) = (json!(id), message(&format!("t{} {}", access.thread, access.action)));
+        related
+    });
+    result["relatedLocations"] = related.collect();
+    let Some(patch) = &diagnosed.bugs[n].patch else { return };
+    let mut files: BTreeMap<String, [&str; 2]> = BTreeMap::new();
+    for change in diagnosed.bugs[..=n].iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes) {
+        files.entry(change.path_from(&diagnosed.root)).or_insert([&change.old; 2])[1] = &change.new;
+    }
+    let change = |(path, [old, new]): (&String, &[&str; 2])| {
+        let (diff, lines) = (TextDiff::from_lines(*old, *new), new.split_inclusive('\n').collect::<Vec<_>>());
+        let replacement = |edit: &DiffOp| {
+            let (from, to) = (edit.old_range().start + 1, edit.old_range().end + 1);
+            let region = json!({ "startLine": from, "startColumn": 1, "endLine": to, "endColumn": 1 });
+            json!({ "deletedRegion": region, "insertedContent": { "text": lines[edit.new_range()].concat() } })
+        };
+        let replacements: Value = diff.ops().iter().filter(|edit| edit.tag() != DiffTag::Equal).map(replacement).collect();
+        json!({ "artifactLocation": { "uri": uri(path) }, "replacements": replacements })
+    };
+    result["fixes"] = json!([{ "description": message(&patch.message()), "artifactChanges": files.iter().map(change).collect::<Value>() }]);
 }
 
 fn add_pairs(subject: &Subject, log: &mut Log) {
@@ -100,8 +145,11 @@ fn path<'a>(subject: &'a Subject, file: &'a str) -> &'a str {
 fn location(subject: &Subject, place: &str) -> Value {
     let (file, region) =
         line_of(place).map_or((&*subject.name, None), |(file, line)| (path(subject, file), Some(json!({ "startLine": line }))));
-    let uri = format!("{}{}", if file.starts_with('/') { "file://" } else { "" }, utf8_percent_encode(file, ESCAPED));
-    json!({ "physicalLocation": { "artifactLocation": { "uri": uri }, "region": region } })
+    json!({ "physicalLocation": { "artifactLocation": { "uri": uri(file) }, "region": region } })
+}
+
+fn uri(file: &str) -> String {
+    format!("{}{}", if file.starts_with('/') { "file://" } else { "" }, utf8_percent_encode(file, ESCAPED))
 }
 
 /// In a SARIF message brackets would make a link, and braces a placeholder.

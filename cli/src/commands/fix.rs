@@ -15,6 +15,7 @@ use crate::terminal::{interruption, progress};
 
 const EXAMPLES: &str = "Examples:
   atomfix fix ./app -o app.fixed -- small.in             Repair what exploration finds in ./app small.in
+  atomfix fix ./app --patch app.patch                    Write the repair as a source patch
   atomfix fix ./app -o app.fixed --schedule a.schedule   Start from a failure that `check` found";
 
 /// The command line of `fix`.
@@ -24,8 +25,11 @@ pub(crate) struct Arguments {
     /// The program, built with `atomfix cc`; it is profiled first if it has no profile
     program: PathBuf,
     /// Write the repaired program to this file
-    #[arg(short, long, value_name = "OUT")]
-    output: PathBuf,
+    #[arg(short, long, value_name = "OUT", required_unless_present = "patch")]
+    output: Option<PathBuf>,
+    /// Write a source patch to this file, after compiling and exploring it
+    #[arg(long, value_name = "FILE")]
+    patch: Option<PathBuf>,
     /// Start no further search after this time, and keep the best plan; one search gets a twelfth of it
     #[arg(long, value_name = "SECONDS", default_value = "120", value_parser = options::seconds)]
     timeout: Duration,
@@ -41,7 +45,10 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, timeout, schedule, arguments, choices } = arguments;
+    let Arguments { program, output, patch, timeout, schedule, arguments, choices } = arguments;
+    patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
+    let wants_program = output.is_some();
+    let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
     let options = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
@@ -51,12 +58,30 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if interruption::requested() {
         eprintln!("atomfix: interrupted; {} has the best plan so far, and the same command goes on from it", options.output.display());
     }
-    fixed.finished?;
+    fixed.finished.clone()?;
+    let mut is_patched = None;
+    if !interruption::requested() {
+        progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
+        is_patched = patch.map(|patch| write_patch(&options, patch, detail)).transpose()?;
+    }
     Ok(match () {
+        () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
+        () if is_patched == Some(true) && !wants_program && !fixed.before.result.failures.is_empty() => Exit::Clean,
         () if !fixed.left.is_empty() || fixed.given.is_some() => Exit::Found,
         () if interruption::requested() => Exit::Interrupted,
         () if fixed.after.result.schedules == 0 => Exit::Incomplete,
         () => Exit::Clean,
     }
     .into())
+}
+
+/// Returns whether every bug has its patch.
+fn write_patch(options: &Options, output: PathBuf, detail: Detail) -> anyhow::Result<bool> {
+    let mut patching = driver::patch::Options::new(&options.infer.program, &output);
+    patching.stop = options.stop;
+    let diagnosed = progress::shown(|observer| driver::patch(&patching, observer)).map_err(interruption::explain)?;
+    let is_patched = diagnosed.bugs.iter().all(|bug| bug.patch.is_some());
+    println!();
+    render::report::show_patch(&output, &diagnosed.into(), detail);
+    Ok(is_patched)
 }

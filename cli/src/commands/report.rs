@@ -12,7 +12,7 @@ use crate::terminal::progress;
 const EXAMPLES: &str = "Examples:
   atomfix report ./app -o report.html   The plan, and the failures of the last `check` or `fix`
   atomfix report ./app -o app.sarif     The same for code scanning
-  atomfix report ./app -o locks.patch   The locks as ordinary mutexes in the source";
+  atomfix report ./app -o app.patch     A source patch for each bug, compiled and explored";
 
 #[derive(Clone, Copy, clap::ValueEnum)]
 enum Format {

@@ -1,4 +1,6 @@
-//! The output of `atomfix report`.
+//! The output of `atomfix report`, and of `atomfix fix --patch`.
+
+use std::path::Path;
 
 use driver::report::{Options, Reported};
 use driver::wording::{counted, pasted};
@@ -6,19 +8,28 @@ use driver::wording::{counted, pasted};
 use super::Detail;
 use super::check::{say, show_rest};
 
-/// Locks that a patch leaves out, in the brief form.
-const SHOWN: usize = 8;
+/// Lines of a patch in the brief form.
+const SHOWN: usize = 60;
 
 pub(crate) fn show(options: &Options, reported: &Reported, detail: Detail) {
-    let output = options.output.display();
-    let Some(patch) = &reported.patch else { return println!("wrote {output}") };
-    let empty = if patch.diff.is_empty() { " is empty" } else { "" };
-    println!("{output}{empty}: {} of {} written as mutexes", patch.patched, counted(patch.patched + patch.left_out.len(), "lock"));
-    patch.left_out.iter().take(detail.room(SHOWN)).for_each(|why| say(&format!("  not patched: {why}\n")));
-    show_rest(patch.left_out.len().saturating_sub(detail.room(SHOWN)), "more lock");
-    if !patch.diff.is_empty() {
+    if reported.patch.is_some() { show_patch(&options.output, reported, detail) } else { println!("wrote {}", options.output.display()) }
+}
+
+pub(crate) fn show_patch(output: &Path, reported: &Reported, detail: Detail) {
+    let Some(patch) = &reported.patch else { return };
+    let (name, bugs) = (output.display(), patch.patched + patch.left_out.len());
+    let printable = |line: &str| line.replace(|c: char| c.is_control() && c != '\t', "");
+    patch.diff.lines().take(detail.room(SHOWN)).for_each(|line| println!("{}", printable(line)));
+    show_rest(patch.diff.lines().count().saturating_sub(detail.room(SHOWN)), "more line");
+    match (bugs, patch.patched) {
+        (0, _) => println!("{name} is empty: exploration finds no failure to patch"),
+        (_, 0) => println!("{name} is empty: no patch was verified"),
+        (_, patched) => println!("\n{name}: verified patches for {patched} of {}", counted(bugs, "bug")),
+    }
+    patch.left_out.iter().for_each(|why| say(&format!("  not patched: {why}\n")));
+    if patch.patched > 0 {
         let is_here = std::env::current_dir().is_ok_and(|here| here == reported.root);
         let folder = if is_here { String::new() } else { format!(" -d {}", pasted(&reported.root)) };
-        println!("Next: patch -p1{folder} < {}, rebuild, and run `atomfix check`: a mutex is never revoked", pasted(&options.output));
+        println!("Next: review it, then patch -p1{folder} < {}", pasted(output));
     }
 }

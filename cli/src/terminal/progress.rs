@@ -30,6 +30,7 @@ pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
     let result = stage(&|event| match event {
         Event::Warning(text) => spinner.suspend(|| eprintln!("atomfix: {text}")),
         Event::Trying { constraint, failure } => spinner.suspend(|| eprintln!("{failure}: trying: {constraint}")),
+        Event::Patching(title) => spinner.set_message(format!("compiling a patch: {title}")),
         Event::Reading => spinner.set_message("reading bitcode and profiles"),
         Event::Inferring => spinner.set_message("inferring locks"),
         Event::Measuring => spinner.set_message("timing both builds"),

@@ -1,89 +1,133 @@
-//! `report --format patch`: patches apply, compile, and pass `check` without any injected lock.
+//! Source patches: each has the expected mechanism, applies, compiles, and passes `check` without any injected lock.
 
-use benchmarks::expect::{self, Kernel, Verdict};
+use benchmarks::expect::{self, Verdict};
+use serde_json::Value;
 
-use crate::sandbox::Sandbox;
+use crate::sandbox::{LOST_UPDATE, Sandbox, compiled};
 
-/// Fixes the program and returns its patch, which must repair it; or else what `report` says about the locks that it left out.
-fn repaired(sandbox: &Sandbox, compile: &str, [profiled, checked]: [&str; 2]) -> Result<String, String> {
+/// The patch for the failure that `check` finds, which must repair the program.
+#[track_caller]
+fn repaired(sandbox: &Sandbox, compile: &str, arguments: &str) -> String {
     let script = format!(
-        "atomfix {compile} -g -O1 -pthread -o app; atomfix profile ./app --seed 1 -- {profiled}
-        atomfix fix ./app -o fixed --timeout 1200 -- {checked}; atomfix report ./app -o locks.patch"
+        "atomfix {compile} -g -O1 -pthread -o app; atomfix check ./app --until-failure -- {arguments} || :; atomfix report ./app -o app.patch
+        patch --binary -p1 <app.patch; atomfix {compile} -Wall -Werror -pthread -o patched; atomfix check ./patched -- {arguments}"
     );
-    if let Some((_, why)) = sandbox.shell(&script).has(0, &[" gone"]).out.split_once("not patched: ") {
-        return Err(why.to_owned());
-    }
-    let script = format!(
-        "patch --binary -p1 <locks.patch; atomfix {compile} -Wall -Werror -pthread -o patched; atomfix check ./patched -- {checked}"
-    );
-    sandbox.shell(&script).has(0, &["./patched: no failure found (complete search)"]);
-    Ok(sandbox.read("locks.patch"))
+    sandbox.shell(&script).has(0, &["verified patches for 1 of 1 bug", "./patched: no failure found (complete search)"]);
+    sandbox.read("app.patch")
 }
 
 #[test]
-fn the_patches_of_kernels_repair_them() {
-    let patch = |kernel: &Kernel| {
+fn every_kernel_that_hardening_repairs_has_a_short_verified_patch() {
+    for kernel in expect::kernels().expect("kernels").iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed) {
         let (sandbox, name) = (Sandbox::new(), format!("{}.{}", kernel.name, kernel.source.extension().expect("a suffix").display()));
         sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
-        let (arguments, compiler) = (&kernel.expectation.arguments, if name.ends_with(".c") { "cc" } else { "c++" });
-        repaired(&sandbox, &format!("{compiler} {name}"), [&arguments.profile.join(" "), &arguments.check.join(" ")])
-    };
-    let kernels = expect::kernels().expect("kernels");
-    let buggy = kernels.iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed);
-    // Regions depend on the timing of the profiled runs, so now and then one may not be lexical.
-    let (whole, partial): (Vec<_>, Vec<_>) = buggy.map(patch).partition(Result::is_ok);
-    assert!(whole.len() >= 24, "{partial:#?}");
+        let compile = format!("{} {name}", if name.ends_with(".c") { "cc" } else { "c++" });
+        let patch = repaired(&sandbox, &compile, &kernel.expectation.arguments.check.join(" "));
+        assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
+    }
 }
 
-const MAIN: &str = "#include <assert.h>\n#include <pthread.h>\n#include <unistd.h>\nint n;\nvoid add(int);
-static void *run(void *p) { usleep(2000); add(1); return p; }
-int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, run, 0);\n  n++;\n  add(1);\n  pthread_join(t, 0);\n  assert(n == 3);\n}\n";
+/// Two threads call `add(1)`, and `total()` must then be 2.
+const MAIN: &str = "#include <assert.h>\n#include <pthread.h>\nvoid add(int);\nint total(void);
+static void *run(void *p) { add(1); return p; }
+int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, run, 0);\n  add(1);\n  pthread_join(t, 0);\n  assert(total() == 2);\n}\n";
 
 #[test]
-fn each_shape_of_statement_is_patched_across_files_and_line_ends() {
-    for (body, inserted) in [
-        ("if (k)\n    n++; // counted\n  else\n    n--;", "+  if (k) {\r\n"),
-        ("switch (k) { case 1: if (++n) break; case 2: return; }", "{ HOLD_MUTEX(hold1"),
-        ("int old = n;\n  STORE_AND_LEAVE(old + k);", "HOLD_MUTEX(hold1"),
-        ("int old = n;\n  if (k) add(0);\n  n = old + k;", "PTHREAD_MUTEX_RECURSIVE"),
+fn each_shape_of_c_gets_its_mechanism_with_the_line_ends_of_its_file() {
+    let mutex = "static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\n#define TAKE(x) pthread_mutex_lock(&x)\n#define DROP(x) pthread_mutex_unlock(&x)";
+    for (declared, body, expected) in [
+        ("", "n += k;", "+static _Atomic int n;\r\n"),
+        ("", "if (k)\n    n = n * 1 + k; // counted\n  else\n    n--;", "+  if (k) {\r\n+    pthread_mutex_lock(&n_lock);\r\n"),
+        ("", "int old = n;\n  if (old > 5)\n    return;\n  n = old + k;", "+    pthread_mutex_unlock(&n_lock);\r\n     return;"),
+        ("#define STORE_AND_LEAVE(v) n = v; return", "int old = n;\n  STORE_AND_LEAVE(old + k);", "+  add_locked(k);\r\n"),
+        (mutex, "TAKE(m);\n  int old = n;\n  DROP(m);\n  n = old + k;", "+  DROP(m);\r\n"),
     ] {
         let sandbox = Sandbox::new();
         sandbox.write("main.c", MAIN);
-        let source = format!("\u{feff}extern int n;\n#define STORE_AND_LEAVE(v) n = v; return\nvoid add(int k) {{\n  {body}\n}}");
+        let source =
+            format!("#include <pthread.h>\nstatic int n;\n{declared}\nint total(void) {{ return n; }}\nvoid add(int k) {{\n  {body}\n}}\n");
         sandbox.write("add one.c", source.replace('\n', "\r\n"));
-        let patch = repaired(&sandbox, "cc main.c 'add one.c'", [""; 2]).expect(body);
-        assert!(patch.contains(inserted), "{patch}");
+        let patch = repaired(&sandbox, "cc main.c 'add one.c'", "");
+        assert!(patch.contains(expected), "{patch}");
     }
 }
 
+/// `Add` checks and acts in two critical sections.
+const COUNTER: &str = "#pragma once
+#include <pthread.h>
+#define API __attribute__((visibility(\"default\")))
+struct API Mutex {
+  pthread_mutex_t raw = PTHREAD_MUTEX_INITIALIZER;
+};
+struct MutexLock {
+  explicit MutexLock(Mutex* mu) : mu_(mu) { pthread_mutex_lock(&mu_->raw); }
+  ~MutexLock() { pthread_mutex_unlock(&mu_->raw); }
+  Mutex* mu_;
+};
+template <class T> class API Counter {
+ public:
+  T Get();
+  void Set(T value) {
+    MutexLock l(&mu_);
+    value_ = value;
+  }
+  void Add(T by) {
+    Set(Get() + by);
+  }
+ private:
+  Mutex mu_;
+  T value_ = 0;
+};
+template <class T> T Counter<T>::Get() {
+  MutexLock l(&mu_);
+  return value_;
+}
+";
+
 #[test]
-fn cpp_gets_a_standard_mutex_also_in_a_header() {
+fn a_template_in_a_header_is_patched_with_the_projects_own_guard() {
     let sandbox = Sandbox::new();
-    sandbox.write("add.h", "#pragma once\ntemplate <class T> void bump(T &value, T by) {\n  value += by;\n}\n");
-    sandbox.write("main.cpp", format!("#include \"add.h\"\n{MAIN}void add(int k) {{ bump(n, k); }}\n"));
-    assert!(repaired(&sandbox, "c++ main.cpp", [""; 2]).expect("a patch").contains("std::unique_lock<std::"));
+    sandbox.write("counter.h", COUNTER);
+    let uses = "Counter<int> n;\nvoid add(int k) { n.Add(k); }\nint total() { return n.Get(); }\n";
+    sandbox.write("main.cpp", format!("#include \"counter.h\"\n{MAIN}{uses}"));
+    let patch = repaired(&sandbox, "c++ main.cpp", "");
+    assert!(patch.contains("+    MutexLock l(&mu_);\n+    SetLocked(GetLocked() + by);\n") && !patch.contains("a/main.cpp"), "{patch}");
 }
 
 #[test]
-fn what_is_not_lexical_is_left_out_with_its_reason() {
-    for (body, then, reason) in [
-        ("int old = n; if (k > 1) pthread_join(0, 0); n = old + k;", "", "may wait at"),
-        ("while (n < 0) {} n++;", "", "in the condition of a loop"),
-        ("n++;", "rm app.c;", "the file is missing"),
-    ] {
-        let sandbox = Sandbox::new();
-        sandbox.compile("app.c", &format!("{MAIN}void add(int k) {{ {body} }}"), &[]);
-        let said =
-            sandbox.shell(&format!("atomfix profile ./app --runs 5; atomfix infer ./app; {then} atomfix report ./app -o locks.diff"));
-        said.has(0, &["locks.diff is empty: 0 of 1 lock", reason]);
+fn a_lost_wake_up_gets_the_conditions_mutex_around_the_store() {
+    let sandbox = Sandbox::new();
+    let source = "#include <pthread.h>\npthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\npthread_cond_t c = PTHREAD_COND_INITIALIZER;\n_Atomic int stop;
+void *work(void *p) {\n  pthread_mutex_lock(&m);\n  while (!stop)\n    pthread_cond_wait(&c, &m);\n  pthread_mutex_unlock(&m);\n  return p;\n}
+int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  stop = 1;\n  pthread_cond_signal(&c);\n  pthread_join(t, 0);\n}\n";
+    sandbox.write("app.c", source);
+    assert!(repaired(&sandbox, "cc app.c", "").contains("+  pthread_mutex_lock(&m);\n   stop = 1;\n+  pthread_mutex_unlock(&m);\n"));
+}
+
+#[test]
+fn fix_writes_the_patch_in_one_command_and_reports_carry_it() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", LOST_UPDATE);
+    let script = "top=$PWD; mkdir .git out; cd out; atomfix cc -g $top/app.c -o app; atomfix fix ./app --patch ../app.patch --timeout 1200
+        atomfix report ./app -o ../log.sarif; atomfix report ./app -o ../page.html; patch --dry-run -p1 -d .. <../app.patch";
+    sandbox.shell(script).has(0, &["Make fill atomic", "checking file app.c"]);
+    assert_eq!(sandbox.read("app.c"), LOST_UPDATE);
+    let log: Value = serde_json::from_str(&sandbox.read("log.sarif")).expect("JSON");
+    let change = &log["runs"][0]["results"][0]["fixes"][0]["artifactChanges"][0];
+    assert_eq!(
+        [&change["artifactLocation"]["uri"], &change["replacements"][0]["insertedContent"]["text"]],
+        ["app.c", "static _Atomic int fill;\n"]
+    );
+    let page = sandbox.read("page.html");
+    assert!(["writes fill", "Patch: Make fill atomic", "Repairs: 1 lock"].iter().all(|text| page.contains(text)), "{page}");
+    sandbox.shell("atomfix fix out/app --patch app.c").has(2, &["would overwrite"]);
+}
+
+#[test]
+fn a_bug_without_a_patch_has_its_reason_and_its_lines() {
+    for (head, then, reason) in [("// @generated\n", "", "the file is generated"), ("\n", "rm app.c;", "the file is missing")] {
+        let sandbox = compiled(&format!("{head}{LOST_UPDATE}"));
+        let said = sandbox.shell(&format!("atomfix check ./app --until-failure >/dev/null || :; {then} atomfix report ./app -o app.diff"));
+        said.has(0, &["app.diff is empty: no patch was verified", reason, "look at app.c:8"]);
     }
-}
-
-#[test]
-fn sources_of_a_build_outside_their_folder_are_found() {
-    let sandbox = Sandbox::new();
-    sandbox.write("app.c", format!("{MAIN}void add(int k) {{ n++; }}"));
-    let script = "top=$PWD; mkdir .git out; cd out; atomfix cc -g $top/app.c -o app; atomfix profile ./app --runs 5; atomfix infer ./app
-        atomfix report ./app -o locks.diff; patch -p1 -d .. <locks.diff";
-    sandbox.shell(script).has(0, &["patching file app.c"]);
 }

@@ -37,7 +37,7 @@ fn fixed(source: &str) -> Sandbox {
 #[test]
 fn the_page_is_accessible_in_both_themes_and_shows_markup_as_text() {
     let sandbox = fixed(SOURCE);
-    sandbox.shell("atomfix report ./app -o page.html").has(0, &["wrote page.html"]);
+    sandbox.shell("atomfix report ./app -o app.patch; atomfix report ./app -o page.html").has(0, &["wrote page.html"]);
     let axe = std::fs::read(concat!(env!("CARGO_TARGET_TMPDIR"), "/node_modules/axe-core/axe.min.js"));
     sandbox.write("axe.js", axe.expect("`scripts/setup.sh --tests` installs axe-core"));
     let probe = "<script src=axe.js></script><script>
@@ -52,7 +52,7 @@ fn the_page_is_accessible_in_both_themes_and_shows_markup_as_text() {
              --blink-settings=preferredColorScheme={scheme} --virtual-time-budget=60000 --dump-dom \"file://$PWD/probed.html\""
         ));
         let said = said.has(0, &["violations=[] images=0 arcs=1", background, "Gone", "Thread t1", "critical step", ": 1 pair"]);
-        said.has(0, &["img src=x", "img src=y", "img src=z"]);
+        said.has(0, &["img src=x", "img src=y", "img src=z", "Cause and patch", "writes n", "Patch: Make n atomic", "Repairs: "]);
     }
 }
 

@@ -35,6 +35,8 @@ pub enum Event<'a> {
         /// What it should exclude.
         failure: &'a str,
     },
+    /// A source patch with this title is being compiled, to be explored.
+    Patching(&'a str),
     /// Schedules are being explored. Sent several times a second.
     Exploring {
         /// The name of the program.

@@ -14,6 +14,8 @@ mod experiments;
 
 mod stage;
 
+pub(crate) mod probe;
+
 pub use crate::project::constraints::Justified;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};

@@ -4,7 +4,7 @@ use tree_sitter::Node;
 
 use super::outline::{self, Point};
 use super::place::{Place, Shape, Update, ancestors, descendants, function_body, is_constexpr, is_test, word};
-use crate::patch::statements::{Syntax, children};
+use crate::syntax::tree::{Syntax, children};
 
 /// A parsed file.
 pub struct Source {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tree_sitter::Node;
 
 use super::place::{Place, Shape, ancestors, callee, descendants, function_body, function_name, is_constexpr, is_test, word};
-use crate::patch::statements::children;
+use crate::syntax::tree::children;
 
 /// Functions that only sleep, in lower case and without underscores.
 const SLEEPS: [&str; 15] = [

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use tree_sitter::Node;
 
-use crate::patch::statements::{children, is_body};
+use crate::syntax::tree::{children, is_body};
 
 /// Longer names are cut, to stay within the limit of the schedule language.
 const LONGEST_WORD: usize = 40;

@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use super::locate::Source;
 use super::place::{Place, Shape, Update};
-use crate::patch::edits::unified;
-use crate::patch::statements::children;
+use crate::syntax::edits::unified;
+use crate::syntax::tree::children;
 
 /// The changes to a file. Those at one place keep the order in which they are made.
 pub struct Rewrite<'s> {

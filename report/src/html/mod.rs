@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::repair::{Key, Lock, Share, Tier};
 use serde_json::{Value, json};
 
+use crate::bugs::{Bug, Diagnosed};
 use crate::input::{Search, Step, Subject};
 use crate::template::render;
 
@@ -20,10 +21,23 @@ const TIMED_NS: u64 = 60_000_000;
 /// The page.
 #[must_use]
 pub fn html(subject: &Subject) -> String {
+    html_with(subject, &Diagnosed::default())
+}
+
+/// The page, led by the cause and the patch of each bug.
+#[must_use]
+pub fn html_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
     let plan = &subject.plan;
     let mut locks: Vec<&Lock> = subject.locks().collect();
     locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
     let share = |share: &Share| json!({ "risk": share.risk.to_string(), "counts": share });
+    let rows = |is_precaution: bool| {
+        locks
+            .iter()
+            .filter(|lock| diagnosed.precautions.contains(&lock.id) == is_precaution)
+            .map(|lock| lock_row(subject, lock))
+            .collect::<Value>()
+    };
     let values = json!({
         "name": subject.name,
         "before": subject.before,
@@ -33,7 +47,11 @@ pub fn html(subject: &Subject) -> String {
         "pairs": plan.locks.iter().map(|lock| lock.pairs.len()).sum::<usize>() + plan.refused.len(),
         "cost": cost(subject, plan.predicted_ns()),
         "shares": plan.shares.iter().map(share).collect::<Value>(),
-        "locks": locks.iter().map(|lock| lock_row(subject, lock)).collect::<Value>(),
+        "bugs": diagnosed.bugs.iter().map(|bug| bug_section(subject, diagnosed, bug)).collect::<Value>(),
+        "worse": is_worse(subject),
+        "locks": locks.len(),
+        "repairs": rows(false),
+        "precautions": rows(true),
         "constraints": subject.constraints,
         "files": excerpts::files(subject),
         "unprotected": unprotected(subject),
@@ -41,6 +59,29 @@ pub fn html(subject: &Subject) -> String {
         "style": include_str!("../../templates/page.css"),
     });
     render(include_str!("../../templates/page.html"), &values)
+}
+
+fn bug_section(subject: &Subject, diagnosed: &Diagnosed, bug: &Bug) -> Value {
+    let mut threads: Vec<u32> = Vec::new();
+    bug.accesses.iter().for_each(|access| threads.extend((!threads.contains(&access.thread)).then_some(access.thread)));
+    let patch = bug.patch.as_ref().map(|patch| {
+        let lines: Vec<String> = patch.diff(&diagnosed.root).lines().map(excerpts::clipped).collect();
+        json!({ "title": patch.title, "paragraphs": patch.paragraphs, "verification": patch.verification, "lines": lines })
+    });
+    let message = subject.before.iter().flat_map(|search| &search.failures).find(|failure| bug.is(failure)).map(|failure| &failure.message);
+    json!({
+        "kind": bug.kind, "location": bug.location, "message": message, "accesses": bug.accesses, "threads": threads, "patch": patch,
+        "reasons": bug.reasons,
+    })
+}
+
+/// Whether a larger share of the hardened build's schedules fails than of the original's.
+fn is_worse(subject: &Subject) -> bool {
+    let failed = |search: &Search| search.failures.iter().map(|failure| u128::from(failure.count)).sum::<u128>();
+    let (Some(before), Some(after)) = (&subject.before, &subject.after) else { return false };
+    // A search that ended at its first failure gives no rate.
+    let has_rate = failed(after) > 1 || after.complete || failed(before) == 0;
+    has_rate && failed(after) * u128::from(before.schedules) > failed(before) * u128::from(after.schedules)
 }
 
 fn cost(subject: &Subject, nanoseconds: u64) -> String {

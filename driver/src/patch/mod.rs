@@ -1,0 +1,13 @@
+//! Finds a source patch for each bug: `report::patch` proposes, and each proposal is compiled and explored without injected locks.
+
+mod stored;
+
+mod workspace;
+
+mod search;
+
+mod stage;
+
+pub(crate) use stage::root;
+pub use stage::{Options, patch, refuse_output, remember, spare_output};
+pub(crate) use stored::known;

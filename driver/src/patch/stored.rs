@@ -1,0 +1,59 @@
+//! What the last `fix` ran, and the bugs and patches that were found since. Like all of the `build` folder, what cannot be read counts as absent.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::time::Duration;
+
+use model::report::Build;
+use report::bugs::Bug;
+use serde::{Deserialize, Serialize};
+
+use crate::base::error::Failure;
+use crate::build::gated::Subject;
+use crate::replay;
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Stored {
+    pub(super) arguments: Vec<OsString>,
+    pub(super) timeout: Duration,
+    pub(super) bugs: Vec<Bug>,
+}
+
+fn name(subject: &Subject) -> String {
+    format!("build/bugs-{}.json", subject.identity(Build::Original))
+}
+
+/// The bugs that `fix` explained or that were patched.
+pub(crate) fn known(subject: &Subject) -> Vec<Bug> {
+    Stored::read(subject).map(|stored| stored.bugs).unwrap_or_default()
+}
+
+impl Stored {
+    pub(super) fn read(subject: &Subject) -> Option<Self> {
+        serde_json::from_slice(&fs::read(subject.project.folder.join(name(subject))).ok()?).ok()
+    }
+
+    pub(super) fn write(&self, subject: &Subject) -> Result<(), Failure> {
+        subject.project.subfolder("build")?;
+        subject.project.store_text(&name(subject), &serde_json::to_string(self).expect("bugs have a JSON form")).map(drop)
+    }
+
+    /// Whether every bug has a patch, and that still applies.
+    pub(super) fn is_complete(&self) -> bool {
+        let mut seen = BTreeSet::new();
+        let mut first =
+            self.bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes).filter(|change| seen.insert(&change.path));
+        let applies = first.all(|change| fs::read_to_string(&change.path).is_ok_and(|text| text == change.old));
+        applies && !self.bugs.is_empty() && self.bugs.iter().all(|bug| bug.patch.is_some())
+    }
+}
+
+/// The arguments of the newest stored failing schedule of the original.
+pub(super) fn failing_arguments(subject: &Subject) -> Option<Vec<OsString>> {
+    let mut files: Vec<fs::DirEntry> = fs::read_dir(subject.project.folder.join("schedules")).ok()?.flatten().collect();
+    files.sort_by_cached_key(|file| file.metadata().and_then(|file| file.modified()).ok());
+    let identity = subject.identity(Build::Original);
+    let schedule = files.iter().rev().filter_map(|file| replay::read(&file.path()).ok()).find(|schedule| schedule.build == identity)?;
+    Some(schedule.arguments.iter().map(OsString::from).collect())
+}

@@ -1,0 +1,147 @@
+//! Bugs as reports tell them: the accesses that matter, and the verified patch or the reason why there is none.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use model::ids::LockId;
+use serde::{Deserialize, Serialize};
+use similar::{ChangeTag, TextDiff};
+
+use crate::input::Finding;
+use crate::syntax::edits::unified;
+
+/// The width of a commit message.
+const COLUMNS: usize = 72;
+
+/// What a report shows beyond its [`Subject`](crate::Subject).
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Diagnosed {
+    /// In the order in which their patches apply.
+    pub bugs: Vec<Bug>,
+    /// The locks of the plan that are no repairs.
+    pub precautions: BTreeSet<LockId>,
+    /// The folder that paths in patches are relative to.
+    pub root: PathBuf,
+}
+
+/// The cause of a failure.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Bug {
+    /// The kind of the failure.
+    pub kind: String,
+    /// Where it fails.
+    pub location: String,
+    /// The accesses that cause it, in the order of the failing execution.
+    pub accesses: Vec<Involved>,
+    /// Its patch, if one was looked for and found.
+    pub patch: Option<Verified>,
+    /// Why a search found none.
+    pub reasons: Vec<String>,
+}
+
+/// An access that is part of a bug.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Involved {
+    /// The thread that makes it.
+    pub thread: u32,
+    /// `reads queue->head`.
+    pub action: String,
+    /// Innermost first; never empty.
+    pub stack: Vec<Frame>,
+    /// Where the thread took each mutex that it holds.
+    pub locked_at: Vec<String>,
+}
+
+/// One function on a call stack.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Frame {
+    /// Its name.
+    pub function: String,
+    /// `FILE:LINE`, or `?`.
+    pub place: String,
+    /// That line; empty if it is not known.
+    pub code: String,
+}
+
+/// A patch that compiles, and with which exploration no longer finds the failure.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Verified {
+    /// The subject of its commit message.
+    pub title: String,
+    /// The paragraphs of that message.
+    pub paragraphs: Vec<String>,
+    /// What was explored with it.
+    pub verification: String,
+    /// The files that it edits.
+    pub changes: Vec<Change>,
+}
+
+/// One file before and after a patch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Change {
+    /// Absolute.
+    pub path: String,
+    /// Its text before.
+    pub old: String,
+    /// Its text after.
+    pub new: String,
+}
+
+impl Bug {
+    /// Whether it is the cause of a failure.
+    pub(crate) fn is(&self, failure: &Finding) -> bool {
+        self.kind == failure.kind.to_string() && self.location == failure.location
+    }
+}
+
+impl Change {
+    pub(crate) fn added_lines(&self) -> usize {
+        TextDiff::from_lines(&self.old, &self.new).iter_all_changes().filter(|line| line.tag() == ChangeTag::Insert).count()
+    }
+
+    pub(crate) fn path_from(&self, root: &Path) -> String {
+        Path::new(&self.path).strip_prefix(root).map_or_else(|_| self.path.clone(), |path| path.display().to_string())
+    }
+}
+
+impl Verified {
+    /// For `patch -p1` or `git apply` in `root`.
+    #[must_use]
+    pub fn diff(&self, root: &Path) -> String {
+        self.changes.iter().map(|change| unified(&change.path_from(root), &change.old, &change.new)).collect()
+    }
+
+    /// The commit message.
+    #[must_use]
+    pub fn message(&self) -> String {
+        let paragraphs = self.paragraphs.iter().chain([&self.verification]).map(|paragraph| format!("\n{}\n", wrapped(paragraph)));
+        format!("{}\n{}", self.title, paragraphs.collect::<String>())
+    }
+}
+
+impl Diagnosed {
+    /// Each patch after its commit message.
+    #[must_use]
+    pub fn patch_file(&self) -> String {
+        let patches = self.bugs.iter().filter_map(|bug| bug.patch.as_ref());
+        patches.map(|patch| format!("{}\n{}", patch.message(), patch.diff(&self.root))).collect::<Vec<_>>().join("\n")
+    }
+}
+
+/// No line begins as one of a diff does.
+fn wrapped(paragraph: &str) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for word in paragraph.split_whitespace() {
+        match lines.last_mut().filter(|line| line.len() + word.len() < COLUMNS || word.starts_with(['+', '-', '*', '@'])) {
+            Some(line) => *line += &format!(" {word}"),
+            None => lines.push(word.to_owned()),
+        }
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,159 @@
+//! The program's functions beside their source: where a node stands, and what the calls in some statements may do.
+//!
+//! Only direct calls are followed; exploration finds out about the others.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::external::{Blocking, SyncOp};
+use model::ids::{NodeId, SiteKey};
+use model::operation::is_standard_library;
+use model::program::{Call, Callee, Function, NodeKind, Program};
+use model::site::Position;
+
+use crate::syntax::file::Sources;
+use crate::syntax::item::Item;
+use crate::syntax::run::Run;
+
+/// A function, by its place in the program, and a node of it.
+pub(crate) type Point = (usize, NodeId);
+
+/// A program with its sources.
+pub struct Code<'a> {
+    pub(crate) program: &'a Program,
+    pub(crate) sources: &'a Sources,
+    /// Replaces the linkage names in a text.
+    readable: fn(&str) -> String,
+    pub(crate) sites: BTreeMap<SiteKey, Point>,
+    /// For each function, whether it is outside the C++ library.
+    pub(crate) is_users: Vec<bool>,
+    by_name: BTreeMap<String, usize>,
+    /// For each function, those that it calls, and its calls that synchronize or block.
+    calls: Vec<(BTreeSet<usize>, Vec<&'a Call>)>,
+    /// The accesses and calls of each file, by its path.
+    by_file: BTreeMap<&'a str, Vec<Point>>,
+}
+
+impl<'a> Code<'a> {
+    /// `readable` replaces the linkage names in a text by those of the source.
+    #[must_use]
+    pub fn new(program: &'a Program, sources: &'a Sources, readable: fn(&str) -> String) -> Self {
+        let mut code = Self {
+            program,
+            sources,
+            readable,
+            sites: program.sites().into_iter().map(|(site, (function, node))| (site, (function.index(), node))).collect(),
+            is_users: program.functions.iter().map(|function| !is_standard_library(&function.name)).collect(),
+            by_name: program.functions.iter().map(Function::call_name).zip(0..).collect(),
+            by_file: BTreeMap::new(),
+            calls: Vec::new(),
+        };
+        let of_function = |f| {
+            let special = code.nodes(f).filter_map(|point| code.call(point)).filter(|call| call.sync.is_some() || call.blocking.is_some());
+            (code.nodes(f).filter_map(|point| code.callee(point)).collect(), special.collect())
+        };
+        code.calls = (0..program.functions.len()).map(of_function).collect();
+        for point in code.sites.values().copied().collect::<Vec<_>>() {
+            if let Some(file) = code.position(point).and_then(|position| sources.file(&position.file)) {
+                code.by_file.entry(&file.path).or_default().push(point);
+            }
+        }
+        code
+    }
+
+    pub(crate) fn position(&self, (f, node): Point) -> Option<&'a Position> {
+        self.program.functions[f].nodes.get(node.index())?.source.0.last().filter(|position| position.line > 0)
+    }
+
+    /// The token at which a node stands.
+    pub(crate) fn token(&self, point: Point) -> Option<Item<'a>> {
+        let (file, at) = self.sources.at(self.position(point)?)?;
+        Item::around(file, &(at..at + 1))
+    }
+
+    /// `file:line`, or `?`.
+    pub(crate) fn place(&self, point: Point) -> String {
+        self.position(point).map_or_else(|| "?".to_owned(), |position| (self.readable)(&format!("{}:{}", position.file, position.line)))
+    }
+
+    pub(crate) fn function_name(&self, f: usize) -> String {
+        let name = (self.readable)(&self.program.functions[f].name);
+        let lambda = name.find("::$_").or(name.find("::{lambda")).map(|end| name[..end].split('(').next().unwrap_or_default());
+        lambda.map_or_else(|| name.replace("(anonymous namespace)::", ""), |outer| format!("a lambda in {outer}"))
+    }
+
+    pub(crate) fn is_cpp(&self, f: usize) -> bool {
+        !self.program.functions[f].module.ends_with(".c")
+    }
+
+    pub(crate) fn call(&self, (f, node): Point) -> Option<&'a Call> {
+        if let NodeKind::Call(call) = &self.program.functions[f].node(node).kind { Some(call) } else { None }
+    }
+
+    /// The function of the program that a node calls by name.
+    pub(crate) fn callee(&self, point: Point) -> Option<usize> {
+        if let Callee::Direct(name) = &self.call(point)?.callee { self.by_name.get(name).copied() } else { None }
+    }
+
+    /// The accesses and calls in some statements.
+    pub(crate) fn points(&self, run: Run<'_>) -> Vec<Point> {
+        let is_inside =
+            |point: &Point| self.position(*point).and_then(|at| self.sources.at(at)).is_some_and(|(_, at)| run.bytes().contains(&at));
+        self.by_file.get(&*run.file().path).into_iter().flatten().copied().filter(is_inside).collect()
+    }
+
+    pub(crate) fn nodes(&self, f: usize) -> impl Iterator<Item = Point> + use<> {
+        (0..self.program.functions[f].nodes.len()).map(move |node| (f, NodeId::new(node)))
+    }
+
+    /// The functions that some nodes may call, directly or not.
+    pub(crate) fn reached(&self, from: &[Point]) -> BTreeSet<usize> {
+        let (mut found, mut work) = (BTreeSet::new(), from.iter().filter_map(|&point| self.callee(point)).collect::<Vec<_>>());
+        while let Some(f) = work.pop() {
+            if found.insert(f) {
+                work.extend(&self.calls[f].0);
+            }
+        }
+        found
+    }
+
+    /// Whether some statements may lead to a call that synchronizes or blocks in some way.
+    pub(crate) fn may(&self, run: Run<'_>, is_of_kind: fn(&Call) -> bool) -> bool {
+        let own = self.points(run);
+        let deeper = self.reached(&own).into_iter().flat_map(|f| self.calls[f].1.iter().copied());
+        deeper.chain(own.iter().filter_map(|&point| self.call(point))).any(is_of_kind)
+    }
+
+    /// The call of a function pointer, virtual method or `std::function` in some statements.
+    pub(crate) fn callback(&self, run: Run<'_>) -> Option<Point> {
+        let is_callback = |call: &Call| match &call.callee {
+            Callee::Direct(name) => name.starts_with("_ZNKSt8function") && name.contains("EclE"),
+            Callee::Indirect(_) | Callee::OneOf(_) => true,
+            Callee::Assembly => false,
+        };
+        self.points(run).into_iter().find(|&point| self.call(point).is_some_and(is_callback))
+    }
+}
+
+fn is(call: &Call, operations: &[SyncOp]) -> bool {
+    call.sync.as_ref().is_some_and(|(operation, _)| operations.contains(operation))
+}
+
+/// Takes a lock.
+pub(crate) fn locks(call: &Call) -> bool {
+    is(call, &[SyncOp::Lock, SyncOp::ReadLock, SyncOp::TryLock])
+}
+
+/// Waits on a condition variable.
+pub(crate) fn awaits_condition(call: &Call) -> bool {
+    is(call, &[SyncOp::Wait])
+}
+
+/// Waits for another thread, and releases no mutex for that.
+pub(crate) fn awaits_thread(call: &Call) -> bool {
+    is(call, &[SyncOp::Join, SyncOp::Meet])
+}
+
+/// Waits for anything, sleeps, or starts a thread.
+pub(crate) fn pauses(call: &Call) -> bool {
+    is(call, &[SyncOp::Wait, SyncOp::Join, SyncOp::Meet, SyncOp::Create]) || call.blocking == Some(Blocking::Peer)
+}

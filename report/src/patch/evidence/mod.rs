@@ -1,0 +1,7 @@
+//! Where a bug is: from traces of executions and from regions that must be atomic, to the statements that a patch must cover.
+
+pub(crate) mod code;
+
+pub(crate) mod observed;
+
+pub(crate) mod suspect;

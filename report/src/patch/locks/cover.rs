@@ -1,0 +1,314 @@
+//! Chooses the statements that must hold a mutex.
+//!
+//! Each access is covered in the innermost of its frames that can name the mutex and is never called under it. An access that fits no frame
+//! is named in the commit message and does not cost the rest; exploration decides whether the rest is enough.
+
+use std::collections::BTreeSet;
+
+use model::program::Access;
+
+use super::idiom::{self, Operation};
+use super::mutex::{Mutex, holding_frame};
+use super::{section, split};
+use crate::patch::draft::{Case, Draft, function_of, listed};
+use crate::patch::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
+use crate::patch::evidence::suspect::Region;
+use crate::syntax::declarations::Variable;
+use crate::syntax::edits::Edits;
+use crate::syntax::item::Item;
+use crate::syntax::run::Run;
+use crate::syntax::tree::LOOPS;
+
+/// The commit message names so many places that stay unlocked.
+const MOST_NAMED: usize = 4;
+
+/// What is locked besides the regions.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extent {
+    /// Nothing.
+    Regions,
+    /// The accesses that conflict with them without a common mutex.
+    Races,
+    /// The same, each with all of its function.
+    Functions,
+    /// All accesses that conflict with them.
+    Conflicts,
+}
+
+/// Code that must run under the mutex.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Need {
+    is_region: bool,
+    /// The code itself, and then the calls that lead to it.
+    frames: Vec<Region>,
+}
+
+struct Cover<'c, 'a> {
+    case: &'c Case<'a>,
+    code: &'a Code<'a>,
+    mutex: &'c Mutex<'a>,
+    /// The functions that may run under the mutex already.
+    inside: BTreeSet<usize>,
+    /// Whether the data is accessed by tests alone, so that a patch may change them.
+    is_in_tests: bool,
+}
+
+/// A patch that holds a mutex, or why there is none.
+pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> Result<Draft<'a>, String> {
+    let (code, observed) = (case.code, case.observed);
+    let accessed = case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses);
+    let accessed: BTreeSet<Point> = accessed.filter_map(|n| observed.accesses[n].stack.last().copied()).collect();
+    let is_in_tests = accessed.into_iter().filter_map(|point| code.token(point)).all(|token| token.file.is_test());
+    let mut cover = Cover { case, code, mutex, inside: inside(case, mutex), is_in_tests };
+    let needs = cover.needs(extent);
+    let (runs, skipped) = loop {
+        let (runs, skipped) = cover.place(&needs, extent)?;
+        let points: Vec<Point> = runs.iter().flat_map(|&run| code.points(run)).collect();
+        let covered: BTreeSet<Point> = points.iter().copied().collect();
+        let called = observed
+            .accesses
+            .iter()
+            .filter_map(|access| Some(&access.stack[access.stack.iter().position(|at| covered.contains(at))? + 1..]));
+        let deeper: BTreeSet<usize> = called.flatten().map(|&(f, _)| f).chain(code.reached(&points)).collect();
+        let nested: Vec<usize> = points.iter().map(|&(f, _)| f).filter(|f| deeper.contains(f) && !cover.inside.contains(f)).collect();
+        if nested.is_empty() {
+            break (runs, skipped);
+        }
+        cover.inside.extend(nested);
+    };
+    let mut edits = Edits::default();
+    for &run in &runs {
+        let place = || code.points(run).first().map_or_else(|| function_of(run.first), |&point| code.place(point));
+        section::hold(code, mutex, run, &runs, &mut edits)
+            .ok_or_else(|| format!("{}: a macro or a conditional unlock leaves the statements", place()))?;
+        cover.avoid_relocking(run, &mut edits)?;
+    }
+    let (name, functions) = (mutex.name(), listed(runs.iter().map(|run| function_of(run.first))));
+    let grows =
+        |run: &Run<'a>| mutex.at(code, *run).is_some_and(|idiom| run.descendants().into_iter().any(|item| idiom.operation(item).is_some()));
+    let title = if runs.iter().all(grows) {
+        format!("Widen the critical section of {name} in {functions}")
+    } else {
+        format!("Hold {name} in {functions}")
+    };
+    let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
+    let mut draft = Draft { runs, ..Draft::new(title, why, edits) };
+    draft.sentences.extend(cover.cautions(&draft.runs, &skipped));
+    Ok(draft)
+}
+
+/// The functions that are called under a mutex: in the source, or in an execution.
+fn inside(case: &Case<'_>, mutex: &Mutex<'_>) -> BTreeSet<usize> {
+    let mut found = BTreeSet::new();
+    for access in &case.observed.accesses {
+        for taken in access.held.iter().map(|&n| &case.observed.acquisitions[n]).filter(|taken| Some(taken.mutex) == mutex.observed) {
+            found.extend(access.stack.iter().skip(holding_frame(&taken.stack, &access.stack) + 1).map(|&(f, _)| f));
+        }
+    }
+    for lock in mutex.acquisitions(case.code) {
+        let is_held = |item: &Item<'_>| idiom::operation(*item) != Some(Operation::Unlock);
+        let section = lock.following().into_iter().take_while(is_held).flat_map(|item| case.code.points(item.into()));
+        found.extend(case.code.reached(&section.collect::<Vec<_>>()));
+    }
+    found
+}
+
+impl<'a> Cover<'_, 'a> {
+    fn needs(&self, extent: Extent) -> BTreeSet<Need> {
+        let Case { observed, suspect, .. } = self.case;
+        let is_wanted = |is_locked: bool| extent == Extent::Conflicts || (extent != Extent::Regions && !is_locked);
+        let frames = |stack: &[Point]| stack.iter().rev().copied().map(Region::at).collect::<Vec<_>>();
+        let (mut needs, mut unseen) = (BTreeSet::new(), suspect.regions.clone());
+        let sides = suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses.map(|n| (n, conflict.is_locked)));
+        for (access, is_locked) in sides.collect::<BTreeSet<_>>().into_iter().map(|(n, is_locked)| (&observed.accesses[n], is_locked)) {
+            let held = access.held.iter().map(|&n| &observed.acquisitions[n]).filter(|taken| Some(taken.mutex) == self.mutex.observed);
+            let held: Vec<&[Point]> = held.map(|taken| &taken.stack[..]).collect();
+            for (region, depth) in suspect.regions.iter().filter_map(|region| Some((*region, region.depth(&access.stack)?))) {
+                unseen.remove(&region);
+                if !held.iter().any(|taken| self.is_held_throughout(region, depth, taken, &access.stack)) {
+                    needs.insert(Need { is_region: true, frames: [vec![region], frames(&access.stack[..depth])].concat() });
+                }
+            }
+            if held.is_empty() && is_wanted(is_locked) && suspect.regions.iter().all(|region| region.depth(&access.stack).is_none()) {
+                needs.insert(Need { is_region: false, frames: frames(&access.stack) });
+            }
+        }
+        needs.extend(unseen.into_iter().map(|region| Need { is_region: true, frames: vec![region] }));
+        needs
+    }
+
+    fn is_held_throughout(&self, region: Region, depth: usize, taken: &[Point], access: &[Point]) -> bool {
+        let frame = holding_frame(taken, access);
+        let is_unbroken = || {
+            let (run, lock) = (region.run(self.code)?, self.code.token(taken[frame])?);
+            let idiom = self.mutex.at(self.code, run).unwrap_or_else(|| self.mutex.idiom.clone());
+            Some(lock.start() < run.first.start() && run.descendants().into_iter().all(|item| idiom.operation(item).is_none()))
+        };
+        frame < depth || (region.head == region.tail && !region.iterates) || (frame == depth && is_unbroken() == Some(true))
+    }
+
+    /// The statements for all needs, and the accesses that fit nowhere.
+    fn place(&self, needs: &BTreeSet<Need>, extent: Extent) -> Result<(Vec<Run<'a>>, Vec<Point>), String> {
+        let (mut runs, mut skipped) = (Vec::<Run<'a>>::new(), Vec::new());
+        let mut placed = BTreeSet::new();
+        for need in needs {
+            if placed.contains(&need.frames[0]) {
+                continue;
+            }
+            let is_single = need.frames[0].head == need.frames[0].tail;
+            match self.fit(need) {
+                Ok((run, frame)) => {
+                    placed.extend((frame == 0).then_some(need.frames[0]));
+                    let is_outermost = frame + 1 == need.frames.len();
+                    let whole = run.first.function().and_then(Run::body).filter(|_| extent == Extent::Functions && !is_outermost);
+                    let run = self.with_neighbors(whole.filter(|&whole| !self.code.may(whole, pauses)).unwrap_or(run));
+                    self.add(&mut runs, run, is_outermost);
+                }
+                Err(why) if need.is_region && (!is_single || needs.len() == 1) => {
+                    return Err(format!("{}: {why}", self.code.place(need.frames[0].head)));
+                }
+                Err(_) => skipped.push(need.frames[0].head),
+            }
+        }
+        runs.sort_by_key(|run| (&run.file().path, run.first.start()));
+        Ok((runs, skipped))
+    }
+
+    /// The statements for a need, and which of its frames they are in.
+    fn fit(&self, need: &Need) -> Result<(Run<'a>, usize), &'static str> {
+        let mut reasons = Vec::new();
+        for (n, frame) in need.frames.iter().enumerate() {
+            match self.statements(*frame) {
+                Ok(run) if self.code.may(run, awaits_thread) || (self.mutex.observed.is_none() && self.code.may(run, awaits_condition)) => {
+                    return Err("the statements wait for another thread");
+                }
+                Ok(run) if frame.head == frame.tail && self.polls(run, frame.head) => {
+                    return Err("a loop waits for the variable to change");
+                }
+                Ok(run) => return Ok((run, n)),
+                Err(why) => reasons.push(why),
+            }
+        }
+        Err(reasons[0])
+    }
+
+    fn statements(&self, frame: Region) -> Result<Run<'a>, &'static str> {
+        self.code.position(frame.head).ok_or("there is no source position; build with -g")?;
+        self.code.token(frame.head).ok_or("the file is missing, not UTF-8, newer than the program, or a system header")?;
+        let run = frame.run(self.code).ok_or("the code is in an initializer, or parses only after preprocessing")?;
+        let is_constexpr = run.first.definition().is_some_and(|function| function.children().iter().any(|part| part.text() == "constexpr"));
+        match () {
+            () if run.file().is_generated() => Err("the file is generated; change what it is made from"),
+            () if run.file().is_test() && !self.is_in_tests => Err("only a lock in the test would exclude the failure"),
+            () if is_constexpr => Err("a constexpr function cannot lock"),
+            () if self.inside.contains(&frame.head.0) => Err("the function is also called under the mutex"),
+            () => self.mutex.at(self.code, run).map(|_| run).ok_or("the mutex cannot be named there"),
+        }
+    }
+
+    /// Whether an access is in the condition of a loop that only another thread can end.
+    fn polls(&self, run: Run<'a>, access: Point) -> bool {
+        let places = |point: Point| self.code.program.functions[point.0].node(point.1).accesses();
+        let changes = |point: Point| {
+            places(point).iter().any(|other: &Access| other.rw.writes() && places(access).iter().any(|own| own.place == other.place))
+        };
+        let is_open_loop = LOOPS[..3].contains(&run.first.kind()) && run.first.field("update").is_none();
+        let is_call = self.code.call(access).is_some();
+        let is_idle = || self.code.may(run, pauses) || run.first.field("body").is_some_and(|body| self.code.points(body.into()).is_empty());
+        is_open_loop && (is_idle() || (!is_call && !self.code.points(run).into_iter().any(changes)))
+    }
+
+    /// With the critical sections that end just before it or begin just after it.
+    fn with_neighbors(&self, run: Run<'a>) -> Run<'a> {
+        let Some(idiom) = self.mutex.at(self.code, run).filter(|_| !run.is_bare()) else { return run };
+        let is = |item: &Item<'a>, operations: &[Operation]| {
+            idiom.operation(*item).is_some_and(|own| operations.contains(&own)) || section::is_guarded_block(&idiom, *item)
+        };
+        let has_operation = run.descendants().into_iter().any(|item| idiom.operation(item).is_some());
+        let before = run.first.previous().filter(|item| is(item, &[Operation::Unlock]));
+        let after = run.rest().map(|rest| rest.first).filter(|item| is(item, &[Operation::Lock, Operation::Guard]));
+        before.into_iter().chain(after).filter(|_| !has_operation).fold(run, |run, item| run.joined(&item.bytes()).unwrap_or(run))
+    }
+
+    /// Two runs of a function become one if they overlap, or if nothing between them waits, calls back or takes the mutex.
+    fn add(&self, runs: &mut Vec<Run<'a>>, run: Run<'a>, is_outermost: bool) {
+        let operations = |run: Run<'a>| {
+            let idiom = self.mutex.at(self.code, run)?;
+            Some(run.descendants().into_iter().filter(|item| idiom.operation(*item).is_some()).count())
+        };
+        let joined = |other: &Run<'a>| {
+            let both = run.joined(&other.bytes()).filter(|_| other.first.function() == run.first.function())?;
+            let adds_loop = is_outermost && both.loops() > run.loops() + other.loops();
+            let adds_callback = self.code.callback(both).is_some() && [run, *other].iter().all(|&one| self.code.callback(one).is_none());
+            let is_tight =
+                !adds_loop && !adds_callback && !self.code.may(both, pauses) && operations(both)? == operations(run)? + operations(*other)?;
+            (run.overlaps(*other) || is_tight).then_some(both)
+        };
+        match runs.iter().enumerate().filter(|(_, other)| other.file() == run.file()).find_map(|(n, other)| Some((n, joined(other)?))) {
+            Some((n, both)) => {
+                runs.remove(n);
+                self.add(runs, both, is_outermost);
+            }
+            None => runs.push(run),
+        }
+    }
+
+    /// Redirects the calls in a new section that would take its mutex again.
+    fn avoid_relocking(&self, run: Run<'a>, edits: &mut Edits<'a>) -> Result<(), String> {
+        let (code, mutex) = (self.code, self.mutex);
+        let Some(idiom) = mutex.at(code, run).filter(|_| !mutex.variable.is_some_and(|own| own.type_text().contains("recursive"))) else {
+            return Ok(());
+        };
+        let takers: BTreeSet<usize> =
+            mutex.acquisitions(code).into_iter().flat_map(|lock| code.points(lock.into())).map(|(f, _)| f).collect();
+        let taken = || self.case.observed.acquisitions.iter().filter(|taken| Some(taken.mutex) == mutex.observed);
+        for point in code.points(run) {
+            let is_operation = code.token(point).is_some_and(|token| token.ancestors().any(|item| idiom.operation(item).is_some()));
+            if !is_operation && (taken().any(|taken| taken.stack.contains(&point)) || !code.reached(&[point]).is_disjoint(&takers)) {
+                let why = || format!("{}: the call takes {} itself", code.place(point), mutex.name());
+                split::call_inner_half(code, mutex, point, edits).ok_or_else(why)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// What a reviewer should look at.
+    fn cautions(&self, runs: &[Run<'a>], skipped: &[Point]) -> Vec<String> {
+        let Case { code, observed, variables, .. } = self.case;
+        let places = |points: &[Point]| listed(points.iter().take(MOST_NAMED).map(|&point| code.place(point)));
+        let callbacks: Vec<Point> = runs.iter().filter_map(|&run| code.callback(run)).collect();
+        let takers: Vec<Item<'a>> = self.mutex.acquisitions(code).into_iter().filter_map(Item::function).collect();
+        let is_open = |token: &Item<'a>| {
+            let is_special = token.definition().is_some_and(|function| function.field("type").is_none());
+            !is_special && token.function().is_some_and(|function| !takers.contains(&function)) && !token.file.is_test()
+        };
+        let uses = variables.iter().take(1).flat_map(|(variable, _)| {
+            let name = variable.name.text();
+            let tokens = code.sources.with_word(name).into_iter().flat_map(move |file| Item::uses(file, name));
+            tokens
+                .filter(is_open)
+                .filter(move |token| token.accessed().and_then(|named| Variable::of(code.sources, named)) == Some(*variable))
+        });
+        let never_ran = |token: &Item<'a>| {
+            token.function().is_some_and(|function| code.points(function.into()).iter().all(|(f, _)| !observed.ran.contains(f)))
+        };
+        let unrun: Vec<String> = uses.filter(never_ran).map(function_of).collect();
+        let outermost: BTreeSet<Point> = observed.accesses.iter().filter_map(|access| access.stack.first().copied()).collect();
+        let is_work = |run: &&Run<'a>| {
+            run.loops() > 0 && code.points(**run).iter().any(|point| code.callee(*point).is_some() && outermost.contains(point))
+        };
+        [
+            (!skipped.is_empty()).then(|| format!("No lock fits the access at {}.", places(skipped))),
+            (!callbacks.is_empty())
+                .then(|| format!("The mutex is held during the indirect call at {}, which must not take it again.", places(&callbacks))),
+            runs.iter()
+                .find(is_work)
+                .map(|run| format!("It is held over a whole loop of {}, which costs parallelism.", function_of(run.first))),
+            (!unrun.is_empty())
+                .then(|| format!("Not run by the test, and left without the mutex: {}.", listed(unrun.iter().take(MOST_NAMED)))),
+        ]
+        .into_iter()
+        .flatten()
+        .collect()
+    }
+}

@@ -1,0 +1,127 @@
+//! Splits a function into one that locks and one, `NAME_locked`, that expects its caller to.
+
+use super::idiom::{Idiom, Operation};
+use super::mutex::Mutex;
+use crate::patch::evidence::code::{Code, Point};
+use crate::syntax::declarations::{Variable, class_named, unused_name};
+use crate::syntax::edits::Edits;
+use crate::syntax::item::Item;
+use crate::syntax::run::Run;
+
+/// A function's definition, taken apart.
+struct Parts<'a> {
+    definition: Item<'a>,
+    name: Item<'a>,
+    body: Item<'a>,
+    /// The name of the half that does not lock.
+    inner: String,
+    /// The call of that half.
+    call: String,
+}
+
+impl<'a> Parts<'a> {
+    fn of(definition: Item<'a>) -> Option<Self> {
+        let (name, parameters) = (definition.function_name()?, definition.signature()?.field("parameters")?);
+        let is_plain = name.text().chars().all(|c| c.is_alphanumeric() || c == '_') && !parameters.text().contains("...");
+        // The arguments of a function template may not follow from those of the call; those of its class do.
+        let is_template = definition.parent()?.is("template_declaration") && !name.parent()?.is("qualified_identifier");
+        definition.field("type").filter(|_| is_plain && !is_template)?;
+        let argument = |parameter: Item<'a>| {
+            let own = *Variable::all_of(parameter).first()?;
+            let is_moved = own.stars().contains("&&") || (own.stars().is_empty() && own.type_text().contains(['<', ':']));
+            Some(if is_moved { format!("std::move({})", own.name.text()) } else { own.name.text().to_owned() })
+        };
+        let arguments: Vec<String> =
+            parameters.children().into_iter().filter(|item| item.text() != "void").map(argument).collect::<Option<_>>()?;
+        let suffix = if name.text().contains(char::is_uppercase) { "Locked" } else { "_locked" };
+        let inner = unused_name(&[definition.file], &format!("{}{suffix}", name.text()));
+        Some(Self { definition, name, body: definition.field("body")?, call: format!("{inner}({})", arguments.join(", ")), inner })
+    }
+
+    /// From the start of a declaration of it to the end of its parameters and qualifiers, under the inner name.
+    fn inner_head(&self, declaration: Item<'a>, name: Item<'a>) -> Option<String> {
+        let (text, end) = (&declaration.file.text, declaration.signature()?.end());
+        let rest = text[name.end()..end].replace(" override", "").replace(" final", "");
+        let start = declaration.parent().filter(|parent| parent.is("template_declaration")).unwrap_or(declaration).start();
+        Some(format!("{}{}{rest}", text[start..name.start()].replace("virtual ", ""), self.inner))
+    }
+
+    /// From the end of its signature to its opening brace.
+    fn opening(&self) -> Option<&'a str> {
+        Some(&self.definition.file.text[self.definition.signature()?.end()..=self.body.start()])
+    }
+}
+
+/// The declaration of a local for what a function returns; `None` if that is nothing.
+pub(super) fn result_of(function: Item<'_>) -> Option<(String, String)> {
+    let (written, signature) = (function.field("type")?, function.signature()?);
+    let stars = &function.file.text[function.field("declarator")?.start()..signature.start()];
+    let is_const = !stars.is_empty() && function.children().iter().any(|part| part.text() == "const");
+    let is_free = |name: &&str| !Run::from(function).mentions(name);
+    let name = ["result", "ret", "value", "returned"].into_iter().find(is_free)?;
+    let declaration = format!("{}{} {}{name}", if is_const { "const " } else { "" }, written.text(), stars.trim());
+    (written.text() != "void" || !stars.is_empty()).then(|| (declaration, name.to_owned()))
+}
+
+/// Holds a mutex around all of a C function, however it is left.
+pub(super) fn wrap<'a>(code: &Code<'a>, mutex: &Mutex<'a>, function: Item<'a>, edits: &mut Edits<'a>) -> Option<()> {
+    let (parts, idiom) = (Parts::of(function)?, mutex.at(code, Run::body(function)?)?);
+    if !function.children().iter().any(|part| part.text() == "static") {
+        // A macro before the type may export the function.
+        edits.splice(function.file, function.file.line_start(function.start())..function.start(), "static ");
+    }
+    add_wrapper(&parts, &idiom, edits)
+}
+
+fn add_wrapper<'a>(parts: &Parts<'a>, idiom: &Idiom, edits: &mut Edits<'a>) -> Option<()> {
+    let (file, result) = (parts.definition.file, result_of(parts.definition));
+    let call = result.as_ref().map_or_else(|| format!("{};", parts.call), |(declaration, _)| format!("{declaration} = {};", parts.call));
+    let lines = [Some(idiom.lock.clone()), Some(call), idiom.unlock.clone(), result.map(|(_, name)| format!("return {name};"))];
+    let lines: String = lines.into_iter().flatten().map(|line| format!("{}{line}\n", file.indent_unit())).collect();
+    let head = &file.text[file.line_start(parts.definition.start())..=parts.body.start()];
+    edits.replace(parts.name, &*parts.inner);
+    edits.insert(file, parts.definition.end(), format!("\n\n{head}\n{lines}}}"));
+    Some(())
+}
+
+/// Makes a call that would take the mutex again call the callee's inner half. The callee must hold it from its first statement on.
+pub(super) fn call_inner_half<'a>(code: &Code<'a>, mutex: &Mutex<'a>, call: Point, edits: &mut Edits<'a>) -> Option<()> {
+    let (token, callee) = (code.token(call)?, code.callee(call)?);
+    let parts = Parts::of(code.nodes(callee).find_map(|point| code.token(point)?.definition())?)?;
+    let (body, file) = (Run::body(parts.definition)?, parts.definition.file);
+    let idiom = mutex.at(code, body)?;
+    let is_on_this = token.parent()?.is("call_expression") || token.parent()?.text().starts_with("this->");
+    if token.text() != parts.name.text() || !is_on_this || !file.starts_line(body.first.start()) {
+        return None;
+    }
+    let operations: Vec<Item<'a>> = body.descendants().into_iter().filter(|item| idiom.operation(*item).is_some()).collect();
+    let is_release = |item: &Item<'a>| idiom.operation(*item) == Some(Operation::Unlock) && !item.is_body();
+    edits.replace(token, &*parts.inner);
+    match (idiom.operation(body.first)?, parts.definition.class()) {
+        (Operation::Guard, Some(class)) if operations.len() == 1 => {
+            let (inside, outside) = (file.indentation(body.first.start()), file.indentation(parts.definition.start()));
+            let (head, opening) = (parts.inner_head(parts.definition, parts.name)?, parts.opening()?);
+            let text = format!("{inside}return {};\n{outside}}}\n{outside}{head}{opening}\n", parts.call);
+            edits.insert(file, file.line_end(body.first.end()), text);
+            if parts.name.parent()?.is("qualified_identifier") {
+                let members = class_named(code.sources, class)?.field("body")?.children().into_iter();
+                let mut named = members.filter_map(|member| Some((member, member.signature()?.field("declarator")?)));
+                let (declaration, name) = named.find(|(_, name)| name.text() == parts.name.text())?;
+                edits.after(declaration.into(), &[&format!("{};", parts.inner_head(declaration, name)?)]);
+            }
+            Some(())
+        }
+        (Operation::Lock, None)
+            if operations[1..].iter().all(is_release) && file == token.file && parts.definition.end() < token.start() =>
+        {
+            operations.into_iter().for_each(|item| edits.delete(item));
+            let is_static = parts.definition.children().iter().any(|part| part.text() == "static");
+            if is_static && !file.is_header() && Item::uses(file, parts.name.text()) == [parts.name, token] {
+                edits.replace(parts.name, &*parts.inner);
+                return Some(());
+            }
+            wrap(code, mutex, parts.definition, edits)
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,184 @@
+//! Finds the declarations of variables, fields and classes by name. What it gets wrong, the compiler rejects.
+
+use super::file::{File, Sources};
+use super::item::{CLASSES, Item};
+use super::preprocessed::{has_word, words};
+
+const DECLARATIONS: [&str; 5] =
+    ["declaration", "field_declaration", "parameter_declaration", "optional_parameter_declaration", "for_range_loop"];
+
+/// A declared variable, field or parameter.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Variable<'a> {
+    pub(crate) declaration: Item<'a>,
+    /// The declarator with its initializer.
+    pub(crate) declarator: Item<'a>,
+    pub(crate) name: Item<'a>,
+}
+
+impl<'a> Variable<'a> {
+    /// Those that one item declares.
+    pub(crate) fn all_of(declaration: Item<'a>) -> Vec<Self> {
+        let variable = |declarator: Item<'a>| {
+            let inner = |item: &Item<'a>| item.field("declarator").or_else(|| item.child().filter(|_| item.is("reference_declarator")));
+            let chain: Vec<Item<'a>> = std::iter::successors(Some(declarator), inner).collect();
+            // In a function, `T a(b);` declares a variable.
+            let is_function = chain.iter().any(|item| item.is("function_declarator")) && declaration.function().is_none();
+            let name = *chain.last().filter(|name| matches!(name.kind(), "identifier" | "field_identifier") && !is_function)?;
+            Some(Self { declaration, declarator, name })
+        };
+        let declarators = if DECLARATIONS.contains(&declaration.kind()) { declaration.fields("declarator") } else { Vec::new() };
+        declarators.into_iter().filter_map(variable).collect()
+    }
+
+    /// The parameters and locals that are in scope at an item, innermost first.
+    pub(crate) fn in_scope(at: Item<'a>) -> Vec<Self> {
+        let mut found = Vec::new();
+        for scope in at.ancestors().take_while(|scope| scope.definition().is_some()) {
+            let parameters = scope.signature().or_else(|| scope.field("declarator")).and_then(|signature| signature.field("parameters"));
+            let declarations = parameters.unwrap_or(scope).children().into_iter().filter(|item| item.end() <= at.start());
+            found.extend(declarations.rev().chain(scope.is("for_range_loop").then_some(scope)).flat_map(Self::all_of));
+        }
+        found
+    }
+
+    /// The declaration of a variable or field that an expression names.
+    pub(crate) fn of(sources: &'a Sources, expression: Item<'a>) -> Option<Self> {
+        let object = expression.field("argument").map(Item::bare).filter(|object| !object.is("this"));
+        match object {
+            None => Self::named(sources, expression.name(), expression),
+            Some(object) => {
+                let mut fields = Self::everywhere(sources, expression.name());
+                fields.retain(|field| field.declaration.is("field_declaration"));
+                let object = Self::of(sources, object).filter(|_| fields.len() > 1);
+                let is_of_object =
+                    |field: &&Self| object.zip(field.class()).is_some_and(|(object, class)| object.has_class(sources, class));
+                fields.iter().find(is_of_object).or(fields.first().filter(|_| fields.len() == 1)).copied()
+            }
+        }
+    }
+
+    /// What a name means at an item.
+    pub(crate) fn named(sources: &'a Sources, name: &str, at: Item<'a>) -> Option<Self> {
+        let local = Self::in_scope(at).into_iter().find(|local| local.name.text() == name);
+        local.or_else(|| {
+            let rank = |variable: &Self| match variable.class() {
+                Some(class) => at.class().is_some_and(|own| derives(sources, own, class)).then_some((0, variable.class() != at.class())),
+                None => Some((1 + u8::from(variable.has("extern")), variable.name.file != at.file)),
+            };
+            let ranked = Self::everywhere(sources, name).into_iter().filter_map(|variable| Some((rank(&variable)?, variable)));
+            ranked.min_by_key(|(rank, _)| *rank).map(|(_, variable)| variable)
+        })
+    }
+
+    /// The globals and fields of a name.
+    pub(crate) fn everywhere(sources: &'a Sources, name: &str) -> Vec<Self> {
+        let declared = |token: Item<'a>| {
+            let declaration = token.ancestors().find(|item| DECLARATIONS.contains(&item.kind()))?;
+            let is_outside = declaration.is("field_declaration") || (declaration.is("declaration") && token.function().is_none());
+            Self::all_of(declaration).into_iter().find(|variable| is_outside && variable.name == token)
+        };
+        sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(declared).collect()
+    }
+
+    /// The fields of a class, or the globals of a file.
+    pub(crate) fn members(scope: Item<'a>) -> Vec<Self> {
+        let items = scope.field("body").unwrap_or(scope).children().into_iter();
+        items.flat_map(|item| if item.is("namespace_definition") { Self::members(item) } else { Self::all_of(item) }).collect()
+    }
+
+    /// The class or struct that it is a field of.
+    pub(crate) fn owner(self) -> Option<Item<'a>> {
+        self.declaration.parent()?.parent().filter(|owner| CLASSES.contains(&owner.kind()))
+    }
+
+    pub(crate) fn class(self) -> Option<&'a str> {
+        Some(self.owner()?.class_name().unwrap_or_default())
+    }
+
+    pub(crate) fn type_text(self) -> &'a str {
+        self.declaration.field("type").map_or("", Item::text)
+    }
+
+    /// Whether it is an object of a class, or points to one.
+    pub(crate) fn has_class(self, sources: &Sources, class: &str) -> bool {
+        let is_alias = |word: &str| {
+            let uses = sources.with_word(word).into_iter().flat_map(|file| Item::uses(file, word));
+            let mut aliases = uses.filter_map(|token| token.parent().filter(|parent| parent.is("type_definition")));
+            aliases.any(|alias| alias.field("type").is_some_and(|aliased| aliased.unqualified().text() == class))
+        };
+        let named = self.declaration.field("type").map_or("", |written| written.unqualified().text());
+        named == class || (self.is_smart_pointer() && has_word(self.type_text(), class)) || (!named.is_empty() && is_alias(named))
+    }
+
+    fn is_smart_pointer(self) -> bool {
+        self.type_text().contains("_ptr<")
+    }
+
+    /// What comes between its name and a member's.
+    pub(crate) fn arrow(self) -> &'static str {
+        if self.stars().contains('*') || self.is_smart_pointer() { "->" } else { "." }
+    }
+
+    /// What its declarator has before its name.
+    pub(crate) fn stars(self) -> &'a str {
+        &self.name.file.text[self.declarator.start()..self.name.start()]
+    }
+
+    pub(crate) fn is_array(self) -> bool {
+        self.name.parent().is_some_and(|parent| parent.is("array_declarator"))
+    }
+
+    /// Whether a specifier such as `static` comes before its name.
+    pub(crate) fn has(self, word: &str) -> bool {
+        has_word(&self.name.file.text[self.declaration.start()..self.name.start()], word)
+    }
+
+    /// Whether there is one of it in the process.
+    pub(crate) fn is_global(self) -> bool {
+        self.has("static") || (self.owner().is_none() && self.declaration.function().is_none())
+    }
+
+    pub(crate) fn initializer(self) -> Option<Item<'a>> {
+        let default = self.declaration.fields("default_value").into_iter().find(|value| value.start() >= self.name.end());
+        let next = self.declaration.fields("declarator").into_iter().find(|other| other.start() > self.name.start());
+        self.declarator.field("value").or(default.filter(|value| next.is_none_or(|next| value.start() < next.start())))
+    }
+
+    pub(crate) fn is_public(self) -> bool {
+        let labels = std::iter::successors(self.declaration.previous(), |item| item.previous());
+        let label = labels.into_iter().find(|item| item.is("access_specifier"));
+        label.map_or(self.owner().is_none_or(|owner| owner.is("struct_specifier")), |label| label.text().starts_with("public"))
+    }
+}
+
+/// The definition of a class or struct.
+pub(crate) fn class_named<'a>(sources: &'a Sources, name: &str) -> Option<Item<'a>> {
+    let defined = |token: Item<'a>| {
+        let parent = token.parent()?;
+        let class = if parent.is("type_definition") { parent.field("type")? } else { parent };
+        (CLASSES.contains(&class.kind()) && class.field("body").is_some() && class.class_name() == Some(name)).then_some(class)
+    };
+    sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).find_map(defined)
+}
+
+/// Whether a class is another or names it as a base.
+pub(crate) fn derives(sources: &Sources, class: &str, base: &str) -> bool {
+    let names_base = |part: &Item<'_>| part.is("base_class_clause") && has_word(part.text(), base);
+    class == base || class_named(sources, class).is_some_and(|class| class.children().iter().any(names_base))
+}
+
+/// A name like the wanted one that none of these files has.
+pub(crate) fn unused_name(files: &[&File], wanted: &str) -> String {
+    let (stem, suffix) = wanted.strip_suffix('_').map_or((wanted, ""), |stem| (stem, "_"));
+    let mut names = std::iter::once(wanted.to_owned()).chain((2_u32..).map(|number| format!("{stem}{number}{suffix}")));
+    names.find(|name| !files.iter().any(|file| has_word(&file.plain, name))).unwrap_or_default()
+}
+
+/// A text with each occurrence of a word replaced.
+pub(crate) fn with_word_replaced(text: &str, old: &str, new: &str) -> String {
+    let starts: Vec<usize> = words(text).filter(|(_, word)| *word == old).map(|(at, _)| at).collect();
+    let mut text = text.to_owned();
+    starts.into_iter().rev().for_each(|at| text.replace_range(at..at + old.len(), new));
+    text
+}

@@ -1,0 +1,64 @@
+//! A file as tree-sitter parses it.
+
+use tree_sitter::{Node, Parser, Tree};
+
+pub(crate) const LOOPS: [&str; 4] = ["while_statement", "do_statement", "for_statement", "for_range_loop"];
+
+/// A parsed file.
+pub(crate) struct Syntax {
+    tree: Tree,
+    line_starts: Vec<usize>,
+}
+
+impl Syntax {
+    /// A header may be C or C++, so the grammar is the one that fits best.
+    pub(crate) fn of(text: &str) -> Self {
+        let plain = without_atomic_specifiers(text);
+        let [cpp, c] = [tree_sitter_cpp::LANGUAGE, tree_sitter_c::LANGUAGE].map(|language| {
+            let mut parser = Parser::new();
+            parser.set_language(&language.into()).expect("the grammar fits the parser");
+            parser.parse(&plain, None).expect("nothing cancels the parser")
+        });
+        let line_starts = [0].into_iter().chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
+        Self { tree: std::cmp::min_by_key(cpp, c, |tree| errors(tree.root_node())), line_starts }
+    }
+
+    pub(crate) fn root(&self) -> Node<'_> {
+        self.tree.root_node()
+    }
+
+    pub(crate) fn offset(&self, line: u32, column: u32) -> Option<usize> {
+        Some(self.line_starts.get(line.checked_sub(1)? as usize)? + column.checked_sub(1)? as usize)
+    }
+}
+
+/// Neither grammar knows `_Atomic(type)`; a name of the same length stands in for it.
+fn without_atomic_specifiers(text: &str) -> Vec<u8> {
+    let mut plain = text.as_bytes().to_vec();
+    for (start, _) in text.match_indices("_Atomic(") {
+        plain[start..][..=text[start..].find(')').unwrap_or(0)].fill(b'_');
+    }
+    plain
+}
+
+/// The bytes that did not parse.
+fn errors(node: Node<'_>) -> usize {
+    if node.is_error() {
+        node.byte_range().len()
+    } else {
+        children(node).into_iter().filter(Node::has_error).map(|child| 1 + errors(child)).sum()
+    }
+}
+
+/// Whether a node is what an `if`, `else` or loop controls, or a label stands before.
+pub(crate) fn is_body(node: &Node<'_>) -> bool {
+    node.parent().is_some_and(|parent| match parent.kind() {
+        "else_clause" | "labeled_statement" => node.kind().ends_with("_statement"),
+        "if_statement" => parent.child_by_field_name("consequence") == Some(*node),
+        kind => LOOPS.contains(&kind) && parent.child_by_field_name("body") == Some(*node),
+    })
+}
+
+pub(crate) fn children(node: Node<'_>) -> Vec<Node<'_>> {
+    node.named_children(&mut node.walk()).filter(|child| child.kind() != "comment").collect()
+}

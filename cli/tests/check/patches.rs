@@ -40,7 +40,7 @@ fn each_shape_of_c_gets_its_mechanism_with_the_line_ends_of_its_file() {
         ("", "if (k)\n    n = n * 1 + k; // counted\n  else\n    n--;", "+  if (k) {\r\n+    pthread_mutex_lock(&n_lock);\r\n"),
         ("", "int old = n;\n  if (old > 5)\n    return;\n  n = old + k;", "+    pthread_mutex_unlock(&n_lock);\r\n     return;"),
         ("#define STORE_AND_LEAVE(v) n = v; return", "int old = n;\n  STORE_AND_LEAVE(old + k);", "+  add_locked(k);\r\n"),
-        (mutex, "TAKE(m);\n  int old = n;\n  DROP(m);\n  n = old + k;", "+  DROP(m);\r\n"),
+        (mutex, "TAKE(m);\n  int old = n;\n  DROP(m);\n  n = old + k;", "+  n = old + k;\r\n   DROP(m);\r\n"),
     ] {
         let sandbox = Sandbox::new();
         sandbox.write("main.c", MAIN);

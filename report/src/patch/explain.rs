@@ -69,10 +69,9 @@ pub(super) fn sentence(accesses: &[Involved]) -> String {
         format!("{who} {} in {function} ({place})", access.action)
     };
     let mut text = accesses.iter().enumerate().map(step).collect::<Vec<_>>().join("; ");
-    let unlocked: Vec<&str> =
-        accesses.iter().filter(|access| access.locked_at.is_empty()).map(|access| &*access.stack[0].function).collect();
+    let unlocked: Vec<&str> = accesses.iter().filter(|access| access.locked_at.is_empty()).map(|access| &*access.stack[0].place).collect();
     if !unlocked.is_empty() && unlocked.len() < accesses.len() {
-        text += &format!(". No mutex is held in {}", listed(unlocked));
+        text += &format!(". No mutex is held at {}", listed(unlocked));
     }
     if text.is_empty() { text } else { text + "." }
 }

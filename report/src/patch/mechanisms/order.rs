@@ -17,7 +17,9 @@ pub(crate) fn start_later<'a>(code: &Code<'a>, observed: &Observed) -> Option<Dr
     let mut moves: Vec<(Item<'a>, Item<'a>, bool)> = Vec::new();
     for (own, other) in races(observed) {
         if let Some((start, later)) = siblings(code, &other.origin, &own.stack) {
-            moves.push((start, later, own.writes && !other.writes && !frees(code, own)));
+            // What is atomic, or read under a mutex, is meant to change while the thread runs.
+            let is_constant = !other.writes && !other.is_atomic && other.held.is_empty();
+            moves.push((start, later, own.writes && is_constant && !frees(code, own)));
         }
     }
     let start = moves.iter().find(|&&(start, _, _)| moves.iter().all(|&(other, _, initializes)| other != start || initializes))?.0;

@@ -79,8 +79,11 @@ impl<'a> Evidence<'a> {
         let cases: Vec<Case<'a>> = self.suspects().into_iter().map(|suspect| Case::new(code, observed, suspect)).collect();
         let mut drafts: Vec<(Option<&Case<'a>>, Result<Draft<'a>, String>)> = Vec::new();
         drafts.extend(cases.iter().flat_map(|case| first_choices(case).into_iter().map(move |draft| (Some(case), draft))));
-        let moves =
-            order::join_earlier(code, observed).into_iter().chain(order::start_later(code, observed)).map(|draft| (None, Ok(draft)));
+        let moves = private::reentrant(code, observed)
+            .into_iter()
+            .chain(order::join_earlier(code, observed))
+            .chain(order::start_later(code, observed))
+            .map(|draft| (None, Ok(draft)));
         let is_order = self.repairs.iter().any(|lock| !lock.order.is_empty()) || self.constraints.iter().all(Constraint::is_order);
         let first = drafts.iter().take_while(|(case, _)| !is_order && case.is_some_and(|case| case.suspect == cases[0].suspect)).count();
         drafts.splice(first..first, moves);
@@ -124,7 +127,7 @@ impl<'a> Evidence<'a> {
 fn first_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
     let (idle, busy): (Vec<Mutex<'a>>, _) = Mutex::declared(case).into_iter().partition(|mutex| mutex.is_idle(case.code));
     let meant = Mutex::held(case).into_iter().chain(idle).map(|mutex| cover(case, &mutex, Extent::Races));
-    let unlocked = [atomic::atomic, private::copy, private::reentrant, private::thread_local, private::once, private::local];
+    let unlocked = [atomic::atomic, private::copy, private::thread_local, private::once, private::local];
     let others = busy.into_iter().filter(Mutex::is_field).take(1).map(|mutex| cover(case, &mutex, Extent::Races));
     let new = new::members(case, Extent::Races).into_iter().chain([new::global(case, Extent::Races)]);
     meant.chain(unlocked.iter().filter_map(|mechanism| mechanism(case)).map(Ok)).chain(others).chain(new).collect()

@@ -4,6 +4,8 @@
 use model::program::Callee;
 
 use crate::patch::draft::{Case, Draft, function_of, listed};
+use crate::patch::evidence::code::Code;
+use crate::patch::evidence::observed::Observed;
 use crate::syntax::declarations::{Variable, unused_name};
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
@@ -98,12 +100,10 @@ pub(crate) fn thread_local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     Some(Draft::new(format!("Make {name} thread-local"), why, edits))
 }
 
-/// Replaces functions of the C library that keep their result in a static buffer.
-pub(crate) fn reentrant<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
-    let (code, observed) = (case.code, case.observed);
-    let accesses = case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses);
+/// Replaces functions of the C library that keep their result in a static buffer, wherever they ran: a trace does not show that buffer.
+pub(crate) fn reentrant<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
     let (mut edits, mut replaced) = (Edits::default(), Vec::new());
-    for point in accesses.filter_map(|n| observed.accesses[n].stack.last().copied()) {
+    for point in observed.ran.iter().flat_map(|&f| code.nodes(f)) {
         let Some(Callee::Direct(callee)) = code.call(point).map(|call| &call.callee) else { continue };
         let Some([name, type_text, local, extent]) = REENTRANT.iter().find(|[name, ..]| name == callee) else { continue };
         let body = Run::body(code.token(point)?.function()?)?;

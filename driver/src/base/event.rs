@@ -42,6 +42,8 @@ pub enum Event<'a> {
         /// All of them.
         tests: usize,
     },
+    /// A source patch with this title is being compiled, to be explored.
+    Patching(&'a str),
     /// Schedules are being explored. Sent several times a second.
     Exploring {
         /// The name of the program.

@@ -21,6 +21,7 @@ use crate::check::summary;
 use crate::harden::named_plan;
 use crate::patch;
 use crate::project::captured::refuse_unwritable;
+use crate::project::linked::Linked;
 
 /// What to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +59,7 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     refuse_unwritable(&options.output)?;
     observer(Event::Reading);
     let root = patch::root(&[]);
-    let (subject, diagnosed) = gather(options, &root, observer)?;
+    let (mut subject, diagnosed) = gather(options, &root, observer)?;
     let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
     if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {
         let what = format!("{}: the report would overwrite the program or its source", options.output.display());
@@ -67,6 +68,13 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     let text = match options.format {
         Format::Html => report::html_with(&subject, &diagnosed),
         Format::Sarif => report::sarif_with(&subject, &diagnosed),
+        Format::Patch if Linked::open(&options.program)?.is_library() => {
+            observer(Event::Warning("a library cannot run by itself, so this patch is not verified; name a test program that uses it"));
+            subject.plan.locks.retain(|lock| !diagnosed.precautions.contains(&lock.id));
+            let patch = report::patch(&subject);
+            input::write(&options.output, patch.diff.as_bytes())?;
+            return Ok(Reported { root, patch: Some(patch) });
+        }
         Format::Patch => return Ok(patch(&patch::Options::new(&options.program, &options.output), observer)?.into()),
     };
     input::write(&options.output, text.as_bytes())?;

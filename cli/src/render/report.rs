@@ -12,7 +12,15 @@ use super::check::{say, show_rest};
 const SHOWN: usize = 60;
 
 pub(crate) fn show(options: &Options, reported: &Reported, detail: Detail) {
-    if reported.patch.is_some() { show_patch(&options.output, reported, detail) } else { println!("wrote {}", options.output.display()) }
+    let is_library = capture::find::record_of(&options.program).is_some_and(|record| record.output == capture::OutputKind::Shared);
+    match &reported.patch {
+        Some(patch) if is_library => {
+            println!("{}: {} as one mutex, not verified", options.output.display(), counted(patch.patched, "repair"));
+            patch.left_out.iter().for_each(|why| say(&format!("  not patched: {why}\n")));
+        }
+        Some(_) => show_patch(&options.output, reported, detail),
+        None => println!("wrote {}", options.output.display()),
+    }
 }
 
 pub(crate) fn show_patch(output: &Path, reported: &Reported, detail: Detail) {

@@ -1,7 +1,6 @@
 //! The numbers by which the default engine decides whether a pair is protected, each with its reason.
 //!
-//! None of them can take a repair away: a failure that an experiment shows is excluded whatever they say. The prices of locks are in
-//! `locks/cost.rs`.
+//! The prices of locks are in `locks/cost.rs`.
 
 /// The default time budget, in percent.
 pub const DEFAULT_OVERHEAD: f64 = 5.0;

@@ -289,13 +289,11 @@ fn a_pair_across_its_own_mutex_is_refused_if_the_hoist_is_hot() {
 }
 
 #[test]
-fn thresholds_of_the_user_refuse_a_pair_unless_a_failure_implicates_it() {
+fn thresholds_of_the_user_refuse_a_pair() {
     let case = parse(INCREMENT);
     let mut options = Options::default();
     options.config.confidence = 100;
     assert_eq!(outcome(&repair(&case, &[run(&case)], &options)), ["x: it is below the threshold of --confidence"]);
-    let failed = interleaved(&case, Failed, key("f", 1, 2), ("f", 2), 1);
-    assert_eq!(outcome(&repair(&case, &[run(&case), failed], &options)), ["x 1..2 Type Implicated certified"]);
     let options = Options { variable_budget: Some(inference::Budget { per_mille: 0, free: 0 }), ..Options::default() };
     assert_eq!(outcome(&repair(&case, &[run(&case)], &options)), ["x: over budget"]);
 }

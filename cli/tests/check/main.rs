@@ -28,6 +28,7 @@ mod prediction;
 mod primitives;
 mod projects;
 mod races;
+mod repairs;
 mod reports;
 mod sandbox;
 mod settings;

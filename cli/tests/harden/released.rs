@@ -1,4 +1,4 @@
-//! Files that release 0.1.0 wrote for `golden/main.c`: a profile of format 6, a plan of schema 1 and its certificate. Never regenerate them.
+//! Files that releases wrote for `golden/main.c`: profiles, plans, a certificate and constraints. Never regenerate them.
 
 use std::fs;
 use std::path::Path;
@@ -25,7 +25,7 @@ fn project() -> TempDir {
 
 /// An old text for the program in this folder: the identity of a build depends on its paths.
 fn for_build(folder: &Path, text: &str) -> String {
-    let plan: toml::Table = OLD_PLAN.parse().expect("TOML");
+    let plan: toml::Table = text.parse().or_else(|_| OLD_PLAN.parse()).expect("TOML");
     text.replace(plan["build"].as_str().expect("a build"), &capture::open(&folder.join("app")).expect("a program").build)
 }
 
@@ -57,5 +57,27 @@ fn an_old_plan_is_applied_and_its_certificate_keeps_every_field() {
     for (field, value) in old["results"][0].as_object().expect("a certificate") {
         assert_eq!(&new["results"][0][field], value, "{field}");
     }
+    succeed(folder, "check ./hard --require-complete");
+}
+
+#[test]
+fn a_plan_without_classes_is_applied_unchanged_with_every_lock_a_repair() {
+    let project = project();
+    let (folder, text) = (project.path(), for_build(project.path(), include_str!("golden/plan-2.toml")));
+    fs::write(folder.join("old.toml"), &text).expect("a file");
+    succeed(folder, "harden ./app -o hard --plan old.toml");
+    assert_eq!(capture::open(&folder.join("hard")).expect("a program").record.hardened.expect("a plan").plan, text);
+    assert!(fs::read_to_string(folder.join("app.atomfix/certificate.txt")).expect("a file").contains("as a repair"));
+    succeed(folder, "check ./hard --require-complete");
+}
+
+#[test]
+fn a_profile_by_operation_and_its_constraints_are_still_enforced() {
+    let project = project();
+    let folder = project.path();
+    fs::write(folder.join("app.atomfix/profile"), include_bytes!("golden/profile-7")).expect("a file");
+    assert!(succeed(folder, "infer ./app").contains("data race: 1 enforced"));
+    fs::write(folder.join("app.atomfix/constraints.toml"), include_str!("golden/constraints-1.toml")).expect("a file");
+    assert!(succeed(folder, "harden ./app -o hard --support 100000").contains("required: 2 enforced"));
     succeed(folder, "check ./hard --require-complete");
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::Blocking;
 use model::ids::VariableId;
 use model::plan::confidence;
+use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Unit};
 use super::links::links;
@@ -46,10 +47,12 @@ pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate>
 fn judge(context: &Context<'_>, candidates: &mut [Candidate]) {
     for candidate in candidates {
         ruled::apply(context, candidate);
-        if candidate.region.is_ok()
-            && !candidate.risk.ignores_budget()
-            && let Some(refusal) = objection(context, candidate).or_else(|| below_threshold(context, candidate))
-        {
+        let refusal = match candidate.risk {
+            Risk::Required => None,
+            Risk::Implicated => below_threshold(context, candidate),
+            _ => objection(context, candidate).or_else(|| below_threshold(context, candidate)),
+        };
+        if let Some(refusal) = refusal.filter(|_| candidate.region.is_ok()) {
             candidate.region = Err(refusal);
         }
     }

@@ -1,0 +1,94 @@
+//! Where repairs land, what makes one, and what is only a precaution.
+
+use crate::sandbox::{LOST_UPDATE, Sandbox};
+
+/// A check and its update in two critical sections. With an argument the stock suffices for both threads.
+const SPLIT: &str = "#include <assert.h>
+#include <pthread.h>
+static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;
+static int stock;
+static int left(void) { pthread_mutex_lock(&m); int n = stock; pthread_mutex_unlock(&m); return n; }
+static void take(void) { pthread_mutex_lock(&m); stock--; assert(stock >= 0); pthread_mutex_unlock(&m); }
+static void *buy(void *p) { if (left() > 0) take(); return p; }
+int main(int count, char **v) {
+    pthread_t t;
+    stock = count;
+    pthread_create(&t, 0, buy, 0);
+    buy(0);
+    return pthread_join(t, 0);
+}
+";
+
+/// `slot_peek` forgets the mutex.
+const SLOT: &str = "#include <pthread.h>
+#include <stdlib.h>
+static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;
+static long *pending;
+void slot_set(long *value) { pthread_mutex_lock(&m); free(pending); pending = value; pthread_mutex_unlock(&m); }
+long slot_peek(void) { long *value = pending; return value ? *value : -1; }
+";
+
+const SLOT_USER: &str = "#include <pthread.h>
+#include <stdlib.h>
+#include <unistd.h>
+void slot_set(long *value);
+long slot_peek(void);
+static void *peek(void *p) { return (void *)slot_peek(); }
+int main(void) {
+    pthread_t t;
+    pthread_create(&t, 0, peek, 0);
+    usleep(PAUSE);
+    slot_set(calloc(1, sizeof(long)));
+    slot_set(0);
+    return pthread_join(t, 0);
+}
+";
+
+#[test]
+fn a_pair_is_a_precaution_until_an_experiment_makes_it_fail() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", SPLIT, &[]);
+    let harden = "atomfix harden ./app -o hard; atomfix check ./hard";
+    let said = sandbox.shell(&format!("atomfix profile ./app -- plenty; {harden}"));
+    assert!(!said.has(0, &["experiments: no failure", "1 precaution,", "only precautions keep out assert"]).out.contains("always on"));
+    let said = sandbox.shell(&format!("atomfix profile ./app --runs 50; {harden}"));
+    let said = said.has(0, &["the repairs exclude it", "1 repair, always on", "by keeping the program's mutex", "1 failure gone"]);
+    assert!(!said.out.contains("only precautions"), "{}", said.out);
+}
+
+#[test]
+fn a_repair_lies_in_the_library_and_reaches_its_other_users() {
+    let sandbox = Sandbox::new();
+    sandbox.write("slot.c", SLOT);
+    sandbox.write("main.c", SLOT_USER);
+    let build = "atomfix cc -g -fPIC -shared -Wl,-soname,libslot.so slot.c -o libslot.so
+        atomfix cc -g -pthread -DPAUSE=20000 main.c -L. -lslot -Wl,-rpath,$PWD -o test
+        atomfix cc -g -pthread -DPAUSE=1000 main.c -L. -lslot -Wl,-rpath,$PWD -o user";
+    sandbox.shell(&format!("{build}; atomfix fix ./test -o fixed --timeout 1200")).has(0, &["hardened as fixed.libs/libslot.so"]);
+    assert!(!sandbox.path("test.atomfix/constraints.toml").exists());
+    sandbox.shell("atomfix check ./user").has(1, &["use-after-free"]);
+    sandbox.shell("LD_LIBRARY_PATH=fixed.libs atomfix check ./user").has(0, &["1 failure"]);
+    sandbox.shell("atomfix report libslot.so -o slot.patch; cat slot.patch").has(0, &["not verified", "+++ b/slot.c"]);
+}
+
+#[test]
+fn the_repairs_of_a_unit_test_reach_a_program_with_the_same_code() {
+    let sandbox = Sandbox::new();
+    sandbox.write("slot.c", SLOT);
+    sandbox.write("main.c", SLOT_USER);
+    let build = "atomfix cc -g -c slot.c
+        atomfix cc -g -pthread -DPAUSE=20000 main.c slot.o -o unit
+        atomfix cc -g -pthread -DPAUSE=1000 main.c slot.o -o server";
+    sandbox.shell(&format!("{build}; atomfix fix ./unit -o fixed --timeout 1200")).has(0, &["added: "]);
+    let said = sandbox.shell("atomfix harden ./server --profile unit.atomfix -o hard; atomfix check ./hard").has(0, &["1 failure gone"]);
+    assert!(!said.out.contains("only precautions"), "{}", said.out);
+}
+
+#[test]
+fn fix_leaves_what_the_settings_ignore() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", LOST_UPDATE, &[]);
+    sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"fill\"\n");
+    sandbox.shell("atomfix fix ./app -o fixed --timeout 1200").has(1, &["1 failure left"]);
+    assert!(!sandbox.read("app.atomfix/plan.toml").contains("[[lock]]") && !sandbox.path("app.atomfix/constraints.toml").exists());
+}

@@ -301,7 +301,8 @@ impl<'m> Context<'_, 'm> {
         let purpose = assembly::purpose(call);
         let site = self.declared.u64(site.0);
         let memory = assembly::memory(call, self.declared.module());
-        let kind = self.declared.u32(kind(Rw::Update, purpose == Purpose::Synchronizes));
+        let rw = if purpose != Purpose::Synchronizes && assembly::only_stores(call) { Rw::Write } else { Rw::Update };
+        let kind = self.declared.u32(kind(rw, purpose == Purpose::Synchronizes));
         for (address, size) in memory.iter().filter(|(address, _)| !self.bare.private.contains(address)) {
             self.builder.call(self.declared.hook(&abi::GATE_ACCESS), &[*address, self.declared.u32(*size), kind, site]);
         }

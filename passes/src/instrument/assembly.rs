@@ -73,6 +73,12 @@ fn is_fence(instruction: &str) -> bool {
     on_stack && !has_operand
 }
 
+/// Whether all its operands in memory are outputs, so that it stores without loading.
+pub(super) fn only_stores(call: Instruction<'_>) -> bool {
+    let constraints = call.called().assembly_constraints().unwrap_or_default();
+    constraints.split(',').filter(|operand| operand.contains('*')).all(|operand| operand.starts_with('='))
+}
+
 /// The operands of an assembly call that are memory: address and bytes. One that is read and written stands among them twice.
 pub(super) fn memory<'m>(call: Instruction<'m>, module: Module<'m>) -> Vec<(Value<'m>, u32)> {
     let sized = |(index, address)| Some((address, u32::try_from(module.store_size(call.element_type(index)?)).ok()?));

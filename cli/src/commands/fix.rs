@@ -27,7 +27,7 @@ pub(crate) struct Arguments {
     /// Write the repaired program to this file
     #[arg(short, long, value_name = "OUT", required_unless_present = "patch")]
     output: Option<PathBuf>,
-    /// Write a source patch to this file, after compiling and exploring it
+    /// Write a source patch to this file, after compiling and exploring it; that may take twice --timeout more
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
     /// Start no further search after this time, and keep the best plan; one search gets a twelfth of it

@@ -53,13 +53,13 @@ pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> 
 
 fn unexplained(plan: &Hardening) -> Option<String> {
     let runs = counted(plan.unexplained_failures, "profiled run");
-    (plan.unexplained_failures > 0).then(|| format!("{runs} failed for a reason that no repair explains; `atomfix fix` searches for it"))
+    (plan.unexplained_failures > 0).then(|| format!("{runs} failed for a reason that no repair explains"))
 }
 
 fn class_line(plan: &Hardening, class: Class, locks: usize) -> Option<String> {
     let when = match plan.max_overhead.unwrap_or(DEFAULT_OVERHEAD) {
         _ if class == Class::Repair => "always on".to_owned(),
-        percent => format!("paused while they would add more than {}% to the running program", (percent * 100.0).round() / 100.0),
+        percent => format!("paused beyond a run-time budget of {}%", (percent * 100.0).round() / 100.0),
     };
     (plan.schema >= HARDENING_SCHEMA).then(|| format!("{}, {when}:", counted(locks, &class.to_string())))
 }

@@ -45,7 +45,7 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&
         println!("recorded library: {}", relative(&pasted(library)));
     }
     experiments.into_iter().for_each(|experiments| show_experiments(options, experiments));
-    let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("infer {}", pasted(&options.program)) };
+    let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("harden {} -o OUT", pasted(&options.program)) };
     println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
 }
 

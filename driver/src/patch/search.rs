@@ -30,6 +30,8 @@ const MOST_PARTIAL: usize = 2;
 /// One patch has the edits of at most so many candidates, and a search patches at most so many bugs.
 const MOST_JOINED: usize = 3;
 const MOST_BUGS: usize = 8;
+/// A search ends after so many failures without a patch: they may all be one bug.
+const MOST_UNPATCHED: usize = 3;
 /// A search that does not end must run so many times the executions that found the failure.
 const EFFORT: u32 = 3;
 /// A bug without a patch has so many reasons.
@@ -81,10 +83,11 @@ impl Drop for Version<'_> {
 }
 
 impl<'a> Search<'a> {
-    /// The bugs of a version that fails, up to the first that gets no patch.
+    /// The bugs of a version that fails. One without a patch does not keep the others from theirs.
     pub(super) fn run(&self, mut version: Version<'a>) -> Result<Vec<Bug>, Failure> {
         let (mut bugs, mut open, mut edits) = (Vec::new(), None::<Bug>, Vec::new());
-        while let Some(found) = version.explored.found.failures.first().filter(|_| bugs.len() < MOST_BUGS) {
+        let mut unpatched = BTreeSet::new();
+        while let Some(found) = self.first_except(&version, &unpatched)?.filter(|_| bugs.len() < MOST_BUGS) {
             let (bug, candidates) = self.analyze(&version, found, Depth::Patches)?;
             let (mut reasons, bug) = (Vec::new(), open.get_or_insert(bug));
             let outcome = self.try_each(&version, found, candidates, &mut reasons)?;
@@ -103,11 +106,27 @@ impl<'a> Search<'a> {
                     edits.push(candidate);
                     next
                 }
-                _ => break,
+                // Edits that were kept in vain are in this version, but in no patch.
+                _ if !edits.is_empty() || unpatched.len() + 1 == MOST_UNPATCHED || self.is_over() => break,
+                _ => {
+                    unpatched.extend(self.classes(&version, std::slice::from_ref(found))?);
+                    bugs.extend(open.take().map(with_lines_to_look_at));
+                    version.explored = version.probe.search(self.goal, End::Strategy, self.round)?;
+                    version
+                }
             };
         }
         bugs.extend(open.map(with_lines_to_look_at));
         Ok(bugs)
+    }
+
+    fn first_except<'v>(&self, version: &'v Version<'a>, known: &BTreeSet<Class>) -> Result<Option<&'v FoundFailure>, Failure> {
+        for found in &version.explored.found.failures {
+            if known.is_empty() || self.classes(version, std::slice::from_ref(found))?.is_disjoint(known) {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
     }
 
     /// The cause of a failure, without a patch.
@@ -185,7 +204,9 @@ impl<'a> Search<'a> {
                 Ok(next) => match next.explored.found.failures.first().map(|left| (left.kind, left.message != found.message)) {
                     None if is_thorough(&next.explored) => return Ok(Outcome::Gone(candidate, next)),
                     None => "was explored too briefly to tell; run `atomfix fix` with a longer --timeout".to_owned(),
-                    Some((kind, _)) if is_stuck(kind) && kind != found.kind => format!("leads to a failure of the kind {kind}"),
+                    Some((kind, _)) if is_stuck(kind) && base.explored.found.failures.iter().all(|known| known.kind != kind) => {
+                        format!("leads to a failure of the kind {kind}")
+                    }
                     // One bug often crashes in many ways, but another assertion suggests another bug.
                     Some((FailureKind::Assert, true)) if found.kind == FailureKind::Assert => {
                         extents.extend(candidate.extent);
@@ -201,7 +222,8 @@ impl<'a> Search<'a> {
                     }
                 },
             };
-            reasons.push(format!("\"{title}\" {why}"));
+            let reason = format!("\"{title}\" {why}");
+            reasons.extend((!reasons.contains(&reason)).then_some(reason));
         }
         for (candidate, next) in partial.into_iter().take_while(|_| !self.is_over()) {
             if let Some(gone) = judge(candidate, next)? {

@@ -15,6 +15,7 @@ use super::locks::mutex::Mutex;
 use super::locks::new;
 use super::mechanisms::{atomic, order, private};
 use crate::bugs::{Change, Involved};
+use crate::syntax::file::File;
 
 /// A patch that adds more lines than this is tried after the shorter ones.
 const LONG: usize = 15;
@@ -45,6 +46,8 @@ pub struct Candidate {
     pub changes: Vec<Change>,
     /// Equal for patches that put the same statements under different mutexes.
     pub extent: Option<u64>,
+    /// Whether it locks around calls in other files than those of the accesses, and so helps no other caller.
+    is_in_callers: bool,
 }
 
 impl<'a> Evidence<'a> {
@@ -98,7 +101,8 @@ impl<'a> Evidence<'a> {
                 Err(why) => reasons.extend((!reasons.contains(&why)).then_some(why)),
             }
         }
-        candidates.sort_by_cached_key(|candidate| candidate.changes.iter().map(Change::added_lines).sum::<usize>() > LONG);
+        let is_long = |candidate: &Candidate| candidate.changes.iter().map(Change::added_lines).sum::<usize>() > LONG;
+        candidates.sort_by_cached_key(|candidate| (candidate.is_in_callers, is_long(candidate)));
         (candidates, reasons)
     }
 
@@ -111,12 +115,18 @@ impl<'a> Evidence<'a> {
         let is_wake_up = case.is_some_and(|case| Suspect::of_lost_wake_up(self.observed).as_ref() == Some(&case.suspect))
             && self.kind == FailureKind::LostWakeUp;
         let lost = is_wake_up.then(|| "The notification then comes before the wait, and is lost.".to_owned());
-        let sentences: Vec<String> = [explain::sentence(&accesses)].into_iter().chain(lost).chain(draft.sentences).collect();
+        let owners = case.iter().flat_map(|case| case.suspect.conflicts(self.observed)).flat_map(|conflict| conflict.accesses);
+        let owners: Vec<&File> = owners.filter_map(|n| Some(self.code.token(*self.observed.accesses[n].stack.last()?)?.file)).collect();
+        let is_in_callers = !owners.is_empty() && !draft.runs.is_empty() && draft.runs.iter().all(|run| !owners.contains(&run.file()));
+        let warning = is_in_callers
+            .then(|| "This changes the callers only: the code that makes these accesses is still unsafe for its other users.".to_owned());
+        let sentences: Vec<String> = [explain::sentence(&accesses)].into_iter().chain(lost).chain(draft.sentences).chain(warning).collect();
         let extent: Vec<_> = draft.runs.iter().map(|run| (&run.file().path, run.bytes())).collect();
         Ok(Candidate {
             title: draft.title,
             explanation: sentences.join(" ").trim().to_owned(),
             accesses,
+            is_in_callers,
             changes: applied.into_iter().map(|(file, new)| Change { path: file.path.clone(), old: file.text.clone(), new }).collect(),
             extent: (!extent.is_empty()).then(|| fnv1a(format!("{extent:?}").as_bytes())),
         })

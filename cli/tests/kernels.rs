@@ -75,6 +75,6 @@ fn a_single_seed_is_scored_with_the_size_of_its_plan() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let settings = kernel::Settings { plain_runs: 0, limit: Settings::default().limit, ..kernel::Settings::default() };
     let examined = kernel::examine(Path::new(env!("CARGO_BIN_EXE_atomfix")), &program, folder.path(), &settings).expect("a result");
-    assert_eq!((examined.locks, examined.sets), (1, 0));
+    assert_eq!((examined.locks, examined.sets), (2, 0), "a repair and a precaution");
     assert_eq!(kernel::problems(&program, &examined, &settings), [""; 0]);
 }

@@ -62,7 +62,8 @@ pub fn infer(program: &Program, observations: &Observations, build: &str, option
     })
 }
 
-/// The ways to enforce some constraints, in their order, except that a check with its update comes first. What the rules ignore is left out.
+/// The ways to enforce some constraints, in their order, except that a check with its update comes first, and then one pair of reads.
+/// What the rules ignore is left out.
 #[must_use]
 pub fn proposals(program: &Program, observations: &Observations, options: &Options, constraints: Vec<Constraint>) -> Vec<Proposal> {
     let (program, points_to) = analyzed(program);
@@ -78,7 +79,15 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
         }
         found.push(Proposal { constraint, pairs: Vec::new() });
     }
-    found.sort_by_cached_key(|proposal| !proposal.pairs.iter().any(|&pair| constrained::is_lost_update(&context, &candidates, pair)));
+    let has_pair = |proposal: &Proposal, test: &dyn Fn(&Candidate) -> bool| {
+        proposal.pairs.iter().flat_map(|&ends| constrained::on_one_address(&context, &candidates, ends)).any(test)
+    };
+    // A pair of reads hides no state that a writer shows on purpose, so it forbids less than a pair of writes.
+    let only_reads = |proposal: &Proposal| has_pair(proposal, &|_| true) && !has_pair(proposal, &|pair| pair.excludes_readers(&context));
+    if let Some(first) = found.iter().position(only_reads) {
+        found[..=first].rotate_right(1);
+    }
+    found.sort_by_cached_key(|proposal| !has_pair(proposal, &|pair| pair.checks_then_acts(&context)));
     found
 }
 

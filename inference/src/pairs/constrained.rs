@@ -43,12 +43,14 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
 }
 
-/// Whether a region is a check and its update, the likeliest cause of a failure.
-pub(crate) fn is_lost_update(context: &Context<'_>, candidates: &[Candidate], [from, to]: [SiteKey; 2]) -> bool {
-    let ends = [from, to].map(|site| context.code.point(site));
-    candidates
-        .iter()
-        .any(|pair| pair.unit == Unit::Address && [pair.head(), pair.tail()].map(Some) == ends && pair.checks_then_acts(context))
+/// The pairs on one address that have these ends.
+pub(crate) fn on_one_address<'c>(
+    context: &Context<'_>,
+    candidates: &'c [Candidate],
+    ends: [SiteKey; 2],
+) -> impl Iterator<Item = &'c Candidate> + use<'c> {
+    let ends = ends.map(|site| context.code.point(site));
+    candidates.iter().filter(move |pair| pair.unit == Unit::Address && [pair.head(), pair.tail()].map(Some) == ends)
 }
 
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.

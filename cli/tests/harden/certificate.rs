@@ -53,7 +53,7 @@ fn contradicting_edits_are_named_with_their_line() {
         names_the_line(&sandbox, "\nhead = ", "\nhead = 99", "[[lock.pair]]", "names a node that does not exist");
     }
     // Only the paper's plans name what they protect by its variable.
-    names_the_line(&sandbox, "variable = \"", "variable = \"no_", "[[lock]]", "it is unknown what it protects");
+    names_the_line(&sandbox, "variable = \"", "variable = \"no_", "[[lock]]", "its variables are unknown");
 }
 
 #[test]

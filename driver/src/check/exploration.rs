@@ -1,6 +1,5 @@
 //! One exploration of one build: runs the engine, keeps failing schedules, and says what came of it.
 
-use std::ffi::OsString;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,7 +9,7 @@ use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT};
 use explorer::target::setup::{MostSteps, Sequel, Setup};
-use explorer::target::watch::{self, Ending, Explored, Limits};
+use explorer::target::watch::{self, Ending, Explored};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
 use model::plan::{Action, Operation};
@@ -20,32 +19,16 @@ use model::trace::Record;
 use model::wire;
 use rustix::process::{Resource, getrlimit};
 
+pub(crate) use super::task::Task;
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
+use crate::base::event::Event;
 use crate::base::wording::{counted, not_covered, pasted, readable};
-use crate::build::gated::{Gated, Subject};
+use crate::build::gated::Subject;
 use crate::build::monitors::Monitors;
 use crate::build::sources::Sources;
 use crate::check::kept;
 use crate::check::plain::{self, Plain};
 use crate::project::linked::Linked;
-
-/// What to explore, and how.
-#[derive(Clone, Copy)]
-pub(crate) struct Task<'a> {
-    /// The program.
-    pub(crate) subject: &'a Subject,
-    /// Which build of it.
-    pub(crate) gated: &'a Gated,
-    /// Its arguments.
-    pub(crate) arguments: &'a [OsString],
-    /// What is asked of the engine.
-    pub(crate) setup: &'a Setup,
-    /// How long to wait.
-    pub(crate) limits: Limits,
-    /// Where progress goes.
-    pub(crate) observer: Observer<'a>,
-}
 
 /// Runs the engine.
 pub(crate) fn run(task: &Task<'_>) -> Result<Explored, Failure> {

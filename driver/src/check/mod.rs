@@ -18,6 +18,7 @@ pub(crate) mod sequence;
 mod slurm;
 pub(crate) mod stage;
 pub(crate) mod summary;
+mod task;
 mod unprotected;
 
 pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};

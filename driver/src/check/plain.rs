@@ -10,7 +10,7 @@ use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use model::report::FailureKind::{BadFree, DataRace, DoubleFree, Misuse, StepLimit, UseAfterFree};
 
-use super::exploration::Task;
+use super::task::Task;
 use crate::base::{child, stdin};
 
 const RUNS: u32 = 3;

@@ -160,7 +160,7 @@ fn may_write<'m>(instruction: Instruction<'m>, memory: Value<'m>) -> bool {
     match instruction.opcode() {
         Opcode::LLVMLoad => false,
         Opcode::LLVMStore => !are_distinct_locals(address(instruction), memory),
-        _ => !is_pure(instruction) && !(instruction.is_call() && marks_another_lifetime(instruction, memory)),
+        _ => !(is_pure(instruction) || (instruction.is_call() && marks_another_lifetime(instruction, memory))),
     }
 }
 

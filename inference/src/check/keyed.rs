@@ -2,12 +2,13 @@
 //!
 //! A lock by object is taken at each listed access, under whatever is held there. A lock by mutex takes nothing itself: it prolongs the
 //! hold of a mutex over all that is taken in its scope. Two instances of one class are not told apart; the runtime guards those.
+//! A lock by object on several fields is several classes, which its scopes may take in either order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionKey, LockId};
 use model::plan::At;
-use model::program::Program;
+use model::program::{Node, Program};
 use model::repair::{Key, Lock, Repair};
 
 use super::calls::{AnyLock, Effects};
@@ -18,7 +19,7 @@ use super::order::nested;
 /// The first may be held while the second is taken.
 type Edge = (AnyLock, AnyLock);
 
-/// The locks that are on a cycle which a keyed lock closes, or whose reservations are.
+/// The locks that may be on a cycle which a keyed lock closes, or whose reservations may be.
 pub(super) fn entangled(program: &Program, repair: &Repair, all: &AllOperations) -> BTreeSet<LockId> {
     let keyed: Vec<&Lock> = repair.locks.iter().filter(|lock| lock.enabled && lock.by != Key::Type).collect();
     if keyed.is_empty() {
@@ -63,7 +64,11 @@ pub(super) fn entangled(program: &Program, repair: &Repair, all: &AllOperations)
         }
         edges.extend(more.into_iter().map(|edge| (edge, Some(lock.id))));
     }
-    on_cycles(&edges)
+    let has_several_classes = |lock: &&&Lock| {
+        let nodes = lock.accesses.iter().filter_map(|access| Some(program.functions[*functions.get(&access.function)?].node(access.node)));
+        lock.by == Key::Object && nodes.flat_map(Node::accesses).map(|access| &access.place).collect::<BTreeSet<_>>().len() > 1
+    };
+    on_cycles(&edges).into_iter().chain(keyed.iter().filter(has_several_classes).map(|lock| lock.id)).collect()
 }
 
 /// The reasons of the edges on cycles, and the injected locks in the components of these.

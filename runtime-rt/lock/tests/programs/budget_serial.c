@@ -8,6 +8,12 @@ static void *works(void *unused) {
   raise_flag(&paused);
   return unused;
 }
+static void takes_lock_1(void *unused) {
+  (void)unused;
+  FRAME;
+  ACQUIRE(1, X, 99);
+  RELEASE(1, 99);
+}
 int main(void) {
   FRAME;
   pthread_t workers[3];
@@ -15,9 +21,11 @@ int main(void) {
   for (int i = 0; i < 3; i++) finish(workers[i]);
 
   ACQUIRE(1, X, 1);
-  CHECK(is_held(1, X));
+  struct rival *waiter = rival(takes_lock_1, 0);
+  CHECK(is_kept_out(waiter));
+  // A switch that is set by hand has no time to resume at, so the end of this one wait turns it on again.
   __atomic_store_n((unsigned char *)&__atomfix_budget[8] + 1, 1, __ATOMIC_RELAXED);
-  CHECK(is_free(1, X));
+  CHECK(passes(waiter));
   RELEASE(1, 1);
   return 0;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Shows what atomfix does: one kernel through the four commands, pbzip2 through profile and harden, and a bug of memcached.
+# Shows what atomfix does: one kernel through all commands, pbzip2 through profile and harden, a repair under load, and a bug of memcached.
 # Called by `make demo`, which installs what is needed and builds; needs atomfix and atomfix-bench in the folder $1.
 set -euo pipefail
 
@@ -61,7 +61,10 @@ run atomfix harden ./app -o app.hard
 title "4. Explore every schedule of both builds"
 run atomfix check ./app.hard --preemptions none
 
-title "5. A real program: pbzip2 1.1.13, unmodified, from Debian's sources"
+title "5. Write the repair in the source"
+run atomfix report ./app -o app.patch
+
+title "6. A real program: pbzip2 1.1.13, unmodified, from Debian's sources"
 pbzip2=$(atomfix-bench prepare-pbzip2)
 cd "$pbzip2"
 run atomfix profile ./pbzip2 --runs 3 --seed 1 -- -p2 -b2 -k -f small.txt
@@ -71,9 +74,20 @@ say "Compressing 50 MB with 2 threads (medians of five runs):"
 say "  original  $(seconds ./pbzip2 -p2 -k -c data.txt)"
 say "  hardened  $(seconds ./pbzip2.hard -p2 -k -c data.txt), output identical when expanded again"
 
-title "6. A real bug: memcached 1.6.18 can accept a wrong password while it reloads its users"
-say "The unmodified server is built, profiled under a passing test and hardened; then both builds get the same stress."
-# The bug is rare. A short stress that misses it in the original says so, and is no failure of the demo.
-run atomfix-bench memcached-reload --runs 10 --reloads 30 2>&1 | tee "$work/said" || grep -q "the original did not fail" "$work/said"
+title "7. A repair under load: a hit counter without a lock (benchmarks/load/sharded_cache.c)"
+cd "$work"
+cp "$root/benchmarks/load/sharded_cache.c" .
+run atomfix cc -g -O2 -pthread sharded_cache.c -o cache
+run atomfix cc -g -O2 -pthread -DFIXED sharded_cache.c -o cache.fixed
+run atomfix profile ./cache --seed 1 -- 100
+brief atomfix harden ./cache -o cache.hard
+say "Profiled with 100 look-ups, and run with a million (times are medians of five runs):"
+say "  original          $(passes 5 ./cache 1000000)"
+say "  hardened          $(passes 5 ./cache.hard 1000000), $(seconds ./cache.hard 1000000)"
+say "  source-level fix  $(passes 5 ./cache.fixed 1000000), $(seconds ./cache.fixed 1000000)"
+
+title "8. A real bug: memcached 1.6.18 can accept a wrong password while it reloads its users"
+say "Its unmodified code is driven by a small client, hardened, and explored beside the original."
+run atomfix-bench debian-bugs memcached-authfile
 
 title "Next: README.md, docs/guide.md"

@@ -60,3 +60,29 @@ fn threads_with_the_smallest_stack_are_recorded() {
     let said = sandbox.atomfix(&["profile", "./small", "--runs", "2"]).good();
     assert!(said.out.contains("2 runs passed") && said.out.contains("2 conflicting accesses"), "{}", said.out);
 }
+
+#[test]
+fn output_files_are_those_of_a_plain_run_after_the_experiments() {
+    let sandbox = Sandbox::new();
+    let source = r#"#include <pthread.h>
+#include <stdio.h>
+#include <unistd.h>
+int count;
+void *add(void *unused) { count++; return unused; }
+int main(void) {
+    FILE *out = fopen("out", "w");
+    pthread_t thread;
+    pthread_create(&thread, 0, add, 0);
+    add(0);
+    pthread_join(thread, 0);
+    char program[4096] = {0};
+    if (readlink("/proc/self/exe", program, sizeof program - 1) > 0) fputs(program, out);
+    return fclose(out);
+}
+"#;
+    sandbox.write("writer.c", source);
+    sandbox.shell("\"$ATOMFIX\" cc -g -pthread writer.c -o writer && ./writer").good();
+    let plain = sandbox.read("out");
+    sandbox.shell("\"$ATOMFIX\" profile ./writer --runs 3 | grep experiments").good();
+    assert_eq!(sandbox.read("out"), plain);
+}

@@ -2,6 +2,8 @@
 //!
 //! So the luck of the profiled runs does not decide whether a bug stays excluded under load.
 
+use std::path::Path;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
@@ -13,6 +15,7 @@ use super::search::{Goal, Locks, Problem, Search, in_part};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::{child, stdin};
 use crate::build::gated::Subject;
 use crate::check::exploration::is_failure;
 use crate::infer;
@@ -27,6 +30,8 @@ const LONGEST_ROUND: Duration = Duration::from_secs(30);
 /// The search for repairs may take as long as so many explorations, each with its build.
 const ROUNDS: u32 = 10;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The limit of the last run, if the options have none.
+const RUN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The result of [`experiment`].
 #[derive(Clone, Debug, Default)]
@@ -65,7 +70,30 @@ pub fn experiment(
         return Ok(None);
     }
     let run = tally.baseline.map_or(Duration::ZERO, |baseline| Duration::from_nanos(baseline.wall_ns));
-    let round = (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND);
+    let done = explore(options, subject, (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND), stop, observer);
+    let last = run_to_the_end(options, stop);
+    done.and_then(|done| last.map(|()| Some(done)))
+}
+
+/// Exploration abandons executions midway, which leaves the files that the program writes incomplete. One plain run writes them again.
+fn run_to_the_end(options: &Options, stop: fn() -> bool) -> Result<(), Failure> {
+    if stop() {
+        return Ok(());
+    }
+    let mut command = Command::new(Path::new(".").join(&options.program));
+    command.args(&options.arguments).stdin(stdin::for_run()?);
+    let ran = child::run(&mut command, options.timeout.unwrap_or(RUN_TIMEOUT), stop);
+    ran.map(drop).map_err(|error| Failure::usage(format!("{}: cannot start: {error}", options.program.display()), "build it again"))
+}
+
+/// Explores the original for one `round`, and searches for repairs if it fails.
+fn explore(
+    options: &Options,
+    subject: Subject,
+    round: Duration,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<Experiments, Failure> {
     let limits = Limits { whole: Some(round.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop };
     let conditions = Conditions { arguments: &options.arguments, limits, observer };
     let started = Instant::now();
@@ -75,7 +103,7 @@ pub fn experiment(
     let failed = before.found.failures.iter().any(is_failure);
     let mut done = Experiments { schedules: before.counts.schedules, failed, ..Experiments::default() };
     if !failed {
-        return Ok(Some(done));
+        return Ok(done);
     }
 
     let parts = parts(&original.subject, &infer::Options::new(&options.program), observer)?;
@@ -92,5 +120,5 @@ pub fn experiment(
     }
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
     done.left = best.failures().map(|found| search.title(found)).collect();
-    Ok(Some(done))
+    Ok(done)
 }

@@ -134,7 +134,7 @@ impl Subject {
 
 impl Explored {
     fn assert_every_kind(&self) {
-        for kind in [(Key::Type, Tier::Certified), (Key::Object, Tier::Guarded), (Key::Mutex, Tier::Guarded)] {
+        for kind in [(Key::Type, Tier::Certified), (Key::Object, Tier::Guarded), (Key::Mutex, Tier::Certified)] {
             assert!(self.locks.contains(&kind), "no case has a lock of {kind:?}");
         }
         assert!(self.revoked, "no case needs a revocation");

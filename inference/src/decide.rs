@@ -84,7 +84,10 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
     };
     // A pair of reads hides no state that a writer shows on purpose, so it forbids less than a pair of writes.
     let only_reads = |proposal: &Proposal| has_pair(proposal, &|_| true) && !has_pair(proposal, &|pair| pair.excludes_readers(&context));
-    if let Some(first) = found.iter().position(only_reads) {
+    // That holds too if no profiled run came to the second read.
+    let hides_state = found.first().is_some_and(|best| has_pair(best, &|pair| pair.is_written_at(&context, pair.head())));
+    let unobserved_reads = |proposal: &Proposal| hides_state && constrained::spans_only_loads(&context, &proposal.constraint);
+    if let Some(first) = found.iter().position(only_reads).or_else(|| found.iter().position(unobserved_reads)) {
         found[..=first].rotate_right(1);
     }
     found.sort_by_cached_key(|proposal| !has_pair(proposal, &|pair| pair.checks_then_acts(&context)));

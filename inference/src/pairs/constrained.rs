@@ -2,6 +2,7 @@
 
 use model::constraint::{self, Constraint};
 use model::ids::SiteKey;
+use model::program::NodeKind;
 use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Region, Unit};
@@ -41,6 +42,17 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     };
     let found: Vec<constraint::Region> = regions.iter().copied().filter(is_observed).collect();
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
+}
+
+/// Whether a constraint has a region of more than one access, and each such region goes from a load to a load.
+pub(crate) fn spans_only_loads(context: &Context<'_>, constraint: &Constraint) -> bool {
+    let Constraint::Exclusive(regions) = constraint else { return false };
+    let is_load = |site| {
+        let kind = context.code.open_point(site).map(|point| &context.code.node(point).kind);
+        matches!(kind, Some(NodeKind::Access(access)) if !access.rw.writes())
+    };
+    let mut wide = regions.iter().filter(|region| region.from != region.to || region.iterates).peekable();
+    wide.peek().is_some() && wide.all(|region| !region.iterates && is_load(region.from) && is_load(region.to))
 }
 
 /// The pairs on one address that have these ends.

@@ -5,6 +5,8 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 VERIFY = $${CARGO_TARGET_DIR:-target}/verify
 # The bug patterns that `make test` scores. `make bench` also scores the other two, and fails on them: their repairs lose outcomes.
 PATTERNS = $(filter-out logger_registry transport_lookup,$(notdir $(patsubst %/,%,$(dir $(wildcard benchmarks/patterns/*/expect.toml)))))
+# Those of them that it scores with three seeds, not one.
+THRICE = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
 
 .PHONY: all setup build demo test test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-sct products install deb fuzz
 all: build
@@ -28,7 +30,8 @@ test: setup
 	cargo test --profile verify --workspace
 	cargo test --release -p atomfix-rt-lock --features loom --test protocol
 	cargo build --profile verify -p atomfix -p atomfix-benchmarks
-	"$(VERIFY)/atomfix-bench" kernels --short --seeds 1 --jobs $$(nproc) $(PATTERNS)
+	"$(VERIFY)/atomfix-bench" kernels --short --seeds 3 --jobs $$(nproc) $(THRICE)
+	"$(VERIFY)/atomfix-bench" kernels --short --seeds 1 --jobs $$(nproc) $(filter-out $(THRICE),$(PATTERNS))
 	"$(VERIFY)/atomfix-bench" campaign --short
 	"$(VERIFY)/atomfix-bench" random-programs --count 100 --compiled 3
 	"$(VERIFY)/atomfix-bench" real --short --rounds 1

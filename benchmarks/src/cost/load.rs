@@ -22,11 +22,11 @@ const PROGRAMS: [(&str, &str, &str); 3] =
 /// How to read the table.
 pub const LEGEND: &str = "\
 wall, CPU: hardened / source-level fix (the original where there is no bug). original, off=1: wall, against the same.
-precautions on: the mean share of the run in which a precaution was on.";
+stayed on: precautions that never paused. time on: the mean share of the run in which a precaution was on.";
 
 /// The table, from medians of so many alternating runs.
 pub fn run(environment: &Environment, rounds: usize) -> Result<Table> {
-    let mut table = Table::new(["program", "seconds", "wall", "CPU", "MiB more", "original", "off=1", "precautions on"]);
+    let mut table = Table::new(["program", "seconds", "wall", "CPU", "MiB more", "original", "off=1", "stayed on", "time on"]);
     let folder = environment.work.join("load");
     fs::create_dir_all(&folder)?;
     for (name, test, load) in PROGRAMS {
@@ -55,6 +55,7 @@ pub fn run(environment: &Environment, rounds: usize) -> Result<Table> {
         )?;
         let counted = child(&hardened).env(ENV_OPTIONS, "stats=1").run()?.succeeded()?;
         let (base, after) = (medians[0], medians[1]);
+        let [stayed_on, time_on] = precautions_on(&counted.stderr);
         table.row([
             name.to_owned(),
             format!("{:.2}", base.wall.as_secs_f64()),
@@ -63,7 +64,8 @@ pub fn run(environment: &Environment, rounds: usize) -> Result<Table> {
             format!("{:.1}", mebibytes(after.memory) - mebibytes(base.memory)),
             format!("{:.2}", ratio(medians[2].wall, base.wall)),
             format!("{:.2}", ratio(medians[3].wall, base.wall)),
-            precautions_on(&counted.stderr),
+            stayed_on,
+            time_on,
         ]);
     }
     Ok(table)

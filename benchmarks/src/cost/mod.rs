@@ -1,9 +1,12 @@
 //! What hardening costs on real programs with default flags: the table of `make bench-real`.
 //!
-//! `programs` says how each is built and run, `workload` runs one build once, `revocations` reads the runtime's counters, and `report`
-//! profiles, hardens, measures and prints. `load` does the same for three small programs with very short tests.
+//! `programs` says how each is built, tested and loaded, and `workload` runs one build once. `prepare` profiles and hardens, `profiling`
+//! compares a profiled run with ThreadSanitizer, `revocations` reads the runtime's counters, and `report` measures and prints.
+//! `load` does the same for three small programs with very short tests.
 
 pub mod load;
+mod prepare;
+mod profiling;
 pub(crate) mod programs;
 pub mod report;
 mod revocations;

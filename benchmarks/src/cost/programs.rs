@@ -8,7 +8,8 @@ use anyhow::{Context, Result};
 use crate::real::session::shell;
 use crate::real::{Environment, source};
 
-/// A program and its workload. In arguments, `{threads}`, `{size}` and `{port}` are numbers, and `{text}` is a file of `size` MiB.
+/// A program and its workload. In arguments, `{threads}`, `{size}` and `{port}` are numbers, `{each}` is one thread's
+/// share of `size`, and `{text}` is a file of `size` MiB.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Program {
     pub name: &'static str,
@@ -17,8 +18,12 @@ pub(crate) struct Program {
     build: &'static str,
     executable: &'static str,
     pub arguments: &'static str,
-    /// The size that is profiled.
+    /// The size of a test.
     pub size: u64,
+    /// The size that is timed: about a second on two cores.
+    pub load: u64,
+    /// A bash script that profiles it under the project's own tests. Without one, the workload is profiled at the size of a test.
+    pub suite: Option<&'static str>,
     pub kind: Kind,
 }
 
@@ -47,8 +52,16 @@ pub(crate) const PROGRAMS: [Program; 8] = [
                 done
                 $CXX *.o -pthread -o db_bench",
         executable: "db_bench",
-        arguments: "--benchmarks=fillrandom,readrandom --threads={threads} --num={size} --write_buffer_size={size}00 --db=bench.db",
-        size: 4000,
+        arguments: "--benchmarks=fillrandom,readrandom --threads={threads} --num={each} --write_buffer_size={each}00 --db=bench.db",
+        size: 8000,
+        load: 100_000,
+        // `MultiThreaded` alone takes 40 seconds. The test program would also run microbenchmarks.
+        suite: Some(
+            r#""$ATOMFIX" c++ -O2 -g -std=c++14 -fno-exceptions -DNDEBUG -DLEVELDB_PLATFORM_POSIX -I. -Iinclude db/db_test.cc \
+                   !(db_bench).o -lgmock -lgtest -lbenchmark -pthread -o db_test
+               mkdir -p scratch; export TEST_TMPDIR="$PWD/scratch/" BENCHMARK_FILTER=none
+               "$ATOMFIX" profile --project . --seed 1 --runs 1 -- ./db_test --gtest_filter='*.Get*:*.Iter*:*.Recover*:*.Snapshot:*.M*'"#,
+        ),
         kind: Kind::Batch,
     },
     Program {
@@ -58,6 +71,13 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "memcached",
         arguments: "-u root -A -t {threads} -l 127.0.0.1 -U 0 -p {port}",
         size: 8000,
+        load: 80_000,
+        // The suite starts `memcached-debug`, with an option that only that build has. These tests use Unix sockets.
+        suite: Some(
+            r#"cc timedrun.c -o timedrun; ln -sf memcached memcached-debug; sed -i 's/-o relaxed_privileges//' t/lib/MemcachedTest.pm
+             "$ATOMFIX" profile ./memcached --seed 1 --swap -- prove -j 4 \
+                 t/{cas,dash-M,flags,flush-all,getset,incrdecr,issue_140,issue_42,lru,multiversioning,noreply,stats,touch}.t"#,
+        ),
         kind: Kind::Server { client: "memcaslap -s 127.0.0.1:{port} -T 2 -c 16 -x {size}", shutdown: "shutdown\r\n" },
     },
     Program {
@@ -68,6 +88,11 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "load",
         arguments: "{threads} {size}",
         size: 4000,
+        load: 100_000,
+        suite: Some(
+            r#""$ATOMFIX" cc -O2 -g -I. test/threadtest4.c sqlite3.o -pthread -lm -o threadtest4
+             "$ATOMFIX" profile --project . --seed 1 -- ./threadtest4 --serialized 2"#,
+        ),
         kind: Kind::Batch,
     },
     Program {
@@ -77,6 +102,8 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "src/redis-server",
         arguments: "--bind 127.0.0.1 --port {port} --io-threads {threads} --io-threads-do-reads yes",
         size: 10_000,
+        load: 200_000,
+        suite: None,
         kind: Kind::Server {
             client: "redis-benchmark -h 127.0.0.1 -p {port} -q -t set,get -c 32 -P 16 -r {size} -n {size}",
             shutdown: "shutdown nosave\r\n",
@@ -89,6 +116,8 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "x264",
         arguments: "--quiet --threads {threads} --demuxer raw --input-res 256x256 -o - {text}",
         size: 1,
+        load: 10,
+        suite: None,
         kind: Kind::Filter,
     },
     Program {
@@ -99,15 +128,22 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "src/xz/xz",
         arguments: "-1 -T{threads} --block-size=256KiB -c {text}",
         size: 1,
+        load: 12,
+        suite: None,
         kind: Kind::Filter,
     },
     Program {
         name: "zstd",
         package: ("libzstd", "1.5.4"),
-        build: "make -C programs zstd-compress HAVE_ZLIB=0 HAVE_LZMA=0 HAVE_LZ4=0 CFLAGS=\"$CFLAGS -DZSTD_MULTITHREAD -pthread\"",
-        executable: "programs/zstd-compress",
+        build: "make -C programs zstd HAVE_ZLIB=0 HAVE_LZMA=0 HAVE_LZ4=0 ZSTD_LEGACY_SUPPORT=0 CFLAGS=\"$CFLAGS\"",
+        executable: "programs/zstd",
         arguments: "-q -T{threads} --block-size=1M -c {text}",
         size: 6,
+        load: 128,
+        suite: Some(
+            r#"make -C tests datagen CC=cc
+             "$ATOMFIX" profile programs/zstd --seed 1 --swap -- python3 tests/cli-tests/run.py compression/{adapt,basic,multi-threaded}.sh"#,
+        ),
         kind: Kind::Filter,
     },
     Program {
@@ -117,6 +153,8 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "pbzip2",
         arguments: "-p{threads} -b2 -c {text}",
         size: 1,
+        load: 12,
+        suite: None,
         kind: Kind::Filter,
     },
 ];
@@ -130,13 +168,21 @@ impl Program {
             .with_context(|| format!("there is no program '{name}'; choose from {}", known()))
     }
 
+    /// The top of its source tree, in which it is built.
+    pub(crate) fn folder(&self, work: &Path, compiler: Compiler) -> PathBuf {
+        work.join(match compiler {
+            Compiler::Atomfix => format!("cost-{}", self.name),
+            Compiler::ThreadSanitizer => format!("cost-{}-tsan", self.name),
+        })
+    }
+
     /// Its executable, built unless an earlier run built it by the same script.
     pub(crate) fn build(&self, environment: &Environment, compiler: Compiler) -> Result<PathBuf> {
-        let (suffix, compilers) = match compiler {
-            Compiler::Atomfix => ("", r#"CC="$ATOMFIX cc" CXX="$ATOMFIX c++""#),
-            Compiler::ThreadSanitizer => ("-tsan", "CC='clang-22 -fsanitize=thread' CXX='clang++-22 -fsanitize=thread'"),
+        let compilers = match compiler {
+            Compiler::Atomfix => r#"CC="$ATOMFIX cc" CXX="$ATOMFIX c++""#,
+            Compiler::ThreadSanitizer => "CC='clang-22 -fsanitize=thread' CXX='clang++-22 -fsanitize=thread'",
         };
-        let folder = environment.work.join(format!("cost-{}{suffix}", self.name));
+        let folder = self.folder(&environment.work, compiler);
         let script = format!("export {compilers} CFLAGS='-O2 -g'\n{}", self.build);
         let stamp = folder.join("built-by.sh");
         if !fs::read_to_string(&stamp).is_ok_and(|earlier| earlier == script) {

@@ -1,9 +1,11 @@
-//! Revocations and pauses in the counters that `ATOMFIX_OPTIONS=stats=1` logs (`PID: lockN NAME: CAUSE COUNT`).
+//! Revocations and pauses in the counters that `ATOMFIX_OPTIONS=stats=1` logs (`PID: lockN NAME: CAUSE COUNT`), and what the
+//! plan promises about them.
 
 use std::collections::BTreeSet;
 
 use model::cause::Cause;
-use model::repair::{Repair, Tier};
+use model::hardening::{Class, Hardening};
+use model::repair::{Lock, Repair, Tier};
 
 /// How often holds of one lock were revoked for one cause in one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,21 +28,39 @@ pub(super) fn parse(log: &str) -> Vec<Revoked> {
     log.lines().filter_map(revoked).collect()
 }
 
-/// The mean share of time for which precautions were on, and how many there are; a dash if there are none.
-pub(super) fn precautions_on(log: &str) -> String {
-    let share = |line: &str| {
-        let (lock, rest) = line.split_once(": precaution ")?.1.split_once(" on=")?;
-        Some((lock.to_owned(), rest.split_once('%')?.0.parse::<f64>().ok()?))
+/// The share of precautions that never paused in a process, with their number, and their mean share of time on. Dashes if there are none.
+pub(super) fn precautions_on(log: &str) -> [String; 2] {
+    let parse = |line| {
+        let (lock, rest) = str::split_once(line, ": precaution ")?.1.split_once(" on=")?;
+        let (share, rest) = rest.split_once('%')?;
+        Some((lock, share.parse::<f64>().ok()?, rest.starts_with(" pauses=0 ")))
     };
-    let (locks, shares): (BTreeSet<String>, Vec<f64>) = log.lines().filter_map(share).unzip();
-    if shares.is_empty() { "-".to_owned() } else { format!("{:.0}% of {}", shares.iter().sum::<f64>() / shares.len() as f64, locks.len()) }
+    let lines: Vec<_> = log.lines().filter_map(parse).collect();
+    if lines.is_empty() {
+        return ["-".to_owned(), "-".to_owned()];
+    }
+    let locks: BTreeSet<&str> = lines.iter().map(|&(lock, ..)| lock).collect();
+    let stayed = lines.iter().filter(|&&(.., stayed)| stayed).count();
+    let time: f64 = lines.iter().map(|&(_, share, _)| share).sum();
+    [format!("{}% of {}", 100 * stayed / lines.len(), locks.len()), format!("{:.0}%", time / lines.len() as f64)]
+}
+
+/// How many repairs have only certified pairs, of how many; a dash if there are none.
+pub(super) fn certified_repairs(plan: &Hardening) -> String {
+    match plan.of_class(Class::Repair).count() {
+        0 => "-".to_owned(),
+        all => format!("{} of {all}", plan.of_class(Class::Repair).filter(|lock| is_certified(lock)).count()),
+    }
+}
+
+fn is_certified(lock: &Lock) -> bool {
+    lock.pairs.iter().all(|pair| pair.tier == Tier::Certified)
 }
 
 impl Revoked {
     /// Whether the plan promises that this cannot happen: a cycle through a lock whose pairs are all certified.
     pub(super) fn contradicts(&self, plan: &Repair) -> bool {
-        matches!(self.cause, Cause::Cycle | Cause::ProgramLock)
-            && plan.locks.get(self.lock).is_some_and(|lock| lock.pairs.iter().all(|pair| pair.tier == Tier::Certified))
+        matches!(self.cause, Cause::Cycle | Cause::ProgramLock) && plan.locks.get(self.lock).is_some_and(is_certified)
     }
 }
 
@@ -58,7 +78,7 @@ mod tests {
     fn the_share_of_precautions_is_a_mean_over_locks_and_processes() {
         let log =
             "atomfix: 7: precaution lock0 on=100.0% pauses=0 cost_us=1 (a)\natomfix: 7: precaution lock1 on=20.0% pauses=4 cost_us=9 (b)\n";
-        assert_eq!([precautions_on(&log.repeat(2)), precautions_on("")], ["60% of 2", "-"]);
+        assert_eq!([precautions_on(&log.repeat(2)), precautions_on("")], [["50% of 2", "60%"], ["-", "-"]]);
     }
 
     #[test]

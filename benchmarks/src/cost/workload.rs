@@ -7,6 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
+use model::abi::ENV_OPTIONS;
 
 use super::programs::{Kind, Program};
 use crate::child::{Child, Finished};
@@ -25,7 +26,7 @@ pub(super) struct Workload<'a> {
 
 /// Runs a program's profiling workload: the command that `profile --swap` is given for a server.
 pub fn drive(work: &Path, name: &str, executable: &Path) -> Result<()> {
-    Workload::profiled(Program::named(name)?, work).run(executable).map(drop)
+    Workload::profiled(Program::named(name)?, work).run(executable, "").map(drop)
 }
 
 impl<'a> Workload<'a> {
@@ -35,19 +36,21 @@ impl<'a> Workload<'a> {
 
     /// The words of a command, with its placeholders filled in.
     pub(super) fn words(&self, command: &str) -> Result<Vec<String>> {
+        let threads = u64::from(self.threads);
+        let numbers = [("{threads}", threads), ("{size}", self.size), ("{each}", self.size / threads)];
         let word = |word: &str| match word {
             "{text}" => Ok(corpus::file(self.work, self.size)?.display().to_string()),
-            _ => Ok(word.replace("{threads}", &self.threads.to_string()).replace("{size}", &self.size.to_string())),
+            _ => Ok(numbers.iter().fold(word.to_owned(), |word, (name, number)| word.replace(name, &number.to_string()))),
         };
         command.split_whitespace().map(word).collect()
     }
 
-    /// Runs it successfully. Its output goes to `EXECUTABLE.out`, and the lock runtime's counters to `EXECUTABLE.stats`.
-    pub(super) fn run(&self, executable: &Path) -> Result<Finished> {
+    /// Runs it successfully, with these `ATOMFIX_OPTIONS`. Its output goes to `EXECUTABLE.out`.
+    pub(super) fn run(&self, executable: &Path, options: &str) -> Result<Finished> {
         let child = Child::new(executable, LIMIT)
             .within(executable.parent().context("a program lies in a folder")?)
             .stdout(&executable.with_added_extension("out"))
-            .env("ATOMFIX_OPTIONS", format!("stats=1:log={}", executable.with_added_extension("stats").display()))
+            .env(ENV_OPTIONS, options)
             .env("TSAN_OPTIONS", "report_bugs=0:atexit_sleep_ms=0");
         match self.program.kind {
             Kind::Batch | Kind::Filter => child.args(self.words(self.program.arguments)?).run()?.succeeded(),

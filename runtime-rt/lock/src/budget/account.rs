@@ -1,8 +1,8 @@
 //! Which precautions pause, and when they resume. Times are in nanoseconds; nothing here reads a clock.
 //!
 //! The account is a token bucket: wall time adds the budget's share of itself, up to `ALLOWANCE`, and the precautions' cost in all
-//! threads is taken out. When it is empty, the dearest per risk pause until the recent cost of the others is within the budget. One that
-//! has just resumed pauses without emptying it first.
+//! threads is taken out. When it is empty, precautions pause until the recent cost of the others is within the budget: first those that
+//! exceed it alone, then the dearest per risk. One that has just resumed pauses without emptying it first.
 //!
 //! A review takes no lock, so a signal, a jump or a fork may interrupt it anywhere.
 
@@ -11,7 +11,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use model::budget::PERCENT;
 
-use super::meter::Precaution;
+use super::meter::{Precaution, WINDOW};
 
 /// What precautions may cost at once. A short program never gets to the end of it.
 const ALLOWANCE: u64 = 20_000_000;
@@ -25,15 +25,13 @@ pub(super) struct Account {
     /// How much of the allowance is spent.
     spent: AtomicU64,
     reviewed: AtomicU64,
-    /// The wall time, halved at each review as the precautions' recent cost is.
-    recent: AtomicU64,
     /// When the next precaution is to resume; 0: none is paused.
     due: AtomicU64,
 }
 
 impl Account {
     pub(super) const fn new() -> Self {
-        Self { spent: AtomicU64::new(0), reviewed: AtomicU64::new(0), recent: AtomicU64::new(0), due: AtomicU64::new(0) }
+        Self { spent: AtomicU64::new(0), reviewed: AtomicU64::new(0), due: AtomicU64::new(0) }
     }
 
     pub(super) fn open(&self, now: u64) {
@@ -52,14 +50,13 @@ impl Account {
             return;
         }
         let share = |time: u64| (time / PERCENT).saturating_mul(budget) / 100;
-        let cost: u64 = all.clone().map(Precaution::review).sum();
+        let cost: u64 = all.clone().map(|one| one.review(elapsed)).sum();
         let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(ALLOWANCE);
-        let recent = self.recent.load(Relaxed) / 2 + elapsed;
         self.spent.store(spent, Relaxed);
-        self.recent.store(recent, Relaxed);
-        while all.clone().map(Precaution::recent).sum::<u64>() > share(recent) {
-            match all.clone().filter(|one| one.recent() != 0).max_by_key(|one| one.recent() / one.meter.weight.max(1)) {
-                Some(dearest) if spent == ALLOWANCE || dearest.is_on_trial(now) => dearest.pause(now),
+        let (rates, affordable) = (all.clone().map(|one| (one, one.rate(now))).filter(|&(_, rate)| rate != 0), share(WINDOW));
+        while rates.clone().map(|(_, rate)| rate).sum::<u64>() > affordable {
+            match rates.clone().max_by_key(|&(one, rate)| (rate > affordable, rate / one.meter.weight.max(1))) {
+                Some((dearest, _)) if spent == ALLOWANCE || dearest.is_on_trial(now) => dearest.pause(now),
                 _ => break,
             }
         }
@@ -116,6 +113,22 @@ mod tests {
         let (each, cost) = run(&[16, 1], 60_000, |index, _| [40, 30][index]);
         assert!(each[0] == (100, 0) && each[1].1 > 0, "{each:?}");
         assert!(cost <= 60_000 * 5 / 100 + 20, "{cost} ms");
+    }
+
+    #[test]
+    fn cheap_precautions_with_uneven_samples_stay_on_beside_dear_ones() {
+        let cheap = |index: usize, time: u64| if time % 50 == 10 * index as u64 { 150 } else { 0 };
+        let (each, cost) = run(&[1; 7], 10_000, |index, time| if index < 4 { cheap(index, time) } else { 18 });
+        assert_eq!(each[..4], [(100, 0); 4]);
+        // Each pause comes a moment after the budget is exceeded.
+        let pauses: u32 = each.iter().map(|&(_, pauses)| pauses).sum();
+        assert!(cost <= 10_000 * 5 / 100 + 20 + u64::from(pauses), "{cost} ms, {each:?}");
+    }
+
+    #[test]
+    fn a_weak_precaution_does_not_pause_for_one_that_exceeds_the_budget_alone() {
+        let (each, _) = run(&[16, 1], 10_000, |index, _| [100, 10][index]);
+        assert!(each[0].1 > 0 && each[1] == (100, 0), "{each:?}");
     }
 
     #[test]

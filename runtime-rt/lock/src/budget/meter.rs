@@ -18,6 +18,8 @@ pub(crate) const OFF: u8 = 2;
 /// The first pause. Each one that follows soon is twice as long, up to `DOUBLINGS` times.
 pub(super) const DELAY: u64 = 100_000_000;
 const DOUBLINGS: u32 = 7;
+/// Recent cost fades over this time. It spans many samples, so that one dear sample does not make a cheap precaution the dearest.
+pub(super) const WINDOW: u64 = 50_000_000;
 /// A wait counts for at most this much more than all the precaution's cost so far, so that one descheduled holder pauses nothing.
 const FIRST_WAIT: u64 = 4_000_000;
 
@@ -31,7 +33,7 @@ pub(crate) struct Meter {
     cost: AtomicU64,
     /// The part of that which reviews have seen.
     reviewed: AtomicU64,
-    /// Its cost, halved at each review.
+    /// Its cost since it last resumed, fading over `WINDOW`.
     recent: AtomicU64,
     /// When the last wait for it ended.
     waited: AtomicU64,
@@ -85,19 +87,26 @@ impl Precaution<'_> {
         end.saturating_sub(start).saturating_sub(self.meter.paused.load(Relaxed))
     }
 
-    /// Returns its cost since the last review.
-    pub(super) fn review(self) -> u64 {
+    /// Returns its cost since the last review, which was `elapsed` ago.
+    pub(super) fn review(self, elapsed: u64) -> u64 {
         let cost = self.cost();
         let fresh = cost.saturating_sub(self.meter.reviewed.load(Relaxed));
-        if fresh != 0 || self.recent() != 0 {
+        let recent = fresh + self.meter.recent.load(Relaxed);
+        if recent != 0 {
             self.meter.reviewed.store(cost, Relaxed);
-            self.meter.recent.store(if self.is_on() { self.recent() / 2 + fresh } else { 0 }, Relaxed);
+            self.meter.recent.store(if self.is_on() { recent.saturating_mul(WINDOW) / (WINDOW + elapsed) } else { 0 }, Relaxed);
         }
         fresh
     }
 
-    pub(super) fn recent(self) -> u64 {
-        self.meter.recent.load(Relaxed)
+    /// What it costs in one `WINDOW` at its recent rate.
+    pub(super) fn rate(self, now: u64) -> u64 {
+        let recent = self.meter.recent.load(Relaxed);
+        // After it resumes, `recent` rises to that as 1 - exp(-lasted / WINDOW), for which this is the Padé approximant.
+        match self.lasted(now) {
+            lasted if (1..2 * WINDOW).contains(&lasted) => recent.saturating_mul(WINDOW + lasted / 2) / lasted,
+            _ => recent,
+        }
     }
 
     /// Whether it has just resumed, and so has to show that it is cheap now.

@@ -22,6 +22,9 @@ use super::table::address_of;
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
 
+/// What a hook counts for the inliner: it makes up for its test, so that a function is inlined about where the original was.
+const INLINE_COST: i32 = -15;
+
 /// Whether a plan's hardened build has switches. Plans of earlier schemas apply as they always did.
 pub(crate) fn has_switches(plan: &Hardening) -> bool {
     plan.schema >= HARDENING_SCHEMA || plan.of_class(Class::Precaution).next().is_some()
@@ -60,6 +63,7 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, plann
     hooks.sort_by_key(|&(_, hook)| hook != abi::LOCK_GLANCE);
     for (call, hook) in hooks {
         builder.before(call);
+        call.set_inline_cost(module, INLINE_COST);
         if hook == abi::LOCK_UNWIND {
             let any = locks.values().map(|lock| lock.is_held()).reduce(|any, held| builder.or(any, held));
             any.into_iter().for_each(|any| call.only_if(call, any, Odds::Unknown));
@@ -95,6 +99,7 @@ impl<'m> Switched<'_, 'm> {
         let is_left = builder.select(is_on, no, self.is_held());
         let label = builder.resize(builder.add(self.held(), declared.u64(u64::MAX)), declared.module().integer(32));
         if let Some(release) = builder.call(declared.hook(&release), &[lock, label, frame]).as_instruction() {
+            release.set_inline_cost(declared.module(), INLINE_COST);
             release.only_if(self.note(release, declared.u64(0)), is_left, Odds::Rarely);
         }
         call.only_if(self.note(call, self.mark(call, 2)), is_on, self.odds());

@@ -85,6 +85,16 @@ impl<'m> Instruction<'m> {
         (!attribute.is_null()).then(|| Type::new(llvm!(core::LLVMGetTypeAttributeValue(attribute))))
     }
 
+    /// Has the inliner count this much for a call, whatever it calls. An ordinary instruction counts 5.
+    pub(crate) fn set_inline_cost(self, module: Module<'_>, cost: i32) {
+        let value = cost.to_string();
+        let length = u32::try_from(value.len()).expect("a few digits");
+        // SAFETY: the context is alive, and name and value are readable ranges of the given lengths.
+        let made =
+            unsafe { core::LLVMCreateStringAttribute(module.context, c"call-inline-cost".as_ptr(), 16, value.as_ptr().cast(), length) };
+        llvm!(core::LLVMAddCallSiteAttribute(self.raw, LLVMAttributeFunctionIndex, made));
+    }
+
     /// Takes back what the front end promised about a call.
     pub(crate) fn strip_promises(self) {
         for promise in PROMISES {

@@ -20,6 +20,9 @@ use crate::sys;
 const FIRST: u32 = 1 << 17;
 /// That of later windows.
 const LATER: u32 = 1 << 12;
+/// The most for a thread that has recorded `FIRST` accesses among threads; twice that after a conflict. A large program shows something
+/// new all the time, and would otherwise hardly pause.
+const SHORT: u32 = LATER / 4;
 /// That for new code before the first thread is created. A thread looks for news after so many accesses.
 const BRIEF: u32 = 1 << 8;
 /// Executions of each key that are recorded even in a pause, so that rare code is seen in several threads.
@@ -96,6 +99,8 @@ unsafe impl sys::Zeroed for Pace {}
 #[derive(Debug, Default)]
 pub(crate) struct Quiet {
     accesses: u32,
+    /// All its accesses in `Phase::Threaded`.
+    recorded: u32,
     left: u32,
     window: u32,
     news: u32,
@@ -208,15 +213,23 @@ impl Pace {
     #[cold]
     fn pause(&self, quiet: &mut Quiet) -> bool {
         let [window, news, conflicts] = [&self.window, &self.news, &self.conflicts].map(|word| word.load(Ordering::Relaxed));
-        if replace(&mut quiet.window, window) != window {
-            quiet.left = self.initial.load(Ordering::Relaxed);
+        let is_new_window = replace(&mut quiet.window, window) != window;
+        if is_new_window && window == self.first.load(Ordering::Relaxed) {
+            quiet.recorded = 0;
+        }
+        if self.phase.load(Ordering::Relaxed) == Phase::Threaded as u8 {
+            quiet.recorded = quiet.recorded.saturating_add(quiet.accesses);
+        }
+        let most = if quiet.recorded > FIRST { SHORT } else { FIRST };
+        if is_new_window {
+            quiet.left = self.initial.load(Ordering::Relaxed).min(most);
         }
         quiet.left = quiet.left.saturating_sub(take(&mut quiet.accesses));
         if replace(&mut quiet.news, news) != news {
-            quiet.left = quiet.left.max(self.allowance().news);
+            quiet.left = quiet.left.max(self.allowance().news.min(most));
         }
         if replace(&mut quiet.conflicts, conflicts) != conflicts {
-            quiet.left = quiet.left.max(self.allowance().conflict);
+            quiet.left = quiet.left.max(self.allowance().conflict.min(2 * most));
         }
         if quiet.left > 0 || self.is_continuous.load(Ordering::Relaxed) || window.is_multiple_of(2) {
             return false;
@@ -277,6 +290,20 @@ mod tests {
         pace.begin(Phase::Threaded);
         pace.news();
         assert_eq!(window(), Some(FIRST));
+        assert!(pace.wakes(1, Clock::Ignore));
+        assert_eq!(window(), Some(SHORT));
+        assert!(pace.wakes(2, Clock::Ignore));
+        pace.conflict();
+        assert_eq!(window(), Some(BRIEF + 2 * SHORT));
+    }
+
+    #[test]
+    fn a_thread_that_has_recorded_little_keeps_the_long_allowances() {
+        let pace = Pace::new();
+        pace.begin(Phase::Threaded);
+        assert!(pace.count(&mut Quiet::default(), FIRST));
+        let mut quiet = Quiet::default();
+        let mut window = || (1..).find(|_| pace.count(&mut quiet, 1));
         assert!(pace.wakes(1, Clock::Ignore));
         assert_eq!(window(), Some(LATER));
         assert!(pace.wakes(2, Clock::Ignore));

@@ -334,6 +334,9 @@ impl Recorder {
     /// The site of an access, counted.
     #[inline]
     pub(crate) fn accessing_site(&self, thread: &mut Thread, key: SiteKey, rw: Rw) -> Option<SiteIndex> {
+        if thread.holds_changed {
+            self.update_held(thread);
+        }
         let index = self.site(thread, key)?;
         let entry = thread.site_entry(key);
         if let Some(count) = entry.seen.count() {

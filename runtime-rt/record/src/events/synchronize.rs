@@ -51,14 +51,14 @@ impl Recorder {
         if !thread.holds.acquire(lock, holding, name, now) {
             self.drop_count(thread, Drop::TooManyHolds);
         }
-        self.update_held(thread);
+        thread.holds_changed = true;
     }
 
     /// A lock is given up.
     pub(crate) fn give_up(&self, thread: &mut Thread, lock: Address) {
         self.release(thread, lock);
         thread.holds.release(lock);
-        self.update_held(thread);
+        thread.holds_changed = true;
     }
 
     /// What the thread did so far happens before what others do after they have acquired the object.
@@ -130,7 +130,10 @@ impl Recorder {
         thread.holds.renew(lock, now);
     }
 
-    fn update_held(&self, thread: &mut Thread) {
+    /// Before the first recorded access after a change of the thread's holds, so that locks in a pause make no sets.
+    #[cold]
+    pub(crate) fn update_held(&self, thread: &mut Thread) {
+        thread.holds_changed = false;
         let now = thread.frames.now();
         let set = self.held.set(thread.holds.locks());
         if set != thread.held_set {

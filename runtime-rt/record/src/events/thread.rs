@@ -173,6 +173,8 @@ pub(crate) struct Thread {
     pub(crate) held_set: HeldSet,
     /// The sets that its holds make, for reads and for writes.
     pub(crate) held: [SetIndex; 2],
+    /// Whether `held_set` and `held` are out of date.
+    pub(crate) holds_changed: bool,
     /// The stripe held for the access that is happening.
     pub(crate) pending: Option<StripeNumber>,
     /// The same for the instance of a correlated set that it accesses.

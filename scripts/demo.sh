@@ -35,14 +35,19 @@ passes() {
     say "$good of $count runs pass"
 }
 
-# seconds COMMAND...: the median of five runs.
-seconds() {
+# compare BASE OTHER ARGUMENT...: the median wall times of five alternating runs of two programs, which must all pass.
+compare() {
+    local programs=("$1" "$2") n start; shift 2
+    rm -f "$work"/times.*
     for _ in 1 2 3 4 5; do
-        local start=$EPOCHREALTIME
-        timeout 300 "$@" >/dev/null
-        local end=$EPOCHREALTIME
-        echo $(((${end/./} - ${start/./}) / 1000))
-    done | sort -n | sed -n 3p | awk '{ printf "%.2f s", $1 / 1000 }'
+        for n in 0 1; do
+            start=${EPOCHREALTIME/[.,]/}
+            timeout 300 "${programs[n]}" "$@" >/dev/null
+            echo $((${EPOCHREALTIME/[.,]/} - start)) >>"$work/times.$n"
+        done
+    done
+    paste <(sort -n "$work/times.0") <(sort -n "$work/times.1") | awk -v base="${programs[0]}" -v other="${programs[1]}" '
+        NR == 3 { printf "  %-14s %.2f s\n  %-14s %.2f s, %.2f times as long\n", base, $1 / 1e6, other, $2 / 1e6, $2 / $1 }'
 }
 
 title "1. A program with a hidden bug (MySQL 791 in small: benchmarks/programs/log_rotation)"
@@ -69,10 +74,10 @@ pbzip2=$(atomfix-bench prepare-pbzip2)
 cd "$pbzip2"
 run atomfix profile ./pbzip2 --runs 3 --seed 1 -- -p2 -b2 -k -f small.txt
 brief atomfix harden ./pbzip2 -o pbzip2.hard
-say "Compressing 50 MB with 2 threads (medians of five runs):"
-./pbzip2.hard -p2 -k -c data.txt | ./pbzip2 -d -c | cmp - data.txt
-say "  original  $(seconds ./pbzip2 -p2 -k -c data.txt)"
-say "  hardened  $(seconds ./pbzip2.hard -p2 -k -c data.txt), output identical when expanded again"
+head -c 10M data.txt >"$work/data.txt"
+./pbzip2.hard -p2 -k -c "$work/data.txt" | ./pbzip2 -d -c | cmp - "$work/data.txt"
+say "What the hardened build compresses expands to its input. Compressing 10 MiB with 2 threads (medians of five runs):"
+compare ./pbzip2 ./pbzip2.hard -p2 -k -c "$work/data.txt"
 
 title "7. A repair under load: a hit counter without a lock (benchmarks/load/sharded_cache.c)"
 cd "$work"
@@ -81,13 +86,15 @@ run atomfix cc -g -O2 -pthread sharded_cache.c -o cache
 run atomfix cc -g -O2 -pthread -DFIXED sharded_cache.c -o cache.fixed
 run atomfix profile ./cache --seed 1 -- 100
 brief atomfix harden ./cache -o cache.hard
-say "Profiled with 100 look-ups, and run with a million (times are medians of five runs):"
-say "  original          $(passes 5 ./cache 1000000)"
-say "  hardened          $(passes 5 ./cache.hard 1000000), $(seconds ./cache.hard 1000000)"
-say "  source-level fix  $(passes 5 ./cache.fixed 1000000), $(seconds ./cache.fixed 1000000)"
+say "Profiled with 100 look-ups, and run with a million. A run passes if it counts every hit:"
+say "  original  $(passes 10 ./cache 1000000)"
+say "  hardened  $(passes 10 ./cache.hard 1000000)"
+say "The cost, beside the source-level fix (medians of five runs):"
+compare ./cache.fixed ./cache.hard 1000000
 
-title "8. A real bug: memcached 1.6.18 can accept a wrong password while it reloads its users"
+title "8. A real bug: memcached 1.6.18 can refuse a valid login while it reloads its users"
 say "Its unmodified code is driven by a small client, hardened, and explored beside the original."
+say "This counts explored schedules, and says nothing about a server's failure rate or speed."
 run atomfix-bench debian-bugs memcached-authfile
 
 title "Next: README.md, docs/guide.md"

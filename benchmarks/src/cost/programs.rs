@@ -89,10 +89,7 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         arguments: "{threads} {size}",
         size: 4000,
         load: 100_000,
-        suite: Some(
-            r#""$ATOMFIX" cc -O2 -g -I. test/threadtest4.c sqlite3.o -pthread -lm -o threadtest4
-             "$ATOMFIX" profile --project . --seed 1 -- ./threadtest4 --serialized 2"#,
-        ),
+        suite: None,
         kind: Kind::Batch,
     },
     Program {

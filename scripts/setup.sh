@@ -8,7 +8,7 @@ packages="clang-22 llvm-22 llvm-22-dev lld-22 libclang-rt-22-dev g++ make cmake 
 # Real programs, unmodified, from Debian's sources: memcached (its test suite is in Perl), pbzip2, zstd.
 packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 # Kernels that call zlib; leveldb's db_bench, SQLite's amalgamation, x264's assembly, and the load for redis.
-packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools"
+packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
 # The test suites of whole projects.
 packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2"
 # The solver of `check --strategy mcr`, and git for `check --changed-since`.

@@ -1,5 +1,6 @@
 //! One run of one build. For a server, wall time is that of the client's load; processor time and memory are the server's alone.
 
+use std::fs;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::Path;
@@ -47,15 +48,21 @@ impl<'a> Workload<'a> {
 
     /// Runs it successfully, with these `ATOMFIX_OPTIONS`. Its output goes to `EXECUTABLE.out`.
     pub(super) fn run(&self, executable: &Path, options: &str) -> Result<Finished> {
-        let child = Child::new(executable, LIMIT)
+        // The peak memory of our own child begins at this process's, which is more than most of the programs need.
+        let peak = executable.with_added_extension("peak");
+        let child = Child::new("time", LIMIT)
+            .args(["--format=%M", "--output"])
+            .args([&peak, executable])
             .within(executable.parent().context("a program lies in a folder")?)
             .stdout(&executable.with_added_extension("out"))
             .env(ENV_OPTIONS, options)
             .env("TSAN_OPTIONS", "report_bugs=0:atexit_sleep_ms=0");
-        match self.program.kind {
+        let end = match self.program.kind {
             Kind::Batch | Kind::Filter => child.args(self.words(self.program.arguments)?).run()?.succeeded(),
             Kind::Server { client, shutdown } => self.serve(child, client, shutdown),
-        }
+        }?;
+        let kibibytes: u64 = fs::read_to_string(&peak)?.trim().parse().with_context(|| peak.display().to_string())?;
+        Ok(Finished { peak_memory: kibibytes << 10, ..end })
     }
 
     fn serve(&self, server: Child, client: &str, shutdown: &str) -> Result<Finished> {

@@ -1,11 +1,12 @@
 //! The mutation benchmark: break one critical section of a real program, and see whether `profile` and `harden` repair it.
 //!
 //! `operators` edits source text, `subject` lists the programs and their tests, `build` compiles them, `screen` finds the mutants that
-//! mostly pass but can fail, `trial` tries to repair one, `long` compares strategies on it, and `score` runs the phases and counts.
+//! mostly pass but can fail, `trial` tries to repair one, `patch` to patch it, `long` compares strategies on it, and `score` runs the phases and counts.
 
 mod build;
 mod long;
 mod operators;
+mod patch;
 pub mod score;
 mod screen;
 mod subject;

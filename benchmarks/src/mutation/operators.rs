@@ -78,6 +78,33 @@ pub(super) fn apply_selectable<'a>(source: &str, mutations: impl Iterator<Item =
     format!("int mutant_selected(int) __asm__(\"mutant_selected\");\n#line 1\n{}", lines.collect::<String>())
 }
 
+/// Whether the function that a mutation changed takes the section's mutex as often in `patched` as in the original `source`.
+pub(super) fn is_restored(source: &str, mutation: &Mutation, patched: &str) -> bool {
+    let (code, patched) = (code_lines(source), code_lines(patched));
+    let mutex = |text: &str| unlock_of(&guarded_mutex(text).map_or_else(|| text.to_owned(), |mutex| format!("{mutex}.Lock();")));
+    let acquisitions = |lines: &[String]| {
+        let statements = lines.iter().flat_map(|line| line.split_inclusive([';', '{', '}']));
+        statements.filter(|statement| mutex(statement.trim()) == mutex(&code[mutation.section])).count()
+    };
+    let is_head = |line: &String| line.contains('(') && !line.ends_with(';') && !line.starts_with("namespace");
+    let head = (0..mutation.section).find(|&start| is_head(&code[start]) && start + block(&code[start..]).len() > mutation.section);
+    head.is_some_and(|head| {
+        let earlier = code[..head].iter().filter(|line| **line == code[head]).count();
+        let again = (0..patched.len()).filter(|&line| patched[line] == code[head]).nth(earlier);
+        again.is_some_and(|again| acquisitions(block(&patched[again..])) == acquisitions(block(&code[head..])))
+    })
+}
+
+/// The lines up to the brace that closes the first one.
+fn block(code: &[String]) -> &[String] {
+    let mut depth = 0;
+    let closes = |line: &String| {
+        depth += balance(line, '{', '}');
+        depth <= 0 && line.contains('}')
+    };
+    &code[..code.iter().position(closes).map_or(code.len(), |last| last + 1)]
+}
+
 fn append(line: &mut String, code: &str, statements: &str) {
     *line = line.replacen(code, &format!("{code} {statements}"), 1);
 }
@@ -189,6 +216,17 @@ mod tests {
     #[test]
     fn a_guard_ends_with_its_block() {
         check("MutexLock l(&m);|x++;|y++;|}|z++;", &[";|x++;|y++;|}|z++;", "MutexLock l(&m);|x++; m.Unlock(); m.Lock();|y++;|}|z++;"]);
+    }
+
+    #[test]
+    fn a_section_is_restored_only_by_its_own_mutex_in_its_own_function() {
+        let source = "void f() {\nif (a) {\nMutexLock l(&m);\nx++;\ny++;\n}\n}\nvoid g() {\n}\n";
+        let [remove, split] = &mutations(source)[..] else { panic!("two mutations") };
+        let mutant = apply(source, remove);
+        let patches = ["x++;", "m.Lock(); x++; m.Unlock();", "MutexLock l(&other); x++;"].map(|new| mutant.replace("x++;", new));
+        assert_eq!(patches.map(|patched| is_restored(source, remove, &patched)), [false, true, false]);
+        assert!(!is_restored(source, remove, &mutant.replace("g() {", "g() {\nMutexLock l(&m);")));
+        assert_eq!([apply(source, split), source.to_owned()].map(|patched| is_restored(source, split, &patched)), [false, true]);
     }
 
     #[test]

@@ -14,10 +14,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::build::Tree;
-use super::long;
 use super::screen::{self, Candidate, Screen, Screened};
 use super::subject::{SUBJECTS, Subject};
 use super::trial::{self, Trial};
+use super::{long, patch};
 use crate::real::Environment;
 use crate::table::Table;
 use crate::verdict::Verdict;
@@ -37,6 +37,12 @@ pub struct Options {
     /// Repair with `atomfix fix` in place of `atomfix harden`
     #[arg(long)]
     fix: bool,
+    /// Repair with `atomfix fix --patch`, and count the patches that restore the critical section
+    #[arg(long, conflicts_with_all = ["fix", "screen_only", "long"])]
+    patch: bool,
+    /// Take only the first N failing mutants of each subject, in the order of the seed
+    #[arg(long, value_name = "N", conflicts_with = "long")]
+    sample: Option<usize>,
     /// Repair none: pad the failing mutants to over 100,000 steps, and compare prediction with PCT
     #[arg(long, conflicts_with_all = ["fix", "screen_only"])]
     long: bool,
@@ -57,7 +63,7 @@ pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(Strin
     }
     let mut build = DefaultHasher::new();
     build.write(&fs::read(&environment.atomfix)?);
-    build.write_u8(options.fix.into());
+    build.write_u8(u8::from(options.fix) + 2 * u8::from(options.patch));
     let deadline = Instant::now() + Duration::from_secs(60) * options.minutes;
     let run = Run { environment, options, progress, deadline, build: build.finish() };
     let (mut mutants, mut problems) = (Vec::new(), Vec::new());
@@ -72,7 +78,7 @@ pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(Strin
             Err(error) => problems.push(format!("{}: {error:#}", subject.name)),
         }
     }
-    Ok((table(&mutants), problems))
+    Ok((table(&mutants, options), problems))
 }
 
 struct Run<'a> {
@@ -92,16 +98,22 @@ impl Run<'_> {
     fn subject(&self, subject: &Subject) -> Result<Vec<Mutant>> {
         let seed = self.options.seed;
         let tree = Tree::open(self.environment, subject)?;
-        let candidates = screen::candidates(&tree, seed)?;
+        let mut candidates = screen::candidates(&tree, seed)?;
         let mut screened = self.screen(&tree, &candidates)?;
+        candidates.truncate(self.sampled(&candidates, &screened));
         let journal = tree.folder(&format!("trials-{seed}-{:016x}.json", self.build));
         let mut trials: BTreeMap<String, Trial> = load(&journal)?;
         for candidate in &candidates {
             let Some(Screened::Fails { test, kind }) = screened.get(&candidate.name) else { continue };
             if !trials.contains_key(&candidate.name) && self.has_time() {
-                trial::prepare(&tree, candidate, test, seed, self.options.fix)?;
-                if !self.options.screen_only {
-                    trials.insert(candidate.name.clone(), trial::run(&tree, candidate)?);
+                let trial = if self.options.patch {
+                    Some(patch::run(&tree, candidate, test)?)
+                } else {
+                    trial::prepare(&tree, candidate, test, seed, self.options.fix)?;
+                    (!self.options.screen_only).then(|| trial::run(&tree, candidate)).transpose()?
+                };
+                if let Some(trial) = trial {
+                    trials.insert(candidate.name.clone(), trial);
                     save(&journal, &trials)?;
                 }
             }
@@ -119,13 +131,23 @@ impl Run<'_> {
         long::compare(&tree, &candidates, &self.screen(&tree, &candidates)?, self.options.seed, self.progress)
     }
 
+    /// How many candidates, from the first, hold the sample; all of them until enough are known to fail.
+    fn sampled(&self, candidates: &[Candidate], screened: &BTreeMap<String, Screened>) -> usize {
+        let mut ends =
+            (1..=candidates.len()).filter(|&end| matches!(screened.get(&candidates[end - 1].name), Some(Screened::Fails { .. })));
+        self.options.sample.and_then(|size| size.checked_sub(1).map_or(Some(0), |last| ends.nth(last))).unwrap_or(candidates.len())
+    }
+
     fn screen(&self, tree: &Tree<'_>, candidates: &[Candidate]) -> Result<BTreeMap<String, Screened>> {
         let journal = tree.folder("screened.json");
         let mut screened = load(&journal)?;
         let open: Vec<_> = candidates.iter().enumerate().filter(|(_, candidate)| !screened.contains_key(&candidate.name)).collect();
-        if !open.is_empty() && self.has_time() {
+        if open.first().is_some_and(|&(number, _)| number < self.sampled(candidates, &screened)) && self.has_time() {
             let screen = Screen::new(tree, candidates, self.options.seed)?;
             for (number, candidate) in open.into_iter().take_while(|_| self.has_time()) {
+                if number >= self.sampled(candidates, &screened) {
+                    break;
+                }
                 screened.insert(candidate.name.clone(), screen.classify(number).with_context(|| candidate.name.clone())?);
                 save(&journal, &screened)?;
             }
@@ -147,8 +169,8 @@ fn save(journal: &Path, results: &impl Serialize) -> Result<()> {
     fs::rename(partial, journal).with_context(|| journal.display().to_string())
 }
 
-fn table(mutants: &[Mutant]) -> Table {
-    let mut table = Table::new([
+fn table(mutants: &[Mutant], options: &Options) -> Table {
+    let heads = [
         "subject",
         "mutants",
         "not executed",
@@ -156,18 +178,22 @@ fn table(mutants: &[Mutant]) -> Table {
         "fail plainly",
         "no failure",
         "failing",
-        "repaired",
+        if options.patch { "patched" } else { "repaired" },
         "left",
         "inconclusive",
         "pending",
-    ]);
+        "restored",
+    ];
+    let columns = heads.len() - usize::from(!options.patch);
+    let mut table = Table::default();
+    table.push(heads[..columns].iter().map(|&head| head.to_owned()).collect());
     let subjects = mutants.chunk_by(|one, other| one.subject == other.subject).map(|group| (group[0].subject, group));
     for (name, group) in subjects.chain([("all", mutants)]) {
         let count = |test: &dyn Fn(&Mutant) -> bool| group.iter().filter(|mutant| test(mutant)).count().to_string();
         let screened = |class: Screened| count(&|mutant| mutant.screened.as_ref() == Some(&class));
         let tried = |verdicts: &[Verdict]| count(&|mutant| mutant.trial.as_ref().is_some_and(|trial| verdicts.contains(&trial.verdict)));
         let fails = |mutant: &Mutant| matches!(mutant.screened, Some(Screened::Fails { .. }));
-        table.row([
+        let row = [
             name.to_owned(),
             group.len().to_string(),
             screened(Screened::NotExecuted),
@@ -179,7 +205,9 @@ fn table(mutants: &[Mutant]) -> Table {
             tried(&[Verdict::Left, Verdict::Error]),
             tried(&[Verdict::NotReproduced, Verdict::Unconfirmed]),
             count(&|mutant| mutant.screened.is_none() || (fails(mutant) && mutant.trial.is_none())),
-        ]);
+            count(&|mutant| mutant.trial.as_ref().is_some_and(|trial| trial.restored)),
+        ];
+        table.push(row[..columns].to_vec());
     }
     table
 }

@@ -25,6 +25,9 @@ pub(super) struct Trial {
     pub verdict: Verdict,
     /// The coverage of the hardened build's search, or what failed.
     pub detail: String,
+    /// Whether a patch brought the critical section back.
+    #[serde(default)]
+    pub restored: bool,
 }
 
 /// Builds a mutant on its own, and writes its `repair.sh`.
@@ -49,11 +52,11 @@ pub(super) fn run(tree: &Tree<'_>, candidate: &Candidate) -> Result<Trial> {
     let folder = tree.folder(&candidate.name);
     let end = shell(tree.environment, &folder, "sh repair.sh >repair.log 2>&1").run()?;
     let Ok(report) = end.report(&folder.join("report.json")) else {
-        return Ok(Trial { verdict: Verdict::Error, detail: format!("see {}", folder.join("repair.log").display()) });
+        return Ok(Trial { verdict: Verdict::Error, detail: format!("see {}", folder.join("repair.log").display()), restored: false });
     };
     let (original, hardened) =
         (with_frequent_cuts(result(&report, Build::Original)?), with_frequent_cuts(result(&report, Build::Hardened)?));
     let coverage = || format!("{} schedules, {} cut, {}", hardened.schedules, hardened.cut, hardened.coverage);
     let detail = if hardened.failures.is_empty() { coverage() } else { words(&hardened) };
-    Ok(Trial { verdict: Verdict::of(&original, &hardened, tree.subject.schedules), detail })
+    Ok(Trial { verdict: Verdict::of(&original, &hardened, tree.subject.schedules), detail, restored: false })
 }

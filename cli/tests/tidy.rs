@@ -112,7 +112,7 @@ fn only_one_folder_names_llvm() {
 #[test]
 fn the_crates_form_a_star() {
     let allowed = |package: &str| match package {
-        "inference" => &["predictor"][..],
+        "inference" | "report" => &["predictor"][..],
         "properties" | "runtime-rt/monitor" => &["monitors"],
         "runtime-rt/gate" => &["explorer"],
         "passes/plugin" => &["passes"],

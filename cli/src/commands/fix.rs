@@ -1,12 +1,13 @@
 //! `atomfix fix`: harden and explore in turns, until no failure is found.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use driver::Event;
 use driver::fix::Options;
+use report::bugs::Diagnosed;
 
 use crate::options::{self, Choices};
 use crate::render::{self, Detail};
@@ -27,7 +28,7 @@ pub(crate) struct Arguments {
     /// Write the repaired program to this file
     #[arg(short, long, value_name = "OUT", required_unless_present = "patch")]
     output: Option<PathBuf>,
-    /// Write a source patch to this file, after compiling and exploring it; that may take twice --timeout more
+    /// Write a source patch to this file, after compiling and exploring it; with -o, each gets half of --timeout
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
     /// Start no further search after this time, and keep the best plan; one search gets a twelfth of it
@@ -50,7 +51,20 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
-    let options = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    let mut options = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
+        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch(&options, patch, observer));
+        let exit = match show_patch(patch, diagnosed.map_err(interruption::explain)?, detail) {
+            _ if interruption::requested() => Exit::Interrupted,
+            true => Exit::Clean,
+            false => Exit::Found,
+        };
+        return Ok(exit.into());
+    }
+    let started = Instant::now();
+    if patch.is_some() {
+        options.timeout /= 2;
+    }
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
     let fixed = progress::shown(|observer| driver::fix(&options, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
@@ -61,8 +75,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     fixed.finished.clone()?;
     let mut is_patched = None;
     if !interruption::requested() {
+        let left = timeout.saturating_sub(started.elapsed()).max(timeout / 2);
+        options.timeout = timeout;
         progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
-        is_patched = patch.map(|patch| write_patch(&options, patch, detail)).transpose()?;
+        is_patched = patch.map(|patch| write_patch(&options, &patch, left, detail)).transpose()?;
     }
     Ok(match () {
         () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
@@ -75,13 +91,17 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     .into())
 }
 
-/// Returns whether every bug has its patch.
-fn write_patch(options: &Options, output: PathBuf, detail: Detail) -> anyhow::Result<bool> {
-    let mut patching = driver::patch::Options::new(&options.infer.program, &output);
-    patching.stop = options.stop;
+fn write_patch(options: &Options, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
+    let mut patching = driver::patch::Options::new(&options.infer.program, output);
+    (patching.stop, patching.timeout) = (options.stop, Some(timeout));
     let diagnosed = progress::shown(|observer| driver::patch(&patching, observer)).map_err(interruption::explain)?;
-    let is_patched = diagnosed.bugs.iter().all(|bug| bug.patch.is_some());
     println!();
-    render::report::show_patch(&output, &diagnosed.into(), detail);
-    Ok(is_patched)
+    Ok(show_patch(output, diagnosed, detail))
+}
+
+/// Returns whether every bug has its patch.
+fn show_patch(output: &Path, diagnosed: Diagnosed, detail: Detail) -> bool {
+    let is_patched = diagnosed.bugs.iter().all(|bug| bug.patch.is_some());
+    render::report::show_patch(output, &diagnosed.into(), detail);
+    is_patched
 }

@@ -3,13 +3,15 @@
 use driver::check::{Checked, CheckedBuild, Options};
 use driver::wording::{about, counted, readable};
 use explorer::compare::{self, Fate};
-use model::report::{CheckResult, Estimate};
+use model::report::{CheckResult, Estimate, Failure};
 
 use super::paths::relative;
 use super::{Detail, failure};
 
-/// Failures of each build in the brief form. Only the named build's first is explained at length.
-const FAILURES_SHOWN: usize = 4;
+/// Bugs of each build in the brief form. Only the named build's first is explained at length.
+const BUGS_SHOWN: usize = 4;
+/// Further failures of one bug in the brief form.
+const ALIKE_SHOWN: usize = 3;
 /// Notes of each build in the brief form.
 const NOTES_SHOWN: usize = 6;
 
@@ -17,10 +19,10 @@ const NOTES_SHOWN: usize = 6;
 pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
     let Some((named, others)) = checked.builds.split_last() else { return };
     let change = others.first().map(|before| change(&before.result, &named.result)).unwrap_or_default();
-    say(&format!("{}{change}\n", verdict(&named.result)));
+    say(&format!("{}{change}\n", verdict(named)));
     show_build(options, named, detail.room(1), &[], detail);
     for before in others {
-        say(&format!("\ncompared with {}\n", verdict(&before.result)));
+        say(&format!("\ncompared with {}\n", verdict(before)));
         show_build(options, before, detail.room(0), &named.result.notes, detail);
         print!("\n{}", compare::table(&with_relative_paths(&before.result), &with_relative_paths(&named.result)));
     }
@@ -39,11 +41,13 @@ fn with_relative_paths(result: &CheckResult) -> CheckResult {
     result
 }
 
-pub(super) fn verdict(result: &CheckResult) -> String {
+pub(super) fn verdict(build: &CheckedBuild) -> String {
+    let (result, bugs) = (&build.result, build.bugs().len());
     let verdict = match result.failures.len() {
         0 if result.complete => "no failure found (complete search)".to_owned(),
         0 if result.schedules == result.cut => "no result: no schedule ran to its end".to_owned(),
         0 => "no failure found (incomplete search)".to_owned(),
+        count if bugs < count => format!("{} found, likely of {}", counted(count, "failure"), counted(bugs, "bug")),
         count => format!("{} found", counted(count, "failure")),
     };
     format!("{}: {verdict}", result.program)
@@ -57,20 +61,41 @@ pub(super) fn change(before: &CheckResult, after: &CheckResult) -> String {
         (Fate::Left, "left"),
         (Fate::New, if before.complete { "new" } else { "not found before" }),
     ];
-    let counts = fates.map(|(fate, word)| (classes.iter().filter(|class| class.fate() == fate).count(), word));
+    // The verdict counts failures, and several may be of one class.
+    let count = |fate: Fate| {
+        let has_fate = |failure: &&Failure| {
+            classes.iter().any(|class| (class.kind, &class.location, class.fate()) == (failure.kind, &failure.location, fate))
+        };
+        if fate == Fate::Gone { before } else { after }.failures.iter().filter(has_fate).count()
+    };
+    let counts = fates.map(|(fate, word)| (count(fate), word));
     counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("; {} {word}", counted(*count, "failure"))).collect()
 }
 
-/// Prints all but the verdict: `explained` failures at length, and the notes that were not `told` already.
+/// Prints all but the verdict: `explained` bugs at length, and the notes that were not `told` already.
 fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &[String], detail: Detail) {
     let result = &build.result;
     show_search(build, told, detail);
     show_requested(options, result);
-    for index in (0..result.failures.len()).take(detail.room(FAILURES_SHOWN)) {
-        println!();
-        say(&if index < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
+    let bugs = build.bugs();
+    for (n, bug) in bugs.iter().enumerate().take(detail.room(BUGS_SHOWN)) {
+        for &index in bug.iter().take(detail.room(1)) {
+            println!();
+            say(&if n < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
+        }
+        show_alike(build, bug, detail);
     }
-    show_rest(result.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failure");
+    show_rest(bugs.len().saturating_sub(detail.room(BUGS_SHOWN)), "more bug");
+}
+
+/// In the brief form, a line for each further failure of a bug.
+pub(super) fn show_alike(build: &CheckedBuild, bug: &[usize], detail: Detail) {
+    let alike = &bug[detail.room(1).min(bug.len())..];
+    for &index in alike.iter().take(ALIKE_SHOWN) {
+        let Failure { kind, message, .. } = &build.result.failures[index];
+        say(&format!("  likely the same bug, at {}: failure: {kind}: {message}\n", build.diagnoses[index].location));
+    }
+    show_rest(alike.len().saturating_sub(ALIKE_SHOWN), "more failure");
 }
 
 /// Prints what a search covered.

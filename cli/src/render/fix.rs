@@ -5,7 +5,7 @@ use driver::wording::{counted, pasted};
 use explorer::compare;
 use model::hardening::Hardening;
 
-use super::check::{change, say, show_rest, show_search, verdict};
+use super::check::{change, say, show_alike, show_rest, show_search, verdict};
 use super::{Detail, failure, infer};
 
 /// Lost outcomes in the brief form.
@@ -13,7 +13,7 @@ const OUTCOMES_SHOWN: usize = 3;
 
 pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: Detail) {
     let (before, after) = (&fixed.before.result, &fixed.after.result);
-    say(&format!("{}{}\n", verdict(after), change(before, after)));
+    say(&format!("{}{}\n", verdict(&fixed.after), change(before, after)));
     show_search(&fixed.after, &[], detail);
     for added in &fixed.added {
         say(&format!("added: {}\n  against {}\n", added.summary, added.failure));
@@ -23,9 +23,13 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: D
     let fate = if after.complete { "forbidden now" } else { "no longer seen" };
     lost.iter().take(detail.room(OUTCOMES_SHOWN)).for_each(|outcome| println!("passing outcome {fate}: {:?}", outcome.text));
     show_rest(lost.len().saturating_sub(detail.room(OUTCOMES_SHOWN)), "more outcome");
-    for (index, why) in fixed.left.iter().enumerate() {
-        let details: String = fixed.after.diagnoses[index].details.iter().take(detail.room(4)).map(|line| format!("  {line}\n")).collect();
-        say(&format!("\n{}{details}  not repaired: {why}\n", failure::short(&fixed.after, index)));
+    for bug in fixed.after.bugs() {
+        for (&index, why) in bug.iter().take(detail.room(1)).filter_map(|index| Some((index, fixed.left.get(*index)?))) {
+            let details: String =
+                fixed.after.diagnoses[index].details.iter().take(detail.room(4)).map(|line| format!("  {line}\n")).collect();
+            say(&format!("\n{}{details}  not repaired: {why}\n", failure::short(&fixed.after, index)));
+        }
+        show_alike(&fixed.after, &bug, detail);
     }
     if let Some((path, why)) = options.schedule.as_ref().zip(fixed.given) {
         println!("\n{}: not repaired: {why}", path.display());

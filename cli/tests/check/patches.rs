@@ -1,5 +1,7 @@
 //! Source patches: each has the expected mechanism, applies, compiles, and passes `check` without any injected lock.
 
+use std::path::Path;
+
 use benchmarks::expect::{self, Verdict};
 use serde_json::Value;
 
@@ -91,7 +93,7 @@ fn a_template_in_a_header_is_patched_with_the_projects_own_guard() {
     let uses = "Counter<int> n;\nvoid add(int k) { n.Add(k); }\nint total() { return n.Get(); }\n";
     sandbox.write("main.cpp", format!("#include \"counter.h\"\n{MAIN}{uses}"));
     let patch = repaired(&sandbox, "c++ main.cpp", "");
-    assert!(patch.contains("+    MutexLock l(&mu_);\n+    SetLocked(GetLocked() + by);\n") && !patch.contains("a/main.cpp"), "{patch}");
+    assert!(patch.contains("+    MutexLock l(&mu_);\n+    SetLocked(value_ + by);\n") && !patch.contains("a/main.cpp"), "{patch}");
 }
 
 #[test]
@@ -102,6 +104,87 @@ void *work(void *p) {\n  pthread_mutex_lock(&m);\n  while (!stop)\n    pthread_c
 int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  stop = 1;\n  pthread_cond_signal(&c);\n  pthread_join(t, 0);\n}\n";
     sandbox.write("app.c", source);
     assert!(repaired(&sandbox, "cc app.c", "").contains("+  pthread_mutex_lock(&m);\n   stop = 1;\n+  pthread_mutex_unlock(&m);\n"));
+}
+
+/// Each program of `tests/patches` with the files of its folder. Its lines `// patch: TEXT` are in the patch, and no `// not: TEXT` is.
+fn check_mechanism(name: &str) {
+    let (sandbox, folder) = (Sandbox::new(), Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/patches")));
+    let source = std::fs::read_to_string(folder.join(name)).expect("a program");
+    let (notes, code): (Vec<&str>, _) = source.lines().partition(|line| line.starts_with("// patch: ") || line.starts_with("// not: "));
+    sandbox.write(name, code.join("\n") + "\n");
+    for header in code.iter().filter_map(|line| line.strip_prefix("#include \"")?.strip_suffix('"')) {
+        sandbox.write(header, std::fs::read(folder.join(header)).expect("a header"));
+    }
+    let patch = repaired(&sandbox, &format!("{} {name}", if name.ends_with(".c") { "cc" } else { "c++" }), "");
+    assert!(!notes.is_empty());
+    for (note, text) in notes.iter().filter_map(|note| note.split_once(": ")) {
+        assert_eq!(patch.contains(&text.replace("\\n", "\n")), note == "// patch", "{note}: {text}\n{patch}");
+    }
+}
+
+macro_rules! mechanisms {
+    ($($test:ident: $name:literal,)*) => {$(
+        #[test]
+        fn $test() {
+            check_mechanism($name);
+        }
+    )*};
+}
+
+mechanisms! {
+    a_reference_count_in_a_c_header_gets_builtins_that_cpp_can_compile: "reference_count.c",
+    guards_without_a_name_are_all_named: "unnamed_guard.cpp",
+    methods_that_the_test_never_ran_get_the_guard_or_are_named: "siblings.cpp",
+    a_weak_pointer_is_locked_once: "weak_pointer.cpp",
+    a_write_under_a_read_lock_gets_the_write_lock: "read_lock.c",
+    a_flag_that_is_tested_and_set_is_exchanged: "test_and_set.c",
+    a_wait_is_put_in_a_loop: "stolen_wake_up.c",
+    all_waiters_are_woken: "one_waiter.c",
+    the_notifier_takes_over_the_update_after_a_wait: "hand_off.c",
+    a_notification_moves_under_the_mutex: "late_notification.c",
+    a_number_is_drawn_under_the_mutex: "drawn_early.c",
+    a_thread_member_is_declared_last: "member_order.cpp",
+    two_mutexes_are_taken_in_one_order: "lock_order.c",
+    two_objects_are_locked_by_address: "transfer.c",
+    a_mutex_is_released_before_the_call_that_deadlocks: "call_under_lock.c",
+    functions_that_share_a_static_buffer_become_reentrant: "static_buffer.c",
+    a_lock_in_the_client_says_that_the_library_is_not_repaired: "client_only.c",
+}
+
+/// A worker and the main thread update `n`, which the worker forgets to lock; and the semaphore is destroyed before the join.
+const TWO_BUGS: &str = "#include <assert.h>\n#include <pthread.h>\n#include <semaphore.h>
+pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\nsem_t done, idle;\nint n;
+void *work(void *p) {\n  n++;\n  sem_post(&done);\n  sem_post(&idle);\n  return p;\n}
+int main(void) {\n  pthread_t t;\n  sem_init(&done, 0, 0);\n  sem_init(&idle, 0, 0);\n  pthread_create(&t, 0, work, 0);
+  pthread_mutex_lock(&m);\n  n++;\n  pthread_mutex_unlock(&m);\n  sem_wait(&done);\n  assert(n == 2);\n  sem_destroy(&idle);\n  JOIN;\n}\n";
+
+#[test]
+fn each_bug_gets_its_patch_and_one_without_costs_no_other_its_own() {
+    let both = ["verified patches for 2 of 2 bugs", "Join the thread before the teardown in main"];
+    let one = ["verified patches for 1 of 2 bugs", "not patched: misuse"];
+    for (join, exit, texts) in [("pthread_join(t, 0)", 0, both), ("pthread_exit(0)", 1, one)] {
+        let sandbox = compiled(&TWO_BUGS.replace("JOIN", join));
+        sandbox.shell("atomfix fix ./app --patch app.patch --timeout 1200 -v").has(exit, &texts);
+        assert!(sandbox.read("app.patch").contains("+  pthread_mutex_lock(&m);\n   n++;\n+  pthread_mutex_unlock(&m);\n"));
+    }
+}
+
+#[test]
+fn failures_with_one_cause_are_one_bug() {
+    let sandbox = compiled(
+        "#include <assert.h>\n#include <pthread.h>\nint n;\nvoid *work(void *p) { n += 2; return p; }
+        int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  n += 1;\n  pthread_join(t, 0);\n  assert(n != 1);\n  assert(n != 2);\n}\n",
+    );
+    sandbox.shell("atomfix check ./app").has(1, &["2 failures found, likely of 1 bug\n", "  likely the same bug, at app.c:1"]);
+}
+
+#[test]
+fn a_read_only_file_is_patched_with_a_warning_and_stays_as_it_is() {
+    let sandbox = compiled(LOST_UPDATE);
+    sandbox
+        .shell("chmod a-w app.c; atomfix fix ./app --patch app.patch --timeout 1200 2>&1")
+        .has(0, &["app.c: read-only", "Make fill atomic"]);
+    assert_eq!(sandbox.read("app.c"), LOST_UPDATE);
 }
 
 #[test]
@@ -125,7 +208,8 @@ fn fix_writes_the_patch_in_one_command_and_reports_carry_it() {
 
 #[test]
 fn a_bug_without_a_patch_has_its_reason_and_its_lines() {
-    for (head, then, reason) in [("// @generated\n", "", "the file is generated"), ("\n", "rm app.c;", "the file is missing")] {
+    let changed = ("\n", "echo >>app.c; touch -d '1 hour' app.c;", "newer than the program");
+    for (head, then, reason) in [("// @generated\n", "", "the file is generated"), ("\n", "rm app.c;", "the file is missing"), changed] {
         let sandbox = compiled(&format!("{head}{LOST_UPDATE}"));
         let said = sandbox.shell(&format!("atomfix check ./app --until-failure >/dev/null || :; {then} atomfix report ./app -o app.diff"));
         said.has(0, &["app.diff is empty: no patch was verified", reason, "look at app.c:8"]);

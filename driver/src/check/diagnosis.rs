@@ -17,7 +17,7 @@ use super::unprotected::{Protection, Unprotected};
 use crate::build::sources::Sources;
 
 /// So many failures are replayed to find the user's calls.
-const MOST_REPLAYED: usize = 10;
+const MOST_REPLAYED: usize = 40;
 /// A timeline has so many steps on each side of the critical one, and at its end.
 const AROUND: u64 = 40;
 

@@ -2,6 +2,7 @@
 
 mod array;
 pub(crate) mod callers;
+mod causes;
 mod cluster;
 mod diagnosis;
 pub(crate) mod exploration;

@@ -12,7 +12,7 @@ use inference::remedy::UserCode;
 use model::constraint::Constraint;
 use model::program::Program;
 use model::report::Build;
-use model::trace::Entry;
+use model::trace::Record;
 
 use super::proposals;
 use super::trial::{Conditions, Trial, steps};
@@ -64,6 +64,11 @@ impl<'a> Probe<'a> {
         exploration::run(&Task { limits: Limits { whole: Some(time), ..self.conditions.limits }, ..self.task(&setup) })
     }
 
+    /// Stores a search as `check` would, for reports and for `replay`.
+    pub(crate) fn store(&self, explored: &Explored, time: Duration) -> Result<(), Failure> {
+        self.trial.conclude(explored.clone(), time).map(drop)
+    }
+
     /// Where a failure is; inside the C++ library, the user's call that led there.
     pub(crate) fn location(&self, found: &FoundFailure, habits: u64) -> String {
         let (setup, sources) = (replay(found, habits), Sources::of(self.subject(), self.conditions.observer));
@@ -71,16 +76,16 @@ impl<'a> Probe<'a> {
     }
 
     /// The trace of a failure, with its critical step.
-    pub(crate) fn failing(&self, found: &FoundFailure, habits: u64) -> Result<(Vec<Entry>, u32), Failure> {
+    pub(crate) fn failing(&self, found: &FoundFailure, habits: u64) -> Result<(Vec<Record>, u32), Failure> {
         let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-        Ok((self.trial.trace(&replay(found, habits))?.1, critical))
+        Ok((self.trial.records(&replay(found, habits))?.1, critical))
     }
 
     /// Hands over the traces of some random executions that pass.
-    pub(crate) fn passing(&self, time: Duration, mut add: impl FnMut(&[Entry])) -> Result<(), Failure> {
+    pub(crate) fn passing(&self, time: Duration, mut add: impl FnMut(&[Record])) -> Result<(), Failure> {
         let (scouted, started) = (self.trial.scout(time / 4)?, Instant::now());
         let traces = (0..SAMPLES).take_while(|_| started.elapsed() < time).filter_map(|seed| self.trial.sample(&scouted, seed).transpose());
-        traces.take(PASSING).try_for_each(|trace| trace.map(|trace| add(&Entry::from_records(&trace))))
+        traces.take(PASSING).try_for_each(|trace| trace.map(|trace| add(&trace)))
     }
 
     /// The locks that would exclude a failure's schedule, the best first.

@@ -171,7 +171,7 @@ fn reproduce<'a>(
     };
     let is_same_code = subject.identity(Build::Original) == original.identity(Build::Original);
     let (trial, setup) = (Trial::build(subject, schedule.variant, conditions)?, replay::setup(schedule, path)?);
-    let (mut replayed, _) = trial.trace(&setup)?;
+    let (mut replayed, _) = trial.records(&setup)?;
     let Some(found) = replayed.found.failures.first_mut().filter(|_| is_same_code) else {
         let what = format!("{}: this schedule leads to no failure of {} with these arguments", path.display(), original.program.display());
         return Err(Failure::usage(what, "leave out --schedule, or find the failure again with `atomfix check`"));

@@ -9,7 +9,7 @@ use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::report::Build;
-use model::trace::{Entry, Record};
+use model::trace::Record;
 
 use crate::base::error::Failure;
 use crate::base::event::Observer;
@@ -53,10 +53,6 @@ impl<'a> Trial<'a> {
     pub(super) fn search(&self, end: End, time: Duration) -> Result<Explored, Failure> {
         let Joined { explored, saved } = prediction::portfolio(&self.timed(&Setup { end, ..searching() }, time))?;
         saved.map(|()| explored)
-    }
-
-    pub(super) fn trace(&self, setup: &Setup) -> Result<(Explored, Vec<Entry>), Failure> {
-        self.records(setup).map(|(explored, records)| (explored, Entry::from_records(&records)))
     }
 
     pub(super) fn records(&self, setup: &Setup) -> Result<(Explored, Vec<Record>), Failure> {

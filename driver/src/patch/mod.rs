@@ -4,10 +4,12 @@ mod stored;
 
 mod workspace;
 
+mod verify;
+
 mod search;
 
 mod stage;
 
 pub(crate) use stage::root;
-pub use stage::{Options, patch, refuse_output, remember, spare_output};
+pub use stage::{Options, find_and_patch, patch, refuse_output, remember, spare_output};
 pub(crate) use stored::known;

@@ -1,154 +1,158 @@
-//! Tries the candidates for a failure in turn, until exploration of the patched program finds no failure.
+//! Goes through the failures of a program, and from each verified patch on to the failures that it leaves.
 //!
-//! A program may have several bugs. So if no candidate removes all failures, one that removes this failure and adds none is kept, and the
-//! search goes on from it. If two bugs end in the same failure, their edits become one patch.
+//! A failure that no single candidate removes waits until the others have had their turn. Then further edits are tried on top of its best
+//! candidate, and become one patch with it if that removes the failure. Edits that lead nowhere are dropped.
 
 use std::collections::BTreeSet;
-use std::ffi::OsString;
-use std::fs;
-use std::time::{Duration, Instant};
 
 use explorer::target::found::FoundFailure;
-use explorer::target::setup::End;
-use explorer::target::watch::{Explored, Limits};
 use model::repair::Lock;
 use model::report::FailureKind;
 use report::bugs::{Bug, Verified};
 use report::patch::{Candidate, Code, Evidence, Observed};
 
-use super::workspace::{Overlay, Workspace};
+use super::verify::{Class, OUT_OF_TIME, Progress, Step, Target, Verifier, Version};
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
 use crate::base::wording::{counted, readable};
-use crate::fix::probe::{Goal, Probe};
+use crate::fix::probe::Goal;
 
-/// For one failure, so many candidates are compiled, and so many explored.
-const MOST_COMPILED: usize = 12;
-const MOST_EXPLORED: usize = 6;
-/// So many of those that leave a failure are explored to the end, to see which.
-const MOST_PARTIAL: usize = 2;
-/// One patch has the edits of at most so many candidates, and a search patches at most so many bugs.
+/// One failure gets the edits of at most so many candidates, and a search patches at most so many failures.
 const MOST_JOINED: usize = 3;
-const MOST_BUGS: usize = 8;
-/// A search ends after so many failures without a patch: they may all be one bug.
+const MOST_PATCHED: usize = 8;
+/// A search ends with so many bugs without a patch.
 const MOST_UNPATCHED: usize = 3;
-/// A search that does not end must run so many times the executions that found the failure.
-const EFFORT: u32 = 3;
 /// A bug without a patch has so many reasons.
 const MOST_REASONS: usize = 5;
 
-/// Failures count as one, in builds whose lines differ, if they have one kind and one assertion or function.
-type Class = (FailureKind, String);
-
-/// What stays the same during a search.
 pub(super) struct Search<'a> {
-    pub(super) workspace: &'a Workspace,
+    pub(super) verifier: Verifier<'a>,
     pub(super) repairs: &'a [&'a Lock],
-    pub(super) arguments: &'a [OsString],
-    pub(super) limits: Limits,
-    pub(super) observer: Observer<'a>,
-    pub(super) goal: Goal,
-    /// The time for one exploration.
-    pub(super) round: Duration,
-    /// No candidate is started after this.
-    pub(super) deadline: Instant,
 }
 
-/// The program with some edits, explored.
-pub(super) struct Version<'a> {
-    pub(super) probe: Probe<'a>,
-    pub(super) overlay: Overlay,
-    pub(super) explored: Explored,
+/// A bug without a patch so far.
+struct Open<'a> {
+    bug: Bug,
+    /// Its failures, the one that was tried first; and the execution that found that.
+    classes: Vec<Class>,
+    first: u64,
+    /// Its best candidate, if further edits on top of that are yet to be tried.
+    start: Option<Step<'a>>,
 }
 
-/// What came of the candidates for one failure.
-enum Outcome<'a> {
-    /// The failure is gone, and none is new.
-    Gone(Candidate, Version<'a>),
-    /// It is still there, but none is new.
-    Harmless(Candidate, Version<'a>),
-    Nothing,
-}
-
-impl Drop for Version<'_> {
-    /// Builds of patched sources are of no further use.
-    fn drop(&mut self) {
-        let path = &self.probe.gated.path;
-        let Some((folder, name)) = path.parent().zip(path.file_name()).filter(|_| !self.overlay.is_empty()) else { return };
-        let files = fs::read_dir(folder).into_iter().flatten().flatten();
-        for file in files.filter(|file| file.file_name().as_encoded_bytes().starts_with(name.as_encoded_bytes())) {
-            let _ = fs::remove_file(file.path()).or_else(|_| fs::remove_dir_all(file.path()));
-        }
-    }
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Depth {
+    Cause,
+    Patches,
 }
 
 impl<'a> Search<'a> {
-    /// The bugs of a version that fails. One without a patch does not keep the others from theirs.
+    /// The bugs of a version that fails: those with a patch in the order in which they apply, and then the others.
     pub(super) fn run(&self, mut version: Version<'a>) -> Result<Vec<Bug>, Failure> {
-        let (mut bugs, mut open, mut edits) = (Vec::new(), None::<Bug>, Vec::new());
-        let mut unpatched = BTreeSet::new();
-        while let Some(found) = self.first_except(&version, &unpatched)?.filter(|_| bugs.len() < MOST_BUGS) {
-            let (bug, candidates) = self.analyze(&version, found, Depth::Patches)?;
-            let (mut reasons, bug) = (Vec::new(), open.get_or_insert(bug));
-            let outcome = self.try_each(&version, found, candidates, &mut reasons)?;
-            if edits.is_empty() {
-                bug.reasons.splice(..0, reasons);
+        let (verifier, mut patched, mut open) = (&self.verifier, Vec::<(Bug, Vec<Candidate>)>::new(), Vec::new());
+        for count in 0.. {
+            let Some((mut bug, mut edits, next)) = self.next_patch(&version, &mut open, count < MOST_PATCHED)? else { break };
+            version = next;
+            if !edits[0].accesses.is_empty() {
+                bug.accesses.clone_from(&edits[0].accesses);
             }
-            version = match outcome {
-                Outcome::Gone(candidate, next) => {
-                    bug.accesses.clone_from(&edits.first().unwrap_or(&candidate).accesses);
-                    edits.push(candidate);
-                    (bug.patch, bug.reasons) = (Some(self.verified(std::mem::take(&mut edits), &next)), Vec::new());
-                    bugs.extend(open.take());
-                    next
-                }
-                Outcome::Harmless(candidate, next) if edits.len() + 1 < MOST_JOINED => {
-                    edits.push(candidate);
-                    next
-                }
-                // Edits that were kept in vain are in this version, but in no patch.
-                _ if !edits.is_empty() || unpatched.len() + 1 == MOST_UNPATCHED || self.is_over() => break,
-                _ => {
-                    unpatched.extend(self.classes(&version, std::slice::from_ref(found))?);
-                    bugs.extend(open.take().map(with_lines_to_look_at));
-                    version.explored = version.probe.search(self.goal, End::Strategy, self.round)?;
-                    version
-                }
-            };
+            if let Some((earlier, before)) = patched.pop_if(|(earlier, _)| have_one_cause(earlier, &bug)) {
+                (bug, edits) = (earlier, [before, edits].concat());
+            }
+            (bug.patch, bug.reasons) = (Some(self.verified(&edits, &version)), Vec::new());
+            patched.push((bug, edits));
+            // A start was made on the sources before this patch, so its bug gets another turn.
+            let left = verifier.classes(&version)?;
+            open.retain(|one| one.start.is_none() && one.classes.iter().any(|class| left.contains(class)));
         }
-        bugs.extend(open.map(with_lines_to_look_at));
-        Ok(bugs)
+        Ok(patched.into_iter().map(|(bug, _)| bug).chain(open.into_iter().map(|one| with_lines_to_look_at(one.bug))).collect())
     }
 
-    fn first_except<'v>(&self, version: &'v Version<'a>, known: &BTreeSet<Class>) -> Result<Option<&'v FoundFailure>, Failure> {
-        for found in &version.explored.found.failures {
-            if known.is_empty() || self.classes(version, std::slice::from_ref(found))?.is_disjoint(known) {
-                return Ok(Some(found));
+    /// A bug of a version with its edits and the patched version. The bugs that have none are added to `open`.
+    fn next_patch(
+        &self,
+        base: &Version<'a>,
+        open: &mut Vec<Open<'a>>,
+        has_room: bool,
+    ) -> Result<Option<(Bug, Vec<Candidate>, Version<'a>)>, Failure> {
+        let verifier = &self.verifier;
+        let classes = |open: &[Open<'a>]| open.iter().flat_map(|one| one.classes.clone()).collect::<BTreeSet<Class>>();
+        while open.len() < MOST_UNPATCHED && !(verifier.limits.stop)() {
+            let (others, is_over) = (classes(open), verifier.is_over() || !has_room);
+            if !open.is_empty() && !is_over {
+                verifier.whole(base, verifier.round)?;
+            }
+            let Some((class, found, explored)) = verifier.failures(base)?.into_iter().find(|(class, ..)| !others.contains(class)) else {
+                break;
+            };
+            let (mut bug, candidates) = self.analyze(base, found, explored.habits, if is_over { Depth::Cause } else { Depth::Patches })?;
+            if let Some(same) = open.iter_mut().find(|one| have_one_cause(&one.bug, &bug)) {
+                same.classes.push(class);
+            } else {
+                let (target, mut reasons) = (Target { base, class: class.clone(), first: found.first, others: &others }, Vec::new());
+                reasons.extend(
+                    is_over.then(|| if has_room { OUT_OF_TIME } else { "apply the other patches, and run `atomfix fix` again" }.into()),
+                );
+                let start = verifier.best((base, found), &target, candidates, &mut reasons)?;
+                bug.reasons.splice(..0, reasons);
+                match start {
+                    Some(Step { candidate, version, progress: Progress::Gone }) => return Ok(Some((bug, vec![candidate], version))),
+                    start => open.push(Open { bug, classes: vec![class], first: found.first, start }),
+                }
+            }
+            if is_over {
+                return Ok(None);
+            }
+        }
+        for n in 0..open.len() {
+            let Some(start) = open[n].start.take() else { continue };
+            let others = &classes(&open[..n]) | &classes(&open[n + 1..]);
+            let target = Target { base, class: open[n].classes[0].clone(), first: open[n].first, others: &others };
+            if let Some((edits, version)) = self.continued(start, &target)? {
+                return Ok(Some((open.remove(n).bug, edits, version)));
             }
         }
         Ok(None)
     }
 
-    /// The cause of a failure, without a patch.
-    pub(super) fn explain(&self, version: &Version<'a>, found: &FoundFailure) -> Result<Bug, Failure> {
-        Ok(self.analyze(version, found, Depth::Cause)?.0)
+    /// Adds edits to a first one until the target is reached.
+    fn continued(&self, mut step: Step<'a>, target: &Target<'_, 'a>) -> Result<Option<(Vec<Candidate>, Version<'a>)>, Failure> {
+        let (verifier, mut edits) = (&self.verifier, Vec::new());
+        let known = verifier.known(target)?;
+        loop {
+            let Step { candidate, version, progress } = step;
+            edits.push(candidate);
+            if progress == Progress::Gone {
+                return Ok(Some((edits, version)));
+            }
+            let is_in_the_way = |class: &Class| *class == target.class || !known.contains(class);
+            let left = verifier.failures(&version)?.into_iter().find(|(class, ..)| is_in_the_way(class));
+            let Some((_, found, explored)) = left.filter(|_| edits.len() < MOST_JOINED && !verifier.is_over()) else { return Ok(None) };
+            let (_, candidates) = self.analyze(&version, found, explored.habits, Depth::Patches)?;
+            let Some(next) = verifier.best((&version, found), target, candidates, &mut Vec::new())? else { return Ok(None) };
+            step = next;
+        }
     }
 
-    fn analyze(&self, version: &Version<'a>, found: &FoundFailure, depth: Depth) -> Result<(Bug, Vec<Candidate>), Failure> {
-        let (probe, habits, mut bug) = (&version.probe, version.explored.habits, Bug::default());
+    /// The cause of a failure, without a patch.
+    pub(super) fn explain(&self, version: &Version<'a>, found: &FoundFailure) -> Result<Bug, Failure> {
+        Ok(self.analyze(version, found, version.explored.habits, Depth::Cause)?.0)
+    }
+
+    fn analyze(&self, version: &Version<'a>, found: &FoundFailure, habits: u64, depth: Depth) -> Result<(Bug, Vec<Candidate>), Failure> {
+        let (&Verifier { workspace, observer, round, .. }, probe, mut bug) = (&self.verifier, &version.probe, Bug::default());
         bug.kind = found.kind.to_string();
         // Replaying it would take as long again.
         if found.kind == FailureKind::StepLimit {
             (bug.location, bug.reasons) = ("?".to_owned(), vec!["the execution hits a limit; use a test that ends sooner".to_owned()]);
             return Ok((bug, Vec::new()));
         }
-        let (program, sources) = (probe.subject().extracted(self.observer)?, self.workspace.sources(&version.overlay)?);
+        let (program, sources) = (probe.subject().extracted(observer)?, workspace.sources(&version.overlay)?);
         let (code, mut observed) = (Code::new(&program, &sources, readable), Observed::default());
         let (trace, critical) = probe.failing(found, habits)?;
         observed.add_failing(&code, &trace, critical);
         let constraints = probe.exclusions(&program, found, habits)?;
         if depth == Depth::Patches {
-            probe.passing(self.round / 2, |trace| observed.add(&code, trace))?;
+            probe.passing(round / 2, |trace| observed.add(&code, trace))?;
         }
         // The nodes of the plan are those of the original.
         let repairs = if version.overlay.is_empty() { self.repairs } else { &[] };
@@ -158,114 +162,9 @@ impl<'a> Search<'a> {
         Ok((bug, candidates))
     }
 
-    fn try_each(
-        &self,
-        base: &Version<'a>,
-        found: &FoundFailure,
-        candidates: Vec<Candidate>,
-        reasons: &mut Vec<String>,
-    ) -> Result<Outcome<'a>, Failure> {
-        let time = (base.explored.time * EFFORT).clamp(self.round, self.round * EFFORT);
-        let is_thorough = |explored: &Explored| {
-            let is_long = !explored.timed_out || explored.executions >= found.first.saturating_mul(EFFORT.into());
-            is_long && explored.counts.schedules > 0 && !(self.limits.stop)()
-        };
-        let (target, mut known, mut harmless) = (self.classes(base, std::slice::from_ref(found))?, None, None);
-        // Explores to the end, to see which failures a candidate leaves.
-        let mut judge = |candidate: Candidate, mut next: Version<'a>| -> Result<Option<Outcome<'a>>, Failure> {
-            if known.is_none() {
-                known = Some(&self.classes(base, &base.probe.search(self.goal, End::Strategy, self.round)?.found.failures)? | &target);
-            }
-            next.explored = next.probe.search(self.goal, End::Strategy, time)?;
-            let left = self.classes(&next, &next.explored.found.failures)?;
-            let adds_none = !left.is_empty() && known.as_ref().is_some_and(|known| left.is_subset(known));
-            if adds_none && left.is_disjoint(&target) && is_thorough(&next.explored) {
-                return Ok(Some(Outcome::Gone(candidate, next)));
-            }
-            if adds_none && harmless.is_none() {
-                harmless = Some(Outcome::Harmless(candidate, next));
-            }
-            Ok(None)
-        };
-        let (mut partial, mut extents, mut compiled, mut explored) = (Vec::new(), BTreeSet::new(), 0, 0);
-        for candidate in candidates {
-            if compiled == MOST_COMPILED || explored == MOST_EXPLORED || candidate.extent.is_some_and(|extent| extents.contains(&extent)) {
-                continue;
-            }
-            if self.is_over() {
-                reasons.insert(0, "the time ran out; run `atomfix fix` with a longer --timeout".to_owned());
-                return Ok(Outcome::Nothing);
-            }
-            compiled += 1;
-            let (next, title) = (self.build(base, &candidate, time)?, candidate.title.clone());
-            explored += usize::from(next.is_ok());
-            let why = match next {
-                Err(why) => why,
-                Ok(next) => match next.explored.found.failures.first().map(|left| (left.kind, left.message != found.message)) {
-                    None if is_thorough(&next.explored) => return Ok(Outcome::Gone(candidate, next)),
-                    None => "was explored too briefly to tell; run `atomfix fix` with a longer --timeout".to_owned(),
-                    Some((kind, _)) if is_stuck(kind) && base.explored.found.failures.iter().all(|known| known.kind != kind) => {
-                        format!("leads to a failure of the kind {kind}")
-                    }
-                    // One bug often crashes in many ways, but another assertion suggests another bug.
-                    Some((FailureKind::Assert, true)) if found.kind == FailureKind::Assert => {
-                        extents.extend(candidate.extent);
-                        match judge(candidate, next)? {
-                            Some(gone) => return Ok(gone),
-                            None => "leaves a failure (assert)".to_owned(),
-                        }
-                    }
-                    Some((kind, _)) => {
-                        extents.extend(candidate.extent);
-                        partial.extend((partial.len() < MOST_PARTIAL).then_some((candidate, next)));
-                        format!("leaves a failure ({kind})")
-                    }
-                },
-            };
-            let reason = format!("\"{title}\" {why}");
-            reasons.extend((!reasons.contains(&reason)).then_some(reason));
-        }
-        for (candidate, next) in partial.into_iter().take_while(|_| !self.is_over()) {
-            if let Some(gone) = judge(candidate, next)? {
-                return Ok(gone);
-            }
-        }
-        Ok(harmless.unwrap_or(Outcome::Nothing))
-    }
-
-    fn is_over(&self) -> bool {
-        (self.limits.stop)() || Instant::now() >= self.deadline
-    }
-
-    /// A version with one more patch, explored to its first failure; or why it cannot be built.
-    fn build(&self, base: &Version<'a>, candidate: &Candidate, time: Duration) -> Result<Result<Version<'a>, String>, Failure> {
-        (self.observer)(Event::Patching(&candidate.title));
-        let mut overlay = base.overlay.clone();
-        overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
-        let probe = self.workspace.compile(&overlay)?.and_then(|subject| {
-            let unlinked = |failure: Failure| format!("does not link: {}", failure.what.lines().take(3).collect::<Vec<_>>().join(" "));
-            Probe::build(subject, self.arguments, self.limits, self.observer).map_err(unlinked)
-        });
-        Ok(probe.and_then(|probe| {
-            let explored =
-                probe.search(self.goal, End::FirstFailure, time).map_err(|failure| format!("cannot be explored: {}", failure.what))?;
-            Ok(Version { probe, overlay, explored })
-        }))
-    }
-
-    fn classes(&self, version: &Version<'a>, failures: &[FoundFailure]) -> Result<BTreeSet<Class>, Failure> {
-        let program = version.probe.subject().extracted(self.observer)?;
-        let sites = program.sites();
-        let function = |found: &FoundFailure| Some(program.function(sites.get(&found.site?)?.0).name.clone());
-        let name = |found: &FoundFailure| {
-            if found.kind == FailureKind::Assert { found.message.clone() } else { function(found).unwrap_or_default() }
-        };
-        Ok(failures.iter().map(|found| (found.kind, name(found))).collect())
-    }
-
-    fn verified(&self, edits: Vec<Candidate>, version: &Version<'a>) -> Verified {
-        let (mut patch, explored) = (Verified::default(), &version.explored);
-        for Candidate { title, explanation, changes, .. } in edits {
+    fn verified(&self, edits: &[Candidate], version: &Version<'a>) -> Verified {
+        let (mut patch, explored) = (Verified::default(), version.searched());
+        for Candidate { title, explanation, changes, .. } in edits.iter().cloned() {
             patch.paragraphs.push(if patch.title.is_empty() { explanation } else { format!("{title}, too. {explanation}") });
             if patch.title.is_empty() {
                 patch.title = title;
@@ -278,7 +177,7 @@ impl<'a> Search<'a> {
             }
         }
         let is_exhausted = explored.found.coverage.is_some_and(|coverage| coverage.is_complete());
-        let result = match (explored.found.failures.is_empty(), self.goal) {
+        let result = match (version.explored.found.failures.is_empty(), self.verifier.goal) {
             (false, _) => "neither this failure nor a new one",
             (true, Goal::Failures) => "no failure",
             (true, Goal::DataRacesToo) => "no failure and no data race",
@@ -292,15 +191,13 @@ impl<'a> Search<'a> {
     }
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Depth {
-    Cause,
-    Patches,
-}
-
-fn is_stuck(kind: FailureKind) -> bool {
-    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp, Misuse, StepLimit};
-    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp | Misuse | StepLimit)
+/// Whether two failures come from one statement. Line numbers differ between versions, so they only count where there is no source.
+pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {
+    let statements = |bug: &Bug| {
+        let frames = bug.accesses.iter().map(|access| &access.stack[0]);
+        frames.map(|own| (own.function.clone(), if own.code.is_empty() { &own.place } else { &own.code }.clone())).collect::<BTreeSet<_>>()
+    };
+    !statements(one).is_disjoint(&statements(other))
 }
 
 fn with_lines_to_look_at(mut bug: Bug) -> Bug {

@@ -6,31 +6,32 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::watch::Limits;
 use model::hardening::{Class, Hardening};
 use model::repair::{Lock, Risk};
 use model::report::Build;
 use report::bugs::{Bug, Diagnosed};
 
-use super::search::{Search, Version};
+use super::search::{Search, have_one_cause};
 use super::stored::{Stored, failing_arguments};
+use super::verify::{Verifier, Version};
 use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::base::wording::pasted;
 use crate::build::gated::Subject;
-use crate::check::summary;
+use crate::check::{CheckedBuild, summary};
 use crate::fix::probe::{Goal, Probe};
 use crate::fix::{self, Fixed};
 use crate::project::captured::refuse_unwritable;
 use crate::project::{Project, read_plan};
+use crate::{infer, profile};
 
 /// The share of the timeout that one exploration gets, as in `fix`.
 const ROUNDS: u32 = 12;
-/// Compiling takes as long as exploring, so the search has so many times the timeout.
-const TIMEOUTS: u32 = 2;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
-/// So many failures of `fix` are explained.
+/// So many bugs of `fix` are explained.
 const MOST_EXPLAINED: usize = 3;
 const SOURCE_EXTENSIONS: [&str; 10] = ["c", "h", "cc", "hh", "cpp", "hpp", "cxx", "hxx", "inl", "ipp"];
 
@@ -44,33 +45,89 @@ pub struct Options {
     pub output: PathBuf,
     /// Polled during the search; `true` ends it and keeps the patches that were verified.
     pub stop: fn() -> bool,
+    /// No candidate is started after this time. By default it is the timeout of the last `fix`.
+    pub timeout: Option<Duration>,
 }
 
 impl Options {
     /// The defaults of `atomfix report PROGRAM -o OUTPUT --format patch`.
     pub fn new(program: impl Into<PathBuf>, output: impl Into<PathBuf>) -> Self {
-        Self { program: program.into(), output: output.into(), stop: || false }
+        Self { program: program.into(), output: output.into(), stop: || false, timeout: None }
     }
 }
 
 /// Writes a verified source patch for each bug of a program. The arguments and the timeout are those of the last `fix`; without one, the
 /// arguments are those of the last failure that `check` found.
 pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
+    let (named, timeout) = (open(options, observer)?, fix::Options::new("", "").timeout);
+    let mut stored = Stored::read(&named).unwrap_or(Stored { arguments: Vec::new(), timeout, bugs: Vec::new() });
+    if stored.bugs.is_empty() {
+        stored.arguments = failing_arguments(&named).unwrap_or(stored.arguments);
+    }
+    write(options, &named, stored, Failures::AsFound, observer)
+}
+
+/// The same without an earlier `fix`, and without a hardened program: the arguments and the timeout are those of `test`.
+///
+/// The program is profiled first if it has no profile, since a plan says where to look and which data races to count.
+pub fn find_and_patch(test: &fix::Options, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
+    let options = Options { stop: test.stop, ..Options::new(&test.infer.program, output) };
+    let named = open(&options, observer)?;
+    if named.own().capture.record.hardened.is_some() {
+        let what = format!("{}: it is hardened already", named.program.display());
+        return Err(Failure::usage(what, format!("name its original, {}", pasted(&named.project.program))));
+    }
+    if let Err(failure) = plan(test, &named, observer) {
+        match named.project.is_profiled() || (test.stop)() {
+            true => return Err(failure),
+            false => observer(Event::Warning(&format!("there is no profile, so patches follow from exploration alone: {}", failure.what))),
+        }
+    }
+    let earlier = Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments).map(|earlier| earlier.bugs);
+    let stored = Stored { arguments: test.arguments.clone(), timeout: test.timeout, bugs: earlier.unwrap_or_default() };
+    write(&options, &named, stored, Failures::Unknown, observer)
+}
+
+/// What earlier commands know of a program's failures.
+#[derive(Clone, Copy, PartialEq)]
+enum Failures {
+    AsFound,
+    Unknown,
+}
+
+fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
     refuse_output(&options.program, &options.output)?;
     let named = Subject::open_any(&options.program, &[], observer)?;
     if named.own().is_library() {
         let what = format!("{}: a patch is verified by running it, and a library cannot run by itself", options.program.display());
         return Err(Failure::usage(what, "name a test program that uses it; the patch will lie in the library"));
     }
-    let timeout = fix::Options::new("", "").timeout;
-    let mut stored = Stored::read(&named).unwrap_or(Stored { arguments: Vec::new(), timeout, bugs: Vec::new() });
-    if stored.bugs.is_empty() {
-        stored.arguments = failing_arguments(&named).unwrap_or(stored.arguments);
+    Ok(named)
+}
+
+/// Infers the plans of a program and of its profiled libraries.
+fn plan(test: &fix::Options, named: &Subject, observer: Observer<'_>) -> Result<(), Failure> {
+    if !named.project.is_profiled() && test.infer.profiles.is_empty() {
+        let (arguments, interrupt) = (test.arguments.clone(), test.interrupt.clone());
+        profile(&profile::Options { arguments, interrupt, ..profile::Options::new(&named.program) }, observer)?.stored?;
     }
+    for library in named.linked.iter().filter(|linked| linked.is_library() && linked.capture.record.hardened.is_none()) {
+        if Project::of(&library.path).profile_path().exists() {
+            infer(
+                &infer::Options { program: library.path.clone(), profiles: Vec::new(), blocking: Vec::new(), ..test.infer.clone() },
+                observer,
+            )?;
+        }
+    }
+    infer(&test.infer, observer).map(drop)
+}
+
+/// Searches unless every stored bug has a patch that still applies, and writes the patches.
+fn write(options: &Options, named: &Subject, mut stored: Stored, failures: Failures, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
     if !stored.is_complete() {
-        stored.bugs = search(&options.program, &stored, options.stop, observer)?;
+        stored.bugs = search(options, &stored, failures, observer)?;
         if !(options.stop)() {
-            stored.write(&named)?;
+            stored.write(named)?;
         }
     }
     let changes = stored.bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes);
@@ -96,7 +153,7 @@ pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
         }
         stored.write(&subject)?;
         if !fixed.before.explored.found.failures.is_empty() {
-            stored.bugs = explain(&options.infer.program, &stored, &fixed.before.explored, options.stop, observer)?;
+            stored.bugs = explain(&options.infer.program, &stored, &fixed.before, options.stop, observer)?;
         }
         stored.write(&subject)
     };
@@ -160,32 +217,32 @@ impl Opened {
         self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect()
     }
 
-    fn search<'a>(&'a self, repairs: &'a [&'a Lock], stored: &'a Stored, observer: Observer<'a>) -> Search<'a> {
-        let (round, deadline) = (stored.timeout / ROUNDS, Instant::now() + stored.timeout * TIMEOUTS);
+    fn search<'a>(&'a self, repairs: &'a [&'a Lock], stored: &'a Stored, deadline: Instant, observer: Observer<'a>) -> Search<'a> {
+        let (workspace, arguments, round) = (&self.workspace, &*stored.arguments, stored.timeout / ROUNDS);
         Search {
-            workspace: &self.workspace,
+            verifier: Verifier { workspace, arguments, limits: self.limits, observer, goal: Goal::Failures, round, deadline },
             repairs,
-            arguments: &stored.arguments,
-            limits: self.limits,
-            observer,
-            goal: Goal::Failures,
-            round,
-            deadline,
         }
     }
 }
 
-fn search(program: &Path, stored: &Stored, stop: fn() -> bool, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
-    let opened = Opened::new(program, stored, stop, observer)?;
+fn search(options: &Options, stored: &Stored, failures: Failures, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
+    let timeout = options.timeout.unwrap_or(stored.timeout);
+    let (deadline, opened) = (Instant::now() + timeout, Opened::new(&options.program, stored, options.stop, observer)?);
     let (repairs, subject) = (opened.repairs(), &opened.subject);
-    let mut search = opened.search(&repairs, stored, observer);
+    let mut search = opened.search(&repairs, stored, deadline, observer);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
-    let probe = Probe::build(subject.clone(), &stored.arguments, opened.limits, observer)?;
-    let mut explored = probe.search(search.goal, End::FirstFailure, if known.is_some() { stored.timeout / 2 } else { search.round })?;
+    let known = known.filter(|_| failures == Failures::AsFound);
+    let (probe, round) = (Probe::build(subject.clone(), &stored.arguments, opened.limits, observer)?, search.verifier.round);
+    let time = if known.is_some() || failures == Failures::Unknown { timeout / 2 } else { round };
+    let mut explored = probe.search(Goal::Failures, End::FirstFailure, time)?;
+    if failures == Failures::Unknown {
+        probe.store(&explored, time)?;
+    }
     let repairs_race = repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
     if explored.found.failures.is_empty() && repairs_race {
-        search.goal = Goal::DataRacesToo;
-        explored = probe.search(search.goal, End::FirstFailure, search.round)?;
+        search.verifier.goal = Goal::DataRacesToo;
+        explored = probe.search(Goal::DataRacesToo, End::FirstFailure, round)?;
     }
     if let Some(known) = known.filter(|_| explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
@@ -193,22 +250,24 @@ fn search(program: &Path, stored: &Stored, stop: fn() -> bool, observer: Observe
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }
-    search.run(Version { probe, overlay: Overlay::new(), explored })
+    search.run(Version::new(probe, Overlay::new(), explored))
 }
 
-/// Failures whose accesses are at the same places are one bug.
-fn explain(program: &Path, stored: &Stored, explored: &Explored, stop: fn() -> bool, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
+/// The causes of the first failure of each bug.
+fn explain(
+    program: &Path,
+    stored: &Stored,
+    checked: &CheckedBuild,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<Vec<Bug>, Failure> {
     let opened = Opened::new(program, stored, stop, observer)?;
-    let repairs = opened.repairs();
-    let probe = Probe::build(opened.subject.clone(), &stored.arguments, opened.limits, observer)?;
-    let (search, version) =
-        (opened.search(&repairs, stored, observer), Version { probe, overlay: Overlay::new(), explored: explored.clone() });
-    let (mut bugs, mut seen) = (Vec::new(), BTreeSet::new());
-    for found in explored.found.failures.iter().take(MOST_EXPLAINED) {
-        let bug = search.explain(&version, found)?;
-        let places: BTreeSet<String> = bug.accesses.iter().map(|access| access.stack[0].place.clone()).collect();
-        bugs.extend((!places.is_empty() && places.is_disjoint(&seen)).then_some(bug));
-        seen.extend(places);
+    let (repairs, probe) = (opened.repairs(), Probe::build(opened.subject.clone(), &stored.arguments, opened.limits, observer)?);
+    let search = opened.search(&repairs, stored, Instant::now(), observer);
+    let (version, mut bugs) = (Version::new(probe, Overlay::new(), checked.explored.clone()), Vec::new());
+    for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
+        let bug = search.explain(&version, &checked.explored.found.failures[failures[0]])?;
+        bugs.extend((!bug.accesses.is_empty() && !bugs.iter().any(|other| have_one_cause(other, &bug))).then_some(bug));
     }
     Ok(bugs)
 }

@@ -1,5 +1,7 @@
 //! The patches to try for a failure, in the order in which a maintainer would choose them.
 
+use std::collections::BTreeSet;
+
 use model::constraint::Constraint;
 use model::ids::fnv1a;
 use model::repair::Lock;
@@ -7,15 +9,16 @@ use model::report::FailureKind;
 
 use super::draft::{Case, Draft};
 use super::evidence::code::Code;
-use super::evidence::observed::Observed;
+use super::evidence::observed::{Access, Observed};
 use super::evidence::suspect::Suspect;
 use super::explain;
 use super::locks::cover::{Extent, cover};
 use super::locks::mutex::Mutex;
-use super::locks::new;
-use super::mechanisms::{atomic, order, private};
+use super::locks::{deadlock, new, unnamed, upgrade, widen};
+use super::mechanisms::{atomic, conditions, members, order, private, weak};
 use crate::bugs::{Change, Involved};
 use crate::syntax::file::File;
+use crate::syntax::item::Item;
 
 /// A patch that adds more lines than this is tried after the shorter ones.
 const LONG: usize = 15;
@@ -47,7 +50,7 @@ pub struct Candidate {
     /// Equal for patches that put the same statements under different mutexes.
     pub extent: Option<u64>,
     /// Whether it locks around calls in other files than those of the accesses, and so helps no other caller.
-    is_in_callers: bool,
+    pub is_in_callers: bool,
 }
 
 impl<'a> Evidence<'a> {
@@ -63,16 +66,47 @@ impl<'a> Evidence<'a> {
         Self { code, observed, kind, repairs, constraints }
     }
 
+    /// Whether the failure may be a thread that is never woken.
+    fn is_waiting(&self) -> bool {
+        matches!(self.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition | FailureKind::DeadlockJoin)
+    }
+
     fn suspects(&self) -> Vec<Suspect> {
-        let is_stuck = matches!(self.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition | FailureKind::DeadlockJoin);
-        let wake_up = Suspect::of_lost_wake_up(self.observed).filter(|_| is_stuck);
+        let wake_up = Suspect::of_lost_wake_up(self.observed).filter(|_| self.is_waiting());
         wake_up.into_iter().chain(Suspect::all(self.code, self.observed, self.repairs, self.constraints)).collect()
     }
 
     /// The accesses of the likeliest cause.
     #[must_use]
     pub fn accesses(&self) -> Vec<Involved> {
-        explain::accesses(self.code, self.observed, self.suspects().first())
+        let misuse = self.misuse().map(|access| Suspect::at(access.stack.last().copied()));
+        explain::accesses(self.code, self.observed, misuse.or_else(|| self.suspects().into_iter().next()).as_ref())
+    }
+
+    /// The synchronization on an object that another thread had not yet made, or had destroyed, if that is the failure.
+    fn misuse(&self) -> Option<&'a Access> {
+        let mut racing = self.observed.failing_races().map(|(own, _)| own).filter(|own| own.sync.is_some());
+        racing.next().filter(|_| self.kind == FailureKind::Misuse)
+    }
+
+    /// The faults that the source shows by itself, where the failure leads there.
+    fn evident(&self) -> Vec<Draft<'a>> {
+        let (code, observed) = (self.code, self.observed);
+        if self.kind == FailureKind::DeadlockLock {
+            return deadlock::break_cycle(code, observed);
+        }
+        let is_involved = |draft: &Draft<'a>| observed.involved().iter().any(|point| draft.about.contains(point));
+        let mechanisms =
+            [unnamed::name_guards, upgrade::upgrade, weak::lock_once, widen::notify_under_lock, members::thread_last, widen::lock_earlier];
+        let drafts = mechanisms.iter().filter_map(|mechanism| mechanism(code, observed));
+        drafts.chain(private::reentrant(code, observed).filter(is_involved)).chain(conditions::wait_in_loop(code, observed)).collect()
+    }
+
+    /// The patches that change when something happens.
+    fn moves(&self) -> Vec<Draft<'a>> {
+        let mechanisms = [private::reentrant, order::join_earlier, order::start_later, conditions::update_in_notifier];
+        let broadcast = conditions::wake_all(self.code, self.observed).filter(|_| self.is_waiting());
+        mechanisms.iter().filter_map(|mechanism| mechanism(self.code, self.observed)).chain(broadcast).collect()
     }
 
     /// The patches, the best first; and for each mechanism that does not fit, the place and the reason.
@@ -82,23 +116,23 @@ impl<'a> Evidence<'a> {
         let cases: Vec<Case<'a>> = self.suspects().into_iter().map(|suspect| Case::new(code, observed, suspect)).collect();
         let mut drafts: Vec<(Option<&Case<'a>>, Result<Draft<'a>, String>)> = Vec::new();
         drafts.extend(cases.iter().flat_map(|case| first_choices(case).into_iter().map(move |draft| (Some(case), draft))));
-        let moves = private::reentrant(code, observed)
-            .into_iter()
-            .chain(order::join_earlier(code, observed))
-            .chain(order::start_later(code, observed))
-            .map(|draft| (None, Ok(draft)));
         let is_order = self.repairs.iter().any(|lock| !lock.order.is_empty()) || self.constraints.iter().all(Constraint::is_order);
-        let first = drafts.iter().take_while(|(case, _)| !is_order && case.is_some_and(|case| case.suspect == cases[0].suspect)).count();
-        drafts.splice(first..first, moves);
+        // If all accesses hold a mutex already, another is unlikely to help.
+        let is_late = !is_order && self.misuse().is_none() && observed.failing_races().next().is_some();
+        let first = drafts.iter().take_while(|(case, _)| is_late && case.is_some_and(|case| case.suspect == cases[0].suspect)).count();
+        drafts.splice(first..first, self.moves().into_iter().map(|draft| (None, Ok(draft))));
+        drafts.splice(..0, self.evident().into_iter().map(|draft| (None, Ok(draft))));
         drafts.extend(cases.iter().take(MOST_VARIED).flat_map(|case| last_choices(case).into_iter().map(move |draft| (Some(case), draft))));
 
         let (mut candidates, mut reasons) = (Vec::<Candidate>::new(), Vec::new());
         for (case, draft) in drafts {
-            match draft.and_then(|draft| self.candidate(case, draft)) {
-                Ok(new) => {
-                    candidates.extend((!new.changes.is_empty() && candidates.iter().all(|old| old.changes != new.changes)).then_some(new))
+            let variants = |draft: Draft<'a>| draft.variants().into_iter().map(|variant| self.candidate(case, variant)).collect();
+            for candidate in draft.map_or_else(|why| vec![Err(why)], variants) {
+                match candidate {
+                    Ok(new) if new.changes.is_empty() || candidates.iter().any(|old| old.changes == new.changes) => {}
+                    Ok(new) => candidates.push(new),
+                    Err(why) => reasons.extend((!reasons.contains(&why)).then_some(why)),
                 }
-                Err(why) => reasons.extend((!reasons.contains(&why)).then_some(why)),
             }
         }
         let is_long = |candidate: &Candidate| candidate.changes.iter().map(Change::added_lines).sum::<usize>() > LONG;
@@ -111,15 +145,20 @@ impl<'a> Evidence<'a> {
             return Err(format!("{}: the file is generated; change what it is made from", file.path));
         }
         let applied = draft.edits.applied().ok_or_else(|| format!("\"{}\" has edits that overlap", draft.title))?;
-        let accesses = explain::accesses(self.code, self.observed, case.map(|case| &case.suspect));
+        let own = Suspect::at(draft.about.iter().copied());
+        let is_shown = case.is_some()
+            || self.observed.failing.iter().flat_map(|(conflict, _)| conflict.accesses).any(|n| own.is_end(self.observed, n));
+        let accesses =
+            if is_shown { explain::accesses(self.code, self.observed, Some(case.map_or(&own, |case| &case.suspect))) } else { Vec::new() };
         let is_wake_up = case.is_some_and(|case| Suspect::of_lost_wake_up(self.observed).as_ref() == Some(&case.suspect))
             && self.kind == FailureKind::LostWakeUp;
         let lost = is_wake_up.then(|| "The notification then comes before the wait, and is lost.".to_owned());
-        let owners = case.iter().flat_map(|case| case.suspect.conflicts(self.observed)).flat_map(|conflict| conflict.accesses);
-        let owners: Vec<&File> = owners.filter_map(|n| Some(self.code.token(*self.observed.accesses[n].stack.last()?)?.file)).collect();
-        let is_in_callers = !owners.is_empty() && !draft.runs.is_empty() && draft.runs.iter().all(|run| !owners.contains(&run.file()));
-        let warning = is_in_callers
-            .then(|| "This changes the callers only: the code that makes these accesses is still unsafe for its other users.".to_owned());
+        let callee = case.and_then(|case| unpatched_callee(case, &draft));
+        let is_in_callers = callee.is_some();
+        let warning = callee.map(|file| {
+            let name = file.path.rsplit('/').next().unwrap_or_default();
+            format!("This changes the callers only, since no patch of {name} was verified. If {name} is meant to be thread-safe, the bug is still there.")
+        });
         let sentences: Vec<String> = [explain::sentence(&accesses)].into_iter().chain(lost).chain(draft.sentences).chain(warning).collect();
         let extent: Vec<_> = draft.runs.iter().map(|run| (&run.file().path, run.bytes())).collect();
         Ok(Candidate {
@@ -131,6 +170,22 @@ impl<'a> Evidence<'a> {
             extent: (!extent.is_empty()).then(|| fnv1a(format!("{extent:?}").as_bytes())),
         })
     }
+}
+
+/// The file whose code a patch only locks around: that of the accesses, or a library that lies between them and the main program.
+fn unpatched_callee<'a>(case: &Case<'a>, draft: &Draft<'a>) -> Option<&'a File> {
+    let (code, observed) = (case.code, case.observed);
+    let is_patched = |file: &File| draft.runs.iter().any(|run| run.file() == file);
+    let accesses: BTreeSet<usize> = case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses).collect();
+    let tokens = |&n: &usize| observed.accesses[n].stack.iter().filter_map(|&point| code.token(point)).collect();
+    let stacks: Vec<Vec<Item<'a>>> = accesses.iter().filter(|_| !draft.runs.is_empty()).map(tokens).collect();
+    let owners = || stacks.iter().filter_map(|stack| Some(stack.last()?.file));
+    if !owners().any(is_patched) {
+        return owners().next();
+    }
+    let is_client = |file: &File| file.is_test() || Item::uses(file, "main").iter().any(|name| name.function_name() == Some(*name));
+    let called = stacks.iter().flat_map(|stack| stack.iter().skip_while(|token| !draft.runs.iter().any(|run| run.contains(**token))));
+    called.map(|token| token.file).find(|file| !is_patched(file)).filter(|_| draft.runs.iter().all(|run| is_client(run.file())))
 }
 
 /// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class; then a new one.

@@ -1,12 +1,15 @@
 //! What every mechanism reads and what it makes.
 
-use super::evidence::code::Code;
+use super::evidence::code::{Code, Point};
 use super::evidence::observed::Observed;
 use super::evidence::suspect::Suspect;
 use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
+
+/// The commit message names so many places that stay unlocked.
+pub(crate) const MOST_NAMED: usize = 6;
 
 /// One guess at a bug, with all that is known.
 pub(crate) struct Case<'a> {
@@ -18,6 +21,7 @@ pub(crate) struct Case<'a> {
 }
 
 /// A patch that has not been compiled.
+#[derive(Clone)]
 pub(crate) struct Draft<'a> {
     pub(crate) title: String,
     /// Why it excludes the interleaving, and what a reviewer should look at.
@@ -25,6 +29,19 @@ pub(crate) struct Draft<'a> {
     pub(crate) edits: Edits<'a>,
     /// The statements that it puts under a mutex.
     pub(crate) runs: Vec<Run<'a>>,
+    /// Without a [`Case`]: the accesses, or the calls that lead to them, by which to explain the bug.
+    pub(crate) about: Vec<Point>,
+    pub(crate) siblings: Siblings<'a>,
+}
+
+/// Other functions that use the data of a patch without its mutex.
+#[derive(Clone, Default)]
+pub(crate) struct Siblings<'a> {
+    /// Those that can safely take it, and the edits that make them.
+    pub(crate) mended: Vec<Item<'a>>,
+    pub(crate) edits: Edits<'a>,
+    /// The names of the others that never ran.
+    pub(crate) left: Vec<String>,
 }
 
 impl<'a> Case<'a> {
@@ -39,7 +56,29 @@ impl<'a> Case<'a> {
 
 impl<'a> Draft<'a> {
     pub(crate) fn new(title: String, why: String, edits: Edits<'a>) -> Self {
-        Self { title, sentences: vec![why], edits, runs: Vec::new() }
+        Self { title, sentences: vec![why], edits, runs: Vec::new(), about: Vec::new(), siblings: Siblings::default() }
+    }
+
+    pub(crate) fn about(self, points: impl IntoIterator<Item = Point>) -> Self {
+        Self { about: points.into_iter().collect(), ..self }
+    }
+
+    /// With its siblings mended, if any can be; and without, in case that does not compile or is too long.
+    pub(crate) fn variants(mut self) -> Vec<Self> {
+        let Siblings { mended, edits, left } = std::mem::take(&mut self.siblings);
+        let mended: Vec<String> = mended.into_iter().map(function_of).collect();
+        let told = |names: &[String]| {
+            let more = names.len().checked_sub(MOST_NAMED).filter(|&more| more > 0).map(|more| format!("{more} more"));
+            let all = listed(names.iter().take(MOST_NAMED).cloned().chain(more));
+            (!names.is_empty()).then(|| format!("These use the same data without the mutex, but the test shows no race in them: {all}."))
+        };
+        let mut whole = self.clone();
+        whole.edits.extend(edits);
+        whole.sentences.push(format!("The same guard is added to {}, where the test shows no race.", listed(&mended)));
+        whole.sentences.extend(told(&left));
+        let is_larger = !mended.is_empty();
+        self.sentences.extend(told(&[mended, left].concat()));
+        is_larger.then_some(whole).into_iter().chain([self]).collect()
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use model::program::Callee;
+
 use super::draft::listed;
 use super::evidence::code::{Code, Point};
 use super::evidence::observed::{Moment, Observed};
@@ -30,7 +32,11 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
     let point = *access.stack.last().expect("an access has a frame");
     let verb = match access.writes {
         true if code.call(point).is_some_and(|call| call.gives_back()) => "frees",
+        true if code.call(point).is_some_and(|call| matches!(&call.callee, Callee::Direct(name) if name.ends_with("_destroy"))) => {
+            "destroys"
+        }
         true => "writes",
+        false if access.sync.is_some() => "uses",
         false => "reads",
     };
     let named = code.token(point).and_then(|token| token.accessed());

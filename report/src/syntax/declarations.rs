@@ -146,9 +146,11 @@ impl<'a> Variable<'a> {
     }
 
     pub(crate) fn is_public(self) -> bool {
-        let labels = std::iter::successors(self.declaration.previous(), |item| item.previous());
-        let label = labels.into_iter().find(|item| item.is("access_specifier"));
-        label.map_or(self.owner().is_none_or(|owner| owner.is("struct_specifier")), |label| label.text().starts_with("public"))
+        self.declaration.is_public()
+    }
+
+    pub(crate) fn is_atomic(self) -> bool {
+        self.name.file.text[self.declaration.start()..self.name.start()].to_lowercase().contains("atomic")
     }
 }
 

@@ -72,6 +72,40 @@ impl<'a> Edits<'a> {
         self.insert(file, end_of_lines(run), indented(file.indentation(run.first.start()), lines));
     }
 
+    /// Moves a statement, with its comments, before a run.
+    pub(crate) fn move_before(&mut self, item: Item<'a>, run: Run<'a>) {
+        let (mut lines, is_paragraph) = self.take(item);
+        lines.extend(is_paragraph.then_some(""));
+        self.before(run, &lines);
+    }
+
+    /// Moves a statement or a member, with its comments, after a run.
+    pub(crate) fn move_after(&mut self, item: Item<'a>, run: Run<'a>) {
+        let (lines, is_paragraph) = self.take(item);
+        self.after(run, &is_paragraph.then_some("").into_iter().chain(lines).collect::<Vec<_>>());
+    }
+
+    /// Deletes an item. Returns its lines without their indentation, and whether blank lines stood around them.
+    fn take(&mut self, item: Item<'a>) -> (Vec<&'a str>, bool) {
+        let (file, indentation) = (item.file, item.file.indentation(item.start()));
+        let lines = |text: &'a str| text.lines().map(|line| line.strip_prefix(indentation).unwrap_or(line)).collect();
+        if !file.starts_line(item.start()) || !file.ends_line(item.end()) {
+            self.delete(item);
+            return (lines(item.text()), false);
+        }
+        let (start, end) = (first_line(item.into()), file.line_end(item.end()));
+        let is_blank = |at: usize| file.text[file.line_start(at)..file.line_end(at)].trim().is_empty();
+        let is_paragraph = start > 0 && is_blank(start - 1) && is_blank(end);
+        self.splice(file, start..if is_paragraph { file.line_end(end) } else { end }, "");
+        (lines(&file.text[start..end]), is_paragraph)
+    }
+
+    /// Whether an edit replaces a part of an item.
+    pub(crate) fn touches(&self, item: Item<'a>) -> bool {
+        let mut all = self.0.get(&*item.file.path).into_iter().flat_map(|edited| &edited.replacements);
+        all.any(|(bytes, _)| bytes.start < item.end() && item.start() < bytes.end)
+    }
+
     /// Puts lines around a run, and braces around these.
     pub(crate) fn braced(&mut self, run: Run<'a>, before: &[&str], after: &[&str]) {
         let (file, unit) = (run.file(), run.file().indent_unit());
@@ -174,7 +208,8 @@ fn first_line(run: Run<'_>) -> usize {
     let cut = file.conditionals.iter().filter(|group| group.contains(&bytes.start) && group.end <= bytes.end);
     let mut at = cut.map(|group| group.start).min().unwrap_or(file.line_start(bytes.start));
     while let Some(above) = at.checked_sub(1).map(|end| file.line_start(end))
-        && file.text[above..at].trim_start().starts_with("//")
+        && let line = file.text[above..at].trim()
+        && (line.starts_with("//") || (line.starts_with("/*") && line.find("*/") == Some(line.len() - 2)))
     {
         at = above;
     }

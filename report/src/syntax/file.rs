@@ -63,6 +63,11 @@ impl Sources {
         Some((file, file.syntax().offset(position.line, position.column).filter(|&at| at < file.text.len())?))
     }
 
+    /// Whether a word is in a file, or is a macro.
+    pub(crate) fn knows(&self, word: &str) -> bool {
+        self.macros.0.contains_key(word) || !self.with_word(word).is_empty()
+    }
+
     /// The files that have a word.
     pub(crate) fn with_word<'s>(&'s self, word: &str) -> Vec<&'s File> {
         self.files.iter().filter(|file| preprocessed::has_word(&file.plain, word)).collect()

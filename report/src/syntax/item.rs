@@ -120,6 +120,28 @@ impl<'a> Item<'a> {
         is_body(&self.node)
     }
 
+    /// Whether it stands directly in a block.
+    pub(crate) fn is_statement(self) -> bool {
+        self.parent().is_some_and(|parent| parent.is("compound_statement"))
+    }
+
+    /// The innermost statement around it that stands directly in a block.
+    pub(crate) fn statement(self) -> Option<Self> {
+        self.ancestors().find(|item| item.is_statement())
+    }
+
+    /// Whether the function around it is a const method.
+    pub(crate) fn is_const(self) -> bool {
+        self.definition().and_then(Self::signature).is_some_and(|own| own.children().iter().any(|part| part.text() == "const"))
+    }
+
+    /// Of a member of a class; anything else is public.
+    pub(crate) fn is_public(self) -> bool {
+        let label = std::iter::successors(self.previous(), |item| item.previous()).find(|item| item.is("access_specifier"));
+        let is_in_class = self.parent().and_then(Self::parent).is_some_and(|owner| owner.is("class_specifier"));
+        label.map_or(!is_in_class, |label| label.text().starts_with("public"))
+    }
+
     /// The innermost function or lambda around it.
     pub(crate) fn function(self) -> Option<Self> {
         self.ancestors().find(|item| FUNCTIONS.contains(&item.kind()))

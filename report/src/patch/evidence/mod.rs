@@ -4,4 +4,6 @@ pub(crate) mod code;
 
 pub(crate) mod observed;
 
+mod traces;
+
 pub(crate) mod suspect;

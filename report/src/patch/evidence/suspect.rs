@@ -106,8 +106,13 @@ impl Suspect {
 
     /// The conflict without a common mutex that is nearest to the critical step.
     fn of_race(observed: &Observed, is_wanted: impl Fn(Conflict) -> bool) -> Option<Self> {
-        let (race, _) = observed.failing.iter().find(|(conflict, _)| !conflict.is_locked && is_wanted(*conflict))?;
-        Some(Self { regions: race.accesses.iter().filter_map(|&n| observed.accesses[n].stack.last().copied()).map(Region::at).collect() })
+        let (race, _) = observed.failing.iter().find(|(conflict, _)| !conflict.is_locked && !conflict.is_sync && is_wanted(*conflict))?;
+        Some(Self::at(race.accesses.iter().filter_map(|&n| observed.accesses[n].stack.last().copied())))
+    }
+
+    /// Single accesses or calls.
+    pub(crate) fn at(points: impl IntoIterator<Item = Point>) -> Self {
+        Self { regions: points.into_iter().map(Region::at).collect() }
     }
 
     /// Whether an access is made at an end of a region.
@@ -122,7 +127,7 @@ impl Suspect {
         let is_at = |stack: &[Point]| {
             self.regions.iter().filter_map(|region| region.depth(stack)).any(|depth| !commutes || depth + 1 == stack.len())
         };
-        accesses.iter().any(|access| is_at(&access.stack))
+        !conflict.is_sync && accesses.iter().any(|access| is_at(&access.stack))
     }
 
     /// The conflicts at the ends of its regions, and the other races between the same functions.
@@ -136,7 +141,7 @@ impl Suspect {
         observed
             .conflicts
             .iter()
-            .filter(|conflict| self.has(observed, **conflict) || (is_race(conflict) && is_near(conflict)))
+            .filter(|conflict| self.has(observed, **conflict) || (!conflict.is_sync && is_race(conflict) && is_near(conflict)))
             .copied()
             .collect()
     }

@@ -9,18 +9,15 @@ use model::program::Access;
 
 use super::idiom::{self, Operation};
 use super::mutex::{Mutex, holding_frame};
+use super::siblings::siblings;
 use super::{section, split};
-use crate::patch::draft::{Case, Draft, function_of, listed};
+use crate::patch::draft::{Case, Draft, MOST_NAMED, function_of, listed};
 use crate::patch::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
 use crate::patch::evidence::suspect::Region;
-use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
 use crate::syntax::tree::LOOPS;
-
-/// The commit message names so many places that stay unlocked.
-const MOST_NAMED: usize = 4;
 
 /// What is locked besides the regions.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -79,7 +76,8 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
     let mut edits = Edits::default();
     for &run in &runs {
         let place = || code.points(run).first().map_or_else(|| function_of(run.first), |&point| code.place(point));
-        section::hold(code, mutex, run, &runs, &mut edits)
+        let reader = mutex.for_reading().filter(|_| cover.only_reads(run));
+        section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits)
             .ok_or_else(|| format!("{}: a macro or a conditional unlock leaves the statements", place()))?;
         cover.avoid_relocking(run, &mut edits)?;
     }
@@ -92,7 +90,7 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
         format!("Hold {name} in {functions}")
     };
     let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
-    let mut draft = Draft { runs, ..Draft::new(title, why, edits) };
+    let mut draft = Draft { siblings: siblings(case, mutex, &runs, &cover.inside), runs, ..Draft::new(title, why, edits) };
     draft.sentences.extend(cover.cautions(&draft.runs, &skipped));
     Ok(draft)
 }
@@ -206,6 +204,17 @@ impl<'a> Cover<'_, 'a> {
         }
     }
 
+    /// Whether a reader's lock will do: no trace has a conflicting write in some statements, and their other paths can have none.
+    fn only_reads(&self, run: Run<'a>) -> bool {
+        let (observed, points) = (self.case.observed, self.code.points(run));
+        let mut accesses = observed.conflicts.iter().flat_map(|conflict| conflict.accesses).map(|n| &observed.accesses[n]);
+        let may_write = |&(f, node): &Point| {
+            self.code.callee((f, node)).is_some() || self.code.program.functions[f].node(node).accesses().iter().any(|own| own.rw.writes())
+        };
+        (run.first.is_const() || !points.iter().any(may_write))
+            && !accesses.any(|access| access.writes && access.stack.iter().any(|at| points.contains(at)))
+    }
+
     /// Whether an access is in the condition of a loop that only another thread can end.
     fn polls(&self, run: Run<'a>, access: Point) -> bool {
         let places = |point: Point| self.code.program.functions[point.0].node(point.1).accesses();
@@ -266,7 +275,11 @@ impl<'a> Cover<'_, 'a> {
             let is_operation = code.token(point).is_some_and(|token| token.ancestors().any(|item| idiom.operation(item).is_some()));
             if !is_operation && (taken().any(|taken| taken.stack.contains(&point)) || !code.reached(&[point]).is_disjoint(&takers)) {
                 let why = || format!("{}: the call takes {} itself", code.place(point), mutex.name());
-                split::call_inner_half(code, mutex, point, edits).ok_or_else(why)?;
+                let mut redirect = || {
+                    let callee = code.nodes(code.callee(point)?).find_map(|point| code.token(point)?.definition())?;
+                    split::call_unlocked(code.sources, &mutex.at(code, Run::body(callee)?)?, code.token(point)?, callee, edits)
+                };
+                redirect().ok_or_else(why)?;
             }
         }
         Ok(())
@@ -274,25 +287,9 @@ impl<'a> Cover<'_, 'a> {
 
     /// What a reviewer should look at.
     fn cautions(&self, runs: &[Run<'a>], skipped: &[Point]) -> Vec<String> {
-        let Case { code, observed, variables, .. } = self.case;
+        let Case { code, observed, .. } = self.case;
         let places = |points: &[Point]| listed(points.iter().take(MOST_NAMED).map(|&point| code.place(point)));
         let callbacks: Vec<Point> = runs.iter().filter_map(|&run| code.callback(run)).collect();
-        let takers: Vec<Item<'a>> = self.mutex.acquisitions(code).into_iter().filter_map(Item::function).collect();
-        let is_open = |token: &Item<'a>| {
-            let is_special = token.definition().is_some_and(|function| function.field("type").is_none());
-            !is_special && token.function().is_some_and(|function| !takers.contains(&function)) && !token.file.is_test()
-        };
-        let uses = variables.iter().take(1).flat_map(|(variable, _)| {
-            let name = variable.name.text();
-            let tokens = code.sources.with_word(name).into_iter().flat_map(move |file| Item::uses(file, name));
-            tokens
-                .filter(is_open)
-                .filter(move |token| token.accessed().and_then(|named| Variable::of(code.sources, named)) == Some(*variable))
-        });
-        let never_ran = |token: &Item<'a>| {
-            token.function().is_some_and(|function| code.points(function.into()).iter().all(|(f, _)| !observed.ran.contains(f)))
-        };
-        let unrun: Vec<String> = uses.filter(never_ran).map(function_of).collect();
         let outermost: BTreeSet<Point> = observed.accesses.iter().filter_map(|access| access.stack.first().copied()).collect();
         let is_work = |run: &&Run<'a>| {
             run.loops() > 0 && code.points(**run).iter().any(|point| code.callee(*point).is_some() && outermost.contains(point))
@@ -304,8 +301,6 @@ impl<'a> Cover<'_, 'a> {
             runs.iter()
                 .find(is_work)
                 .map(|run| format!("It is held over a whole loop of {}, which costs parallelism.", function_of(run.first))),
-            (!unrun.is_empty())
-                .then(|| format!("Not run by the test, and left without the mutex: {}.", listed(unrun.iter().take(MOST_NAMED)))),
         ]
         .into_iter()
         .flatten()

@@ -6,6 +6,21 @@ use crate::syntax::declarations::Variable;
 use crate::syntax::item::Item;
 use crate::syntax::preprocessed::{is_word, words};
 
+/// Parts of the names that take a lock as a reader, and of those that take it as a writer.
+const EXCLUSIVE: [[&str; 2]; 11] = [
+    ["shared_lock", "unique_lock"],
+    ["lock_shared", "lock"],
+    ["rdlock", "wrlock"],
+    ["RDLOCK", "WRLOCK"],
+    ["Reader", "Writer"],
+    ["reader", "writer"],
+    ["Read", "Write"],
+    ["read", "write"],
+    ["READ", "WRITE"],
+    ["rlock", "wlock"],
+    ["RLOCK", "WLOCK"],
+];
+
 /// The statements that take and release one mutex.
 #[derive(Clone, PartialEq)]
 pub(super) struct Idiom {
@@ -64,9 +79,17 @@ impl Idiom {
         Self { lock: renamed(&self.lock), unlock: self.unlock.as_deref().map(renamed), mutex: mutex.to_owned() }
     }
 
-    /// Whether it only keeps writers out.
-    pub(super) fn is_shared(&self) -> bool {
-        is_shared(&self.lock)
+    /// The writer's form of a reader's idiom, if its names have a usual counterpart.
+    pub(super) fn exclusive(&self) -> Option<Self> {
+        let turned = |text: &str| {
+            let end = text.rfind(&self.mutex).filter(|&at| at > 0).unwrap_or(text.len());
+            EXCLUSIVE.iter().find_map(|[shared, exclusive]| {
+                let (at, _) = text[..end].match_indices(shared).find(|(at, _)| !text[..*at].to_lowercase().ends_with("th"))?;
+                Some(format!("{}{exclusive}{}", &text[..at], &text[at + shared.len()..]))
+            })
+        };
+        let unlock = self.unlock.as_ref().map(|unlock| turned(unlock).unwrap_or_else(|| unlock.clone()));
+        Some(Self { lock: turned(&self.lock)?, unlock, mutex: self.mutex.clone() })
     }
 
     /// What a statement does to this mutex.
@@ -119,6 +142,11 @@ pub(super) fn operand(statement: Item<'_>) -> &str {
     }
     let receiver = whole.strip_suffix("()").map(|call| call.trim_end_matches(is_word)).filter(|_| !statement.is("declaration"));
     receiver.and_then(|object| object.strip_suffix('.').or(object.strip_suffix("->"))).unwrap_or_default()
+}
+
+/// The mutex of a statement, for a message.
+pub(super) fn name(statement: Item<'_>) -> &str {
+    Some(operand(statement)).filter(|operand| !operand.is_empty()).unwrap_or(statement.text().trim_end_matches(';'))
 }
 
 /// The guard whose `lock` or `unlock` a statement calls.

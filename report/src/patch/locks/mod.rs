@@ -4,10 +4,22 @@ mod idiom;
 
 pub(crate) mod mutex;
 
+pub(crate) mod methods;
+
 mod split;
 
 mod section;
 
+mod siblings;
+
 pub(crate) mod cover;
 
 pub(crate) mod new;
+
+pub(crate) mod unnamed;
+
+pub(crate) mod upgrade;
+
+pub(crate) mod widen;
+
+pub(crate) mod deadlock;

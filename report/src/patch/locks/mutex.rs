@@ -17,6 +17,8 @@ const MOST_HELD: usize = 2;
 #[derive(Clone)]
 pub(crate) struct Mutex<'a> {
     pub(super) idiom: Idiom,
+    /// How readers take it, if any did.
+    pub(super) reader: Option<Idiom>,
     pub(super) home: Home<'a>,
     /// `None` for a new one, and for one that a macro hides.
     pub(super) variable: Option<Variable<'a>>,
@@ -56,11 +58,27 @@ impl<'a> Mutex<'a> {
         uses.sort_unstable();
         uses.dedup();
         let acquisitions = &case.observed.acquisitions;
-        let idioms = uses.iter().filter_map(|&(n, depth)| Idiom::observed(case.code, &acquisitions[n], depth));
-        let (idiom, statement) =
-            idioms.min_by_key(|(idiom, _)| (idiom.is_shared(), idiom.unlock.is_some(), idiom.lock.contains("unique_lock")))?;
-        let variable = variable_in(case.code, statement);
-        Some(Self { idiom, home: variable.map_or(Home::Global, home), variable, observed: Some(acquisitions[uses.first()?.0].mutex) })
+        let idioms =
+            uses.iter().filter_map(|&(n, depth)| Some((acquisitions[n].is_shared, Idiom::observed(case.code, &acquisitions[n], depth)?)));
+        let (is_shared, (idiom, statement)) =
+            idioms.min_by_key(|(is_shared, (idiom, _))| (*is_shared, idiom.unlock.is_some(), idiom.lock.contains("unique_lock")))?;
+        let (variable, mutex) = (variable_in(case.code, statement), acquisitions[uses.first()?.0].mutex);
+        let reader = case.observed.accesses.iter().find_map(|access| {
+            let taken = access.held.iter().map(|&n| &acquisitions[n]).find(|taken| taken.is_shared && taken.mutex == mutex)?;
+            Some(Idiom::observed(case.code, taken, holding_frame(&taken.stack, &access.stack))?.0)
+        });
+        let idiom = idiom.exclusive().filter(|_| is_shared).unwrap_or(idiom);
+        Some(Self { idiom, reader, home: variable.map_or(Home::Global, home), variable, observed: Some(mutex) })
+    }
+
+    /// One that a patch adds.
+    pub(super) fn new(idiom: Idiom, home: Home<'a>) -> Self {
+        Self { idiom, reader: None, home, variable: None, observed: None }
+    }
+
+    /// The same mutex as its readers take it.
+    pub(super) fn for_reading(&self) -> Option<Self> {
+        Some(Self { idiom: self.reader.clone()?, ..self.clone() })
     }
 
     /// Those that are declared in the class of the data, or in the file of a global.
@@ -84,10 +102,12 @@ impl<'a> Mutex<'a> {
                 tokens.filter_map(simple_statement).any(|statement| variable_in(case.code, statement) == Some(variable))
             };
             let observed = (0..case.observed.acquisitions.len()).find(is_its).map(|n| case.observed.acquisitions[n].mutex);
-            let guard = statements(case.code, variable).into_iter().find(|item| item.is("declaration") && !idiom::is_shared(item.text()));
+            let guard = statements(case.code, variable)
+                .into_iter()
+                .find(|item| item.is("declaration") && !idiom::is_shared(&item.text().replace(variable.name.text(), "")));
             let copied = guard.map(|guard| Idiom { lock: guard.text().to_owned(), unlock: None, mutex: idiom::operand(guard).to_owned() });
             let idiom = copied.or_else(|| Idiom::standard(variable.type_text(), variable.name.text()));
-            found.extend(idiom.map(|idiom| Self { idiom, home: home(variable), variable: Some(variable), observed }));
+            found.extend(idiom.map(|idiom| Self { idiom, reader: None, home: home(variable), variable: Some(variable), observed }));
         }
         found
     }

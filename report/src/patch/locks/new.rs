@@ -83,10 +83,10 @@ fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent) -> Option<Result
     let style = Style::of(case, &name);
     let allocations =
         if case.is_cpp() { Vec::new() } else { allocations(case, class_name).filter(|_| style.type_text == "pthread_mutex_t")? };
-    let mutex = Mutex { idiom: style.idiom.clone(), home: Home::Field(class), variable: None, observed: None };
+    let mutex = Mutex::new(style.idiom.clone(), Home::Field(class));
     Some(cover(case, &mutex, extent).map(|mut draft| {
-        let is_const = |run: &Run<'a>| run.first.definition().and_then(Item::signature).is_some_and(|own| has_word(own.text(), "const"));
-        let line = format!("{}{} {name};", if case.is_cpp() && draft.runs.iter().any(is_const) { "mutable " } else { "" }, style.type_text);
+        let is_mutable = draft.runs.iter().map(|run| run.first).chain(draft.siblings.mended.iter().copied()).any(Item::is_const);
+        let line = format!("{}{} {name};", if is_mutable { "mutable " } else { "" }, style.type_text);
         let is_private = draft.runs.iter().all(|run| run.first.class().is_some_and(|own| derives(case.code.sources, own, class_name)));
         let parts = class.field("body").map_or_else(Vec::new, Item::children);
         match parts.iter().find(|part| part.is("access_specifier") && part.text().starts_with("public")) {
@@ -160,7 +160,7 @@ pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent) -> Result<Draft<'a>, S
     let files: Vec<&File> = tokens.iter().map(|token| token.file).collect();
     let name = unused_name(&files, &name_after(case, stem.trim_matches('_')));
     let style = Style::of(case, &name);
-    let mut draft = cover(case, &Mutex { idiom: style.idiom.clone(), home: Home::Global, variable: None, observed: None }, extent)?;
+    let mut draft = cover(case, &Mutex::new(style.idiom.clone(), Home::Global), extent)?;
     let definition = format!("{} {name}{};", style.type_text, style.initializer.map(|value| format!(" = {value}")).unwrap_or_default());
     let mut firsts: Vec<Item<'a>> = draft.runs.iter().map(|run| run.first).collect();
     let is_in_one_function = firsts.iter().all(|item| item.definition() == firsts[0].definition());

@@ -19,7 +19,7 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
     let inner: Vec<(Item<'a>, Operation)> = run.descendants().into_iter().filter_map(|item| Some((item, idiom.operation(item)?))).collect();
     let jumps_in_macro = words(&run.file().plain[run.bytes()]).any(|(_, word)| code.sources.macros.jumps(word));
     if idiom.unlock.is_some() && inner.is_empty() && (jumps_in_macro || run.exits().len() > MOST_EXITS) {
-        return split::wrap(code, mutex, run.first.function()?, edits);
+        return split::wrap(&mutex.at(code, Run::body(run.first.function()?)?)?, run.first.function()?, edits);
     }
     if inner.iter().any(|(item, _)| item.is_body()) {
         return None;
@@ -147,8 +147,7 @@ fn release_before<'a>(code: &Code<'a>, run: Run<'a>, exit: Item<'a>, unlock: &st
 
 /// A const method can only lock a mutable member.
 fn make_mutable<'a>(mutex: &Mutex<'a>, idiom: &Idiom, run: Run<'a>, edits: &mut Edits<'a>) {
-    let is_const =
-        run.first.definition().and_then(Item::signature).is_some_and(|own| own.children().iter().any(|part| part.text() == "const"));
+    let is_const = run.first.is_const();
     let is_own = !idiom.mutex.trim_start_matches("this->").contains(['.', '>']);
     if let Some(field) =
         mutex.variable.filter(|field| is_const && is_own && !field.is_global() && field.owner().is_some() && !field.has("mutable"))

@@ -1,10 +1,9 @@
 //! Splits a function into one that locks and one, `NAME_locked`, that expects its caller to.
 
 use super::idiom::{Idiom, Operation};
-use super::mutex::Mutex;
-use crate::patch::evidence::code::{Code, Point};
 use crate::syntax::declarations::{Variable, class_named, unused_name};
 use crate::syntax::edits::Edits;
+use crate::syntax::file::Sources;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
 
@@ -64,13 +63,13 @@ pub(super) fn result_of(function: Item<'_>) -> Option<(String, String)> {
 }
 
 /// Holds a mutex around all of a C function, however it is left.
-pub(super) fn wrap<'a>(code: &Code<'a>, mutex: &Mutex<'a>, function: Item<'a>, edits: &mut Edits<'a>) -> Option<()> {
-    let (parts, idiom) = (Parts::of(function)?, mutex.at(code, Run::body(function)?)?);
+pub(super) fn wrap<'a>(idiom: &Idiom, function: Item<'a>, edits: &mut Edits<'a>) -> Option<()> {
+    let parts = Parts::of(function)?;
     if !function.children().iter().any(|part| part.text() == "static") {
         // A macro before the type may export the function.
         edits.splice(function.file, function.file.line_start(function.start())..function.start(), "static ");
     }
-    add_wrapper(&parts, &idiom, edits)
+    add_wrapper(&parts, idiom, edits)
 }
 
 fn add_wrapper<'a>(parts: &Parts<'a>, idiom: &Idiom, edits: &mut Edits<'a>) -> Option<()> {
@@ -84,18 +83,27 @@ fn add_wrapper<'a>(parts: &Parts<'a>, idiom: &Idiom, edits: &mut Edits<'a>) -> O
     Some(())
 }
 
-/// Makes a call that would take the mutex again call the callee's inner half. The callee must hold it from its first statement on.
-pub(super) fn call_inner_half<'a>(code: &Code<'a>, mutex: &Mutex<'a>, call: Point, edits: &mut Edits<'a>) -> Option<()> {
-    let (token, callee) = (code.token(call)?, code.callee(call)?);
-    let parts = Parts::of(code.nodes(callee).find_map(|point| code.token(point)?.definition())?)?;
-    let (body, file) = (Run::body(parts.definition)?, parts.definition.file);
-    let idiom = mutex.at(code, body)?;
+/// Makes a call that would take the mutex again use the callee's inner half, or a getter's value. `token` is the name in the call, and
+/// `callee` must hold the mutex from its first statement on.
+pub(super) fn call_unlocked<'a>(
+    sources: &'a Sources,
+    idiom: &Idiom,
+    token: Item<'a>,
+    callee: Item<'a>,
+    edits: &mut Edits<'a>,
+) -> Option<()> {
+    let parts = Parts::of(callee)?;
+    let (body, file) = (Run::body(callee)?, callee.file);
     let is_on_this = token.parent()?.is("call_expression") || token.parent()?.text().starts_with("this->");
     if token.text() != parts.name.text() || !is_on_this || !file.starts_line(body.first.start()) {
         return None;
     }
     let operations: Vec<Item<'a>> = body.descendants().into_iter().filter(|item| idiom.operation(*item).is_some()).collect();
     let is_release = |item: &Item<'a>| idiom.operation(*item) == Some(Operation::Unlock) && !item.is_body();
+    if let Some((call, value)) = inlined(token, body).filter(|_| idiom.operation(body.first) == Some(Operation::Guard)) {
+        edits.replace(call, value);
+        return Some(());
+    }
     edits.replace(token, &*parts.inner);
     match (idiom.operation(body.first)?, parts.definition.class()) {
         (Operation::Guard, Some(class)) if operations.len() == 1 => {
@@ -104,7 +112,7 @@ pub(super) fn call_inner_half<'a>(code: &Code<'a>, mutex: &Mutex<'a>, call: Poin
             let text = format!("{inside}return {};\n{outside}}}\n{outside}{head}{opening}\n", parts.call);
             edits.insert(file, file.line_end(body.first.end()), text);
             if parts.name.parent()?.is("qualified_identifier") {
-                let members = class_named(code.sources, class)?.field("body")?.children().into_iter();
+                let members = class_named(sources, class)?.field("body")?.children().into_iter();
                 let mut named = members.filter_map(|member| Some((member, member.signature()?.field("declarator")?)));
                 let (declaration, name) = named.find(|(_, name)| name.text() == parts.name.text())?;
                 edits.after(declaration.into(), &[&format!("{};", parts.inner_head(declaration, name)?)]);
@@ -120,8 +128,20 @@ pub(super) fn call_inner_half<'a>(code: &Code<'a>, mutex: &Mutex<'a>, call: Poin
                 edits.replace(parts.name, &*parts.inner);
                 return Some(());
             }
-            wrap(code, mutex, parts.definition, edits)
+            wrap(idiom, parts.definition, edits)
         }
         _ => None,
     }
+}
+
+/// For the call of a getter that is a guard and a `return`: the call, and the value in its place.
+fn inlined<'a>(token: Item<'a>, getter: Run<'a>) -> Option<(Item<'a>, String)> {
+    let [_, last] = getter.statements()[..] else { return None };
+    let (value, call) = (last.child().filter(|_| last.is("return_statement"))?, token.ancestors().find(|item| item.is("call_expression"))?);
+    let calls_method = value.descendants().iter().any(|item| item.field("function").is_some_and(|called| !called.text().contains('.')));
+    let is_hidden = Variable::in_scope(call).iter().any(|local| Run::from(value).mentions(local.name.text()));
+    let is_primary = matches!(value.kind(), "identifier" | "field_expression" | "call_expression" | "subscript_expression");
+    let text =
+        if is_primary || !call.parent()?.kind().ends_with("_expression") { value.text().to_owned() } else { format!("({})", value.text()) };
+    (!calls_method && !is_hidden && getter.first.definition()?.signature()?.field("parameters")?.child().is_none()).then_some((call, text))
 }

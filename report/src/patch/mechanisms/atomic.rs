@@ -8,6 +8,7 @@ use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
 
 const INTEGERS: [&str; 7] = ["int", "long", "short", "unsigned", "size_t", "ssize_t", "bool"];
+const ORDER: &str = "__ATOMIC_SEQ_CST";
 
 /// What an expression does to a variable.
 enum Use<'a> {
@@ -17,21 +18,36 @@ enum Use<'a> {
     Step(char, &'a str),
 }
 
+/// How atomic operations are written.
+#[derive(Clone, Copy, PartialEq)]
+enum Dialect {
+    Cpp,
+    C11,
+    /// The `__atomic` functions of GCC and Clang, on a plain variable: C++ users of a C header cannot compile `_Atomic`.
+    Builtins,
+}
+
 struct Rewrite<'a> {
     variable: Variable<'a>,
-    is_cpp: bool,
+    dialect: Dialect,
     edits: Edits<'a>,
 }
 
 pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let [(variable, _)] = case.variables[..] else { return None };
-    let is_atomic = variable.declaration.text().to_lowercase().contains("atomic");
+    let is_atomic = variable.is_atomic();
     let is_integer =
         words(variable.type_text()).any(|(_, word)| INTEGERS.contains(&word) || (word.contains("int") && word.ends_with("_t")));
     let is_scalar = variable.stars().is_empty()
         && !variable.is_array()
         && !variable.declaration.children().iter().any(|part| part.is("bitfield_clause"));
-    let mut rewrite = Rewrite { variable, is_cpp: case.is_cpp(), edits: Edits::default() };
+    let file = variable.name.file;
+    let dialect = match file.is_header() && file.text.contains("__cplusplus") && file.text.contains("extern \"C\"") {
+        true if !is_atomic => Dialect::Builtins,
+        _ if case.is_cpp() => Dialect::Cpp,
+        _ => Dialect::C11,
+    };
+    let mut rewrite = Rewrite { variable, dialect, edits: Edits::default() };
     if !is_scalar || !(is_integer || is_atomic) || case.suspect.regions.iter().all(|region| region.head == region.tail && is_atomic) {
         return None;
     }
@@ -44,10 +60,12 @@ pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
         match update {
             Some(update) => rewrite.single(update)?,
             None if region.head == region.tail => {}
-            None => rewrite.double(run)?,
+            None => rewrite.test_and_set(ends).or_else(|| rewrite.double(run))?,
         }
     }
-    if !is_atomic {
+    if dialect == Dialect::Builtins {
+        rewrite.other_uses(case);
+    } else if !is_atomic {
         rewrite.declare();
         for other in Variable::everywhere(case.code.sources, variable.name.text()).into_iter().filter(|other| other.has("extern")) {
             if variable.is_global() && !variable.has("static") && other != variable {
@@ -110,7 +128,7 @@ impl<'a> Rewrite<'a> {
         {
             let (sign, amount) =
                 step_from(value, |left| self.use_in(left).is_some()).filter(|(_, amount)| self.uses(*amount).is_empty())?;
-            self.edits.replace(update, format!("{} {sign}= {}", target.text(), amount.text()));
+            self.step(update, target.text(), sign, amount.text(), format!("{} {sign}= {}", target.text(), amount.text()));
         }
         Some(())
     }
@@ -125,8 +143,8 @@ impl<'a> Rewrite<'a> {
         match (did, does) {
             (Use::Step(sign, amount), Use::Load) if is_whole(first, *one) => {
                 self.edits.delete(first);
-                self.edits
-                    .replace(*other, if *amount == "1" { format!("{sign}{sign}{name}") } else { format!("({name} {sign}= {amount})") });
+                let operator = if *amount == "1" { format!("{sign}{sign}{name}") } else { format!("({name} {sign}= {amount})") };
+                self.step(*other, name, *sign, amount, operator);
             }
             (Use::Load, Use::Store(value))
                 if is_whole(second, *other) && matches!(first.kind(), "declaration" | "expression_statement") =>
@@ -138,7 +156,7 @@ impl<'a> Rewrite<'a> {
                 match step {
                     Some((sign, amount)) if !run.rest().zip(local).is_some_and(|(rest, own)| rest.mentions(own)) => {
                         self.edits.delete(first);
-                        self.edits.replace(*other, format!("{name} {sign}= {}", amount.text()));
+                        self.step(*other, name, sign, amount.text(), format!("{name} {sign}= {}", amount.text()));
                         return Some(());
                     }
                     Some((sign, amount)) => self.call(*one, name, if sign == '+' { "fetch_add" } else { "fetch_sub" }, amount.text()),
@@ -148,7 +166,7 @@ impl<'a> Rewrite<'a> {
                 self.edits.delete(second);
             }
             (Use::Load, Use::Step(sign, amount)) if is_whole(second, *other) && *amount == "1" && first.is("declaration") => {
-                self.edits.replace(*one, format!("{name}{sign}{sign}"));
+                self.step(*one, name, *sign, amount, format!("{name}{sign}{sign}"));
                 self.edits.delete(second);
             }
             _ => return None,
@@ -156,12 +174,79 @@ impl<'a> Rewrite<'a> {
         Some(())
     }
 
-    fn call(&mut self, load: Item<'a>, name: &str, operation: &str, argument: &str) {
-        if self.is_cpp {
-            return self.edits.replace(load, format!("{name}.{operation}({argument})"));
+    /// `if (!x) { x = true; .. }` and `if (x) return; x = true;` test an exchange. `ends` are in the test and in the store.
+    fn test_and_set(&mut self, ends: [Item<'a>; 2]) -> Option<()> {
+        let (test, store) = (ends[0].statement().filter(|test| test.field("alternative").is_none())?, ends[1].statement()?);
+        let (condition, body) = (test.field("condition")?.bare(), test.field("consequence")?);
+        let is_negated = condition.is("unary_expression") && condition.text().starts_with('!');
+        let load = if is_negated { condition.field("argument")? } else { condition };
+        let ((target, Use::Load), (_, Use::Store(value))) = (self.use_in(load)?, self.use_in(store.child()?)?) else { return None };
+        let truth = |value: Item<'a>| [["false", "0"], ["true", "1"]].iter().position(|words| words.contains(&value.text()));
+        let is_flag = self.uses(Item::root(test.file)).iter().all(|(_, _, what)| match what {
+            Use::Load => true,
+            Use::Store(value) => truth(*value).is_some(),
+            Use::Step(..) => false,
+        });
+        // Where the store was skipped, the variable has its value already.
+        let is_same = match (truth(value)? == 1) == is_negated {
+            true => body.child() == Some(store),
+            false => {
+                store.previous() == Some(test)
+                    && Run::from(body.children().pop().filter(|_| body.is("compound_statement")).unwrap_or(body)).ends_in_jump()
+            }
+        };
+        (is_flag && is_same).then(|| {
+            self.call(load, target.text(), "exchange", value.text());
+            self.edits.delete(store);
+        })
+    }
+
+    /// Rewrites what is left in the functions that change the variable by a step, or that race on it.
+    fn other_uses(&mut self, case: &Case<'a>) {
+        let (code, name) = (case.code, self.variable.name.text());
+        let racing = case
+            .observed
+            .races()
+            .filter_map(|(own, _)| code.token(*own.stack.last()?))
+            .filter(|token| token.accessed().is_some_and(|own| self.is_it(own)));
+        let racing: Vec<Item<'a>> = racing.filter_map(Item::function).collect();
+        for function in code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(Item::function) {
+            let mut uses = self.uses(function);
+            uses.retain(|(item, target, _)| !self.edits.touches(*item) && Variable::of(code.sources, *target) == Some(self.variable));
+            if !racing.contains(&function) && !uses.iter().any(|(_, _, what)| matches!(what, Use::Step(..))) {
+                continue;
+            }
+            for (item, target, what) in uses {
+                let name = target.text();
+                match what {
+                    Use::Load => self.edits.replace(item, format!("__atomic_load_n(&{name}, {ORDER})")),
+                    Use::Store(value) => self.edits.replace(item, format!("__atomic_store_n(&{name}, {}, {ORDER})", value.text())),
+                    Use::Step(sign, amount) => self.step(item, name, sign, amount, item.text().to_owned()),
+                }
+            }
         }
-        self.edits.include(load.file, "stdatomic.h");
-        self.edits.replace(load, format!("atomic_{operation}(&{name}, {argument})"));
+    }
+
+    /// Puts an addition or subtraction in place of an item. `operator` is its form for a variable of an atomic type.
+    fn step(&mut self, item: Item<'a>, name: &str, sign: char, amount: &str, operator: String) {
+        let verb = if sign == '+' { "add" } else { "sub" };
+        match self.dialect {
+            Dialect::Builtins if operator.ends_with(sign) => self.call(item, name, &format!("fetch_{verb}"), amount),
+            Dialect::Builtins => self.call(item, name, &format!("{verb}_fetch"), amount),
+            Dialect::Cpp | Dialect::C11 => self.edits.replace(item, operator),
+        }
+    }
+
+    fn call(&mut self, item: Item<'a>, name: &str, operation: &str, argument: &str) {
+        let text = match self.dialect {
+            Dialect::Cpp => format!("{name}.{operation}({argument})"),
+            Dialect::Builtins => format!("__atomic_{}(&{name}, {argument}, {ORDER})", operation.replace("exchange", "exchange_n")),
+            Dialect::C11 => {
+                self.edits.include(item.file, "stdatomic.h");
+                format!("atomic_{operation}(&{name}, {argument})")
+            }
+        };
+        self.edits.replace(item, text);
     }
 
     /// Changes the declaration. One of several in a statement gets its own.
@@ -174,14 +259,14 @@ impl<'a> Rewrite<'a> {
             .map(|word| format!("{word} "))
             .collect();
         let (written, value) = (self.variable.type_text(), self.variable.initializer());
-        let line = match (self.is_cpp, value.map(Item::text)) {
+        let line = match (self.dialect == Dialect::Cpp, value.map(Item::text)) {
             (true, Some(value)) => {
                 format!("{storage}std::atomic<{written}> {}{{{}}};", name.text(), value.trim_matches(['{', '}', '(', ')']))
             }
             (true, None) => format!("{storage}std::atomic<{written}> {};", name.text()),
             (false, _) => format!("{storage}_Atomic {written} {};", declarator.text()),
         };
-        if self.is_cpp {
+        if self.dialect == Dialect::Cpp {
             self.edits.include(file, "atomic");
         }
         if all.len() == 1 {

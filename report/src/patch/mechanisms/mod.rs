@@ -2,6 +2,12 @@
 
 pub(super) mod atomic;
 
+pub(super) mod conditions;
+
+pub(super) mod members;
+
 pub(super) mod order;
 
 pub(super) mod private;
+
+pub(super) mod weak;

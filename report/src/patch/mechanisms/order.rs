@@ -1,7 +1,7 @@
 //! Moves the start of a thread after what initializes its data, or its join before what tears the data down.
 //!
 //! Moving either could also hide any other bug by removing the concurrency. So the creator must only write the data, the new thread must
-//! only read what is initialized, and only a deallocation counts as a teardown.
+//! only read what is initialized, and only a deallocation or a destruction counts as a teardown.
 
 use model::program::Call;
 
@@ -15,7 +15,7 @@ use crate::syntax::run::Run;
 
 pub(crate) fn start_later<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
     let mut moves: Vec<(Item<'a>, Item<'a>, bool)> = Vec::new();
-    for (own, other) in races(observed) {
+    for (own, other) in observed.races() {
         if let Some((start, later)) = siblings(code, &other.origin, &own.stack) {
             // What is atomic, or read under a mutex, is meant to change while the thread runs.
             let is_constant = !other.writes && !other.is_atomic && other.held.is_empty();
@@ -26,37 +26,32 @@ pub(crate) fn start_later<'a>(code: &Code<'a>, observed: &Observed) -> Option<Dr
     let last = moves.iter().filter(|(other, ..)| *other == start).map(|&(_, later, _)| later).max_by_key(|later| later.start())?;
     let passed = Run { first: *start.following().first()?, last };
     let mut edits = Edits::default();
-    edits.delete(start);
-    edits.after(passed, &[start.text()]);
+    edits.move_after(start, passed);
     let why = "The thread now starts after its data is initialized.".to_owned();
     let is_free = passed.exits().is_empty() && Variable::all_of(start).iter().all(|thread| !passed.mentions(thread.name.text()));
-    is_free.then(|| Draft::new(format!("Start the thread last in {}", function_of(start)), why, edits))
+    is_free.then(|| Draft::new(format!("Start the thread last in {}", function_of(start)), why, edits).about(code.points(passed)))
 }
 
 pub(crate) fn join_earlier<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
-    let tears_down = |own: &Access| frees(code, own) || own.stack.iter().any(|&(f, _)| code.function_name(f).contains('~'));
-    let teardowns = races(observed).filter(|(own, _)| own.writes && tears_down(own));
-    let pairs = teardowns.flat_map(|(own, _)| observed.joins.iter().filter_map(move |join| siblings(code, &own.stack, join)));
-    let (teardown, join) = pairs.min_by_key(|(teardown, join)| (teardown.start(), join.start()))?;
+    let tears_down = |own: &Access, other: &Access| {
+        frees(code, own) || other.sync.is_some() || own.stack.iter().any(|&(f, _)| code.function_name(f).contains('~'))
+    };
+    let teardowns = observed.races().filter(|(own, other)| own.writes && tears_down(own, other));
+    let pairs = teardowns.flat_map(|(own, _)| observed.joins.iter().filter_map(move |join| Some((siblings(code, &own.stack, join)?, own))));
+    let ((teardown, join), access) = pairs.min_by_key(|((teardown, join), _)| (teardown.start(), join.start()))?;
     // What was cleared just before the deallocation is part of the teardown.
     let is_racing = |item: &Item<'a>| {
-        races(observed).any(|(own, _)| {
+        observed.races().any(|(own, _)| {
             !own.is_atomic && own.held.is_empty() && own.stack.iter().any(|&at| code.token(at).is_some_and(|token| item.contains(token)))
         })
     };
     let first = std::iter::successors(Some(teardown), |item| item.previous().filter(is_racing)).last()?;
     let mut edits = Edits::default();
-    edits.delete(join);
-    edits.before(first.into(), &[join.text()]);
-    let why = "The thread has now ended before its data is freed.".to_owned();
-    Some(Draft::new(format!("Join the thread before the teardown in {}", function_of(join)), why, edits))
-}
-
-/// Conflicts without a common mutex, each both ways round.
-fn races(observed: &Observed) -> impl Iterator<Item = (&Access, &Access)> {
-    let racing =
-        observed.conflicts.iter().filter(|conflict| !conflict.is_locked).map(|conflict| conflict.accesses.map(|n| &observed.accesses[n]));
-    racing.flat_map(|[one, other]| [(one, other), (other, one)])
+    edits.move_before(join, first.into());
+    let why = "The thread has now ended before what it uses is freed or destroyed.".to_owned();
+    Some(
+        Draft::new(format!("Join the thread before the teardown in {}", function_of(join)), why, edits).about(access.stack.last().copied()),
+    )
 }
 
 fn frees(code: &Code<'_>, access: &Access) -> bool {

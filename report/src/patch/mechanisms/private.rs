@@ -4,7 +4,7 @@
 use model::program::Callee;
 
 use crate::patch::draft::{Case, Draft, function_of, listed};
-use crate::patch::evidence::code::Code;
+use crate::patch::evidence::code::{Code, Point};
 use crate::patch::evidence::observed::Observed;
 use crate::syntax::declarations::{Variable, unused_name};
 use crate::syntax::edits::Edits;
@@ -47,7 +47,7 @@ pub(crate) fn local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
         runs.push(run);
     }
     // A copy of a plain variable is still a data race.
-    let is_synchronized = variable.has("volatile") || variable.declaration.text().to_lowercase().contains("atomic");
+    let is_synchronized = variable.has("volatile") || variable.is_atomic();
     let title = format!("Read {name} once in {}", listed(runs.iter().map(|run| function_of(run.first))));
     let why = "The test and the use now see one value, whatever another thread stores between them.".to_owned();
     (is_synchronized && !runs.is_empty()).then(|| Draft::new(title, why, edits))
@@ -100,33 +100,52 @@ pub(crate) fn thread_local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     Some(Draft::new(format!("Make {name} thread-local"), why, edits))
 }
 
-/// Replaces functions of the C library that keep their result in a static buffer, wherever they ran: a trace does not show that buffer.
+/// Replaces functions of the C library that keep their result in a static buffer, wherever they ran: several share one buffer.
 pub(crate) fn reentrant<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
-    let (mut edits, mut replaced) = (Edits::default(), Vec::new());
-    for point in observed.ran.iter().flat_map(|&f| code.nodes(f)) {
-        let Some(Callee::Direct(callee)) = code.call(point).map(|call| &call.callee) else { continue };
-        let Some([name, type_text, local, extent]) = REENTRANT.iter().find(|[name, ..]| name == callee) else { continue };
-        let body = Run::body(code.token(point)?.function()?)?;
-        let calls = body
-            .descendants()
-            .into_iter()
-            .filter(|item| item.is("call_expression") && item.field("function").is_some_and(|own| own.name() == *name));
-        let calls: Vec<Item<'a>> = calls.collect();
-        // The result must not outlive the local.
-        if body.first.function()?.field("declarator")?.is("pointer_declarator") {
-            return None;
-        }
-        let local = unused_name(&[body.file()], local);
-        let first = body.statements().into_iter().find(|statement| calls.iter().any(|call| statement.contains(*call)))?;
-        edits.before(first.into(), &[&format!("{type_text}{local}{extent};")]);
-        for call in calls {
-            edits.replace(call.field("function")?, format!("{name}_r"));
+    let is_static =
+        |point: &Point| matches!(code.call(*point).map(|call| &call.callee), Some(Callee::Direct(name)) if entry(name).is_some());
+    let points: Vec<Point> = observed.ran.iter().flat_map(|&f| code.nodes(f)).filter(is_static).collect();
+    let (mut edits, mut replaced, mut done) = (Edits::default(), Vec::new(), Vec::new());
+    for function in points.iter().filter_map(|&point| code.token(point)?.function()) {
+        // A result that is returned must outlive the call.
+        let returns_pointer = function.field("declarator").is_some_and(|own| own.is("pointer_declarator"));
+        let Some(body) = Run::body(function).filter(|_| !done.contains(&function)) else { continue };
+        done.push(function);
+        let mut declared = Vec::new();
+        for call in body.descendants().into_iter().filter(|item| item.is("call_expression")) {
+            let Some((called, [name, type_text, local, extent])) = call.field("function").and_then(|own| Some((own, entry(own.name())?)))
+            else {
+                continue;
+            };
+            let local = unused_name(&[body.file()], local);
+            let storage = match (returns_pointer && *name != "strtok", code.is_cpp(points[0].0)) {
+                (false, _) => "",
+                (true, true) => "static thread_local ",
+                (true, false) => "static _Thread_local ",
+            };
+            // A call that goes on with a string must share its state with the one that began it.
+            if *name == "strtok"
+                && !declared.contains(&local)
+                && ["NULL", "0", "nullptr"].contains(&call.field("arguments")?.child()?.text())
+            {
+                return None;
+            }
+            if !declared.contains(&local) {
+                let first = body.statements().into_iter().find(|statement| statement.contains(call))?;
+                edits.before(first.into(), &[&format!("{storage}{type_text}{local}{extent};")]);
+            }
+            edits.replace(called, format!("{name}_r"));
             edits.insert(call.file, call.end() - 1, format!(", {}{local}", if extent.is_empty() { "&" } else { "" }));
+            replaced.push(format!("{name}_r"));
+            declared.push(local);
         }
-        replaced.push(format!("{name}_r"));
     }
-    let why = "The result is now in a local, not in a buffer of the C library that all threads share.".to_owned();
-    (!replaced.is_empty()).then(|| Draft::new(format!("Use {}", listed(&replaced)), why, edits))
+    let why = "The result is now the thread's own, not in a buffer of the C library that all threads share.".to_owned();
+    (!replaced.is_empty()).then(|| Draft::new(format!("Use {}", listed(&replaced)), why, edits).about(points))
+}
+
+fn entry(function: &str) -> Option<&'static [&'static str; 4]> {
+    REENTRANT.iter().find(|[name, ..]| *name == function)
 }
 
 /// Runs the lazy initialization of a global in `std::call_once`, if nothing else changes the global.

@@ -1,0 +1,262 @@
+//! Tries the candidates for one failure in turn: each is compiled, and explored until it fails or has been searched enough.
+
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::time::{Duration, Instant};
+
+use explorer::target::found::FoundFailure;
+use explorer::target::setup::End;
+use explorer::target::watch::{Explored, Limits};
+use model::report::FailureKind;
+use report::patch::Candidate;
+
+use super::workspace::{Overlay, Workspace};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::fix::probe::{Goal, Probe};
+
+/// For one failure, so many candidates are compiled, and so many explored.
+const MOST_COMPILED: usize = 12;
+const MOST_EXPLORED: usize = 6;
+/// So many of those that leave a failure are explored to the end, to see which.
+const MOST_PARTIAL: usize = 2;
+/// A search that does not end must run so many times the executions that found the failure.
+const EFFORT: u32 = 3;
+pub(super) const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
+
+/// Failures count as one, in builds whose lines differ, if they have one kind and one assertion or function.
+pub(super) type Class = (FailureKind, String);
+
+/// What stays the same during a search.
+pub(super) struct Verifier<'a> {
+    pub(super) workspace: &'a Workspace,
+    pub(super) arguments: &'a [OsString],
+    pub(super) limits: Limits,
+    pub(super) observer: Observer<'a>,
+    pub(super) goal: Goal,
+    /// The time for one exploration.
+    pub(super) round: Duration,
+    /// No candidate is started after this, and no exploration goes on for more than a round.
+    pub(super) deadline: Instant,
+}
+
+/// The program with some edits.
+pub(super) struct Version<'a> {
+    pub(super) probe: Probe<'a>,
+    pub(super) overlay: Overlay,
+    /// Up to its first failure.
+    pub(super) explored: Explored,
+    /// Beyond it, once that was needed.
+    whole: OnceCell<Explored>,
+}
+
+/// A failure to remove. A patch may leave the others of `base`, and no more.
+pub(super) struct Target<'t, 'a> {
+    pub(super) base: &'t Version<'a>,
+    pub(super) class: Class,
+    /// The execution that found it.
+    pub(super) first: u64,
+    /// Failures that are known to be other bugs.
+    pub(super) others: &'t BTreeSet<Class>,
+}
+
+/// A candidate, applied.
+pub(super) struct Step<'a> {
+    pub(super) candidate: Candidate,
+    pub(super) version: Version<'a>,
+    pub(super) progress: Progress,
+}
+
+/// What a candidate achieves, the best first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Progress {
+    /// The failure is gone, and none is new.
+    Gone,
+    /// It is gone, but executions now get as far as another, or the edit has caused one.
+    Replaced,
+    /// It is still there, and none is new: two bugs may end in it.
+    Harmless,
+}
+
+impl<'a> Version<'a> {
+    pub(super) fn new(probe: Probe<'a>, overlay: Overlay, explored: Explored) -> Self {
+        Self { probe, overlay, explored, whole: OnceCell::new() }
+    }
+
+    /// Its longest exploration so far.
+    pub(super) fn searched(&self) -> &Explored {
+        self.whole.get().unwrap_or(&self.explored)
+    }
+}
+
+impl Drop for Version<'_> {
+    /// Builds of patched sources are of no further use.
+    fn drop(&mut self) {
+        let path = &self.probe.gated.path;
+        let Some((folder, name)) = path.parent().zip(path.file_name()).filter(|_| !self.overlay.is_empty()) else { return };
+        let files = fs::read_dir(folder).into_iter().flatten().flatten();
+        for file in files.filter(|file| file.file_name().as_encoded_bytes().starts_with(name.as_encoded_bytes())) {
+            let _ = fs::remove_file(file.path()).or_else(|_| fs::remove_dir_all(file.path()));
+        }
+    }
+}
+
+impl<'a> Verifier<'a> {
+    /// The first candidate for the failure `found` of `from` that reaches the target, or else the one that comes nearest.
+    pub(super) fn best(
+        &self,
+        (from, found): (&Version<'a>, &FoundFailure),
+        target: &Target<'_, 'a>,
+        candidates: Vec<Candidate>,
+        reasons: &mut Vec<String>,
+    ) -> Result<Option<Step<'a>>, Failure> {
+        let (mut best, mut extents, mut compiled, mut explored) = (None::<Step<'a>>, BTreeSet::new(), 0, 0);
+        // A patch in the callers hides every bug at once, so it must wait until those that remove only one have been judged.
+        let (callers, own): (Vec<Candidate>, _) = candidates.into_iter().partition(|candidate| candidate.is_in_callers);
+        for group in [own, callers] {
+            let mut partial = Vec::new();
+            for candidate in group {
+                if compiled >= MOST_COMPILED || explored >= MOST_EXPLORED || candidate.extent.is_some_and(|own| extents.contains(&own)) {
+                    continue;
+                }
+                if self.is_over() {
+                    reasons.insert(0, OUT_OF_TIME.to_owned());
+                    return Ok(None);
+                }
+                let (built, title) = (self.build(from, &candidate, target)?, candidate.title.clone());
+                (compiled, explored) = (compiled + 1, explored + usize::from(built.is_ok()));
+                let why = match built {
+                    Err(why) => why,
+                    Ok(version) => match version.explored.found.failures.first().map(|left| self.class(&version, left)).transpose()? {
+                        None if self.is_thorough(&version.explored, target) => {
+                            return Ok(Some(Step { candidate, version, progress: Progress::Gone }));
+                        }
+                        None => "was explored too briefly to tell; run `atomfix fix` with a longer --timeout".to_owned(),
+                        Some((kind, _)) if is_stuck(kind) && self.known(target)?.iter().all(|known| known.0 != kind) => {
+                            format!("leads to a failure of the kind {kind}")
+                        }
+                        Some(left) => {
+                            extents.extend(candidate.extent);
+                            let is_same = left == self.class(from, found)?;
+                            // One bug often crashes in many ways, but another assertion or a deadlock suggests another bug.
+                            let is_apart = is_stuck(left.0) != is_stuck(found.kind) || [left.0, found.kind] == [FailureKind::Assert; 2];
+                            if is_same || !(is_apart || target.others.contains(&left)) {
+                                partial.push((is_same, candidate, version));
+                            } else if self.judge(candidate, version, target, &mut best)? {
+                                return Ok(best);
+                            }
+                            format!("leaves a failure ({})", left.0)
+                        }
+                    },
+                };
+                let reason = format!("\"{title}\" {why}");
+                reasons.extend((!reasons.contains(&reason)).then_some(reason));
+            }
+            partial.sort_by_key(|(is_same, ..)| *is_same);
+            for (_, candidate, version) in partial.into_iter().take(MOST_PARTIAL).take_while(|_| !self.is_over()) {
+                if self.judge(candidate, version, target, &mut best)? {
+                    return Ok(best);
+                }
+            }
+        }
+        Ok(best)
+    }
+
+    /// Explores to the end, to see which failures a candidate leaves, and keeps it if it is the best so far. Returns whether it is enough.
+    fn judge(
+        &self,
+        candidate: Candidate,
+        version: Version<'a>,
+        target: &Target<'_, 'a>,
+        best: &mut Option<Step<'a>>,
+    ) -> Result<bool, Failure> {
+        let (known, whole) = (self.known(target)?, self.whole(&version, self.time(target))?);
+        let (is_thorough, left) = (self.is_thorough(whole, target), self.classes(&version)?);
+        let progress = match (left.is_subset(&known), left.contains(&target.class)) {
+            (true, false) if is_thorough => Progress::Gone,
+            (false, false) => Progress::Replaced,
+            (true, true) => Progress::Harmless,
+            _ => return Ok(false),
+        };
+        if best.as_ref().is_none_or(|best| progress < best.progress) {
+            *best = Some(Step { candidate, version, progress });
+        }
+        Ok(progress == Progress::Gone)
+    }
+
+    /// The failures of the version that a patch starts from.
+    pub(super) fn known(&self, target: &Target<'_, 'a>) -> Result<BTreeSet<Class>, Failure> {
+        self.whole(target.base, self.round)?;
+        self.classes(target.base)
+    }
+
+    /// An exploration that goes on after a failure.
+    pub(super) fn whole<'v>(&self, version: &'v Version<'a>, time: Duration) -> Result<&'v Explored, Failure> {
+        if version.whole.get().is_none() && !version.explored.found.failures.is_empty() {
+            let _ = version.whole.set(version.probe.search(self.goal, End::Strategy, time)?);
+        }
+        Ok(version.searched())
+    }
+
+    fn time(&self, target: &Target<'_, 'a>) -> Duration {
+        let left = self.deadline.saturating_duration_since(Instant::now());
+        (target.base.explored.time * EFFORT).min(left).clamp(self.round, self.round * EFFORT)
+    }
+
+    fn is_thorough(&self, explored: &Explored, target: &Target<'_, 'a>) -> bool {
+        let is_long = !explored.timed_out || explored.executions >= target.first.saturating_mul(EFFORT.into());
+        is_long && explored.counts.schedules > 0 && !(self.limits.stop)()
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        (self.limits.stop)() || Instant::now() >= self.deadline
+    }
+
+    /// A version with one more patch, explored to its first failure; or why it cannot be built.
+    fn build(&self, from: &Version<'a>, candidate: &Candidate, target: &Target<'_, 'a>) -> Result<Result<Version<'a>, String>, Failure> {
+        (self.observer)(Event::Patching(&candidate.title));
+        let mut overlay = from.overlay.clone();
+        overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
+        let probe = self.workspace.compile(&overlay)?.and_then(|subject| {
+            let unlinked = |failure: Failure| format!("does not link: {}", failure.what.lines().take(3).collect::<Vec<_>>().join(" "));
+            Probe::build(subject, self.arguments, self.limits, self.observer).map_err(unlinked)
+        });
+        Ok(probe.and_then(|probe| {
+            let explored = probe.search(self.goal, End::FirstFailure, self.time(target));
+            Ok(Version::new(probe, overlay, explored.map_err(|failure| format!("cannot be explored: {}", failure.what))?))
+        }))
+    }
+
+    /// The failures that a version has shown so far, each with its exploration.
+    pub(super) fn failures<'v>(&self, version: &'v Version<'a>) -> Result<Vec<(Class, &'v FoundFailure, &'v Explored)>, Failure> {
+        let explorations = std::iter::once(&version.explored).chain(version.whole.get());
+        let all: Vec<_> = explorations.flat_map(|explored| explored.found.failures.iter().map(move |found| (found, explored))).collect();
+        let classes = self.classes_of(version, all.iter().map(|(found, _)| *found))?;
+        Ok(classes.into_iter().zip(all).map(|(class, (found, explored))| (class, found, explored)).collect())
+    }
+
+    pub(super) fn classes(&self, version: &Version<'a>) -> Result<BTreeSet<Class>, Failure> {
+        Ok(self.failures(version)?.into_iter().map(|(class, ..)| class).collect())
+    }
+
+    fn class(&self, version: &Version<'a>, found: &FoundFailure) -> Result<Class, Failure> {
+        Ok(self.classes_of(version, [found].into_iter())?.remove(0))
+    }
+
+    fn classes_of<'f>(&self, version: &Version<'a>, failures: impl Iterator<Item = &'f FoundFailure>) -> Result<Vec<Class>, Failure> {
+        let program = version.probe.subject().extracted(self.observer)?;
+        let sites = program.sites();
+        let function = |found: &FoundFailure| Some(program.function(sites.get(&found.site?)?.0).name.clone());
+        let name = |found: &FoundFailure| {
+            if found.kind == FailureKind::Assert { found.message.clone() } else { function(found).unwrap_or_default() }
+        };
+        Ok(failures.map(|found| (found.kind, name(found))).collect())
+    }
+}
+
+fn is_stuck(kind: FailureKind) -> bool {
+    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp, Misuse, StepLimit};
+    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp | Misuse | StepLimit)
+}

@@ -1,0 +1,257 @@
+//! Reads traces into [`Observed`]. Activations and critical sections are those of the index; the happens-before relation is kept here.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::Hash;
+
+use model::event::{EventKind, Range};
+use model::ids::{FunctionId, SiteKey, ThreadId};
+use model::locking::Locking;
+use model::operation::is_self_synchronized;
+use model::trace::{Kind, Record};
+use predictor::execution::{Clock, Event, EventId, Execution, Functions, Section};
+
+use super::code::{Code, Point};
+use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack};
+
+/// Of a larger access, only so many bytes are compared.
+const MOST_BYTES: u32 = 1 << 12;
+/// So many accesses are remembered for each word of memory, and so many conflicts of the failing execution around its critical step.
+const MOST_REMEMBERED: usize = 16;
+const MOST_CONFLICTS: usize = 2000;
+const POINTER: u32 = 8;
+/// Functions of the C++ library that count references.
+const COUNTING: [&str; 3] = ["_Sp_counted", "__exchange_and_add", "__atomic_add"];
+
+#[derive(Clone, Default)]
+struct Thread {
+    origin: Stack,
+    /// By creation and join alone.
+    forked: Clock,
+    synchronized: Clock,
+}
+
+struct Remembered {
+    moment: Moment,
+    range: Range,
+    /// Addresses, each with whether it is held as a reader.
+    mutexes: Vec<(u64, bool)>,
+}
+
+/// The state of one execution.
+struct Replay<'r> {
+    observed: &'r mut Observed,
+    index: &'r Execution,
+    /// Where each activation is.
+    frames: HashMap<usize, Point>,
+    threads: BTreeMap<ThreadId, Thread>,
+    /// The entry of [`Observed::acquisitions`] for each event that took a mutex.
+    acquired: HashMap<EventId, usize>,
+    first_acquisition: HashMap<u64, usize>,
+    /// By the address of an object. What the readers of a lock released is at the next address, since it orders only writers.
+    released: HashMap<u64, Clock>,
+    memory: HashMap<u64, Vec<Remembered>>,
+    /// For each condition variable, its notifications and its waits.
+    conditions: BTreeMap<u64, [BTreeSet<Stack>; 2]>,
+    read: Read,
+}
+
+/// What only the failing execution is asked for.
+#[derive(Default)]
+struct Read {
+    conflicts: Vec<(Conflict, [Moment; 2])>,
+    ends: BTreeMap<ThreadId, End>,
+    woken: Vec<Stack>,
+}
+
+impl Functions for Code<'_> {
+    fn of_site(&self, site: SiteKey) -> Option<FunctionId> {
+        self.sites.get(&site).filter(|(f, _)| self.is_users[*f]).map(|&(f, _)| FunctionId::new(f))
+    }
+
+    fn is_main(&self, function: FunctionId) -> bool {
+        self.program.function(function).name == "main"
+    }
+}
+
+impl Observed {
+    /// Adds the failing execution; `critical` is the step after which it was certain to fail.
+    pub fn add_failing(&mut self, code: &Code<'_>, trace: &[Record], critical: u32) {
+        let Read { conflicts, ends, woken } = self.read(code, trace);
+        (self.failing, self.ends, self.woken) = (conflicts, ends.into_values().collect(), woken.into_iter().rev().collect());
+        self.failing.sort_by_key(|(_, moments)| moments.iter().map(|moment| moment.step.abs_diff(critical)).min());
+        self.failing.truncate(MOST_CONFLICTS);
+    }
+
+    /// Adds another execution.
+    pub fn add(&mut self, code: &Code<'_>, trace: &[Record]) {
+        self.read(code, trace);
+    }
+
+    fn read(&mut self, code: &Code<'_>, trace: &[Record]) -> Read {
+        let index = Execution::of(trace, code);
+        let mut replay = Replay {
+            observed: self,
+            index: &index,
+            frames: HashMap::new(),
+            threads: BTreeMap::new(),
+            acquired: HashMap::new(),
+            first_acquisition: HashMap::new(),
+            released: HashMap::new(),
+            memory: HashMap::new(),
+            conditions: BTreeMap::new(),
+            read: Read::default(),
+        };
+        let closed: HashMap<EventId, &Section> = index.sections().iter().filter_map(|section| Some((section.release?, section))).collect();
+        // The index has the user's call in place of a site of the C++ library, and the pending operations last.
+        let (pending, done): (Vec<&Record>, _) = trace.iter().partition(|record| matches!(record, Record::Pending(_)));
+        let sites = done.into_iter().chain(pending).filter_map(Record::origin).map(|(_, site)| site);
+        for (time, (event, site)) in index.events().iter().zip(sites).enumerate() {
+            let name = site.and_then(|site| code.sites.get(&site)).map_or("", |&(f, _)| &code.program.functions[f].name);
+            if let Some(&point) = event.operation.site.and_then(|site| code.sites.get(&site)) {
+                replay.frames.insert(event.activation, point);
+                replay.observed.ran.insert(point.0);
+            }
+            let is_own_business = is_self_synchronized(name) || COUNTING.iter().any(|part| name.contains(part));
+            replay.step(time, event, closed.get(&time).copied(), Some(event).filter(|_| !is_own_business).and_then(touched));
+        }
+        let Replay { conditions, read, .. } = replay;
+        for [notifications, waits] in conditions.into_values() {
+            self.notifications.extend(notifications.iter().flat_map(|one| waits.iter().map(move |wait| [one.clone(), wait.clone()])));
+        }
+        self.conflicts.extend(read.conflicts.iter().map(|(conflict, _)| *conflict));
+        read
+    }
+}
+
+impl Replay<'_> {
+    /// `closed` is the section that the event ends, and `range` the memory in which it may conflict.
+    fn step(&mut self, time: EventId, event: &Event, closed: Option<&Section>, range: Option<Range>) {
+        let (id, Some(does)) = (event.operation.thread, event.does()) else { return };
+        let (mut thread, stack) = (self.threads.remove(&id).unwrap_or_default(), self.stack(event));
+        thread.forked.include(id, time);
+        thread.synchronized.include(id, time);
+        let sections = self.index.held(time).filter_map(|section| Some((section.lock, *self.acquired.get(&section.since)?)));
+        let mut held: Vec<(u64, usize)> = sections.collect();
+        held.reverse();
+        let (kind, numbers) = (event.operation.kind, held.iter().map(|&(_, n)| n).collect::<Vec<_>>());
+        let (writes, is_atomic) = (kind.access().is_some_and(|rw| rw.writes()), kind.word().starts_with("atomic"));
+        if let Some(range) = range.filter(|_| !stack.is_empty()) {
+            let sync = kind.access().is_none().then_some(does);
+            let access = Access { stack: stack.clone(), writes, is_atomic, sync, held: numbers.clone(), origin: thread.origin.clone() };
+            let access = number(&mut self.observed.access_numbers, &access, &mut self.observed.accesses, Access::clone);
+            let mutexes = held.iter().map(|&(lock, n)| (lock, self.observed.acquisitions[n].is_shared)).collect();
+            self.access(&mut thread, Remembered { moment: Moment { time, step: event.step, thread: id, access }, range, mutexes });
+        }
+        let address = event.operation.range.map_or(0, |range| range.address);
+        if is_atomic {
+            let clock = self.released.entry(address).or_default();
+            thread.synchronized.join(clock);
+            if writes {
+                clock.join(&thread.synchronized);
+            }
+        } else if matches!(event.kind, Kind::Done(_)) {
+            self.section(time, &stack, closed, &thread);
+            self.synchronize(event, does, &stack, &mut thread);
+        }
+        self.read.ends.insert(id, End { stack, does, held: numbers });
+        self.threads.insert(id, thread);
+    }
+
+    fn stack(&self, event: &Event) -> Stack {
+        let activations = std::iter::successors(Some(event.activation), |&own| Some(self.index.caller(own))).take_while(|&own| own != 0);
+        let mut stack: Stack = activations.filter_map(|activation| self.frames.get(&activation).copied()).collect();
+        stack.reverse();
+        stack
+    }
+
+    fn access(&mut self, thread: &mut Thread, new: Remembered) {
+        let (Remembered { moment, range, mutexes }, Observed { accesses, inherits, .. }) = (new, &mut *self.observed);
+        let (own, mut found) = (&accesses[moment.access], BTreeSet::new());
+        let excludes = |&(lock, is_shared): &(u64, bool)| mutexes.iter().any(|own| own.0 == lock && !(own.1 && is_shared));
+        for word in range.address / 8..range.address.saturating_add(range.length.min(MOST_BYTES).into()).div_ceil(8) {
+            let remembered = self.memory.entry(word).or_default();
+            for other in remembered.iter().filter(|other| other.moment.thread != moment.thread && other.range.overlaps(range)) {
+                let access = &accesses[other.moment.access];
+                let (is_locked, is_sync) = (other.mutexes.iter().any(excludes), own.sync.is_some() || access.sync.is_some());
+                let is_before = |clock: &Clock| clock.last(other.moment.thread) >= Some(other.moment.time);
+                let is_unordered = (is_locked && !is_sync) || (access.is_atomic && own.is_atomic) || !is_before(&thread.synchronized);
+                if (access.writes || own.writes) && is_unordered && !is_before(&thread.forked) {
+                    found.insert((Conflict { accesses: [other.moment.access, moment.access], is_locked, is_sync }, [other.moment, moment]));
+                }
+            }
+            let is_own_write = |other: &Remembered| other.moment.thread == moment.thread && accesses[other.moment.access].writes;
+            if !own.writes && word == range.address / 8 && !remembered.iter().any(is_own_write) {
+                inherits.insert(moment.access);
+            }
+            remembered.retain(|other| (other.moment.thread, other.moment.access, other.range) != (moment.thread, moment.access, range));
+            remembered.drain(..remembered.len().saturating_sub(MOST_REMEMBERED));
+            remembered.push(Remembered { moment, range, mutexes: mutexes.clone() });
+        }
+        // What was written before a pointer was published does not race with those who follow the pointer.
+        let published = found.iter().map(|(_, [write, _])| write).max().filter(|_| !own.writes && range.length == POINTER);
+        published.into_iter().for_each(|write| thread.synchronized.include(write.thread, write.time));
+        self.read.conflicts.extend(found);
+    }
+
+    /// Notes a critical section of a mutex that an event begins or ends.
+    fn section(&mut self, time: EventId, stack: &Stack, closed: Option<&Section>, thread: &Thread) {
+        let (kind, Observed { acquisitions, acquisition_numbers, .. }) = (self.index.events()[time].operation.kind, &mut *self.observed);
+        if let Some(section) = self.index.held(time).next().filter(|section| section.since == time && kind.takes_mutex().is_some()) {
+            let (mutex, is_shared) = (acquisitions.len(), matches!(kind.locking(), Some(Locking::Acquire { shared: true, .. })));
+            let new = |stack: &Stack| Acquisition { stack: stack.clone(), releases: BTreeSet::new(), mutex, is_shared, waits: false };
+            let own = number(acquisition_numbers, stack, acquisitions, new);
+            let [old, new] = [own, *self.first_acquisition.entry(section.lock).or_insert(own)].map(|n| acquisitions[n].mutex);
+            acquisitions.iter_mut().filter(|other| old != new && other.mutex == old).for_each(|other| other.mutex = new);
+            self.acquired.insert(time, own);
+        }
+        if let Some((section, &n)) = closed.and_then(|section| Some((section, self.acquired.get(&section.since)?))) {
+            match kind.locking() {
+                Some(Locking::Wait) => acquisitions[n].waits = true,
+                _ => _ = acquisitions[n].releases.insert(stack.clone()),
+            }
+            self.released.entry(section.lock + u64::from(acquisitions[n].is_shared)).or_default().join(&thread.synchronized);
+        }
+    }
+
+    fn synchronize(&mut self, event: &Event, does: EventKind, stack: &Stack, thread: &mut Thread) {
+        use EventKind::*;
+        let address = event.operation.range.map_or(0, |range| range.address);
+        let child = ThreadId(u32::try_from(event.operation.operand).unwrap_or(u32::MAX));
+        let mut acquire = |address| thread.synchronized.join(self.released.entry(address).or_default());
+        match does {
+            Lock | TimedLock | TryLock if event.operation.value == 0 => [address, address + 1].into_iter().for_each(acquire),
+            ReadLock | TryReadLock if event.operation.value == 0 => acquire(address),
+            SemWait | OnceEnter | FutexReturn | BarrierLeave => acquire(address),
+            WaitReacquire => {
+                acquire(address);
+                self.read.woken.push(stack.clone());
+            }
+            SemPost | OnceLeave | FutexWake | BarrierArrive => self.released.entry(address).or_default().join(&thread.synchronized),
+            Signal | Broadcast => _ = self.conditions.entry(address).or_default()[0].insert(stack.clone()),
+            WaitRelease { .. } => _ = self.conditions.entry(address).or_default()[1].insert(stack.clone()),
+            Create { .. } => _ = self.threads.insert(child, Thread { origin: stack.clone(), ..thread.clone() }),
+            Join { .. } if let Some(other) = self.threads.get(&child) => {
+                self.observed.joins.insert(stack.clone());
+                thread.forked.join(&other.forked);
+                thread.synchronized.join(&other.synchronized);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The memory of an access, or the object of a synchronization that may outlast it.
+fn touched(event: &Event) -> Option<Range> {
+    use EventKind::{Broadcast, Lock, ReadLock, SemPost, SemWait, Signal, WaitRelease};
+    let is_use = matches!(event.does()?, Lock | ReadLock | Signal | Broadcast | WaitRelease { .. } | SemWait | SemPost);
+    event.operation.range.filter(|_| is_use || event.operation.kind.access().is_some())
+}
+
+/// The index of an entry of a table, which is added if it is new.
+fn number<K: Clone + Eq + Hash, V>(numbers: &mut HashMap<K, usize>, key: &K, table: &mut Vec<V>, new: impl Fn(&K) -> V) -> usize {
+    numbers.get(key).copied().unwrap_or_else(|| {
+        numbers.insert(key.clone(), table.len());
+        table.push(new(key));
+        table.len() - 1
+    })
+}

@@ -9,7 +9,8 @@ use super::summary::CheckedBuild;
 impl CheckedBuild {
     /// The indices of `result.failures`, grouped into bugs, in the order of their first failures.
     ///
-    /// Two failures are one bug if their critical steps or interleaved pairs share a variable or a source line. That is a guess.
+    /// Two failures are one bug if they are at one place, or if their critical steps or interleaved pairs share a source line, a global or a
+    /// struct. That is a guess.
     #[must_use]
     pub fn bugs(&self) -> Vec<Vec<usize>> {
         let mut bugs: Vec<(Vec<usize>, BTreeSet<&str>)> = Vec::new();
@@ -29,7 +30,7 @@ impl CheckedBuild {
     }
 }
 
-/// The variables and lines of the accesses that a failure hinges on.
+/// A failure's place, and the variables and lines of the accesses that it hinges on.
 fn marks(diagnosis: &Diagnosis) -> BTreeSet<&str> {
     let pair = diagnosis.interleavings.iter().flatten().next().into_iter().flat_map(|pair| [&pair.first, &pair.remote, &pair.second]);
     let critical = match &diagnosis.critical {
@@ -37,8 +38,13 @@ fn marks(diagnosis: &Diagnosis) -> BTreeSet<&str> {
         _ => None,
     };
     let is_access = |step: &&Step| ["read", "write", "update"].contains(&step.operation.trim_start_matches("atomic-"));
-    let named = pair.chain(critical).filter(is_access).flat_map(|step| [step.variable.as_deref(), line(step)]);
-    named.flatten().collect()
+    let named = pair.chain(critical).filter(is_access).flat_map(|step| [owner(step), line(step)]);
+    named.flatten().chain(Some(&*diagnosis.location).filter(|place| *place != "?")).collect()
+}
+
+/// The global, or the struct of the field, that a step accesses.
+fn owner(step: &Step) -> Option<&str> {
+    step.variable.as_deref()?.split('.').next()
 }
 
 fn line(step: &Step) -> Option<&str> {

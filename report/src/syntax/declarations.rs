@@ -103,8 +103,11 @@ impl<'a> Variable<'a> {
     /// Whether it is an object of a class, or points to one.
     pub(crate) fn has_class(self, sources: &Sources, class: &str) -> bool {
         let is_alias = |word: &str| {
-            let uses = sources.with_word(word).into_iter().flat_map(|file| Item::uses(file, word));
-            let mut aliases = uses.filter_map(|token| token.parent().filter(|parent| parent.is("type_definition")));
+            // A type's name has many uses, but few of them end a declaration.
+            let ends = |file: &File, at: usize| file.plain[at + word.len()..].trim_start().starts_with([';', ',']);
+            let uses = sources.with_word(word).into_iter().flat_map(|file| file.offsets(word).iter().map(move |&at| (file, at)));
+            let tokens = uses.filter(|&(file, at)| ends(file, at)).filter_map(|(file, at)| Item::around(file, &(at..at + word.len())));
+            let mut aliases = tokens.filter_map(|token| token.parent().filter(|parent| parent.is("type_definition")));
             aliases.any(|alias| alias.field("type").is_some_and(|aliased| aliased.unqualified().text() == class))
         };
         let named = self.declaration.field("type").map_or("", |written| written.unqualified().text());

@@ -1,7 +1,7 @@
 //! The files of a project that a patch may edit.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
 
 use model::site::Position;
@@ -31,6 +31,8 @@ pub(crate) struct File {
     /// From each `#if` to its `#endif`.
     pub(crate) conditionals: Vec<Range<usize>>,
     syntax: OnceCell<Syntax>,
+    /// The offsets of each word of the plain text.
+    words: OnceCell<HashMap<String, Vec<usize>>>,
 }
 
 impl Sources {
@@ -47,7 +49,14 @@ impl Sources {
             let index = sources.files.iter().position(|file| file.path == *path).unwrap_or(sources.files.len());
             if index == sources.files.len() {
                 let (plain, conditionals) = preprocessed::plain(text, compiled.get(&**path), &sources.macros);
-                sources.files.push(File { path: path.clone(), text: text.clone(), plain, conditionals, syntax: OnceCell::new() });
+                sources.files.push(File {
+                    path: path.clone(),
+                    text: text.clone(),
+                    plain,
+                    conditionals,
+                    syntax: OnceCell::new(),
+                    words: OnceCell::new(),
+                });
             }
             sources.names.insert(name.clone(), index);
         }
@@ -70,7 +79,7 @@ impl Sources {
 
     /// The files that have a word.
     pub(crate) fn with_word<'s>(&'s self, word: &str) -> Vec<&'s File> {
-        self.files.iter().filter(|file| preprocessed::has_word(&file.plain, word)).collect()
+        self.files.iter().filter(|file| !file.offsets(word).is_empty()).collect()
     }
 }
 
@@ -83,6 +92,16 @@ impl PartialEq for File {
 impl File {
     pub(crate) fn syntax(&self) -> &Syntax {
         self.syntax.get_or_init(|| Syntax::of(&self.plain))
+    }
+
+    /// Where a word is.
+    pub(crate) fn offsets(&self, word: &str) -> &[usize] {
+        let index = self.words.get_or_init(|| {
+            let mut index: HashMap<String, Vec<usize>> = HashMap::new();
+            preprocessed::words(&self.plain).for_each(|(at, word)| index.entry(word.to_owned()).or_default().push(at));
+            index
+        });
+        index.get(word).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) fn is_header(&self) -> bool {

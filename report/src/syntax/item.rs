@@ -5,7 +5,6 @@ use std::ops::Range;
 use tree_sitter::Node;
 
 use super::file::File;
-use super::preprocessed::words;
 use super::tree::{children, is_body};
 
 const FUNCTIONS: [&str; 2] = ["function_definition", "lambda_expression"];
@@ -29,8 +28,7 @@ impl<'a> Item<'a> {
 
     /// The tokens of a file that are this word.
     pub(crate) fn uses(file: &'a File, word: &str) -> Vec<Self> {
-        let found = words(&file.plain).filter(|(_, other)| *other == word);
-        found.filter_map(|(at, _)| Self::around(file, &(at..at + word.len()))).filter(|item| item.text() == word).collect()
+        file.offsets(word).iter().filter_map(|&at| Self::around(file, &(at..at + word.len()))).filter(|item| item.text() == word).collect()
     }
 
     fn to(self, node: Node<'a>) -> Self {

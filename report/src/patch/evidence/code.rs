@@ -2,6 +2,7 @@
 //!
 //! Only direct calls are followed; exploration finds out about the others.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{Blocking, SyncOp};
@@ -30,7 +31,14 @@ pub struct Code<'a> {
     /// For each function, those that it calls, and its calls that synchronize or block.
     calls: Vec<(BTreeSet<usize>, Vec<&'a Call>)>,
     /// The accesses and calls of each file, by its path.
-    by_file: BTreeMap<&'a str, Vec<Point>>,
+    by_file: BTreeMap<&'a str, OfFile>,
+}
+
+#[derive(Default)]
+struct OfFile {
+    points: Vec<Point>,
+    /// The same with their offsets, in the order of the text. Offsets need the file parsed.
+    placed: OnceCell<Vec<(usize, Point)>>,
 }
 
 impl<'a> Code<'a> {
@@ -54,7 +62,7 @@ impl<'a> Code<'a> {
         code.calls = (0..program.functions.len()).map(of_function).collect();
         for point in code.sites.values().copied().collect::<Vec<_>>() {
             if let Some(file) = code.position(point).and_then(|position| sources.file(&position.file)) {
-                code.by_file.entry(&file.path).or_default().push(point);
+                code.by_file.entry(&file.path).or_default().points.push(point);
             }
         }
         code
@@ -96,9 +104,13 @@ impl<'a> Code<'a> {
 
     /// The accesses and calls in some statements.
     pub(crate) fn points(&self, run: Run<'_>) -> Vec<Point> {
-        let is_inside =
-            |point: &Point| self.position(*point).and_then(|at| self.sources.at(at)).is_some_and(|(_, at)| run.bytes().contains(&at));
-        self.by_file.get(&*run.file().path).into_iter().flatten().copied().filter(is_inside).collect()
+        let Some(file) = self.by_file.get(&*run.file().path) else { return Vec::new() };
+        let placed = file.placed.get_or_init(|| {
+            let place = |&point: &Point| Some((self.sources.at(self.position(point)?)?.1, point));
+            file.points.iter().filter_map(place).collect::<BTreeSet<_>>().into_iter().collect()
+        });
+        let [start, end] = [run.first.start(), run.last.end()].map(|offset| placed.partition_point(|&(at, _)| at < offset));
+        placed[start..end.max(start)].iter().map(|&(_, point)| point).collect()
     }
 
     pub(crate) fn nodes(&self, f: usize) -> impl Iterator<Item = Point> + use<> {

@@ -15,7 +15,7 @@ use super::explain;
 use super::locks::cover::{Extent, cover};
 use super::locks::mutex::Mutex;
 use super::locks::{deadlock, new, unnamed, upgrade, widen};
-use super::mechanisms::{atomic, conditions, members, order, private, weak};
+use super::mechanisms::{atomic, conditions, members, order, private, wake_ups, weak};
 use crate::bugs::{Change, Involved};
 use crate::syntax::file::File;
 use crate::syntax::item::Item;
@@ -96,8 +96,15 @@ impl<'a> Evidence<'a> {
             return deadlock::break_cycle(code, observed);
         }
         let is_involved = |draft: &Draft<'a>| observed.involved().iter().any(|point| draft.about.contains(point));
-        let mechanisms =
-            [unnamed::name_guards, upgrade::upgrade, weak::lock_once, widen::notify_under_lock, members::thread_last, widen::lock_earlier];
+        let mechanisms = [
+            unnamed::name_guards,
+            upgrade::upgrade,
+            weak::lock_once,
+            widen::notify_under_lock,
+            members::thread_last,
+            widen::lock_earlier,
+            widen::close_gap,
+        ];
         let drafts = mechanisms.iter().filter_map(|mechanism| mechanism(code, observed));
         drafts.chain(private::reentrant(code, observed).filter(is_involved)).chain(conditions::wait_in_loop(code, observed)).collect()
     }
@@ -105,8 +112,8 @@ impl<'a> Evidence<'a> {
     /// The patches that change when something happens.
     fn moves(&self) -> Vec<Draft<'a>> {
         let mechanisms = [private::reentrant, order::join_earlier, order::start_later, conditions::update_in_notifier];
-        let broadcast = conditions::wake_all(self.code, self.observed).filter(|_| self.is_waiting());
-        mechanisms.iter().filter_map(|mechanism| mechanism(self.code, self.observed)).chain(broadcast).collect()
+        let wake_ups = if self.is_waiting() { wake_ups::wake_up(self.code, self.observed) } else { Vec::new() };
+        mechanisms.iter().filter_map(|mechanism| mechanism(self.code, self.observed)).chain(wake_ups).collect()
     }
 
     /// The patches, the best first; and for each mechanism that does not fit, the place and the reason.
@@ -190,8 +197,11 @@ fn unpatched_callee<'a>(case: &Case<'a>, draft: &Draft<'a>) -> Option<&'a File> 
 
 /// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class; then a new one.
 fn first_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
-    let (idle, busy): (Vec<Mutex<'a>>, _) = Mutex::declared(case).into_iter().partition(|mutex| mutex.is_idle(case.code));
-    let meant = Mutex::held(case).into_iter().chain(idle).map(|mutex| cover(case, &mutex, Extent::Races));
+    let mut declared = Mutex::declared(case);
+    declared.sort_by_cached_key(|mutex| std::cmp::Reverse(mutex.sections_with_data(case)));
+    let guarding = declared.first().filter(|mutex| mutex.sections_with_data(case) > 0).cloned();
+    let (idle, busy): (Vec<Mutex<'a>>, _) = declared.into_iter().partition(|mutex| mutex.is_idle(case.code));
+    let meant = Mutex::held(case).into_iter().chain(guarding).chain(idle).map(|mutex| cover(case, &mutex, Extent::Races));
     let unlocked = [atomic::atomic, private::copy, private::thread_local, private::once, private::local];
     let others = busy.into_iter().filter(Mutex::is_field).take(1).map(|mutex| cover(case, &mutex, Extent::Races));
     let new = new::members(case, Extent::Races).into_iter().chain([new::global(case, Extent::Races)]);

@@ -30,7 +30,11 @@ impl<'a> Run<'a> {
             group.end - text.trim_start().len()..group.start + text.trim_end().len()
         });
         let wider = code.chain(run.entries().into_iter().map(Item::bytes)).fold(own.clone(), |all, more| hull(&all, &more));
-        if wider == own { Some(run) } else { Self::around(file, &wider).filter(|wider| wider.first.function() == run.first.function()) }
+        // What a run lacks of `bytes` is a comment.
+        if wider == own || hull(&wider, bytes) == *bytes {
+            return Some(run);
+        }
+        Self::around(file, &hull(&wider, bytes)).filter(|wider| wider.first.function() == run.first.function())
     }
 
     fn shortest(file: &'a File, bytes: &Range<usize>) -> Option<Self> {

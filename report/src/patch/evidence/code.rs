@@ -117,6 +117,11 @@ impl<'a> Code<'a> {
         (0..self.program.functions[f].nodes.len()).map(move |node| (f, NodeId::new(node)))
     }
 
+    /// The functions that call one by name.
+    pub(crate) fn callers(&self, f: usize) -> impl Iterator<Item = usize> {
+        (0..self.calls.len()).filter(move |&caller| self.calls[caller].0.contains(&f))
+    }
+
     /// The functions that some nodes may call, directly or not.
     pub(crate) fn reached(&self, from: &[Point]) -> BTreeSet<usize> {
         let (mut found, mut work) = (BTreeSet::new(), from.iter().filter_map(|&point| self.callee(point)).collect::<Vec<_>>());

@@ -78,6 +78,8 @@ pub struct Observed {
     pub(crate) ends: Vec<End>,
     /// The condition waits that returned in the failing execution, the last first.
     pub(crate) woken: Vec<Stack>,
+    /// Where a thread of the failing execution released a mutex and took it again, with a section of another thread in between.
+    pub(crate) gaps: BTreeSet<[Stack; 2]>,
     /// A notification, and a wait on the same condition variable.
     pub(crate) notifications: BTreeSet<[Stack; 2]>,
     pub(crate) joins: BTreeSet<Stack>,

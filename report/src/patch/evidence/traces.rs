@@ -7,7 +7,7 @@ use model::event::{EventKind, Range};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::locking::Locking;
 use model::operation::is_self_synchronized;
-use model::trace::{Kind, Record};
+use model::trace::{Kind, Operation, Record};
 use predictor::execution::{Clock, Event, EventId, Execution, Functions, Section};
 
 use super::code::{Code, Point};
@@ -47,6 +47,8 @@ struct Replay<'r> {
     /// The entry of [`Observed::acquisitions`] for each event that took a mutex.
     acquired: HashMap<EventId, usize>,
     first_acquisition: HashMap<u64, usize>,
+    /// For each mutex, when and where each thread last released it.
+    unlocks: HashMap<u64, BTreeMap<ThreadId, (EventId, Stack)>>,
     /// By the address of an object. What the readers of a lock released is at the next address, since it orders only writers.
     released: HashMap<u64, Clock>,
     memory: HashMap<u64, Vec<Remembered>>,
@@ -61,6 +63,7 @@ struct Read {
     conflicts: Vec<(Conflict, [Moment; 2])>,
     ends: BTreeMap<ThreadId, End>,
     woken: Vec<Stack>,
+    gaps: BTreeSet<[Stack; 2]>,
 }
 
 impl Functions for Code<'_> {
@@ -76,7 +79,8 @@ impl Functions for Code<'_> {
 impl Observed {
     /// Adds the failing execution; `critical` is the step after which it was certain to fail.
     pub fn add_failing(&mut self, code: &Code<'_>, trace: &[Record], critical: u32) {
-        let Read { conflicts, ends, woken } = self.read(code, trace);
+        let Read { conflicts, ends, woken, gaps } = self.read(code, trace);
+        self.gaps = gaps;
         (self.failing, self.ends, self.woken) = (conflicts, ends.into_values().collect(), woken.into_iter().rev().collect());
         self.failing.sort_by_key(|(_, moments)| moments.iter().map(|moment| moment.step.abs_diff(critical)).min());
         self.failing.truncate(MOST_CONFLICTS);
@@ -96,6 +100,7 @@ impl Observed {
             threads: BTreeMap::new(),
             acquired: HashMap::new(),
             first_acquisition: HashMap::new(),
+            unlocks: HashMap::new(),
             released: HashMap::new(),
             memory: HashMap::new(),
             conditions: BTreeMap::new(),
@@ -195,7 +200,8 @@ impl Replay<'_> {
 
     /// Notes a critical section of a mutex that an event begins or ends.
     fn section(&mut self, time: EventId, stack: &Stack, closed: Option<&Section>, thread: &Thread) {
-        let (kind, Observed { acquisitions, acquisition_numbers, .. }) = (self.index.events()[time].operation.kind, &mut *self.observed);
+        let Operation { kind, thread: id, .. } = self.index.events()[time].operation;
+        let Observed { acquisitions, acquisition_numbers, .. } = &mut *self.observed;
         if let Some(section) = self.index.held(time).next().filter(|section| section.since == time && kind.takes_mutex().is_some()) {
             let (mutex, is_shared) = (acquisitions.len(), matches!(kind.locking(), Some(Locking::Acquire { shared: true, .. })));
             let new = |stack: &Stack| Acquisition { stack: stack.clone(), releases: BTreeSet::new(), mutex, is_shared, waits: false };
@@ -203,8 +209,12 @@ impl Replay<'_> {
             let [old, new] = [own, *self.first_acquisition.entry(section.lock).or_insert(own)].map(|n| acquisitions[n].mutex);
             acquisitions.iter_mut().filter(|other| old != new && other.mutex == old).for_each(|other| other.mutex = new);
             self.acquired.insert(time, own);
+            let unlocks = self.unlocks.entry(section.lock).or_default();
+            let gap = unlocks.get(&id).filter(|(own, _)| unlocks.values().any(|(other, _)| other > own));
+            self.read.gaps.extend(gap.map(|(_, unlock)| [unlock.clone(), stack.clone()]));
         }
         if let Some((section, &n)) = closed.and_then(|section| Some((section, self.acquired.get(&section.since)?))) {
+            self.unlocks.entry(section.lock).or_default().insert(id, (time, stack.clone()));
             match kind.locking() {
                 Some(Locking::Wait) => acquisitions[n].waits = true,
                 _ => _ = acquisitions[n].releases.insert(stack.clone()),

@@ -10,7 +10,7 @@ use model::program::Access;
 use super::idiom::{self, Operation};
 use super::mutex::{Mutex, holding_frame};
 use super::siblings::siblings;
-use super::{section, split};
+use super::{habits, section, split};
 use crate::patch::draft::{Case, Draft, MOST_NAMED, function_of, listed};
 use crate::patch::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
 use crate::patch::evidence::suspect::Region;
@@ -148,7 +148,8 @@ impl<'a> Cover<'_, 'a> {
     /// The statements for all needs, and the accesses that fit nowhere.
     fn place(&self, needs: &BTreeSet<Need>, extent: Extent) -> Result<(Vec<Run<'a>>, Vec<Point>), String> {
         let (mut runs, mut skipped) = (Vec::<Run<'a>>::new(), Vec::new());
-        let mut placed = BTreeSet::new();
+        let (mut placed, takers) = (BTreeSet::new(), self.mutex.acquisitions(self.code));
+        let data = if extent == Extent::Races && !takers.is_empty() { habits::guarded(self.case, self.mutex) } else { Vec::new() };
         for need in needs {
             if placed.contains(&need.frames[0]) {
                 continue;
@@ -160,7 +161,8 @@ impl<'a> Cover<'_, 'a> {
                     let is_outermost = frame + 1 == need.frames.len();
                     let whole = run.first.function().and_then(Run::body).filter(|_| extent == Extent::Functions && !is_outermost);
                     let run = self.with_neighbors(whole.filter(|&whole| !self.code.may(whole, pauses)).unwrap_or(run));
-                    self.add(&mut runs, run, is_outermost);
+                    let has_forgotten = !data.is_empty() && takers.iter().all(|lock| lock.function() != run.first.function());
+                    self.add(&mut runs, if has_forgotten { habits::with_other_uses(self.code, &data, run) } else { run }, is_outermost);
                 }
                 Err(why) if need.is_region && (!is_single || needs.len() == 1) => {
                     return Err(format!("{}: {why}", self.code.place(need.frames[0].head)));
@@ -175,7 +177,11 @@ impl<'a> Cover<'_, 'a> {
     /// The statements for a need, and which of its frames they are in.
     fn fit(&self, need: &Need) -> Result<(Run<'a>, usize), &'static str> {
         let mut reasons = Vec::new();
-        for (n, frame) in need.frames.iter().enumerate() {
+        let is_callers_job = |frames: &[Region]| {
+            habits::leaves_to_caller(self.code, &self.inside, frames[0].head.0, frames[1].head.0)
+                && self.statements(frames[1]).is_ok_and(|run| frames[0].run(self.code).is_some_and(|own| own.file() == run.file()))
+        };
+        for (n, frame) in need.frames.iter().enumerate().skip(need.frames.windows(2).take_while(|frames| is_callers_job(frames)).count()) {
             match self.statements(*frame) {
                 Ok(run) if self.code.may(run, awaits_thread) || (self.mutex.observed.is_none() && self.code.may(run, awaits_condition)) => {
                     return Err("the statements wait for another thread");
@@ -224,7 +230,11 @@ impl<'a> Cover<'_, 'a> {
         let is_open_loop = LOOPS[..3].contains(&run.first.kind()) && run.first.field("update").is_none();
         let is_call = self.code.call(access).is_some();
         let is_idle = || self.code.may(run, pauses) || run.first.field("body").is_some_and(|body| self.code.points(body.into()).is_empty());
-        is_open_loop && (is_idle() || (!is_call && !self.code.points(run).into_iter().any(changes)))
+        let is_changed = || {
+            let own = self.code.points(run);
+            self.code.reached(&own).into_iter().flat_map(|f| self.code.nodes(f)).chain(own).any(changes)
+        };
+        is_open_loop && (is_idle() || (!is_call && !is_changed()))
     }
 
     /// With the critical sections that end just before it or begin just after it.

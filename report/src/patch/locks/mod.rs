@@ -12,6 +12,8 @@ mod section;
 
 mod siblings;
 
+mod habits;
+
 pub(crate) mod cover;
 
 pub(crate) mod new;

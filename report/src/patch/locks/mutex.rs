@@ -93,7 +93,9 @@ impl<'a> Mutex<'a> {
         for variable in
             scopes.into_iter().flat_map(Variable::members).filter(|variable| variable.stars().is_empty() && !variable.is_array())
         {
-            let is_mutex = ["mutex", "mtx"].iter().any(|word| variable.type_text().to_lowercase().contains(word));
+            let is_mutex = ["mutex", "mtx", "lock"]
+                .iter()
+                .any(|word| variable.type_text().to_lowercase().replace("block", "").replace("clock", "").contains(word));
             if !is_mutex || found.iter().any(|other| other.variable == Some(variable)) {
                 continue;
             }
@@ -106,7 +108,13 @@ impl<'a> Mutex<'a> {
                 .into_iter()
                 .find(|item| item.is("declaration") && !idiom::is_shared(&item.text().replace(variable.name.text(), "")));
             let copied = guard.map(|guard| Idiom { lock: guard.text().to_owned(), unlock: None, mutex: idiom::operand(guard).to_owned() });
-            let idiom = copied.or_else(|| Idiom::standard(variable.type_text(), variable.name.text()));
+            let seen = || {
+                let mut uses = case.observed.accesses.iter().flat_map(|access| access.held.iter().map(move |&n| (n, access)));
+                let (n, access) = uses.find(|&(n, _)| Some(case.observed.acquisitions[n].mutex) == observed)?;
+                Some(Self::of_acquisitions(case, vec![(n, holding_frame(&case.observed.acquisitions[n].stack, &access.stack))])?.idiom)
+            };
+            let idiom = copied.or_else(seen).or_else(|| written(case.code, variable));
+            let idiom = idiom.or_else(|| Idiom::standard(variable.type_text(), variable.name.text()));
             found.extend(idiom.map(|idiom| Self { idiom, reader: None, home: home(variable), variable: Some(variable), observed }));
         }
         found
@@ -115,6 +123,15 @@ impl<'a> Mutex<'a> {
     /// Whether nothing takes it.
     pub(crate) fn is_idle(&self, code: &Code<'a>) -> bool {
         self.observed.is_none() && self.variable.is_some_and(|variable| statements(code, variable).is_empty())
+    }
+
+    /// How many of its critical sections name a variable of the bug.
+    pub(crate) fn sections_with_data(&self, case: &Case<'a>) -> usize {
+        let has_data = |lock: &Item<'a>| {
+            let mut section = lock.following().into_iter().take_while(|item| idiom::operation(*item) != Some(Operation::Unlock));
+            section.any(|item| case.variables.iter().any(|(variable, _)| Run::from(item).mentions(variable.name.text())))
+        };
+        self.acquisitions(case.code).into_iter().filter(has_data).count()
     }
 
     pub(crate) fn is_field(&self) -> bool {
@@ -201,6 +218,25 @@ fn variable_in<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Variable<'a>>
     let operand = Some(idiom::operand(statement)).filter(|operand| !operand.is_empty())?;
     let start = statement.start() + if statement.text().starts_with(operand) { 0 } else { statement.text().rfind(operand)? };
     Variable::of(code.sources, Item::around(statement.file, &(start..start + operand.len()))?.bare())
+}
+
+/// The first lock statement of a mutex in the source, with its unlock.
+fn written<'a>(code: &Code<'a>, variable: Variable<'a>) -> Option<Idiom> {
+    statements(code, variable).into_iter().filter(|lock| !idiom::is_shared(&lock.text().replace(variable.name.text(), ""))).find_map(
+        |lock| {
+            let mutex = idiom::operand(lock);
+            let unlock = lock
+                .following()
+                .into_iter()
+                .find(|item| idiom::operation(*item) == Some(Operation::Unlock) && idiom::operand(*item) == mutex);
+            let is_whole = unlock.is_some() || idiom::operation(lock) == Some(Operation::Guard);
+            is_whole.then(|| Idiom {
+                lock: lock.text().to_owned(),
+                unlock: unlock.map(|item| item.text().to_owned()),
+                mutex: mutex.to_owned(),
+            })
+        },
+    )
 }
 
 /// The statements that take a mutex.

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::mutex::{Home, Mutex};
-use super::{methods, section};
+use super::{idiom, methods, section};
 use crate::patch::draft::{Case, Siblings, function_of};
 use crate::syntax::declarations::Variable;
 use crate::syntax::item::Item;
@@ -68,6 +68,7 @@ fn can_be_guarded<'a>(case: &Case<'a>, mutex: &Mutex<'a>, function: Item<'a>, da
         && function.field("declarator") == function.signature()
         && !["static", "constexpr", "iterator", "auto", "lock", "unsafe", "operator"].iter().any(|word| head.contains(word))
         && !run.mentions(mutex.name())
+        && !function.descendants().into_iter().any(|item| idiom::operation(item).is_some())
         && function.descendants().into_iter().all(is_simple)
         && methods::is_public(sources, function)
         && !is_called()

@@ -1,4 +1,4 @@
-//! Moves one statement across the edge of a critical section, where no data race shows that it belongs inside.
+//! Moves the edge of a critical section, where no data race shows that it is in the wrong place.
 
 use std::collections::BTreeSet;
 
@@ -43,6 +43,30 @@ pub(crate) fn lock_earlier<'a>(code: &Code<'a>, observed: &Observed) -> Option<D
             let depth = holding_frame(&taken.stack, stack);
             hoisted(code, *stack.get(depth)?, *taken.stack.get(depth)?).map(|draft| draft.about(stack.last().copied()))
         })
+    })
+}
+
+/// Keeps a mutex from an unlock to the next lock of the same block, if another thread got in there and nothing between them calls or leaves.
+pub(crate) fn close_gap<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+    observed.gaps.iter().find_map(|[released, taken]| {
+        let depth = holding_frame(released, taken);
+        let (unlock, lock) = (code.token(*released.get(depth)?)?.statement()?, code.token(*taken.get(depth)?)?.statement()?);
+        let is_pair =
+            [unlock, lock].map(idiom::operation) == [Some(Operation::Unlock), Some(Operation::Lock)] && unlock.parent() == lock.parent();
+        let between = unlock.following().into_iter().take_while(|item| item.start() < lock.start()).map(Run::from);
+        let is_busy = |run: Run<'a>| {
+            !run.exits().is_empty() || run.descendants().iter().any(|item| item.is("call_expression") || item.is("labeled_statement"))
+        };
+        if !is_pair || lock.start() < unlock.start() || between.into_iter().any(is_busy) {
+            return None;
+        }
+        let (name, mut edits) = (idiom::name(lock), Edits::default());
+        [unlock, lock].into_iter().for_each(|item| edits.delete(item));
+        let why = format!(
+            "Another thread took {name} between the unlock at {} and the next lock. The two sections are now one.",
+            code.place(released[depth])
+        );
+        Some(Draft::new(format!("Keep {name} in {}", function_of(lock)), why, edits).about(code.nodes(taken[depth].0)))
     })
 }
 

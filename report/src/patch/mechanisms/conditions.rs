@@ -1,6 +1,4 @@
-//! Patches of the protocol around a condition variable: a loop around a wait, a broadcast, and a state change that belongs to the notifier.
-
-use model::event::EventKind;
+//! Patches of the protocol around a condition variable: a loop around a wait, and a state change that belongs to the notifier.
 
 use crate::patch::draft::{Draft, function_of, listed};
 use crate::patch::evidence::code::{Code, Point};
@@ -11,10 +9,6 @@ use crate::syntax::item::Item;
 use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
 use crate::syntax::tree::LOOPS;
-
-/// The ends of the names that wake one waiter, and of those that wake all.
-const WAKES: [[&str; 2]; 5] =
-    [["notify_one", "notify_all"], ["_signal", "_broadcast"], ["_SIGNAL", "_BROADCAST"], ["Signal", "SignalAll"], ["Signal", "Broadcast"]];
 
 /// `while` in place of `if`, for each wait without a time limit that returned in the failing execution.
 pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draft<'a>> {
@@ -38,27 +32,6 @@ pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draf
         Draft::new(format!("Wait in a loop in {}", listed(tests.into_iter().map(function_of))), why.to_owned(), edits)
     };
     waits.into_iter().map(draft).collect()
-}
-
-/// Wakes all waiters of a condition variable on which a thread is left waiting.
-pub(crate) fn wake_all<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
-    let is_stuck = |wait: &[Point]| observed.ends.iter().any(|end| end.stack == wait && end.does == EventKind::Waiting);
-    let all_for = |point: &Point| {
-        let token = code.token(*point)?;
-        let names = WAKES.iter().filter_map(|[one, all]| Some(format!("{}{all}", token.text().strip_suffix(one)?)));
-        let is_standard = |name: &str| ["notify_all", "pthread_cond_broadcast", "cnd_broadcast"].contains(&name);
-        names.into_iter().find(|name| is_standard(name) || code.sources.knows(name)).map(|name| (token, name))
-    };
-    let (mut edits, mut functions) = (Edits::default(), Vec::new());
-    for [notification, _] in observed.notifications.iter().filter(|[_, wait]| is_stuck(wait)) {
-        // The caller of a wrapper comes before the wrapper.
-        if let Some((token, name)) = notification[notification.len().saturating_sub(2)..].iter().find_map(all_for) {
-            edits.replace(token, name);
-            functions.push(function_of(token));
-        }
-    }
-    let why = "A notification woke one thread, while another that could go on kept waiting.".to_owned();
-    (!functions.is_empty()).then(|| Draft::new(format!("Wake all waiters in {}", listed(functions)), why, edits))
 }
 
 /// Moves the update that follows a wait to the notifier. Until the waiter has the mutex again, others would act on the old value.
@@ -89,7 +62,7 @@ pub(crate) fn update_in_notifier<'a>(code: &Code<'a>, observed: &Observed) -> Op
 }
 
 /// The statement of a condition wait; where the project wraps the wait, that which calls the wrapper.
-fn wait_of<'a>(code: &Code<'a>, stack: &[Point]) -> Option<Item<'a>> {
+pub(super) fn wait_of<'a>(code: &Code<'a>, stack: &[Point]) -> Option<Item<'a>> {
     let statement = |point: &Point| code.token(*point)?.ancestors().find(|item| item.is("expression_statement"));
     let is_wrapper = |wait: &Item<'a>| {
         wait.function().and_then(Run::body).is_some_and(|body| body.statements().contains(wait) && body.loops() == 0)

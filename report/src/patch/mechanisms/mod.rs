@@ -10,4 +10,6 @@ pub(super) mod order;
 
 pub(super) mod private;
 
+pub(super) mod wake_ups;
+
 pub(super) mod weak;

@@ -158,10 +158,11 @@ mechanisms! {
 
 /// A worker and the main thread update `n`, which the worker forgets to lock; and the semaphore is destroyed before the join.
 const TWO_BUGS: &str = "#include <assert.h>\n#include <pthread.h>\n#include <semaphore.h>
-pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\nsem_t done, idle;\nint n;
-void *work(void *p) {\n  n++;\n  sem_post(&done);\n  sem_post(&idle);\n  return p;\n}
-int main(void) {\n  pthread_t t;\n  sem_init(&done, 0, 0);\n  sem_init(&idle, 0, 0);\n  pthread_create(&t, 0, work, 0);
-  pthread_mutex_lock(&m);\n  n++;\n  pthread_mutex_unlock(&m);\n  sem_wait(&done);\n  assert(n == 2);\n  sem_destroy(&idle);\n  JOIN;\n}\n";
+pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\nsem_t done, go, idle;\nint n;
+void *work(void *p) {\n  n++;\n  sem_post(&done);\n  sem_wait(&go);\n  sem_post(&idle);\n  return p;\n}
+int main(void) {\n  pthread_t t;\n  sem_init(&done, 0, 0);\n  sem_init(&go, 0, 0);\n  sem_init(&idle, 0, 0);\n  pthread_create(&t, 0, work, 0);
+  pthread_mutex_lock(&m);\n  n++;\n  pthread_mutex_unlock(&m);\n  sem_wait(&done);\n  assert(n == 2);
+  sem_post(&go);\n  sem_destroy(&idle);\n  JOIN;\n}\n";
 
 #[test]
 fn each_bug_gets_its_patch_and_one_without_costs_no_other_its_own() {

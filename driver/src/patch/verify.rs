@@ -113,9 +113,9 @@ impl<'a> Verifier<'a> {
         reasons: &mut Vec<String>,
     ) -> Result<Option<Step<'a>>, Failure> {
         let (mut best, mut extents, mut compiled, mut explored) = (None::<Step<'a>>, BTreeSet::new(), 0, 0);
-        // A patch in the callers hides every bug at once, so it must wait until those that remove only one have been judged.
-        let (callers, own): (Vec<Candidate>, _) = candidates.into_iter().partition(|candidate| candidate.is_in_callers);
-        for group in [own, callers] {
+        // A last resort hides every bug at once, so it must wait until the candidates that remove only one have been judged.
+        let (last, own): (Vec<Candidate>, _) = candidates.into_iter().partition(|candidate| candidate.is_last_resort);
+        for group in [own, last] {
             let mut partial = Vec::new();
             for candidate in group {
                 if compiled >= MOST_COMPILED || explored >= MOST_EXPLORED || candidate.extent.is_some_and(|own| extents.contains(&own)) {

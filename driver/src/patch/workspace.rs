@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::Path;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use capture::{CaptureError, Unit};
 use model::program::Program;
@@ -38,6 +39,8 @@ pub(super) struct Workspace {
     files: BTreeMap<String, SourceFile>,
     /// The others: missing, ambiguous, or newer than the program.
     stale: BTreeSet<String>,
+    /// How many versions were compiled.
+    compiled: AtomicU32,
 }
 
 impl Workspace {
@@ -67,7 +70,7 @@ impl Workspace {
         };
         let names: BTreeSet<&str> = positions.map(|position| &*position.file).chain(included).collect();
         let files = names.into_iter().filter_map(read).collect();
-        Ok(Self { original: subject.clone(), parts, files, stale })
+        Ok(Self { original: subject.clone(), parts, files, stale, compiled: AtomicU32::new(0) })
     }
 
     /// The sources with some edits.
@@ -105,9 +108,10 @@ impl Workspace {
                 Err(why) => return Ok(Err(why)),
             }
         }
-        // Builds are cached under this name.
+        // Builds are cached under this name. Each version deletes its own, so two with the same edits must not share it.
+        let number = self.compiled.fetch_add(1, Ordering::Relaxed).to_le_bytes();
         for capture in subject.linked.iter_mut().map(|linked| &mut linked.capture) {
-            capture.build = blake3::hash(&[capture.build.as_bytes(), &edits].concat()).to_hex().to_string();
+            capture.build = blake3::hash(&[capture.build.as_bytes(), &edits, &number].concat()).to_hex().to_string();
         }
         Ok(Ok(subject))
     }

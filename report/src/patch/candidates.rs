@@ -8,7 +8,7 @@ use model::repair::Lock;
 use model::report::FailureKind;
 
 use super::draft::{Case, Draft};
-use super::evidence::code::Code;
+use super::evidence::code::{Code, Point};
 use super::evidence::observed::{Access, Observed};
 use super::evidence::suspect::Suspect;
 use super::explain;
@@ -17,6 +17,7 @@ use super::locks::mutex::Mutex;
 use super::locks::{deadlock, new, unnamed, upgrade, widen};
 use super::mechanisms::{atomic, conditions, members, order, private, wake_ups, weak};
 use crate::bugs::{Change, Involved};
+use crate::syntax::declarations::Variable;
 use crate::syntax::file::File;
 use crate::syntax::item::Item;
 
@@ -49,8 +50,9 @@ pub struct Candidate {
     pub changes: Vec<Change>,
     /// Equal for patches that put the same statements under different mutexes.
     pub extent: Option<u64>,
-    /// Whether it locks around calls in other files than those of the accesses, and so helps no other caller.
-    pub is_in_callers: bool,
+    /// Whether it locks in the callers of the file or class that makes the accesses, or over a callback. That hides every bug in the code
+    /// called, helps no other caller, and costs parallelism.
+    pub is_last_resort: bool,
 }
 
 impl<'a> Evidence<'a> {
@@ -143,7 +145,7 @@ impl<'a> Evidence<'a> {
             }
         }
         let is_long = |candidate: &Candidate| candidate.changes.iter().map(Change::added_lines).sum::<usize>() > LONG;
-        candidates.sort_by_cached_key(|candidate| (candidate.is_in_callers, is_long(candidate)));
+        candidates.sort_by_cached_key(|candidate| (candidate.is_last_resort, is_long(candidate)));
         (candidates, reasons)
     }
 
@@ -161,7 +163,7 @@ impl<'a> Evidence<'a> {
             && self.kind == FailureKind::LostWakeUp;
         let lost = is_wake_up.then(|| "The notification then comes before the wait, and is lost.".to_owned());
         let callee = case.and_then(|case| unpatched_callee(case, &draft));
-        let is_in_callers = callee.is_some();
+        let is_last_resort = callee.is_some() || case.is_some_and(|case| is_broad(case, &draft));
         let warning = callee.map(|file| {
             let name = file.path.rsplit('/').next().unwrap_or_default();
             format!("This changes the callers only, since no patch of {name} was verified. If {name} is meant to be thread-safe, the bug is still there.")
@@ -172,7 +174,7 @@ impl<'a> Evidence<'a> {
             title: draft.title,
             explanation: sentences.join(" ").trim().to_owned(),
             accesses,
-            is_in_callers,
+            is_last_resort,
             changes: applied.into_iter().map(|(file, new)| Change { path: file.path.clone(), old: file.text.clone(), new }).collect(),
             extent: (!extent.is_empty()).then(|| fnv1a(format!("{extent:?}").as_bytes())),
         })
@@ -193,6 +195,19 @@ fn unpatched_callee<'a>(case: &Case<'a>, draft: &Draft<'a>) -> Option<&'a File> 
     let is_client = |file: &File| file.is_test() || Item::uses(file, "main").iter().any(|name| name.function_name() == Some(*name));
     let called = stacks.iter().flat_map(|stack| stack.iter().skip_while(|token| !draft.runs.iter().any(|run| run.contains(**token))));
     called.map(|token| token.file).find(|file| !is_patched(file)).filter(|_| draft.runs.iter().all(|run| is_client(run.file())))
+}
+
+/// Whether a patch locks in a free function for a class's fields, or over a callback of a thread's own loop that leads to none of the accesses.
+fn is_broad<'a>(case: &Case<'a>, draft: &Draft<'a>) -> bool {
+    let (code, observed) = (case.code, case.observed);
+    let is_private = |(variable, _): &(Variable<'a>, Item<'a>)| !variable.is_global() && !variable.is_public();
+    let is_outside = draft.runs.iter().any(|run| run.first.class().is_none()) && case.variables.iter().any(is_private);
+    let accesses = case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses);
+    let frames: BTreeSet<Point> = accesses.flat_map(|n| observed.accesses[n].stack.iter().copied()).collect();
+    let is_outermost = |call: Point| {
+        observed.accesses.iter().any(|access| access.stack.iter().take(2).any(|at| at.0 == call.0) && !access.origin.is_empty())
+    };
+    is_outside || draft.runs.iter().filter_map(|&run| code.callback(run)).any(|call| !frames.contains(&call) && is_outermost(call))
 }
 
 /// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class; then a new one.

@@ -176,6 +176,22 @@ fn each_bug_gets_its_patch_and_one_without_costs_no_other_its_own() {
 }
 
 #[test]
+fn call_stacks_hold_no_frame_that_has_returned_to_a_test_without_bitcode() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .write("main.c", MAIN.replace("add(1); return p;", "total(); add(1); return p;").replace("  add(1);\n", "  total();\n  add(1);\n"));
+    let source = "#include <pthread.h>\nstatic pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\nstatic int n;
+static void lock(void) { pthread_mutex_lock(&m); }\nstatic void unlock(void) { pthread_mutex_unlock(&m); }
+int total(void) {\n  lock();\n  int seen = n;\n  unlock();\n  return seen;\n}
+void add(int k) {\n  lock();\n  int old = n;\n  unlock();\n  lock();\n  n = old + k;\n  unlock();\n}\n";
+    sandbox.write("add.c", source);
+    sandbox
+        .shell("clang-22 -c main.c; atomfix cc -g add.c main.o -pthread -o app; atomfix fix ./app --patch app.patch --timeout 1200")
+        .has(0, &[]);
+    assert!(sandbox.read("app.patch").contains("   int old = n;\n-  unlock();\n-  lock();\n"), "{}", sandbox.read("app.patch"));
+}
+
+#[test]
 fn failures_with_one_cause_are_one_bug() {
     let sandbox = compiled(
         "#include <assert.h>\n#include <pthread.h>\nint n;\nvoid *work(void *p) { n += 2; return p; }

@@ -30,6 +30,8 @@ pub struct Code<'a> {
     by_name: BTreeMap<String, usize>,
     /// For each function, those that it calls, and its calls that synchronize or block.
     calls: Vec<(BTreeSet<usize>, Vec<&'a Call>)>,
+    /// For each function that gets no frame, whether it may call the user's code.
+    calls_out: Vec<bool>,
     /// The accesses and calls of each file, by its path.
     by_file: BTreeMap<&'a str, OfFile>,
 }
@@ -54,18 +56,51 @@ impl<'a> Code<'a> {
             by_name: program.functions.iter().map(Function::call_name).zip(0..).collect(),
             by_file: BTreeMap::new(),
             calls: Vec::new(),
+            calls_out: Vec::new(),
         };
         let of_function = |f| {
             let special = code.nodes(f).filter_map(|point| code.call(point)).filter(|call| call.sync.is_some() || call.blocking.is_some());
             (code.nodes(f).filter_map(|point| code.callee(point)).collect(), special.collect())
         };
         code.calls = (0..program.functions.len()).map(of_function).collect();
+        code.calls_out = code.calls_out();
         for point in code.sites.values().copied().collect::<Vec<_>>() {
             if let Some(file) = code.position(point).and_then(|position| sources.file(&position.file)) {
                 code.by_file.entry(&file.path).or_default().points.push(point);
             }
         }
         code
+    }
+
+    /// Whether a function is on the stacks that traces give.
+    fn has_frame(&self, f: usize) -> bool {
+        self.is_users[f] && self.program.functions[f].nodes.iter().any(|node| node.site.is_some())
+    }
+
+    fn calls_out(&self) -> Vec<bool> {
+        let has_frame: Vec<bool> = (0..self.calls.len()).map(|f| self.has_frame(f)).collect();
+        let mut found = vec![false; self.calls.len()];
+        let mut open: Vec<usize> = (0..found.len()).filter(|&f| !has_frame[f]).collect();
+        for &f in &open {
+            found[f] = self
+                .nodes(f)
+                .any(|point| self.callee(point).map_or_else(|| self.call(point).is_some_and(calls_back), |own| has_frame[own]));
+        }
+        loop {
+            let callers: Vec<usize> = open.extract_if(.., |&mut f| self.calls[f].0.iter().any(|&callee| found[callee])).collect();
+            if callers.is_empty() {
+                return found;
+            }
+            callers.into_iter().for_each(|f| found[f] = true);
+        }
+    }
+
+    /// Whether a function may run next within the call at a node.
+    pub(super) fn may_lead_to(&self, call: Point, f: usize) -> bool {
+        match self.callee(call) {
+            Some(callee) => callee == f || self.calls_out[callee] || (!self.is_users[f] && !self.has_frame(callee)),
+            None => self.call(call).is_some_and(calls_back),
+        }
     }
 
     pub(crate) fn position(&self, (f, node): Point) -> Option<&'a Position> {
@@ -153,6 +188,12 @@ impl<'a> Code<'a> {
 
 fn is(call: &Call, operations: &[SyncOp]) -> bool {
     call.sync.as_ref().is_some_and(|(operation, _)| operations.contains(operation))
+}
+
+/// Of a call through a pointer or to an external function: whether it may run code of the program.
+fn calls_back(call: &Call) -> bool {
+    let is_known = !call.accesses.is_empty() || locks(call) || is(call, &[SyncOp::Unlock, SyncOp::Signal, SyncOp::Wait]);
+    !is_known && !matches!(call.callee, Callee::Assembly)
 }
 
 /// Takes a lock.

@@ -1,14 +1,17 @@
-//! Reads traces into [`Observed`]. Activations and critical sections are those of the index; the happens-before relation is kept here.
+//! Reads traces into [`Observed`]. Events and critical sections are those of the index, and the happens-before relation is kept here.
+//!
+//! So are the call stacks. The index sees a return only when the caller goes on, which a caller without bitcode never does; here the
+//! callee that each call names decides.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;
 
 use model::event::{EventKind, Range};
-use model::ids::{FunctionId, SiteKey, ThreadId};
+use model::ids::ThreadId;
 use model::locking::Locking;
 use model::operation::is_self_synchronized;
 use model::trace::{Kind, Operation, Record};
-use predictor::execution::{Clock, Event, EventId, Execution, Functions, Section};
+use predictor::execution::{Clock, Event, EventId, Execution, Section};
 
 use super::code::{Code, Point};
 use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack};
@@ -24,6 +27,7 @@ const COUNTING: [&str; 3] = ["_Sp_counted", "__exchange_and_add", "__atomic_add"
 
 #[derive(Clone, Default)]
 struct Thread {
+    stack: Stack,
     origin: Stack,
     /// By creation and join alone.
     forked: Clock,
@@ -41,8 +45,6 @@ struct Remembered {
 struct Replay<'r> {
     observed: &'r mut Observed,
     index: &'r Execution,
-    /// Where each activation is.
-    frames: HashMap<usize, Point>,
     threads: BTreeMap<ThreadId, Thread>,
     /// The entry of [`Observed::acquisitions`] for each event that took a mutex.
     acquired: HashMap<EventId, usize>,
@@ -66,16 +68,6 @@ struct Read {
     gaps: BTreeSet<[Stack; 2]>,
 }
 
-impl Functions for Code<'_> {
-    fn of_site(&self, site: SiteKey) -> Option<FunctionId> {
-        self.sites.get(&site).filter(|(f, _)| self.is_users[*f]).map(|&(f, _)| FunctionId::new(f))
-    }
-
-    fn is_main(&self, function: FunctionId) -> bool {
-        self.program.function(function).name == "main"
-    }
-}
-
 impl Observed {
     /// Adds the failing execution; `critical` is the step after which it was certain to fail.
     pub fn add_failing(&mut self, code: &Code<'_>, trace: &[Record], critical: u32) {
@@ -92,11 +84,10 @@ impl Observed {
     }
 
     fn read(&mut self, code: &Code<'_>, trace: &[Record]) -> Read {
-        let index = Execution::of(trace, code);
+        let index = Execution::of(trace, &|_| None);
         let mut replay = Replay {
             observed: self,
             index: &index,
-            frames: HashMap::new(),
             threads: BTreeMap::new(),
             acquired: HashMap::new(),
             first_acquisition: HashMap::new(),
@@ -107,15 +98,11 @@ impl Observed {
             read: Read::default(),
         };
         let closed: HashMap<EventId, &Section> = index.sections().iter().filter_map(|section| Some((section.release?, section))).collect();
-        // The index has the user's call in place of a site of the C++ library, and the pending operations last.
-        let (pending, done): (Vec<&Record>, _) = trace.iter().partition(|record| matches!(record, Record::Pending(_)));
-        let sites = done.into_iter().chain(pending).filter_map(Record::origin).map(|(_, site)| site);
-        for (time, (event, site)) in index.events().iter().zip(sites).enumerate() {
-            let name = site.and_then(|site| code.sites.get(&site)).map_or("", |&(f, _)| &code.program.functions[f].name);
-            if let Some(&point) = event.operation.site.and_then(|site| code.sites.get(&site)) {
-                replay.frames.insert(event.activation, point);
-                replay.observed.ran.insert(point.0);
-            }
+        for (time, event) in index.events().iter().enumerate() {
+            let point = event.operation.site.and_then(|site| code.sites.get(&site).copied());
+            let name = point.map_or("", |(f, _)| &code.program.functions[f].name);
+            locate(code, &mut replay.threads.entry(event.operation.thread).or_default().stack, point);
+            replay.observed.ran.extend(point.map(|(f, _)| f));
             let is_own_business = is_self_synchronized(name) || COUNTING.iter().any(|part| name.contains(part));
             replay.step(time, event, closed.get(&time).copied(), Some(event).filter(|_| !is_own_business).and_then(touched));
         }
@@ -132,7 +119,8 @@ impl Replay<'_> {
     /// `closed` is the section that the event ends, and `range` the memory in which it may conflict.
     fn step(&mut self, time: EventId, event: &Event, closed: Option<&Section>, range: Option<Range>) {
         let (id, Some(does)) = (event.operation.thread, event.does()) else { return };
-        let (mut thread, stack) = (self.threads.remove(&id).unwrap_or_default(), self.stack(event));
+        let mut thread = self.threads.remove(&id).unwrap_or_default();
+        let stack = thread.stack.clone();
         thread.forked.include(id, time);
         thread.synchronized.include(id, time);
         let sections = self.index.held(time).filter_map(|section| Some((section.lock, *self.acquired.get(&section.since)?)));
@@ -160,13 +148,6 @@ impl Replay<'_> {
         }
         self.read.ends.insert(id, End { stack, does, held: numbers });
         self.threads.insert(id, thread);
-    }
-
-    fn stack(&self, event: &Event) -> Stack {
-        let activations = std::iter::successors(Some(event.activation), |&own| Some(self.index.caller(own))).take_while(|&own| own != 0);
-        let mut stack: Stack = activations.filter_map(|activation| self.frames.get(&activation).copied()).collect();
-        stack.reverse();
-        stack
     }
 
     fn access(&mut self, thread: &mut Thread, new: Remembered) {
@@ -239,7 +220,7 @@ impl Replay<'_> {
             SemPost | OnceLeave | FutexWake | BarrierArrive => self.released.entry(address).or_default().join(&thread.synchronized),
             Signal | Broadcast => _ = self.conditions.entry(address).or_default()[0].insert(stack.clone()),
             WaitRelease { .. } => _ = self.conditions.entry(address).or_default()[1].insert(stack.clone()),
-            Create { .. } => _ = self.threads.insert(child, Thread { origin: stack.clone(), ..thread.clone() }),
+            Create { .. } => _ = self.threads.insert(child, Thread { stack: Vec::new(), origin: stack.clone(), ..thread.clone() }),
             Join { .. } if let Some(other) = self.threads.get(&child) => {
                 self.observed.joins.insert(stack.clone());
                 thread.forked.join(&other.forked);
@@ -264,4 +245,17 @@ fn number<K: Clone + Eq + Hash, V>(numbers: &mut HashMap<K, usize>, key: &K, tab
         table.push(new(key));
         table.len() - 1
     })
+}
+
+/// Moves a stack to a node. Returns are not traced: a function on the stack has been returned to, and one that cannot be calling has ended.
+fn locate(code: &Code<'_>, stack: &mut Stack, point: Option<Point>) {
+    let Some(point) = point else { return };
+    if let Some(depth) = stack.iter().position(|&(f, _)| f == point.0) {
+        stack.truncate(depth);
+    } else {
+        while stack.last().is_some_and(|&top| !code.may_lead_to(top, point.0)) {
+            stack.pop();
+        }
+    }
+    stack.extend(code.is_users[point.0].then_some(point));
 }

@@ -140,8 +140,13 @@ fn allocations<'a>(case: &Case<'a>, class: &str) -> Option<Vec<(Item<'a>, &'a st
             if statement.is_body() || !arguments.iter().all(|one| one.text() == "1" || one.is("sizeof_expression")) {
                 return None;
             }
+            let is_null_test = |test: Item<'a>| {
+                [format!("({}==", target.text()), format!("(!{}|", target.text())]
+                    .iter()
+                    .any(|start| test.text().replace(' ', "").starts_with(start))
+            };
             let prepares = |next: &Item<'a>| {
-                (next.is("if_statement") && next.field("condition").is_some_and(|test| !test.text().contains("->")))
+                (next.is("if_statement") && next.field("condition").is_some_and(|test| !test.text().contains("->") || is_null_test(test)))
                     || next.text().starts_with("memset")
                     || next.text().starts_with('*')
             };

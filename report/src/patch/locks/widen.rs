@@ -53,11 +53,11 @@ pub(crate) fn close_gap<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
         let (unlock, lock) = (code.token(*released.get(depth)?)?.statement()?, code.token(*taken.get(depth)?)?.statement()?);
         let is_pair =
             [unlock, lock].map(idiom::operation) == [Some(Operation::Unlock), Some(Operation::Lock)] && unlock.parent() == lock.parent();
-        let between = unlock.following().into_iter().take_while(|item| item.start() < lock.start()).map(Run::from);
+        let mut between = unlock.following().into_iter().take_while(|item| item.start() < lock.start()).map(Run::from);
         let is_busy = |run: Run<'a>| {
             !run.exits().is_empty() || run.descendants().iter().any(|item| item.is("call_expression") || item.is("labeled_statement"))
         };
-        if !is_pair || lock.start() < unlock.start() || between.into_iter().any(is_busy) {
+        if !is_pair || lock.start() < unlock.start() || between.any(is_busy) {
             return None;
         }
         let (name, mut edits) = (idiom::name(lock), Edits::default());

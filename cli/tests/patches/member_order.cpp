@@ -14,4 +14,4 @@ private:
   int limit_;
 };
 
-int main() { static Worker worker(3); }
+int main() { delete new Worker(3); }

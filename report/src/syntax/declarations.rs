@@ -103,8 +103,11 @@ impl<'a> Variable<'a> {
     /// Whether it is an object of a class, or points to one.
     pub(crate) fn has_class(self, sources: &Sources, class: &str) -> bool {
         let is_alias = |word: &str| {
-            let uses = sources.with_word(word).into_iter().flat_map(|file| Item::uses(file, word));
-            let mut aliases = uses.filter_map(|token| token.parent().filter(|parent| parent.is("type_definition")));
+            // A type's name has many uses, but few of them end a declaration.
+            let ends = |file: &File, at: usize| file.plain[at + word.len()..].trim_start().starts_with([';', ',']);
+            let uses = sources.with_word(word).into_iter().flat_map(|file| file.offsets(word).iter().map(move |&at| (file, at)));
+            let tokens = uses.filter(|&(file, at)| ends(file, at)).filter_map(|(file, at)| Item::around(file, &(at..at + word.len())));
+            let mut aliases = tokens.filter_map(|token| token.parent().filter(|parent| parent.is("type_definition")));
             aliases.any(|alias| alias.field("type").is_some_and(|aliased| aliased.unqualified().text() == class))
         };
         let named = self.declaration.field("type").map_or("", |written| written.unqualified().text());
@@ -146,9 +149,11 @@ impl<'a> Variable<'a> {
     }
 
     pub(crate) fn is_public(self) -> bool {
-        let labels = std::iter::successors(self.declaration.previous(), |item| item.previous());
-        let label = labels.into_iter().find(|item| item.is("access_specifier"));
-        label.map_or(self.owner().is_none_or(|owner| owner.is("struct_specifier")), |label| label.text().starts_with("public"))
+        self.declaration.is_public()
+    }
+
+    pub(crate) fn is_atomic(self) -> bool {
+        self.name.file.text[self.declaration.start()..self.name.start()].to_lowercase().contains("atomic")
     }
 }
 

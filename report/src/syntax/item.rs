@@ -5,7 +5,6 @@ use std::ops::Range;
 use tree_sitter::Node;
 
 use super::file::File;
-use super::preprocessed::words;
 use super::tree::{children, is_body};
 
 const FUNCTIONS: [&str; 2] = ["function_definition", "lambda_expression"];
@@ -29,8 +28,7 @@ impl<'a> Item<'a> {
 
     /// The tokens of a file that are this word.
     pub(crate) fn uses(file: &'a File, word: &str) -> Vec<Self> {
-        let found = words(&file.plain).filter(|(_, other)| *other == word);
-        found.filter_map(|(at, _)| Self::around(file, &(at..at + word.len()))).filter(|item| item.text() == word).collect()
+        file.offsets(word).iter().filter_map(|&at| Self::around(file, &(at..at + word.len()))).filter(|item| item.text() == word).collect()
     }
 
     fn to(self, node: Node<'a>) -> Self {
@@ -118,6 +116,28 @@ impl<'a> Item<'a> {
     /// Whether it is what an `if`, `else` or loop controls, or a label stands before.
     pub(crate) fn is_body(self) -> bool {
         is_body(&self.node)
+    }
+
+    /// Whether it stands directly in a block.
+    pub(crate) fn is_statement(self) -> bool {
+        self.parent().is_some_and(|parent| parent.is("compound_statement"))
+    }
+
+    /// The innermost statement around it that stands directly in a block.
+    pub(crate) fn statement(self) -> Option<Self> {
+        self.ancestors().find(|item| item.is_statement())
+    }
+
+    /// Whether the function around it is a const method.
+    pub(crate) fn is_const(self) -> bool {
+        self.definition().and_then(Self::signature).is_some_and(|own| own.children().iter().any(|part| part.text() == "const"))
+    }
+
+    /// Of a member of a class; anything else is public.
+    pub(crate) fn is_public(self) -> bool {
+        let label = std::iter::successors(self.previous(), |item| item.previous()).find(|item| item.is("access_specifier"));
+        let is_in_class = self.parent().and_then(Self::parent).is_some_and(|owner| owner.is("class_specifier"));
+        label.map_or(!is_in_class, |label| label.text().starts_with("public"))
     }
 
     /// The innermost function or lambda around it.

@@ -119,6 +119,9 @@ pub const SCOPE_CLOSE: Hook = hook("__atomfix_scope_close", Void, &[Pointer, U32
 pub const SCOPE_LOCK: Hook = hook("__atomfix_scope_lock", Void, &[Pointer, Pointer, U32], &[Archive::Lock, Archive::Gate]);
 /// `scope_pin(lock)`: program mutexes that the thread holds now stay reserved for it if it unlocks them while a scope of `lock` is open.
 pub const SCOPE_PIN: Hook = hook("__atomfix_scope_pin", Void, &[Pointer], &[Archive::Lock, Archive::Gate]);
+/// `scope_take(lock, mutex)`: reserves this mutex of the program until the thread's last scope of `lock` closes, once no other thread holds it.
+/// If the thread holds it itself, this is `SCOPE_PIN`.
+pub const SCOPE_TAKE: Hook = hook("__atomfix_scope_take", Void, &[Pointer, Pointer], &[Archive::Lock, Archive::Gate]);
 
 /// `order(lock, role)`: performs an `order::Role` on the counter in this entry of the table.
 pub const ORDER: Hook = hook("__atomfix_order", Void, &[Pointer, U32], &[Archive::Lock, Archive::Gate]);
@@ -156,6 +159,7 @@ pub const HOOKS: &[Hook] = &[
     SCOPE_PIN,
     GATE_ENTER,
     ORDER,
+    SCOPE_TAKE,
 ];
 
 /// The bit of `kind` that marks an atomic instruction.

@@ -11,6 +11,7 @@ use core::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Serialize};
 
+use super::address::Address;
 use super::plan::{Operation, Saving};
 use super::repair::{Key, Lock, LockedAccess, OrderPoint, Pair, RefusedPair, Repair, Share, is_default};
 use crate::base::ids::LockId;
@@ -41,6 +42,8 @@ pub struct Terms {
     pub class: Class,
     /// What stands for it in the binary.
     pub mechanism: Mechanism,
+    /// What each listed access of a keyed lock takes. Without one, it locks the accessed address, or keeps the mutexes that it holds.
+    pub address: Option<Address>,
 }
 
 /// Whether a lock may pause.
@@ -78,6 +81,12 @@ impl Hardening {
     #[must_use]
     pub fn mechanism(&self, lock: LockId) -> Mechanism {
         self.terms.get(&lock).map(|terms| terms.mechanism).unwrap_or_default()
+    }
+
+    /// The address that a keyed lock takes, if it names one.
+    #[must_use]
+    pub fn address(&self, lock: LockId) -> Option<&Address> {
+        self.terms.get(&lock)?.address.as_ref()
     }
 
     /// The enabled locks of one class.
@@ -171,6 +180,8 @@ struct Entry {
     #[serde(default, skip_serializing_if = "is_default")]
     mechanism: Mechanism,
     #[serde(default, skip_serializing_if = "is_default")]
+    address: Option<Address>,
+    #[serde(default, skip_serializing_if = "is_default")]
     resumes: bool,
     #[serde(default)]
     cost: u64,
@@ -190,8 +201,9 @@ impl From<File> for Hardening {
     fn from(file: File) -> Self {
         let mut terms = BTreeMap::new();
         let lock = |entry: Entry| {
-            let Entry { id, enabled, class, variable, by, mechanism, resumes, cost, predicted_ns, pair, access, operation, order } = entry;
-            terms.extend(Some((id, Terms { class: class.unwrap_or_default(), mechanism })).filter(|(_, terms)| !is_default(terms)));
+            let Entry { id, enabled, variable, by, resumes, cost, predicted_ns, pair, access, operation, order, .. } = entry;
+            let own = Terms { class: entry.class.unwrap_or_default(), mechanism: entry.mechanism, address: entry.address };
+            terms.extend((!is_default(&own)).then_some((id, own)));
             let enabled = enabled.unwrap_or(true);
             Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs: pair, accesses: access, operations: operation, order }
         };
@@ -207,10 +219,10 @@ impl From<Hardening> for File {
     fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms }: Hardening) -> Self {
         let Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares: share, locks, refused, savings: saving } = plan;
         let entry = |Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs, accesses, operations, order }| {
-            let Terms { class, mechanism } = terms.remove(&id).unwrap_or_default();
+            let Terms { class, mechanism, address } = terms.remove(&id).unwrap_or_default();
             let (enabled, class) = (Some(enabled), (schema >= HARDENING_SCHEMA || class != Class::Repair).then_some(class));
             let (pair, access, operation) = (pairs, accesses, operations);
-            Entry { id, enabled, class, variable, by, mechanism, resumes, cost, predicted_ns, pair, access, operation, order }
+            Entry { id, enabled, class, variable, by, mechanism, address, resumes, cost, predicted_ns, pair, access, operation, order }
         };
         let lock = locks.into_iter().map(entry).collect();
         Self { schema, build, max_overhead, unexplained_failures, blocking, endings, baseline_ns, fixed_ns, share, lock, refused, saving }

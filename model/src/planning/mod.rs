@@ -1,5 +1,7 @@
 //! What inference decides: plans, their certificates, and the constraints of `fix`.
 
+#[cfg(feature = "serde")]
+pub mod address;
 pub mod certificate;
 #[cfg(feature = "serde")]
 pub mod constraint;

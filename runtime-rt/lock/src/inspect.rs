@@ -86,11 +86,16 @@ fn verdict(me: Me, holder: Slot, watch: &Watch, hold: u32) -> Option<Cause> {
         return None;
     }
     let inspections = watch.inspections.fetch_add(1, Relaxed) + 1;
+    judge(tid, fate(me.domain, holder, me.slot()), inspections, Nanoseconds(watch.cpu.load(Relaxed)))
+}
+
+/// The verdict of one inspection on a thread that had used `cpu` when it was first watched.
+#[inline(never)]
+pub(crate) fn judge(tid: u32, fate: Fate, inspections: u32, cpu: Nanoseconds) -> Option<Cause> {
     if tid == 0 || !sys::thread::lives(tid) {
         return Some(Cause::DeadThread);
     }
-    let ran = cpu_of(tid).map(|cpu| cpu.since(Nanoseconds(watch.cpu.load(Relaxed))));
-    match (fate(me.domain, holder, me.slot()), ran) {
+    match (fate, cpu_of(tid).map(|used| used.since(cpu))) {
         (Fate::Blocked, _) => Some(Cause::Blocked),
         (Fate::Runs, Some(ran)) if ran >= options::inspection() => Some(Cause::Spinning),
         (Fate::Runs, None) if inspections >= PATIENCE_WITHOUT_CLOCK => Some(Cause::Timeout),

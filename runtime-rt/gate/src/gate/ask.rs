@@ -101,6 +101,8 @@ pub(crate) enum Ask {
     Call { ready: Readiness, until: Until, why: Cause },
     /// Take an injected lock.
     Acquire { hold: Hold },
+    /// Reserve a mutex of the program without locking it, once no other thread holds it.
+    Take { hold: Hold, mutex: Range, kind: LockKind },
     /// Wait until no other thread has this mutex reserved.
     Unreserved { mutex: Range },
     /// Let others run.

@@ -350,6 +350,7 @@ impl Model {
                 (Some(id), None)
             }
             Ask::WriteArrive { lock } => (Some(objects.at(lock, free(LockKind::WriterFirst))), None),
+            Ask::Take { mutex, kind, .. } => (Some(objects.at(mutex, free(kind))), None),
             Ask::Orphan { lock } => (Some(objects.at(lock, free(LockKind::NORMAL))), None),
             Ask::WaitRelease { condition, mutex, kind } | Ask::Waiting { condition, mutex, kind, .. } => {
                 let mutex = objects.at(mutex, free(kind));
@@ -385,7 +386,7 @@ impl Model {
         } else {
             self.dependent.insert(thread);
         }
-        if matches!(entry.request.ask, Ask::WaitRelease { .. } | Ask::BarrierArrive { .. } | Ask::FutexWait { .. }) {
+        if matches!(entry.request.ask, Ask::WaitRelease { .. } | Ask::BarrierArrive { .. } | Ask::FutexWait { .. } | Ask::Take { .. }) {
             entry.woken = false;
         }
         let site = entry.request.site;

@@ -175,6 +175,8 @@ impl Model {
             Ask::Unlock { .. } if entry.keeps_mutex => on(EventKind::Degrade),
             Ask::Lock { lock, until: Until::Deadline(_), .. } if self.holds.is_reserved(lock.address) => on(EventKind::TryLock),
             Ask::Unreserved { mutex } => (EventKind::Access { rw: Rw::Read, atomic: true }, Some(mutex), None),
+            Ask::Take { mutex, .. } if entry.woken => (EventKind::Access { rw: Rw::Read, atomic: true }, Some(mutex), None),
+            Ask::Take { .. } => on(EventKind::Lock),
             Ask::Lock { until, .. } => on(timed(until, EventKind::Lock, EventKind::TimedLock)),
             Ask::TryLock { .. } | Ask::WriteArrive { .. } => on(EventKind::TryLock),
             Ask::ReadLock { until, .. } => on(timed(until, EventKind::ReadLock, EventKind::TryReadLock)),
@@ -234,6 +236,7 @@ impl Model {
         let entry = &self.threads[thread.index()];
         let state = |object: Option<ObjectId>| object.map(|id| &self.objects.get(id).state);
         match entry.request.ask {
+            Ask::Take { .. } => self.blockers(thread).next().is_none(),
             _ if self.holds.is_any() && self.blockers(thread).next().is_some() => false,
             Ask::Waiting { .. } if entry.resumes() => entry.woken,
             Ask::Lock { .. } => matches!(state(entry.object), Some(State::Lock(lock)) if lock.can_lock(thread)),
@@ -331,6 +334,7 @@ impl Model {
             | Ask::BarrierLeave { .. }
             | Ask::OnceEnter { .. }
             | Ask::Acquire { .. }
+            | Ask::Take { .. }
             | Ask::Look => true,
             _ => false,
         };
@@ -341,7 +345,7 @@ impl Model {
     fn is_flexible(&self, thread: &Thread) -> bool {
         let by_request = match thread.request.ask {
             Ask::Waiting { .. } => thread.woken || self.spurious == Spurious::Possible,
-            Ask::BarrierLeave { .. } | Ask::FutexReturn { .. } => thread.woken,
+            Ask::BarrierLeave { .. } | Ask::FutexReturn { .. } | Ask::Take { .. } => thread.woken,
             Ask::Lock { until, .. } | Ask::ReadLock { until, .. } | Ask::SemWait { until, .. } => until != Until::Forever,
             Ask::Call { until, .. } => until != Until::Forever,
             Ask::Create { .. } | Ask::CompareAndSwap { .. } | Ask::AwaitSignal { .. } | Ask::TimedJoin { .. } | Ask::Look => true,

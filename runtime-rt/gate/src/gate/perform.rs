@@ -175,7 +175,7 @@ impl Model {
                 self.exiting = Some(thread);
                 0
             }
-            (Ask::Acquire { hold }, _, _) => {
+            (Ask::Acquire { hold }, _, _) | (Ask::Take { hold, .. }, _, EventKind::Lock) => {
                 self.holds.grant(hold);
                 0
             }

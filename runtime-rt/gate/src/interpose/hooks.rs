@@ -11,7 +11,7 @@ use model::order::Role;
 use model::pair::{Mode, Rw};
 use model::trace;
 
-use super::{export, locks, orders};
+use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::liveness::circle;
 use crate::engine::points::{interrupts, lifetime};
@@ -322,6 +322,12 @@ export! {
     fn __atomfix_scope_pin(lock: u64) {
         if let Some(engine) = running() {
             engine.model.borrow_mut().pin(engine.current(), lock);
+        }
+    }
+
+    fn __atomfix_scope_take(lock: u64, address: *mut libc::pthread_mutex_t) {
+        if let Some(engine) = running() {
+            mutex::take(engine, lock, address);
         }
     }
 

@@ -7,7 +7,7 @@ use explorer::target::page::Note;
 use super::{deadline, export, peek, storage};
 use crate::engine::host::control;
 use crate::engine::host::real::real;
-use crate::engine::points::destroyed;
+use crate::engine::points::{destroyed, stamps};
 use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Until};
 use crate::gate::holds::RESERVED;
@@ -83,6 +83,19 @@ fn past_reservations(engine: &Engine, mutex: *mut Mutex, attempt: Ask) -> c_int 
             RESERVED => engine.point_at(None, Ask::Unreserved { mutex: storage(mutex) }),
             result => return result,
         };
+    }
+}
+
+/// In a fiber: reserves a mutex for an injected lock, unless it is destroyed or its memory holds no mutex yet.
+pub(super) fn take(engine: &Engine, planned: u64, mutex: *mut Mutex) {
+    const KINDS: c_int = 0x3f3;
+    if peek(mutex, KIND_AT) & !KINDS != 0 {
+        return;
+    }
+    stamps::verify_object(engine, storage(mutex));
+    let hold = engine.model.borrow_mut().for_mutex(engine.current(), planned, storage(mutex));
+    if let Some(hold) = hold {
+        engine.point_at(None, Ask::Take { hold, mutex: storage(mutex), kind: kind(mutex) });
     }
 }
 

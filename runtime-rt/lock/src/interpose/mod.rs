@@ -27,6 +27,7 @@ pub mod variadic;
 
 pub mod mutex;
 pub mod program_lock;
+pub mod take;
 
 pub mod leave;
 

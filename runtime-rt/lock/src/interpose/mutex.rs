@@ -98,7 +98,8 @@ impl Family {
     #[inline(never)]
     pub(super) fn await_reservations(&self, mutex: Mutex, lock: &dyn Fn() -> c_int) -> c_int {
         let mut wait = Wait::default();
-        while let Some(blocker) = reserve::of_another_thread(mutex) {
+        // A thread that is taking a recursive mutex waits for all its holds, so the later ones must not wait for that thread.
+        while let Some(blocker) = reserve::of_another_thread(mutex).filter(|_| !mutex.is_relocked()) {
             let Some(me) = process::me_or_register().filter(|me| me.slot() != blocker.slot) else { break };
             self.unlock(mutex);
             wait.until_released(me, blocker, Entry::reservation(mutex.address()));

@@ -1,7 +1,7 @@
 //! Reservations of the program's mutexes.
 //!
 //! A reservation is an entry in its thread's record. The mutex carries only a hint that names this thread, and the hint is read and
-//! written only while the mutex is held. So ending a reservation never touches the mutex, which may be gone, and a locker checks a
+//! written while the mutex is held, or as `interpose::take` describes. So ending a reservation never touches the mutex, which may be gone, and a locker checks a
 //! cache line that it already has. A stale hint is cleared by the next thread that locks the mutex.
 //!
 //! Most hints are stale, and reading the record that one names costs both threads a cache miss. So a hint comes with a stamp, the time
@@ -34,9 +34,20 @@ pub(crate) fn pinned() -> Option<Me> {
 /// Another thread's reservation of a mutex that this thread has just locked.
 #[inline(always)]
 pub(crate) fn of_another_thread(mutex: Mutex) -> Option<Blocker> {
-    let hint = Some(mutex.spare().load(Ordering::Relaxed) ^ author()).filter(|&hint| hint < OF_LIBRARY)?;
-    let slot = Slot(hint.checked_sub(1)?);
+    let slot = named_by(mutex.spare().load(Ordering::Acquire))?;
     if process::me().is_some_and(|me| me.slot() == slot) { None } else { look_up(mutex, slot) }
+}
+
+/// The thread that a hint names, if this runtime wrote it.
+#[inline(always)]
+pub(crate) fn named_by(hint: u16) -> Option<Slot> {
+    Some(hint ^ author()).filter(|&hint| hint < OF_LIBRARY)?.checked_sub(1).map(Slot)
+}
+
+/// The hint that names this thread.
+#[inline(always)]
+pub(crate) fn hint_of(me: Me) -> u16 {
+    (me.slot().0 + 1) | author()
 }
 
 /// Whether this thread can tell from the mutex alone, which it has just locked, that no other one has reserved it.
@@ -95,7 +106,7 @@ pub(crate) fn before_simple_unlock(me: Me, mutex: Mutex) -> bool {
 
 #[inline(always)]
 fn leave_hint(me: Me, mutex: Mutex) {
-    mutex.spare().store((me.slot().0 + 1) | author(), Ordering::Relaxed);
+    mutex.spare().store(hint_of(me), Ordering::Relaxed);
     if let Some(stamp) = mutex.stamp() {
         stamp.store(me.thread.scopes.now().0, Ordering::Relaxed);
     }

@@ -66,7 +66,7 @@ fn defer(me: Me, wanted: Entry, wait: &Wait) {
 }
 
 #[inline(never)]
-fn spin(is_done: &dyn Fn() -> bool) -> bool {
+pub(crate) fn spin(is_done: &dyn Fn() -> bool) -> bool {
     // The bound is hidden, or both loops are unrolled into 2 KiB of code.
     options::processors() > 1
         && (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {

@@ -2,10 +2,17 @@
 
 use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering};
 
+/// `__lock`, `__count` and `__owner`.
+const WORD: usize = 0;
+const COUNT: usize = 4;
+const OWNER: usize = 8;
 /// `__kind`.
 const KIND: usize = 16;
 /// Its bits for robust, priority-inheriting and priority-protected mutexes.
-const SPECIAL: u32 = 16 | 32 | 64;
+const SPECIAL: u32 = 16 | 32 | PROTECTED;
+const PROTECTED: u32 = 64;
+/// All its bits. A destroyed mutex has others.
+const KINDS: u32 = 0x3f3;
 /// `__elision` on x86-64, the upper half of `__spins` elsewhere. Both only tune how glibc waits, so any value is safe, and default
 /// mutexes use neither.
 const SPARE: usize = 22;
@@ -13,7 +20,7 @@ const SPARE: usize = 22;
 /// `__list`, which only robust mutexes use.
 const LIST: usize = 24;
 
-/// A live mutex. Only the program makes one, by passing it to an interposed function.
+/// A live mutex. The program makes one by passing it to an interposed function, or by accessing the object that has it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mutex(usize);
 
@@ -33,8 +40,34 @@ impl Mutex {
     /// Whether a failed `trylock` leaves no trace. On an unrecoverable robust mutex, glibc's leaves it locked.
     #[inline(always)]
     pub(crate) fn can_be_tried(self) -> bool {
+        self.field(KIND) & SPECIAL == 0
+    }
+
+    /// False if it is destroyed, and for most memory that was never initialized.
+    pub(crate) fn is_valid(self) -> bool {
+        self.field(KIND) & !KINDS == 0 && (!self.can_be_tried() || self.field(WORD) <= 2)
+    }
+
+    /// Whether some thread has it locked.
+    pub(crate) fn is_locked(self) -> bool {
+        // The other bits are the priority ceiling, or the flags of a robust futex.
+        self.field(WORD) & if self.field(KIND) & PROTECTED == 0 { 0x3fff_ffff } else { 3 } != 0
+    }
+
+    /// The kernel's number of that thread; 0 for a moment after it has locked and before it unlocks.
+    pub(crate) fn owner(self) -> u32 {
+        self.field(OWNER)
+    }
+
+    /// Whether its owner has locked it more than once.
+    pub(crate) fn is_relocked(self) -> bool {
+        self.field(COUNT) > 1
+    }
+
+    #[inline(always)]
+    fn field(self, offset: usize) -> u32 {
         // SAFETY: an aligned field of the live mutex.
-        unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(self.0 + KIND) }.load(Ordering::Relaxed) & SPECIAL == 0
+        unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(self.0 + offset) }.load(Ordering::Acquire)
     }
 
     /// Sixty-four bits that the holder may write, unless the mutex is of a special kind.

@@ -9,6 +9,7 @@ void __atomfix_scope_open(void *lock, uint32_t mode, uint32_t label, void *frame
 void __atomfix_scope_close(void *lock, uint32_t label, void *frame);
 void __atomfix_scope_lock(void *lock, const volatile void *address, uint32_t mode);
 void __atomfix_scope_pin(void *lock);
+void __atomfix_scope_take(void *lock, void *mutex);
 #ifdef __cplusplus
 }
 #endif
@@ -18,6 +19,7 @@ void __atomfix_scope_pin(void *lock);
 #define CLOSE(n, label) __atomfix_scope_close(LOCK(n), label, frame)
 #define TOUCH(n, address, mode) __atomfix_scope_lock(LOCK(n), address, mode)
 #define PIN(n) __atomfix_scope_pin(LOCK(n))
+#define TAKE(n, mutex) __atomfix_scope_take(LOCK(n), mutex)
 
 typedef struct {
   volatile long a, b;

@@ -102,7 +102,13 @@ impl Model {
             verdicts = [on_cycle].into();
         }
         for (holder, lock, why) in verdicts {
-            self.holds.revoke(holder, lock, why);
+            // The program's own hold of a mutex cannot be revoked, so the thread goes on without.
+            if !self.holds.revoke(holder, lock, why)
+                && let Ask::Take { hold, .. } = self.threads[thread.index()].request.ask
+            {
+                (self.threads[thread.index()].woken, self.changed) = (true, true);
+                self.holds.lost.push(Lost { hold, why });
+            }
         }
         self.revoked += 1;
     }
@@ -121,12 +127,13 @@ impl Model {
         })
     }
 
-    /// The holders whose injected lock or reservation the thread waits for, each with that lock.
+    /// The holders whose injected lock or reservation the thread waits for, or whose mutex it is about to reserve, each with that lock.
     pub(in crate::gate) fn blockers(&self, thread: ThreadId) -> impl Iterator<Item = (ThreadId, u64)> {
         let entry = &self.threads[thread.index()];
         let wanted = match entry.request.ask {
             _ if entry.life != Life::Alive => None,
-            Ask::Acquire { hold } => Some((hold.lock, hold.mode)),
+            Ask::Take { .. } if entry.woken => None,
+            Ask::Acquire { hold } | Ask::Take { hold, .. } => Some((hold.lock, hold.mode)),
             Ask::Lock { .. } if entry.request.ask.has_time_limit() => None,
             Ask::Waiting { .. } if !entry.woken || entry.resumes() => None,
             Ask::Lock { lock: mutex, .. } | Ask::Waiting { mutex, .. } | Ask::Reacquire { mutex, .. } | Ask::Unreserved { mutex } => {
@@ -134,7 +141,10 @@ impl Model {
             }
             _ => None,
         };
-        wanted.into_iter().flat_map(move |(lock, mode)| self.holds.in_the_way(thread, lock, mode).map(move |holder| (holder, lock)))
+        let owner = if let Ask::Take { mutex, .. } = entry.request.ask { self.owner_of(mutex) } else { None };
+        wanted
+            .into_iter()
+            .flat_map(move |(lock, mode)| self.holds.in_the_way(thread, lock, mode).chain(owner).map(move |holder| (holder, lock)))
     }
 
     /// Why a holder that cannot go on loses its lock to this thread, as `runtime-rt/lock` finds it out: it waits, directly or not, for

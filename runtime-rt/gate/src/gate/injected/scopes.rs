@@ -1,11 +1,12 @@
 //! Locks that are keyed by object or by mutex. A scope is private to its thread; what is locked or reserved in it is an ordinary hold.
 //!
-//! To strategies a reserved mutex is still held: the unlock that reserves it is a `Degrade` event, its owner's next lock an `Acquire`, and
+//! To strategies a reserved mutex is still held: taking it is a `Lock` event, the unlock that reserves it a `Degrade`, its owner's next lock an `Acquire`, and
 //! the end of the reservation a release within a step. So reduction needs no rule of its own for reservations.
 
 use alloc::vec::Vec;
 
 use model::cause::Cause;
+use model::event::Range;
 use model::ids::ThreadId;
 use model::pair::Mode;
 
@@ -77,6 +78,25 @@ impl Model {
         for mutex in self.objects.mutexes_of(thread) {
             Hold { lock: mutex.address, frame: 0, kind: Kind::Reservation, mode: Mode::X, ..scope }.join(&mut self.holds.pins);
         }
+    }
+
+    /// The reservation that a thread needs to take a mutex. None outside scopes, or if it has the mutex already, which is then kept.
+    pub(crate) fn for_mutex(&mut self, thread: ThreadId, planned: u64, mutex: Range) -> Option<Hold> {
+        let scope = *self.holds.scopes_of(thread, planned).next()?;
+        let hold = Hold { lock: mutex.address, frame: 0, kind: Kind::Reservation, mode: Mode::X, ..scope };
+        if self.owner_of(mutex) == Some(thread) {
+            self.pin(thread, planned);
+        } else if self.holds.covers(thread, mutex.address, Mode::X) {
+            self.holds.acquire(hold);
+        } else {
+            return Some(hold);
+        }
+        None
+    }
+
+    /// The thread that has a mutex locked.
+    pub(super) fn owner_of(&self, mutex: Range) -> Option<ThreadId> {
+        if let Some(State::Lock(lock)) = self.objects.find(mutex) { lock.owner } else { None }
     }
 
     /// Whether the thread's request turns its pinned mutex into a reservation, or back.

@@ -1,0 +1,50 @@
+//! The address that a keyed lock takes at each of its accesses, where that is not the accessed address itself.
+
+use alloc::string::String;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::code::program::Place;
+
+/// With `by = "mutex"`, a mutex of the program. With `by = "object"`, the start of the record whose fields are accessed.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(untagged, deny_unknown_fields, expecting = "a table with `global` or `record`, and `offset`")]
+#[non_exhaustive]
+pub enum Address {
+    /// In a global variable.
+    Global {
+        /// Its linkage name; with `@` and the module's path behind it when the name is local.
+        global: String,
+        /// In bytes.
+        offset: u64,
+    },
+    /// In the object through which the access goes, or in its only part of this type, such as a base class.
+    Field {
+        /// The name of the type.
+        record: String,
+        /// In bytes.
+        offset: u64,
+    },
+}
+
+impl Address {
+    /// The address of a place, if it is a global or a field.
+    #[must_use]
+    pub fn of(place: &Place) -> Option<Self> {
+        match place {
+            Place::Global { name, offset } => Some(Self::Global { global: name.clone(), offset: *offset }),
+            Place::Field { record, offset } => Some(Self::Field { record: record.clone(), offset: *offset }),
+            Place::GlobalElement { .. } | Place::Pointer { .. } => None,
+        }
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Global { global, offset } => write!(f, "offset {offset} of {global}"),
+            Self::Field { record, offset } => write!(f, "offset {offset} of a {record}"),
+        }
+    }
+}

@@ -92,7 +92,7 @@ pub(crate) fn transform_module(
         module.run_passes("inferattrs")?;
     }
     let planned = match what.plan {
-        Some(plan) => operations_of(terms.and_then(inject::beside_atomics).as_ref().unwrap_or(plan), &bodies)?,
+        Some(plan) => operations_of(terms.and_then(inject::beside_atomics).as_ref().unwrap_or(plan), terms, &bodies)?,
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
     let private = private_addresses(&bodies);
@@ -195,7 +195,7 @@ fn change<'m>(
     }
     let builder = Builder::new(module, body.function);
     let declared = Declared::new(module);
-    let operations = inject::anchored(body, planned)?;
+    let operations = inject::anchored(module, body, planned)?;
     let frame = if record || locks || several { Some(add_frame(body.function, &builder, declared)?) } else { None };
     if let (true, Some(frame)) = (record, frame) {
         enter(body.function, body.key, frame, &builder, declared)?;
@@ -207,7 +207,7 @@ fn change<'m>(
     if let Some(frame) = frame {
         inject::apply((body, &operations), glances, frame, &builder, declared);
     }
-    inject::guard_accesses(body, planned, &builder, declared)?;
+    inject::guard_accesses((body, &operations), planned, &builder, declared)?;
     if let Some(hooks) = hooks {
         instrument_nodes(body, hooks, bare, frame, &builder, declared)?;
     }

@@ -1,8 +1,8 @@
-//! The listed accesses of locks that are keyed by object or by mutex: `scope_lock` or `scope_pin` goes before each.
+//! The listed accesses of locks that are keyed by object or by mutex: `scope_lock`, `scope_pin` or `scope_take` goes before each.
 //!
 //! These hooks take no frame. They follow the plan's operations before the same node, so a scope that opens there covers them.
 
-use model::abi::{SCOPE_LOCK, SCOPE_PIN};
+use model::abi::{SCOPE_LOCK, SCOPE_PIN, SCOPE_TAKE};
 use model::ids::{LockId, NodeId};
 use model::pair::{Mode, Rw};
 use model::repair::Key;
@@ -23,8 +23,14 @@ pub(super) struct Access {
     pub(super) rw: Rw,
 }
 
-/// Inserts the hook of one access.
-pub(super) fn guard<'m>(body: &Body<'m>, access: Access, builder: &Builder<'m>, declared: Declared<'m>) -> Result<(), PassError> {
+/// Inserts the hook of one access. `named` is the address that its lock names, if it names one.
+pub(super) fn guard<'m>(
+    body: &Body<'m>,
+    access: Access,
+    named: Option<Value<'m>>,
+    builder: &Builder<'m>,
+    declared: Declared<'m>,
+) -> Result<(), PassError> {
     let Access { node, lock, by, rw } = access;
     let refuse = |fault: &str| PassError::Refused {
         function: body.function.name(),
@@ -38,10 +44,12 @@ pub(super) fn guard<'m>(body: &Body<'m>, access: Access, builder: &Builder<'m>, 
     };
     builder.before(instruction);
     let lock = address_of(declared.module(), lock);
-    if by == Key::Mutex {
+    if let (Key::Mutex, Some(mutex)) = (by, named) {
+        builder.call(declared.hook(&SCOPE_TAKE), &[lock, mutex]);
+    } else if by == Key::Mutex {
         builder.call(declared.hook(&SCOPE_PIN), &[lock]);
     } else {
-        let object = object.ok_or_else(|| refuse("the call has no pointer argument"))?;
+        let object = named.or(object).ok_or_else(|| refuse("the call has no pointer argument"))?;
         let mode = if rw.writes() { Mode::X } else { Mode::R };
         builder.call(declared.hook(&SCOPE_LOCK), &[lock, object, declared.u32(mode as u32)]);
     }

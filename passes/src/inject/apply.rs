@@ -9,13 +9,16 @@ use model::abi::{
     LOCK_ACQUIRE, LOCK_DEGRADE, LOCK_DEGRADE_TO_UPDATE, LOCK_GIVE_UP, LOCK_RELEASE, LOCK_UNWIND, MODE_RESUMES, ORDER, SCOPE_CLOSE,
     SCOPE_OPEN,
 };
+use model::address::Address;
 use model::budget::METERED;
+use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 use model::order::Role;
 use model::plan::{Action, At};
 use model::repair::{Key, Repair};
 
 use super::accesses::{Access, guard};
+use super::address::find;
 use super::glance::{Operation, glance_at, single_reads};
 use super::place::{Rank, anchor, rank};
 use super::table::address_of;
@@ -37,6 +40,8 @@ pub(super) struct Lock {
 pub(crate) struct PlannedBody {
     pub(super) operations: Vec<(At, Lock, Action)>,
     accesses: BTreeSet<Access>,
+    /// What the locks of these accesses take, if they name it.
+    addresses: BTreeMap<LockId, Address>,
     /// The places of injected orders, signals before waits.
     orders: BTreeSet<(Role, LockId, At)>,
 }
@@ -60,7 +65,7 @@ impl PlannedBody {
 
 /// The operations of the plan's enabled locks for each body. Checks every place of every known function, those of disabled
 /// locks included; functions that are not in this module are none of its business.
-pub(crate) fn operations_of(plan: &Repair, bodies: &[Body<'_>]) -> Result<Vec<PlannedBody>, PassError> {
+pub(crate) fn operations_of(plan: &Repair, terms: Option<&Hardening>, bodies: &[Body<'_>]) -> Result<Vec<PlannedBody>, PassError> {
     let mut wanted: BTreeMap<FunctionKey, BTreeSet<(At, Lock, Action, bool)>> = BTreeMap::new();
     let mut listed: BTreeMap<FunctionKey, BTreeSet<Access>> = BTreeMap::new();
     for planned in &plan.locks {
@@ -99,6 +104,7 @@ pub(crate) fn operations_of(plan: &Repair, bodies: &[Body<'_>]) -> Result<Vec<Pl
             ranked.sort_unstable();
             Ok(PlannedBody {
                 operations: ranked.into_iter().map(|(_, at, _, lock, action)| (at, lock, action)).collect(),
+                addresses: accesses.iter().filter_map(|access| Some((access.lock, terms?.address(access.lock)?.clone()))).collect(),
                 accesses,
                 orders,
             })
@@ -115,11 +121,22 @@ fn turn(action: Action) -> u8 {
 }
 
 /// The operations of a body, each with the instruction before which it goes.
-pub(crate) struct Anchored<'m>(Vec<Operation<'m>>, Vec<(Instruction<'m>, LockId, Role)>);
+pub(crate) struct Anchored<'m> {
+    operations: Vec<Operation<'m>>,
+    orders: Vec<(Instruction<'m>, LockId, Role)>,
+    /// The addresses that listed accesses take.
+    addresses: BTreeMap<Access, Value<'m>>,
+}
 
 /// Finds where the operations go, and splits edges for them. Comes before anything is inserted: what stands first in a
 /// block is to be the program's.
-pub(crate) fn anchored<'m>(body: &Body<'m>, planned: &PlannedBody) -> Result<Anchored<'m>, PassError> {
+pub(crate) fn anchored<'m>(module: Module<'m>, body: &Body<'m>, planned: &PlannedBody) -> Result<Anchored<'m>, PassError> {
+    let refuse = |lock, why| PassError::Refused { function: body.function.name(), key: body.key, why: format!("{lock}: {why}") };
+    let mut found = Vec::new();
+    for (&access, address) in planned.accesses.iter().filter_map(|access| Some((access, planned.addresses.get(&access.lock)?))) {
+        let address = find(module, body, access.node, access.by, address).map_err(|why| refuse(access.lock, why))?;
+        found.push((access, anchor(body, At::Before(access.node))?, address));
+    }
     // An edge is split for its first operation; its others stand at the same instruction.
     let mut anchors = BTreeMap::new();
     for at in planned.operations.iter().map(|&(at, ..)| at).chain(planned.orders.iter().map(|&(.., at)| at)) {
@@ -128,7 +145,13 @@ pub(crate) fn anchored<'m>(body: &Body<'m>, planned: &PlannedBody) -> Result<Anc
         }
     }
     let operations = planned.operations.iter().map(|&(at, lock, action)| Operation { at, before: anchors[&at], lock, action });
-    Ok(Anchored(operations.collect(), planned.orders.iter().map(|&(role, order, at)| (anchors[&at], order, role)).collect()))
+    let orders = planned.orders.iter().map(|&(role, order, at)| (anchors[&at], order, role)).collect();
+    let builder = Builder::new(module, body.function);
+    let computed = |(access, before, (base, offset))| {
+        builder.before(before);
+        (access, builder.behind(base, offset))
+    };
+    Ok(Anchored { operations: operations.collect(), orders, addresses: found.into_iter().map(computed).collect() })
 }
 
 /// Calls of functions that the plan lists as ones that may wait, or that never come back.
@@ -172,14 +195,14 @@ pub(crate) fn apply<'m>(
     builder: &Builder<'m>,
     declared: Declared<'m>,
 ) {
-    let reads = if glances == Glances::Yes && anchored.1.is_empty() { single_reads(body, &anchored.0) } else { Vec::new() };
-    let calls: Vec<Instruction<'m>> = anchored.0.iter().map(|&operation| insert(operation, frame, builder, declared)).collect();
+    let reads = if glances == Glances::Yes && anchored.orders.is_empty() { single_reads(body, &anchored.operations) } else { Vec::new() };
+    let calls: Vec<Instruction<'m>> = anchored.operations.iter().map(|&operation| insert(operation, frame, builder, declared)).collect();
     glance_at(&reads, &calls, builder, declared);
 }
 
 /// Inserts the signals and waits of injected orders. Comes before [`apply`], so that a thread waits before it acquires.
 pub(crate) fn insert_orders<'m>(anchored: &Anchored<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
-    for &(before, order, role) in &anchored.1 {
+    for &(before, order, role) in &anchored.orders {
         builder.before(before);
         builder.call(declared.hook(&ORDER), &[address_of(declared.module(), order), declared.u32(role as u32)]);
     }
@@ -187,12 +210,12 @@ pub(crate) fn insert_orders<'m>(anchored: &Anchored<'m>, builder: &Builder<'m>, 
 
 /// Inserts the hooks of a body's listed accesses. Comes after [`apply`].
 pub(crate) fn guard_accesses<'m>(
-    body: &Body<'m>,
+    (body, anchored): (&Body<'m>, &Anchored<'m>),
     planned: &PlannedBody,
     builder: &Builder<'m>,
     declared: Declared<'m>,
 ) -> Result<(), PassError> {
-    planned.accesses.iter().try_for_each(|&access| guard(body, access, builder, declared))
+    planned.accesses.iter().try_for_each(|&access| guard(body, access, anchored.addresses.get(&access).copied(), builder, declared))
 }
 
 fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Instruction<'m> {

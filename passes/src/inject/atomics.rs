@@ -7,14 +7,13 @@ use std::collections::BTreeMap;
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{FunctionKey, NodeId};
 use model::pair::Rw;
-use model::pass::Unlowered;
 use model::plan::{Action, At, Operation};
 use model::repair::{Key, Lock, Repair};
 
 use super::update::Pair;
 use crate::PassError;
-use crate::extract::{self, Act, Body};
-use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Ordering, Value, with_module};
+use crate::extract::{Act, Body};
+use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Ordering, Value};
 
 /// What becomes atomic in one body.
 #[derive(Default)]
@@ -22,18 +21,6 @@ pub(crate) struct Atomics<'m> {
     /// By the node of the load. That of the store is the next one.
     pairs: BTreeMap<NodeId, Pair<'m>>,
     singles: BTreeMap<NodeId, Instruction<'m>>,
-}
-
-/// The plan's atomic locks that cannot be lowered in this unit.
-pub(crate) fn unlowered(bitcode: &[u8], plan: &Hardening) -> Result<Unlowered, PassError> {
-    with_module(bitcode, |module| {
-        let bodies = extract::bodies(module)?;
-        let fault = |lock: &Lock| {
-            let why = |body: &Body<'_>, why| format!("in {}, {why}", body.function.name());
-            bodies.iter().find_map(|body| Some((lock.id, why(body, Atomics::default().add(body, lock, plan).err()?))))
-        };
-        Ok(atomic_locks(plan).filter_map(fault).collect())
-    })
 }
 
 /// The locks to inject beside a plan's atomic ones, if it has any. What they take for the store of a pair, they take before its load.
@@ -99,7 +86,7 @@ impl<'m> Atomics<'m> {
         self.pairs.into_values().for_each(|pair| pair.lower(&Builder::new(module, function)));
     }
 
-    fn add(&mut self, body: &Body<'m>, lock: &Lock, plan: &Hardening) -> Result<(), &'static str> {
+    pub(super) fn add(&mut self, body: &Body<'m>, lock: &Lock, plan: &Hardening) -> Result<(), &'static str> {
         if !lock.functions().any(|function| function == body.key) {
             return Ok(());
         }

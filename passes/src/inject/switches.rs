@@ -6,7 +6,7 @@
 //! |---|---|
 //! | acquire, `scope_open` | the lock is on. If not, a hold that the frame has is released: the plan would release it by the new label |
 //! | release, `scope_close`, degrade | the frame's hold has that label |
-//! | `scope_lock`, `scope_pin` | the lock is on |
+//! | `scope_lock`, `scope_pin`, `scope_take` | the lock is on |
 //! | glance | the lock is on, or the frame has a hold |
 //! | unwind | the frame has any hold |
 
@@ -85,7 +85,7 @@ impl<'m> Switched<'_, 'm> {
             abi::LOCK_DEGRADE | abi::LOCK_DEGRADE_TO_UPDATE => {
                 call.only_if(call, self.builder.equals(self.held(), self.mark(call, 1)), self.odds());
             }
-            abi::SCOPE_LOCK | abi::SCOPE_PIN => call.only_if(call, self.is_on(), self.odds()),
+            abi::SCOPE_LOCK | abi::SCOPE_PIN | abi::SCOPE_TAKE => call.only_if(call, self.is_on(), self.odds()),
             abi::LOCK_GLANCE => self.glance(call),
             _ => return,
         }

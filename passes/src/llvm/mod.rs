@@ -22,6 +22,7 @@ mod debug;
 mod fields;
 mod function;
 mod handles;
+mod layout;
 mod memory;
 mod module;
 mod plugin;

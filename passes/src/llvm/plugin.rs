@@ -18,9 +18,9 @@ use std::ffi::{c_char, c_void};
 use std::path::PathBuf;
 
 use inkwell::llvm_sys::prelude::LLVMModuleRef;
-use model::hardening::HARDENING_SCHEMA;
+use model::hardening::{HARDENING_SCHEMA, Hardening};
 use model::plan::PLAN_SCHEMA;
-use model::repair::{REPAIR_SCHEMA, Repair};
+use model::repair::REPAIR_SCHEMA;
 
 use super::Module;
 use crate::Hooks;
@@ -81,28 +81,27 @@ pub unsafe extern "C" fn atomfix_plugin_run(
 static OWN: BTreeSet<String> = BTreeSet::new();
 
 fn run(module: Module<'_>, name: &str) -> Result<(), String> {
-    let plan;
     let what = match name {
         "atomfix-instrument" | "atomfix-instrument<record>" => Rewrite { plan: None, hooks: Some(Hooks::Record), own: &OWN },
         "atomfix-instrument<gate>" => Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &OWN },
-        "atomfix-inject" => {
-            plan = read_plan(&module.identifier())?;
-            Rewrite { plan: Some(&plan), hooks: None, own: &OWN }
-        }
+        "atomfix-inject" => Rewrite { plan: None, hooks: None, own: &OWN },
         other => {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
         }
     };
-    transform_module(module, &what, None, None).map(drop).map_err(|error| error.to_string())
+    let plan = (name == "atomfix-inject").then(|| read_plan(&module.identifier())).transpose()?;
+    transform_module(module, &Rewrite { plan: plan.as_deref(), ..what }, plan.as_ref(), None).map(drop).map_err(|error| error.to_string())
 }
 
-/// The plan for a module of this name.
-fn read_plan(module: &str) -> Result<Repair, String> {
+/// The plan for a module of this name, with every lock an ordinary one that is always on: the rest needs the whole program.
+fn read_plan(module: &str) -> Result<Hardening, String> {
     let path = std::env::var_os("ATOMFIX_PLAN").map_or_else(|| PathBuf::from(format!("{module}.plan.toml")), PathBuf::from);
     let text = std::fs::read_to_string(&path)
         .map_err(|error| format!("{}: {error}; name the plan by the environment variable ATOMFIX_PLAN", path.display()))?;
-    let plan: Repair = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
+    let mut plan: Hardening = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
     if matches!(plan.schema, PLAN_SCHEMA | REPAIR_SCHEMA | HARDENING_SCHEMA) {
+        plan.schema = plan.schema.min(REPAIR_SCHEMA);
+        plan.terms.values_mut().for_each(|terms| (terms.class, terms.mechanism) = Default::default());
         Ok(plan)
     } else {
         Err(format!("{}: schema {} is not known", path.display(), plan.schema))

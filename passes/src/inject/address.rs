@@ -1,0 +1,107 @@
+//! Finds, at a listed access, the address that its lock names (`model::address`).
+//!
+//! The runtime writes to a mutex, so a plan is not trusted: the code must show that the object is alive, and its type that a mutex lies there.
+
+use std::collections::HashSet;
+
+use model::address::Address;
+use model::ids::NodeId;
+use model::repair::Key;
+
+use crate::extract::{Act, Body, Places, record_name, resolve};
+use crate::llvm::{Function, Instruction, Module, Opcode, Type, Value};
+
+/// Longer chains of pointers exist only in unreachable code.
+const LONGEST_CHAIN: usize = 64;
+
+/// A pointer, and how many bytes behind it the address lies.
+pub(super) type Found<'m> = (Value<'m>, u32);
+
+/// The address at one node, or why it cannot be had there.
+pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Key, address: &Address) -> Result<Found<'m>, String> {
+    let (at, pointers) = match body.points.get(node.index()).map(|point| &point.act) {
+        Some(Act::Access(touch)) => (touch.instruction, vec![touch.address]),
+        Some(Act::Call(call)) => (call.instruction, call.instruction.arguments()),
+        _ => return Err(format!("{node} is neither a memory access nor a call")),
+    };
+    let fits = |ty: Type<'m>, offset: u64| by != Key::Mutex || has_mutex(module, ty, offset);
+    let found = match address {
+        Address::Global { global, offset } => {
+            let places = Places::new(module, module.source_name());
+            let named = module.globals().find(|&one| places.symbol(one) == *global && !one.is_thread_local());
+            named.filter(|one| one.content_type().is_some_and(|ty| fits(ty, *offset))).map(|one| (one, *offset))
+        }
+        Address::Field { record, offset } => {
+            let within = |(object, ty)| {
+                let [(start, part)] = parts_named(module, ty, record)[..] else { return None };
+                fits(part, *offset).then(|| (object, start + offset))
+            };
+            let only_parameter = || {
+                let mut found = parameters_used_later(body.function, at).filter_map(within);
+                found.next().filter(|first| by == Key::Mutex && found.all(|other| other == *first))
+            };
+            pointers.into_iter().flat_map(|pointer| objects(pointer, at)).find_map(within).or_else(only_parameter)
+        }
+        _ => None,
+    };
+    let what = if by == Key::Mutex { "mutex" } else { "object" };
+    found
+        .and_then(|(base, offset)| Some((base, u32::try_from(offset).ok()?)))
+        .ok_or_else(|| format!("{node} reaches no {what} at {address}"))
+}
+
+/// The objects that a pointer comes from, with their types, nearest first: it is in one of their fields, or was just loaded from one.
+fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item = (Value<'m>, Type<'m>)> {
+    // A call may have freed the object since.
+    let is_plain = |one: &Instruction<'m>| !one.is_call() || one.called().as_function().is_some_and(|callee| callee.is_intrinsic());
+    let is_recent = move |load| std::iter::successors(user.previous(), |one| one.previous()).take_while(is_plain).any(|one| one == load);
+    let source = move |value: Value<'m>| {
+        let made = resolve(value).as_instruction()?;
+        (made.opcode() == Opcode::LLVMGetElementPtr || (made.opcode() == Opcode::LLVMLoad && is_recent(made))).then_some(made)
+    };
+    std::iter::successors(source(pointer), move |made| source(made.operands().next()?)).take(LONGEST_CHAIN).filter_map(object_of_field)
+}
+
+/// `this` and the references whose fields a function goes on to use after an instruction, so that they are alive there.
+fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> impl Iterator<Item = (Value<'m>, Type<'m>)> {
+    let mut later: Vec<Instruction<'m>> = std::iter::successors(at.next(), |one| one.next()).collect();
+    let (mut work, mut seen) = (vec![at.block()], HashSet::new());
+    while let Some(block) = work.pop() {
+        for next in block.terminator().into_iter().flat_map(Instruction::successors).filter(|&next| seen.insert(next)) {
+            later.extend(next.instructions());
+            work.push(next);
+        }
+    }
+    let parameters = function.parameters();
+    let is_reference =
+        move |object| parameters.iter().position(|&one| one == object).is_some_and(|n| function.parameter_has(n, "dereferenceable"));
+    later.into_iter().filter_map(object_of_field).filter(move |&(object, _)| is_reference(object))
+}
+
+/// The object and its type, if an instruction computes the address of a field.
+fn object_of_field(made: Instruction<'_>) -> Option<(Value<'_>, Type<'_>)> {
+    let ty = made.walked_type()?;
+    let [object, index, _, ..] = made.operands().collect::<Vec<_>>()[..] else { return None };
+    (index.as_integer() == Some(0)).then_some((object, ty))
+}
+
+/// A record, its base classes and its members, as far as they have this name: each with its offset.
+fn parts_named<'m>(module: Module<'m>, ty: Type<'m>, record: &str) -> Vec<(u64, Type<'m>)> {
+    match ty.record_name() {
+        Some(name) if record_name(&name).as_deref() == Some(record) => vec![(0, ty)],
+        // LLVM has only one member of a union.
+        Some(name) if name.starts_with("union.") => Vec::new(),
+        _ => {
+            let within = |(start, field)| parts_named(module, field, record).into_iter().map(move |(offset, part)| (start + offset, part));
+            ty.fields(module).flat_map(within).collect()
+        }
+    }
+}
+
+/// Whether one of glibc's mutexes begins at this offset of a type.
+fn has_mutex<'m>(module: Module<'m>, ty: Type<'m>, offset: u64) -> bool {
+    const NAMES: [&str; 3] = ["union.pthread_mutex_t", "union.mtx_t", "struct.__pthread_mutex_s"];
+    let is_named = |name: String| NAMES.contains(&name.trim_end_matches(|last: char| last == '.' || last.is_ascii_digit()));
+    let mut parts = std::iter::successors(Some((ty, offset)), |&(ty, offset)| ty.part_at(module, offset));
+    parts.any(|(part, offset)| offset == 0 && part.record_name().is_some_and(is_named))
+}

@@ -1,0 +1,34 @@
+//! Which locks of a plan a unit cannot give their mechanism: an atomic instruction, or the address that they name.
+
+use std::collections::BTreeMap;
+
+use model::hardening::{Hardening, Mechanism};
+use model::pass::Unlowered;
+use model::repair::Lock;
+
+use super::address::find;
+use super::atomics::Atomics;
+use crate::PassError;
+use crate::extract;
+use crate::llvm::with_module;
+
+/// Those locks, each with the reason.
+pub(crate) fn unlowered(bitcode: &[u8], plan: &Hardening) -> Result<Unlowered, PassError> {
+    with_module(bitcode, |module| {
+        let bodies = extract::bodies(module)?;
+        let by_key: BTreeMap<_, _> = bodies.iter().map(|body| (body.key, body)).collect();
+        let fault = |lock: &Lock| {
+            let (body, why) = match plan.address(lock.id) {
+                _ if plan.mechanism(lock.id) == Mechanism::Atomic => {
+                    bodies.iter().find_map(|body| Some((body, Atomics::default().add(body, lock, plan).err()?.to_owned())))?
+                }
+                address => lock.accesses.iter().find_map(|access| {
+                    let body = *by_key.get(&access.function)?;
+                    Some((body, find(module, body, access.node, lock.by, address?).err()?))
+                })?,
+            };
+            Some((lock.id, format!("in {}, {why}", body.function.name())))
+        };
+        Ok(plan.locks.iter().filter(|lock| lock.enabled).filter_map(fault).collect())
+    })
+}

@@ -92,3 +92,30 @@ fn fix_leaves_what_the_settings_ignore() {
     sandbox.shell("atomfix fix ./app -o fixed --timeout 1200").has(1, &["1 failure left"]);
     assert!(!sandbox.read("app.atomfix/plan.toml").contains("[[lock]]") && !sandbox.path("app.atomfix/constraints.toml").exists());
 }
+
+#[test]
+fn one_time_initializers_race_with_nobody() {
+    let source = "#include <cassert>
+#include <mutex>
+#include <pthread.h>
+#include <thread>
+#include <unistd.h>
+struct Counter { Counter() { usleep(2000); count = 0; } std::mutex mutex; long count; };
+static Counter &counter() { static Counter one; return one; }
+static long first, second;
+static void work() {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    static std::once_flag flag;
+    Counter &own = counter();
+    pthread_once(&once, [] { first = 1; });
+    std::call_once(flag, [] { second = 1; });
+    std::lock_guard<std::mutex> guard(own.mutex);
+    own.count += first + second + first + second;
+}
+int main() { std::thread one(work), other(work); one.join(); other.join(); assert(counter().count == 8); }
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", source, &[]);
+    let said = sandbox.shell("atomfix profile ./app --no-experiments && atomfix infer ./app").has(0, &["20 runs passed"]);
+    assert!(!said.out.contains("data race") && !said.out.contains("always on"), "{}", said.out);
+}

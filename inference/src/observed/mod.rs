@@ -10,4 +10,6 @@ mod mutation;
 
 pub(super) mod operands;
 
+mod once;
+
 pub(super) mod shared;

@@ -13,6 +13,7 @@ use petgraph::unionfind::UnionFind;
 
 use super::code::{Code, Point, Site};
 use super::execution::Execution;
+use super::once::initializers;
 use super::operands::{Memory, Operands};
 use super::totals::Totals;
 use crate::policy::{ENOUGH_EXECUTIONS, MOST_JOINED};
@@ -56,11 +57,13 @@ impl Shared {
         let is_cold = |site: &Site| execution.at(site.point).count < f64::from(ENOUGH_EXECUTIONS);
         let is_global = |site: &Site| matches!(operands.of_site(code, *site)[..], [memory] if is_global(operands, memory));
         let counts_matter = totals.sites.keys().any(|&site| code.tests_use_count(site));
+        let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
+        let once = initializers(code, execution);
         let matters = |&(a, b): &(Site, Site)| match (code.is_use_count(a), code.is_use_count(b)) {
+            _ if [a, b].iter().any(|site| is_first(site) && once.contains(&site.point)) => false,
             (true, true) => counts_matter,
             (one, other) => !one && !other,
         };
-        let is_first = |site: &Site| totals.sites.get(site).is_none_or(|seen| seen.shared == 0);
         // An allocator's `memset` is the first access to objects of every type, and would make one variable of them all.
         let fills_new_block = |site: &Site| site.effect == Effect::Write && is_first(site) && is_untyped_range(code, site.point);
         for (&(a, b), &meeting) in totals.conflicts.iter().filter(|(sites, _)| matters(sites)) {

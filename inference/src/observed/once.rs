@@ -1,0 +1,39 @@
+//! The code that runs as a one-time initializer: of a local static, or under `pthread_once` and `call_once`.
+//!
+//! The library orders it before every use, by means that the recorder does not see.
+
+use std::collections::BTreeSet;
+
+use model::ids::{FunctionId, NodeId};
+
+use super::code::{Code, Point};
+use super::execution::Execution;
+use crate::base::sets::Set;
+
+/// The nodes that ran within such initializers only.
+pub(super) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<Point> {
+    let is_once = |name: &str| matches!(name, "pthread_once" | "call_once") || name.starts_with("_ZSt9call_once");
+    let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).collect();
+    found.extend(code.functions().flat_map(|function| code.points(function)).filter(|&point| code.callee(point).is_some_and(is_once)));
+    let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (found.iter().copied().collect(), Set::default());
+    while let Some(call) = work.pop() {
+        for &callee in execution.at(call).callees.keys() {
+            if execution.callers(callee).iter().all(|call| found.contains(call)) && entered.insert(callee) {
+                found.extend(code.points(callee));
+                work.extend(code.points(callee));
+            }
+        }
+    }
+    found
+}
+
+/// The nodes of a function between the acquisition of a static's guard and its release.
+fn guarded(code: &Code<'_>, function: FunctionId) -> Vec<Point> {
+    let calls =
+        |name| -> Vec<NodeId> { code.points(function).filter(|&point| code.callee(point) == Some(name)).map(|(_, node)| node).collect() };
+    let (acquires, releases) = (calls("__cxa_guard_acquire"), calls("__cxa_guard_release"));
+    let barred: Set<NodeId> = acquires.iter().chain(&releases).copied().collect();
+    let regions = acquires.iter().flat_map(|&from| releases.iter().map(move |&to| (from, to)));
+    let insides = regions.filter_map(|(from, to)| code.flow(function).between(from, to, &barred));
+    insides.flat_map(|inside| inside.iter().map(|node| (function, node)).collect::<Vec<_>>()).collect()
+}

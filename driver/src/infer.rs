@@ -1,10 +1,11 @@
 //! From the profile to the plan, which people can read before anything is changed.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
-use inference::decide::{self, Decided, Proposal};
+use inference::decide::{self, Decided, Locator, Proposal, Sought};
 use inference::{Statistics, repair};
 use model::certificate::Certificate;
 use model::constraint::Constraint;
@@ -19,7 +20,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
-use crate::build::mechanisms::settle_mechanisms;
+use crate::build::mechanisms::{locate, settle_mechanisms};
 use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::settings::Settings;
@@ -111,7 +112,8 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
     let inputs = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?;
     let Inputs { program, observations, .. } = &inputs;
     if !inputs.paper {
-        return Ok(readable(&repair::explain(program, observations, &inputs.options(&[]), &sites_at(program, place, |_| true)?)));
+        let sites = sites_at(program, place, |_| true)?;
+        return inputs.locating(|locator| readable(&decide::explain(program, observations, &inputs.options(&[]), locator, &sites)));
     }
     let inferred = inputs.by_paper();
     Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
@@ -218,6 +220,15 @@ impl Inputs {
         }
     }
 
+    /// Runs inference with the passes at hand for its questions.
+    fn locating<T>(&self, run: impl FnOnce(Locator<'_>) -> T) -> Result<T, Failure> {
+        let failed = Cell::new(None);
+        let result = run(&|sought: &[Sought]| {
+            locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default()
+        });
+        failed.into_inner().map_or(Ok(result), Err)
+    }
+
     /// The ways to enforce some constraints.
     pub(crate) fn proposals(&self, constraints: Vec<Constraint>) -> Vec<Proposal> {
         if constraints.is_empty() {
@@ -259,7 +270,8 @@ impl Inputs {
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
             (Repair::from(inferred.plan).into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let decision = decide::infer(&self.program, &self.observations, &self.build, &self.options(more));
+            let decision =
+                self.locating(|locator| decide::infer(&self.program, &self.observations, &self.build, &self.options(more), locator))?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
             (decision.plan, decision.certificate, findings, statistics, unused)

@@ -24,12 +24,13 @@ pub mod placement {
 pub mod repair {
     use model::certificate::Certificate;
     use model::constraint::Constraint;
+    use model::ids::SiteKey;
     use model::observation::Observations;
     use model::program::Program;
     use model::repair::{REPAIR_SCHEMA, Repair};
 
-    use crate::decide::{self, Decided};
-    pub use crate::decide::{explain, lock_order};
+    pub use crate::decide::lock_order;
+    use crate::decide::{self, Decided, NOWHERE};
     pub use crate::options::Options;
     pub use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
     pub use crate::rules::{Rule, Rules, Selector};
@@ -50,10 +51,16 @@ pub mod repair {
     /// Infers a plan for `build` of `program`, and has the checker certify what it can.
     #[must_use]
     pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options) -> Decision {
-        let Decided { plan, unused_rules, unenforced, .. } = decide::infer(program, observations, build, options);
+        let Decided { plan, unused_rules, unenforced, .. } = decide::infer(program, observations, build, options, NOWHERE);
         let mut plan = Repair { schema: REPAIR_SCHEMA, ..plan.plan }.into();
         let certificate = decide::certify(&decide::analyzed(program).0, &mut plan);
         Decision { plan: plan.plan, certificate, unused_rules, unenforced }
+    }
+
+    /// Says for each site why it has a lock or none.
+    #[must_use]
+    pub fn explain(program: &Program, observations: &Observations, options: &Options, sites: &[SiteKey]) -> String {
+        decide::explain(program, observations, options, NOWHERE, sites)
     }
 
     /// Checks a plan that may have been edited.

@@ -7,6 +7,7 @@ use model::ids::VariableId;
 use model::observation::Observations;
 use model::program::{Call, Program};
 
+use crate::locate::{Locator, NOWHERE};
 use crate::observed::code::{Code, Point};
 use crate::observed::execution::Execution;
 use crate::observed::operands::Operands;
@@ -18,6 +19,7 @@ use crate::pointers::points_to::PointsTo;
 /// A program and its profile.
 pub(crate) struct Context<'a> {
     pub(crate) options: &'a Options,
+    pub(crate) locator: Locator<'a>,
     pub(crate) code: Code<'a>,
     pub(crate) totals: Totals,
     pub(crate) execution: Execution,
@@ -40,7 +42,7 @@ impl<'a> Context<'a> {
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
-        Self { options, code, totals, execution, operands, shared, callbacks, constrained }
+        Self { options, locator: NOWHERE, code, totals, execution, operands, shared, callbacks, constrained }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

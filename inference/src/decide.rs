@@ -13,6 +13,7 @@ use model::repair::Repair;
 use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
 use crate::context::Context;
+pub use crate::locate::{Locator, NOWHERE, Sought};
 use crate::locks::select::{Chosen, select};
 pub use crate::options::Options;
 use crate::pairs::candidate::Candidate;
@@ -52,8 +53,8 @@ pub struct Proposal {
 
 /// Infers a plan for `build` of `program`, and has the checker certify what it can.
 #[must_use]
-pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options) -> Decided {
-    with_locks(program, observations, options, |context, loops, locks, candidates| {
+pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options, locator: Locator<'_>) -> Decided {
+    with_locks(program, observations, (options, locator), |context, loops, locks, candidates| {
         let mut plan = emit::plan(context, locks, candidates, build);
         let certificate = certify(context.code.program, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
@@ -62,8 +63,7 @@ pub fn infer(program: &Program, observations: &Observations, build: &str, option
     })
 }
 
-/// The ways to enforce some constraints, in their order, except that a check with its update comes first, and then one pair of reads.
-/// What the rules ignore is left out.
+/// The ways to enforce some constraints, in their order. What the rules ignore is left out.
 #[must_use]
 pub fn proposals(program: &Program, observations: &Observations, options: &Options, constraints: Vec<Constraint>) -> Vec<Proposal> {
     let (program, points_to) = analyzed(program);
@@ -79,18 +79,6 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
         }
         found.push(Proposal { constraint, pairs: Vec::new() });
     }
-    let has_pair = |proposal: &Proposal, test: &dyn Fn(&Candidate) -> bool| {
-        proposal.pairs.iter().flat_map(|&ends| constrained::on_one_address(&context, &candidates, ends)).any(test)
-    };
-    // A pair of reads hides no state that a writer shows on purpose, so it forbids less than a pair of writes.
-    let only_reads = |proposal: &Proposal| has_pair(proposal, &|_| true) && !has_pair(proposal, &|pair| pair.excludes_readers(&context));
-    // That holds too if no profiled run came to the second read.
-    let hides_state = found.first().is_some_and(|best| has_pair(best, &|pair| pair.is_written_at(&context, pair.head())));
-    let unobserved_reads = |proposal: &Proposal| hides_state && constrained::spans_only_loads(&context, &proposal.constraint);
-    if let Some(first) = found.iter().position(only_reads).or_else(|| found.iter().position(unobserved_reads)) {
-        found[..=first].rotate_right(1);
-    }
-    found.sort_by_cached_key(|proposal| !has_pair(proposal, &|pair| pair.checks_then_acts(&context)));
     found
 }
 
@@ -100,8 +88,8 @@ fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) ->
 
 /// Says for each site why it has a lock or none.
 #[must_use]
-pub fn explain(program: &Program, observations: &Observations, options: &Options, sites: &[SiteKey]) -> String {
-    with_locks(program, observations, options, |context, _, locks, candidates| {
+pub fn explain(program: &Program, observations: &Observations, options: &Options, locator: Locator<'_>, sites: &[SiteKey]) -> String {
+    with_locks(program, observations, (options, locator), |context, _, locks, candidates| {
         sites.iter().map(|&site| crate::plan::explain::explain(context, locks, candidates, site)).collect()
     })
 }
@@ -136,11 +124,11 @@ pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
 fn with_locks<T>(
     program: &Program,
     observations: &Observations,
-    options: &Options,
+    (options, locator): (&Options, Locator<'_>),
     report: impl FnOnce(&Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
 ) -> T {
     let (program, points_to) = analyzed(program);
-    let context = Context::of(&program, &points_to, observations, options);
+    let context = Context { locator, ..Context::of(&program, &points_to, observations, options) };
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);
     let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);

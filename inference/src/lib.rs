@@ -28,6 +28,8 @@ mod options;
 
 mod observed;
 
+mod locate;
+
 mod context;
 
 mod pairs;

@@ -191,7 +191,7 @@ fn observations(runs: &[Observed]) -> Observations {
 }
 
 fn hardening(case: &Case, runs: &[Observed], options: &Options) -> Hardening {
-    let plan = decide::infer(&case.program, &observations(runs), "test", options).plan;
+    let plan = decide::infer(&case.program, &observations(runs), "test", options, decide::NOWHERE).plan;
     assert_eq!(decide::check(&case.program, &plan).wrong, []);
     plan
 }

@@ -128,6 +128,7 @@ fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
         _ if plan.mechanism(lock.id) == Mechanism::Atomic => ", by an atomic instruction",
         Key::Type => "",
         Key::Object => ", per object",
+        Key::Mutex if plan.address(lock.id).is_some() => ", by taking the program's mutex",
         Key::Mutex => ", by keeping the program's mutex",
     };
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };

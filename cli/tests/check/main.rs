@@ -20,6 +20,7 @@ mod fix;
 mod injected;
 mod libraries;
 mod litmus;
+mod mechanisms;
 mod memory;
 mod migrate;
 mod parts;

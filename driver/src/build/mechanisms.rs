@@ -1,8 +1,12 @@
-//! Which of a plan's locks can be atomic instructions. Inference proposes them by their shape; only the passes see the data flow.
+//! Which mechanisms a plan's locks can have. Inference proposes them by their shape; only the passes see types and data flow.
 
 use capture::cache::Cache;
-use model::hardening::{Hardening, Mechanism};
+use inference::decide::Sought;
+use model::hardening::{HARDENING_SCHEMA, Hardening, Mechanism};
+use model::ids::LockId;
+use model::pair::Rw;
 use model::pass::Unlowered;
+use model::repair::{Lock, LockedAccess};
 
 use super::{units, variant};
 use crate::base::error::Failure;
@@ -10,26 +14,58 @@ use crate::project::linked::Linked;
 
 /// Makes an ordinary lock of each atomic one that some module cannot lower.
 pub(crate) fn settle_mechanisms(linked: &Linked, plan: &mut Hardening, cache: &Cache) -> Result<(), Failure> {
-    for lock in unlowered(linked, plan, cache)?.into_keys() {
+    for lock in unlowered(linked, plan, cache, |lock| plan.mechanism(lock) == Mechanism::Atomic)?.into_keys() {
         plan.terms.entry(lock).or_default().mechanism = Mechanism::Lock;
     }
     Ok(())
 }
 
-/// Refuses a plan, read from the file `name`, with an atomic lock that cannot be lowered.
+/// Whether each address can be computed at its node. The passes are shown a plan with one lock for each.
+pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Result<Vec<bool>, Failure> {
+    let mut plan = Hardening::default();
+    plan.schema = HARDENING_SCHEMA;
+    for (id, one) in (0..).map(LockId::new).zip(sought) {
+        let accesses = vec![LockedAccess { function: one.function, node: one.node, rw: Rw::Write }];
+        let (variable, pairs, operations, order) = Default::default();
+        plan.locks.push(Lock {
+            id,
+            enabled: true,
+            variable,
+            by: one.by,
+            resumes: false,
+            cost: 0,
+            predicted_ns: 0,
+            pairs,
+            accesses,
+            operations,
+            order,
+        });
+        plan.terms.entry(id).or_default().address = Some(one.address.clone());
+    }
+    let failed = unlowered(linked, &plan, cache, |_| true)?;
+    Ok(plan.locks.iter().map(|lock| !failed.contains_key(&lock.id)).collect())
+}
+
+/// Refuses a plan, read from the file `name`, with a lock that cannot have its mechanism.
 pub(crate) fn refuse_unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, name: &str) -> Result<(), Failure> {
-    unlowered(linked, plan, cache)?.pop_first().map_or(Ok(()), |(lock, why)| {
+    let is_atomic = |lock| plan.mechanism(lock) == Mechanism::Atomic;
+    let Some((lock, why)) = unlowered(linked, plan, cache, |lock| is_atomic(lock) || plan.address(lock).is_some())?.pop_first() else {
+        return Ok(());
+    };
+    Err(if is_atomic(lock) {
         let next = "remove its line 'mechanism = \"atomic\"' to make it an ordinary lock";
-        Err(Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next))
+        Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next)
+    } else {
+        Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), "restore its `address`, or remove that access")
     })
 }
 
-fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache) -> Result<Unlowered, Failure> {
-    let mut atomic = plan.clone();
-    atomic.locks.retain(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Atomic);
-    if atomic.locks.is_empty() {
+fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn(LockId) -> bool) -> Result<Unlowered, Failure> {
+    let mut meant = plan.clone();
+    meant.locks.retain(|lock| lock.enabled && is_meant(lock.id));
+    if meant.locks.is_empty() {
         return Ok(Unlowered::new());
     }
-    (atomic.blocking, atomic.endings) = Default::default();
-    units::unlowered(&variant::planned_units(&linked.capture, &atomic, cache)?, &atomic)
+    (meant.blocking, meant.endings) = Default::default();
+    units::unlowered(&variant::planned_units(&linked.capture, &meant, cache)?, &meant)
 }

@@ -84,7 +84,7 @@ pub(super) fn transform<'u>(
     Ok((done.collect::<Result<_, _>>()?, table.transpose()?.map(serde_bytes::ByteBuf::into_vec)))
 }
 
-/// The plan's atomic locks that one of these units cannot lower.
+/// The plan's locks that one of these units cannot give their mechanism.
 pub(super) fn unlowered(units: &[&Unit], plan: &Hardening) -> Result<Unlowered, Failure> {
     let work = Work::Transform { plan: Some(plan_text(plan)), hooks: None };
     let order = Order { work, units: units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect() };

@@ -2,24 +2,23 @@
 //!
 //! So the luck of the profiled runs does not decide whether a bug stays excluded under load.
 
-use std::path::Path;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
 use explorer::target::watch::Limits;
 use model::report::Build;
+use profiler::run::Statuses;
 
 use super::parts::{Part, parts};
 use super::search::{Goal, Locks, Problem, Search, in_part};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::{child, stdin};
+use crate::base::input::scratch;
 use crate::build::gated::Subject;
 use crate::check::exploration::is_failure;
 use crate::infer;
-use crate::profile::{Options, Profiled};
+use crate::profile::{Options, Profiled, run_plain};
 use crate::project::constraints::Justified;
 
 /// With fewer profiled runs, nothing more is run.
@@ -30,8 +29,6 @@ const LONGEST_ROUND: Duration = Duration::from_secs(30);
 /// The search for repairs may take as long as so many explorations, each with its build.
 const ROUNDS: u32 = 10;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
-/// The limit of the last run, if the options have none.
-const RUN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The result of [`experiment`].
 #[derive(Clone, Debug, Default)]
@@ -71,19 +68,9 @@ pub fn experiment(
     }
     let run = tally.baseline.map_or(Duration::ZERO, |baseline| Duration::from_nanos(baseline.wall_ns));
     let done = explore(options, subject, (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND), stop, observer);
-    let last = run_to_the_end(options, stop);
+    // Exploration abandons executions midway, which leaves the files that the program writes incomplete. One plain run writes them again.
+    let last = if stop() { Ok(()) } else { scratch().and_then(|folder| run_plain(options, Statuses::Judged, folder.path())).map(drop) };
     done.and_then(|done| last.map(|()| Some(done)))
-}
-
-/// Exploration abandons executions midway, which leaves the files that the program writes incomplete. One plain run writes them again.
-fn run_to_the_end(options: &Options, stop: fn() -> bool) -> Result<(), Failure> {
-    if stop() {
-        return Ok(());
-    }
-    let mut command = Command::new(Path::new(".").join(&options.program));
-    command.args(&options.arguments).stdin(stdin::for_run()?);
-    let ran = child::run(&mut command, options.timeout.unwrap_or(RUN_TIMEOUT), stop);
-    ran.map(drop).map_err(|error| Failure::usage(format!("{}: cannot start: {error}", options.program.display()), "build it again"))
 }
 
 /// Explores the original for one `round`, and searches for repairs if it fails.

@@ -39,10 +39,18 @@ pub(super) fn propose(
     let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
     let failing = Execution::of_records(code, &trace);
     let continued = Execution::of_records(code, &continued(trial, steps(found), habits, trace)?);
-    Ok([
-        [remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat(),
-        remedy::orders([&failing, &continued], critical, passing),
-    ])
+    let mut locks = [remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat();
+    let mut orders = remedy::orders([&failing, &continued], critical, passing);
+    // The best order costs less than a lock for each early start, if one counter for all threads will do.
+    let (at, list) = if orders.is_empty() { (locks.len(), &mut locks) } else { (1, &mut orders) };
+    list.splice(at..at, remedy::early_starts(&continued));
+    Ok([locks, orders])
+}
+
+/// The locks that would keep a thread of a deadlock from missing its signal.
+pub(super) fn wake_ups(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Vec<Constraint>, Failure> {
+    let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+    Ok(remedy::wake_ups(&Execution::of_records(code, &trace)))
 }
 
 /// A failing trace, followed by what each preempted thread would have done next. A reader may fail before the writer's second access.

@@ -39,7 +39,7 @@ type Class = (FailureKind, String);
 /// Which failures a search takes on.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Goal {
-    /// Atomicity violations, by locks.
+    /// Atomicity violations and lost wake-ups, by locks.
     Atomicity,
     /// Also order violations and deadlocks.
     Everything,
@@ -109,13 +109,10 @@ impl Goal {
 
     /// Why a failure is not even tried.
     fn declines(self, kind: FailureKind) -> Option<Unrepaired> {
-        use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
+        use FailureKind::{DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
         match kind {
-            FailureKind::LostWakeUp => Some(Unrepaired::LostWakeUp),
             FailureKind::StepLimit => Some(Unrepaired::Endless),
-            DeadlockLock | DeadlockSelf | DeadlockCondition | DeadlockJoin | Livelock if self == Self::Atomicity => {
-                Some(Unrepaired::NoConstraint(0))
-            }
+            DeadlockLock | DeadlockSelf | DeadlockJoin | Livelock if self == Self::Atomicity => Some(Unrepaired::NoConstraint(0)),
             _ => None,
         }
     }
@@ -290,6 +287,12 @@ impl<'a> Search<'a> {
         }
         let [mut locks, mut orders] = [Vec::new(), Vec::new()];
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
+            if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
+                locks.push((n, proposals::wake_ups(trial, code, (found, explored.habits))?));
+                if found.kind == FailureKind::LostWakeUp || goal == Goal::Atomicity {
+                    continue;
+                }
+            }
             let passing = match passing {
                 Some(passing) => passing,
                 None if goal == Goal::Atomicity => passing.insert(Vec::new()),
@@ -309,7 +312,7 @@ impl<'a> Search<'a> {
                 return Ok(Ok((n, new)));
             }
         }
-        Ok(Err(Unrepaired::NoConstraint(tried)))
+        Ok(Err(if found.kind == FailureKind::LostWakeUp { Unrepaired::LostWakeUp } else { Unrepaired::NoConstraint(tried) }))
     }
 
     /// A schedule of a failure; if possible one of the original, because the builds in between are not kept.

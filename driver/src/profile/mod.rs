@@ -14,6 +14,6 @@ mod target;
 pub use correlation::Steps;
 pub use fuzz::Fuzzed;
 pub use options::{Fuzzing, Options};
-pub(crate) use runs::statuses;
+pub(crate) use runs::{run_plain, statuses};
 pub use stage::{Profiled, profile};
 pub use tally::Tally;

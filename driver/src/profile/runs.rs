@@ -142,22 +142,25 @@ fn baseline(task: &Task<'_>, runs: u32) -> Result<Option<Baseline>, Failure> {
     if task.options.paper || task.target.shape != Shape::Direct || runs < 3 {
         return Ok(None);
     }
-    let timed = execute_timed(&execution(task, &Path::new(".").join(&task.options.program), &[]), stdin::for_run()?, Stop::Kill)?;
+    let timed = run_plain(task.options, task.statuses(), task.scratch)?;
     Ok((timed.finished.ending == Ending::Passed).then_some(timed.time))
 }
 
-fn execution<'a>(task: &Task<'a>, program: &'a Path, environment: &'a [(&'a str, OsString)]) -> Execution<'a> {
+/// Runs the uninstrumented program once.
+pub(crate) fn run_plain(options: &Options, statuses: Statuses, scratch: &Path) -> Result<Timed, Failure> {
+    let program = Path::new(".").join(&options.program);
+    Ok(execute_timed(&execution(options, Shape::Direct, statuses, scratch, &program), stdin::for_run()?, Stop::Kill)?)
+}
+
+fn execution<'a>(options: &'a Options, shape: Shape, statuses: Statuses, scratch: &'a Path, program: &'a Path) -> Execution<'a> {
     Execution {
         program,
-        arguments: &task.options.arguments,
-        environment,
-        limit: task
-            .options
-            .timeout
-            .or((task.target.shape == Shape::Direct && task.options.duration.is_none()).then_some(Duration::from_secs(60))),
-        statuses: task.statuses(),
-        output: Output::Keep { folder: task.scratch, expected: task.options.expected.as_deref() },
-        interrupt: &task.options.interrupt,
+        arguments: &options.arguments,
+        environment: &[],
+        limit: options.timeout.or((shape == Shape::Direct && options.duration.is_none()).then_some(Duration::from_secs(60))),
+        statuses,
+        output: Output::Keep { folder: scratch, expected: options.expected.as_deref() },
+        interrupt: &options.interrupt,
     }
 }
 
@@ -168,7 +171,9 @@ pub(super) fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Fail
         environment.push(("LD_PRELOAD", libraries.join(" ".as_ref())));
     }
     let (input, stop) = (stdin::for_run()?, Stop::ShutDown(task.options.duration));
-    let mut execution = execution(task, task.builds.last().expect("a target has a file"), &environment);
+    let program = task.builds.last().expect("a target has a file");
+    let mut execution =
+        Execution { environment: &environment, ..execution(task.options, task.target.shape, task.statuses(), task.scratch, program) };
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
         return Ok(execute_timed(&execution, input, stop)?);
     };

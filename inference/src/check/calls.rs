@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::address::Address;
 use model::external::{Blocking, SyncOp};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::pair::Mode;
@@ -358,6 +359,11 @@ impl Effects {
     fn number(&self, object: &Place) -> Name {
         let number = self.names.binary_search(object).expect("the places of all lock operations are listed");
         Name(u32::try_from(number).expect("fewer than 2^32 locks"))
+    }
+
+    /// The lock of the program at an address.
+    pub(super) fn name_at(&self, address: &Address) -> Option<Name> {
+        self.names.iter().find(|place| Address::of(place).as_ref() == Some(address)).map(|place| self.number(place))
     }
 
     /// What people call a lock of the program.

@@ -1,11 +1,12 @@
 //! The lock order with locks by object and by mutex in it, each counted as one class, as the program's own mutexes are.
 //!
-//! A lock by object is taken at each listed access, under whatever is held there. A lock by mutex takes nothing itself: it prolongs the
-//! hold of a mutex over all that is taken in its scope. Two instances of one class are not told apart; the runtime guards those.
-//! A lock by object on several fields is several classes, which its scopes may take in either order.
+//! A lock by object is taken at each listed access, under whatever is held there. A lock by mutex prolongs the hold of a mutex
+//! over all that is taken in its scope, and takes the one that it names. Two instances of one class are not told apart; the runtime guards those.
+//! A lock by object on several fields is several classes, which its scopes may take in either order, unless it names the object's start.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::address::Address;
 use model::ids::{FunctionKey, LockId};
 use model::plan::At;
 use model::program::{Node, Program};
@@ -20,7 +21,12 @@ use super::order::nested;
 type Edge = (AnyLock, AnyLock);
 
 /// The locks that may be on a cycle which a keyed lock closes, or whose reservations may be.
-pub(super) fn entangled(program: &Program, repair: &Repair, all: &AllOperations) -> BTreeSet<LockId> {
+pub(super) fn entangled(
+    program: &Program,
+    repair: &Repair,
+    all: &AllOperations,
+    address: &dyn Fn(&Lock) -> Option<Address>,
+) -> BTreeSet<LockId> {
     let keyed: Vec<&Lock> = repair.locks.iter().filter(|lock| lock.enabled && lock.by != Key::Type).collect();
     if keyed.is_empty() {
         return BTreeSet::new();
@@ -55,6 +61,13 @@ pub(super) fn entangled(program: &Program, repair: &Repair, all: &AllOperations)
                 more.extend(held.iter().map(|&held| (held, own)).chain(inner.iter().map(|&taken| (own, taken))));
                 continue;
             }
+            if let Some(mutex) = address(lock).and_then(|address| effects.name_at(&address)).map(AnyLock::Program) {
+                let outer = nested.iter().filter(|(outer, taken)| *taken == own && !is_scope(outer)).map(|&(outer, _)| outer);
+                more.extend(held.iter().copied().chain(outer).map(|held| (held, mutex)).chain(inner.iter().map(|&taken| (mutex, taken))));
+                if held.is_empty() {
+                    continue;
+                }
+            }
             if held.is_empty() {
                 // A caller holds the mutex, and took it before the scope or within it.
                 let outer = nested.iter().filter(|(_, taken)| *taken == own).map(|(held, _)| held);
@@ -66,7 +79,9 @@ pub(super) fn entangled(program: &Program, repair: &Repair, all: &AllOperations)
     }
     let has_several_classes = |lock: &&&Lock| {
         let nodes = lock.accesses.iter().filter_map(|access| Some(program.functions[*functions.get(&access.function)?].node(access.node)));
-        lock.by == Key::Object && nodes.flat_map(Node::accesses).map(|access| &access.place).collect::<BTreeSet<_>>().len() > 1
+        lock.by == Key::Object
+            && address(lock).is_none()
+            && nodes.flat_map(Node::accesses).map(|access| &access.place).collect::<BTreeSet<_>>().len() > 1
     };
     on_cycles(&edges).into_iter().chain(keyed.iter().filter(has_several_classes).map(|lock| lock.id)).collect()
 }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, LockTitle, Part, Unordered};
-use model::hardening::{Class, Hardening};
+use model::hardening::{Class, Hardening, Terms};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::order::Role;
 use model::pair::Mode;
@@ -36,12 +36,13 @@ struct Hazards {
 #[must_use]
 pub fn judge_hardening(program: &Program, plan: &Hardening) -> (Certificate, Vec<Tier>) {
     if plan.of_class(Class::Repair).next().is_none() || plan.of_class(Class::Precaution).next().is_none() {
-        return judge_repair(program, plan);
+        return judge(program, plan, &plan.terms);
     }
     let mut all = plan.plan.clone();
     let repairs = all.locks.iter_mut().filter(|lock| plan.class(lock.id) == Class::Repair);
     repairs.flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = Tier::Guarded);
-    let ((mut certificate, tiers), (alone, tiers_alone)) = (judge_repair(program, &all), judge_repair(program, &plan.repairs()));
+    let ((mut certificate, tiers), (alone, tiers_alone)) =
+        (judge(program, &all, &plan.terms), judge(program, &plan.repairs(), &plan.terms));
     let more: Vec<Finding> = alone.wrong.into_iter().filter(|finding| !certificate.wrong.contains(finding)).collect();
     certificate.wrong.extend(more);
     certificate.checked = certificate.wrong.is_empty();
@@ -54,6 +55,11 @@ pub fn judge_hardening(program: &Program, plan: &Hardening) -> (Certificate, Vec
 /// The certificate, and the tier that each pair of each lock deserves, in the plan's order.
 #[must_use]
 pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tier>) {
+    judge(program, repair, &BTreeMap::new())
+}
+
+fn judge(program: &Program, repair: &Repair, terms: &BTreeMap<LockId, Terms>) -> (Certificate, Vec<Tier>) {
+    let address = |lock: &Lock| terms.get(&lock.id).and_then(|terms| terms.address.clone());
     let plan = repair.plan();
     let all = operations(&plan);
     let mut typed = all.clone();
@@ -62,12 +68,16 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
     let early = Early::of(program, &effects);
     let order = order(program, &by_function(&typed), &effects);
     let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
-    let entangled = entangled(program, repair, &all);
+    let entangled = entangled(program, repair, &all, &address);
     let (nothing, places, mut asked) = (Operations::default(), BTreeSet::new(), Asked::default());
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
     for (lock, plain) in repair.locks.iter().zip(&plan.locks) {
         let mut hazards = Hazards::default();
         wrong.extend(broken_order(lock));
+        if lock.by == Key::Type && address(lock).is_some() {
+            let text = format!("{}: only a lock with by = \"mutex\" or \"object\" can have an address", lock.id);
+            wrong.push(Finding { text, lock: Some(lock.id), part: Part::Whole });
+        }
         for key in functions_of(lock) {
             let Some(&index) = keys.get(&key).filter(|&&index| program.functions[index].refused.is_none()) else {
                 let text = format!("{} names {key}, which is not a function of the program that can be instrumented", lock.id);
@@ -76,7 +86,7 @@ pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tie
             };
             let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
             let frame = Frame { index, function, lock: plain, places: &places, operations, effects: &effects, early: &early };
-            wrong.extend(violations(&frame, lock, &mut hazards));
+            wrong.extend(violations(&frame, lock, lock.by == Key::Mutex && address(lock).is_none(), &mut hazards));
             find_hazards(&frame, &mut asked, &mut hazards);
         }
         // An injected order's wait ends holds like any other.
@@ -129,7 +139,8 @@ fn is_on_cycle(order: &Order, lock: LockId) -> bool {
     order.circles.keys().any(|((held, _), _)| *held == AnyLock::Injected(lock))
 }
 
-fn violations(frame: &Frame<'_>, lock: &Lock, hazards: &mut Hazards) -> BTreeSet<Finding> {
+/// The accesses of a lock that `only_keeps` mutexes need no scope of their own.
+fn violations(frame: &Frame<'_>, lock: &Lock, only_keeps: bool, hazards: &mut Hazards) -> BTreeSet<Finding> {
     let (function, arriving) = (frame.function, arriving(frame.function, frame.operations));
     let running = |at: NodeId| arriving.get(&at).into_iter().flatten().map(move |&hold| frame.operations.after(At::Before(at), hold));
     let mut found = Vec::new();
@@ -146,7 +157,7 @@ fn violations(frame: &Frame<'_>, lock: &Lock, hazards: &mut Hazards) -> BTreeSet
         let (at, need) = (access.node, if access.rw.writes() { Mode::X } else { Mode::R });
         if function.nodes.get(at.index()).is_none_or(|node| node.site.is_none()) {
             found.push(frame.says(&format!("there is no access at {at}"), Part::Whole));
-        } else if lock.by != Key::Mutex && running(at).any(|hold| hold.is_none_or(|(_, mode)| mode < need)) {
+        } else if !only_keeps && running(at).any(|hold| hold.is_none_or(|(_, mode)| mode < need)) {
             found.push(frame.says(&format!("the access at {at} is not protected by {need}"), frame.at(at)));
         }
     }

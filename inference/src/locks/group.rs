@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::address::Address;
 use model::ids::VariableId;
 use model::repair::{Key, Risk};
 
@@ -21,6 +22,10 @@ pub(crate) enum Rivals {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
     pub(crate) key: Key,
+    /// What its accesses take, if not the accessed address or the mutexes that they hold.
+    pub(crate) address: Option<Address>,
+    /// Its candidates that need no operation: they lie in critical sections of the mutex at that address.
+    pub(crate) enclosed: BTreeSet<usize>,
     pub(crate) variables: BTreeMap<VariableId, Rivals>,
     /// Its candidates, by number.
     pub(crate) candidates: Vec<usize>,
@@ -82,6 +87,21 @@ impl Group {
     /// Whether a failure or the user asks for it, so that it is enforced at any cost.
     pub(crate) fn is_required(&self) -> bool {
         self.risks.first().is_some_and(|risk| risk.ignores_budget())
+    }
+
+    /// Its listed accesses.
+    pub(crate) fn accesses(&self) -> impl Iterator<Item = Point> + '_ {
+        self.usage.iter().filter(|(_, usage)| usage.accesses).map(|(point, _)| *point)
+    }
+
+    /// Whether it takes a mutex that the program forgot.
+    pub(crate) fn takes_mutex(&self) -> bool {
+        self.key == Key::Mutex && self.address.is_some()
+    }
+
+    /// Whether it only keeps mutexes that the program has locked, and so never waits.
+    pub(crate) fn only_keeps(&self) -> bool {
+        self.key == Key::Mutex && self.address.is_none()
     }
 
     /// The nodes that take the lock.

@@ -10,6 +10,12 @@ mod grow;
 
 mod nesting;
 
+mod mutexes;
+
+mod forgotten;
+
+mod addressed;
+
 mod order;
 
 mod place;

@@ -53,6 +53,13 @@ impl<'a> Nesting<'a> {
         nesting
     }
 
+    /// The calls of a function that ran, and those in the user's code that name it.
+    pub(super) fn known_callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
+        let (code, ran) = (&self.context.code, self.context.execution.callers(function));
+        let is_direct = move |call: &Point| code.callee(*call).is_some() && !code.is_library(call.0) && !ran.contains(call);
+        ran.iter().copied().chain(self.callers[function.index()].iter().copied().filter(is_direct))
+    }
+
     /// These nodes and the calls that lead to them.
     pub(super) fn with_callers(&self, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
         let mut found: BTreeSet<Point> = points.collect();
@@ -82,7 +89,7 @@ impl<'a> Nesting<'a> {
     }
 
     /// The nodes that every path reaches with the lock held by their own frame.
-    fn held_on_arrival(&self, group: &Group) -> BTreeSet<Point> {
+    pub(super) fn held_on_arrival(&self, group: &Group) -> BTreeSet<Point> {
         let mut carried: BTreeMap<Point, Set<NodeId>> = BTreeMap::new();
         for region in group.regions.iter().chain(&group.hoists) {
             let Frontier { function, head, tail } = region.frontier;

@@ -24,7 +24,7 @@ use crate::pairs::region::measured;
 pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group], allowance: &mut Allowance) -> Vec<Group> {
     let (mut typed, keyed): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.key == Key::Type);
     let scopes: Vec<&Region> = keyed.iter().chain(inner).flat_map(|group| group.regions.iter().chain(&group.hoists)).collect();
-    let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| group.key != Key::Mutex).flat_map(Group::acquirers));
+    let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| !group.only_keeps()).flat_map(Group::acquirers));
     loop {
         let (graph, mut changed) = (graph(nesting, &typed), false);
         let mut reaches_mutex: Vec<bool> =

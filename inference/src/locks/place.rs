@@ -39,7 +39,7 @@ pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
         }
     }
     // Outside a region there is no mutex to keep.
-    for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && group.key != Key::Mutex) {
+    for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && !group.only_keeps()) {
         functions.entry(point.0).or_default().1.insert(point.1, mode(point));
     }
     functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).collect()

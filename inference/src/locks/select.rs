@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
-use model::repair::Key;
+use model::repair::{Key, Risk};
 
+use super::addressed::addressed;
 use super::group::{Allowance, Group};
 use super::grow::Locks;
 use super::mechanism::{crosses_mutex, is_atomic, is_free, keys};
@@ -61,17 +62,55 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candid
 }
 
 /// The repairs that are one atomic instruction, and the others in lock order.
+///
+/// A function that forgets a mutex takes it for all its races on the same data, as a guard in the source would.
 fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], budget: f64) -> (Vec<Group>, Vec<Group>) {
+    let is_wanted = |one: &Candidate| one.region.is_ok() && (one.risk.ignores_budget() || one.is_harmful_race(nesting.context));
+    let wanted: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_wanted(&candidates[n])).collect();
+    let least = repairs_of(nesting, candidates, keys, wanted.iter().copied().collect(), budget);
+    let by_mutex = |groups: &[Group]| -> BTreeSet<usize> {
+        groups.iter().filter(|group| group.takes_mutex()).flat_map(|group| group.candidates.clone()).collect()
+    };
+    let more: BTreeSet<usize> =
+        least.1.iter().filter(|group| group.takes_mutex()).flat_map(|group| beside(nesting, candidates, group)).collect();
+    if more.is_subset(&by_mutex(&least.1)) {
+        return least;
+    }
+    let whole = repairs_of(nesting, candidates, keys, wanted.union(&more).copied().collect(), budget);
+    if by_mutex(&least.1).union(&more).all(|n| by_mutex(&whole.1).contains(n)) { whole } else { least }
+}
+
+/// The races in the functions that take a lock's mutex, as far as they share variables with it or with each other.
+fn beside(nesting: &Nesting<'_>, candidates: &[Candidate], group: &Group) -> BTreeSet<usize> {
+    let functions: BTreeSet<FunctionId> = group.accesses().map(|(function, _)| function).collect();
+    let is_plain = |region: &Region| !region.points().any(|point| nesting.context.callbacks.contains(&point));
+    let fits =
+        |one: &Candidate| one.risk == Risk::Race && functions.contains(&one.frontier.function) && one.region.as_ref().is_ok_and(is_plain);
+    let (mut left, mut found): (Vec<usize>, BTreeSet<usize>) =
+        ((0..candidates.len()).filter(|&n| fits(&candidates[n])).collect(), BTreeSet::new());
+    let mut variables: BTreeSet<_> = group.variables.keys().copied().collect();
+    while let Some(at) = left.iter().position(|&n| !candidates[n].variables.is_disjoint(&variables)) {
+        variables.extend(&candidates[left[at]].variables);
+        found.insert(left.swap_remove(at));
+    }
+    found
+}
+
+fn repairs_of(
+    nesting: &Nesting<'_>,
+    candidates: &[Candidate],
+    keys: &[Key],
+    mut wanted: Vec<usize>,
+    budget: f64,
+) -> (Vec<Group>, Vec<Group>) {
     let context = nesting.context;
     let open = || (0..candidates.len()).filter(|&n| candidates[n].region.is_ok());
-    let mut wanted: Vec<usize> =
-        open().filter(|&n| candidates[n].risk.ignores_budget() || candidates[n].is_harmful_race(context)).collect();
     loop {
         let (mut locks, mut allowance) = (Locks::new(context, candidates, keys), Allowance::Together(budget));
         locks.add_within(&wanted, &mut allowance);
         open().filter(|n| wanted.binary_search(n).is_err()).for_each(|n| locks.add_if_covered(n));
         let (mut atomic, others): (Vec<Group>, Vec<Group>) = locks.into_groups().into_iter().partition(|group| is_atomic(context, group));
-        let ordered = resolve(nesting, others, &[], &mut allowance);
+        let ordered = resolve(nesting, addressed(nesting, candidates, others), &[], &mut allowance);
         let (before, unhoisted) = (wanted.len(), unhoisted(context, &ordered, candidates));
         wanted.retain(|n| !unhoisted.contains(n));
         if wanted.len() == before {

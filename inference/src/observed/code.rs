@@ -107,6 +107,18 @@ impl<'a> Code<'a> {
         around.min_by_key(|(_, body)| body.len()).map(|(header, body)| (*header, body))
     }
 
+    /// Whether control can get from a node to a return or to `back`, and does not only unwind or abort.
+    pub(crate) fn may_go_on(&self, (function, node): Point, back: NodeId) -> bool {
+        let (mut work, mut seen) = (vec![node], Set::<NodeId>::default());
+        while let Some(node) = work.pop() {
+            if node == back || self.node((function, node)).kind == NodeKind::Return {
+                return true;
+            }
+            work.extend(self.flow(function).successors(node).iter().filter(|&&next| seen.insert(next)));
+        }
+        false
+    }
+
     pub(crate) fn is_library(&self, function: FunctionId) -> bool {
         self.library.contains(function)
     }

@@ -178,7 +178,25 @@ impl Candidate {
         let writes = self.precedes_update || self.seconds.iter().any(|site| is_plain(site) && site.effect.writes());
         let reads = self.firsts.iter().any(|site| is_plain(site) && !site.effect.writes());
         let has_callback = self.region.iter().flat_map(Region::points).any(|point| context.callbacks.contains(&point));
-        self.risk == Risk::Race && writes && (self.unit == Unit::Call || (self.unit == Unit::Address && reads && !has_callback))
+        self.risk == Risk::Race
+            && writes
+            && (self.unit == Unit::Call || (self.unit == Unit::Address && reads && !has_callback && !self.has_unrelated_write(context)))
+    }
+
+    /// Whether the read neither decides about the write nor leads to it as a rule: its branch joins again, and a later one decides.
+    fn has_unrelated_write(&self, context: &Context<'_>) -> bool {
+        let (Frontier { function, head, tail }, Ok(region)) = (self.frontier, &self.region) else { return false };
+        let (flow, at) = (context.code.flow(function), |node| context.execution.at((function, node)));
+        let is_join = |&node: &NodeId| {
+            flow.predecessors(node).iter().filter(|&&from| from == head || region.interior.contains(from)).count() > 1
+                && flow.between(head, tail, &[node].into_iter().collect()).is_none()
+        };
+        let rejoins = |join: NodeId| {
+            let before = flow.between(head, join, &Set::default()).unwrap_or_default();
+            let leaves = |&to: &NodeId| to != join && !before.contains(to) && context.code.may_go_on((function, to), head);
+            !before.iter().chain([head]).flat_map(|node| flow.successors(node)).any(leaves)
+        };
+        at(tail).count < at(head).count && region.interior.iter().filter(is_join).min_by_key(|&node| flow.rank(node)).is_some_and(rejoins)
     }
 
     /// Whether every rival holds a lock in common with the access that it conflicts with.

@@ -1,8 +1,6 @@
 //! The regions of `Constraint::Exclusive` as required candidates. Each constraint has a variable of its own, which its regions write.
 
 use model::constraint::{self, Constraint};
-use model::ids::SiteKey;
-use model::program::NodeKind;
 use model::repair::Risk;
 
 use super::candidate::{Candidate, Refusal, Region, Unit};
@@ -42,27 +40,6 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     };
     let found: Vec<constraint::Region> = regions.iter().copied().filter(is_observed).collect();
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
-}
-
-/// Whether a constraint has a region of more than one access, and each such region goes from a load to a load.
-pub(crate) fn spans_only_loads(context: &Context<'_>, constraint: &Constraint) -> bool {
-    let Constraint::Exclusive(regions) = constraint else { return false };
-    let is_load = |site| {
-        let kind = context.code.open_point(site).map(|point| &context.code.node(point).kind);
-        matches!(kind, Some(NodeKind::Access(access)) if !access.rw.writes())
-    };
-    let mut wide = regions.iter().filter(|region| region.from != region.to || region.iterates).peekable();
-    wide.peek().is_some() && wide.all(|region| !region.iterates && is_load(region.from) && is_load(region.to))
-}
-
-/// The pairs on one address that have these ends.
-pub(crate) fn on_one_address<'c>(
-    context: &Context<'_>,
-    candidates: &'c [Candidate],
-    ends: [SiteKey; 2],
-) -> impl Iterator<Item = &'c Candidate> + use<'c> {
-    let ends = ends.map(|site| context.code.point(site));
-    candidates.iter().filter(move |pair| pair.unit == Unit::Address && [pair.head(), pair.tail()].map(Some) == ends)
 }
 
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.

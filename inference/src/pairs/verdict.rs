@@ -43,11 +43,14 @@ pub(super) fn implicate(context: &Context<'_>, candidates: &mut [Candidate]) {
             seen.failed.iter().for_each(|&run| suspects.entry(run).or_default().push((excess, seen.failed.len(), n)));
         }
     }
-    for mut suspects in suspects.into_values() {
+    let races = candidates.iter().zip(&is_race).filter(|(_, is_race)| **is_race).flat_map(|(race, _)| race.remotes.values());
+    let likelier = races.filter(|seen| matches!(rates(context, seen), (failing, passing) if failing > passing));
+    let raced: BTreeSet<usize> = likelier.flat_map(|seen| seen.failed.iter().copied()).collect();
+    for (run, mut suspects) in suspects {
         suspects.sort_by(|a, b| b.0.total_cmp(&a.0));
         let (is_clear, best) = (suspects.len() <= MOST_IMPLICATED, suspects[0].0);
         suspects.retain(|(excess, failures, _)| (is_clear || *failures > 1) && *excess >= 0.8 * best);
-        if is_demonstrated(context) || suspects.iter().any(|&(.., n)| is_race[n]) {
+        if is_demonstrated(context) || raced.contains(&run) {
             suspects.retain(|&(.., n)| is_race[n]);
         }
         suspects.iter().take(MOST_IMPLICATED).for_each(|&(.., n)| candidates[n].risk = Risk::Implicated);

@@ -26,8 +26,12 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         let mut operations: Vec<_> =
             placements.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
         operations.sort();
-        let mut own: Vec<&Candidate> = group.candidates.iter().map(|&n| &candidates[n]).collect();
-        own.sort_by_key(|candidate| (candidate.risk, candidate.frontier));
+        let mut own: Vec<(&Candidate, bool)> = group.candidates.iter().map(|n| (&candidates[*n], group.enclosed.contains(n))).collect();
+        own.sort_by_key(|(candidate, _)| (candidate.risk, candidate.frontier));
+        // The program's mutex keeps these atomic, once the others take it.
+        let pair = |(candidate, is_enclosed)| {
+            pair(context, candidate).map(|pair| if is_enclosed { Pair { atomicity: Atomicity::None, ..pair } } else { pair })
+        };
         let accesses = group.usage.iter().filter(|(_, usage)| usage.accesses).map(|(&(function, node), usage)| LockedAccess {
             function: program.function(function).key,
             node,
@@ -36,12 +40,12 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         Lock {
             id: LockId::new(n),
             enabled: true,
-            variable: name(context, own.iter().flat_map(|candidate| &candidate.variables)),
+            variable: name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables)),
             by: group.key,
             resumes: !group.hoists.is_empty(),
             cost: whole(group.load.acquisitions()),
             predicted_ns: whole(group.cost(context)),
-            pairs: own.into_iter().filter_map(|candidate| pair(context, candidate)).collect(),
+            pairs: own.into_iter().filter_map(pair).collect(),
             accesses: accesses.collect(),
             operations,
             order: Vec::new(),
@@ -61,7 +65,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
     });
     for (n, lock) in locks.iter().enumerate() {
         let terms = plan.terms.entry(LockId::new(n)).or_default();
-        (terms.class, terms.mechanism) = (lock.class, lock.mechanism);
+        (terms.class, terms.mechanism, terms.address) = (lock.class, lock.mechanism, lock.group.address.clone());
     }
     let repaired = repairs(locks).flat_map(|lock| &lock.group.candidates).map(|&n| &candidates[n]);
     plan.unexplained_failures = u32::try_from(unexplained_failures(context, repaired)).unwrap_or(u32::MAX);

@@ -12,7 +12,19 @@ use super::execution::{Event, Execution, Position};
 /// So many conflicts nearest to the critical step are paired.
 const MOST_CONFLICTS: usize = 800;
 
-/// A lock for each cycle of conflicts: those around the critical step first, and of these the shortest.
+/// What a region keeps other threads from, the least disputable first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Form {
+    /// Writing between a check and its update.
+    Update,
+    /// Writing between a read and a later access.
+    Read,
+    /// Seeing the state after a write, which the writer may show on purpose.
+    Write,
+}
+
+/// A lock for each cycle of conflicts, those around the critical step first. Among these, one in the code that makes the accesses comes
+/// before one in its callers, which would cover whole calls; then the form decides, and last the length.
 #[must_use]
 pub fn exclusions(failing: &Execution, critical: u32) -> Vec<Constraint> {
     let mut conflicts: Vec<&(Event, Event)> = failing.conflicts.iter().collect();
@@ -22,10 +34,15 @@ pub fn exclusions(failing: &Execution, critical: u32) -> Vec<Constraint> {
     for (n, (a, b)) in conflicts.iter().enumerate() {
         let closes = |(c, d): &&&(Event, Event)| (a.thread, a.epoch, b.thread, b.epoch) == (d.thread, d.epoch, c.thread, c.epoch);
         for (c, d) in conflicts[..n].iter().filter(closes) {
-            let is_apart = !(a.step.min(c.step)..=b.step.max(d.step)).contains(&critical);
+            let is_apart = !(a.began.min(c.began)..=b.step.max(d.step)).contains(&critical);
             let length = a.number.abs_diff(d.number) + b.number.abs_diff(c.number);
-            let Some(regions) = between(failing, a, d).zip(between(failing, b, c)).map(<[Region; 2]>::from) else { continue };
-            let rank = (regions.iter().any(|region| region.iterates), is_apart, length);
+            let Some([(one, height), (other, other_height)]) = between(failing, a, d).zip(between(failing, b, c)).map(<[_; 2]>::from)
+            else {
+                continue;
+            };
+            let forms = [form(a, d), form(b, c)];
+            let form = if forms.contains(&Some(Form::Update)) { Some(Form::Update) } else { forms[0].max(forms[1]) };
+            let (regions, rank) = ([one, other], (one.iterates || other.iterates, is_apart, height.max(other_height), form, length));
             ranks.entry(exclusive(regions)).and_modify(|best| *best = rank.min(*best)).or_insert(rank);
         }
     }
@@ -55,20 +72,35 @@ pub fn gates(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
     gates.map(|regions| exclusive(regions.iter().map(|&(region, _)| region))).collect()
 }
 
-fn exclusive(regions: impl IntoIterator<Item = Region>) -> Constraint {
+pub(super) fn exclusive(regions: impl IntoIterator<Item = Region>) -> Constraint {
     Constraint::Exclusive(BTreeSet::from_iter(regions).into_iter().collect())
 }
 
-/// The region between two events of one thread. It may span a loop that walks a structure, but not one that does a thread's jobs.
-fn between(execution: &Execution, one: &Event, other: &Event) -> Option<Region> {
+/// The form of the region between two events of one thread; none if they are one access or call.
+fn form(one: &Event, other: &Event) -> Option<Form> {
+    let (first, last) = if one.number <= other.number { (one, other) } else { (other, one) };
+    let is_update = last.writes && first.range.overlaps(last.range);
+    (first.at != last.at).then_some(if first.writes {
+        Form::Write
+    } else if is_update {
+        Form::Update
+    } else {
+        Form::Read
+    })
+}
+
+/// The region between two events of one thread, and how many calls above them it lies. It may span a loop that walks a structure, but
+/// not one that does a thread's jobs.
+fn between(execution: &Execution, one: &Event, other: &Event) -> Option<(Region, usize)> {
     let (first, last) = if one.number <= other.number { (one, other) } else { (other, one) };
     let (region, frame) = region(execution, first.at, last.at)?;
     let is_work = first.range.overlaps(last.range) || (execution.frames[frame].caller.is_none() && (first.writes || last.writes));
-    (!region.iterates || !is_work).then_some(region)
+    let height = |event: &Event| execution.stack(event.at).take_while(|at| at.frame != frame).count();
+    (!region.iterates || !is_work).then_some((region, height(first).max(height(last))))
 }
 
 /// The region in the innermost frame that has both positions, and that frame.
-fn region(execution: &Execution, first: Position, last: Position) -> Option<(Region, usize)> {
+pub(super) fn region(execution: &Execution, first: Position, last: Position) -> Option<(Region, usize)> {
     let (head, tail) =
         execution.stack(first).find_map(|head| Some((head, execution.stack(last).find(|tail| tail.frame == head.frame)?)))?;
     let path = execution.frames[head.frame].path.get(head.index..=tail.index)?;

@@ -75,6 +75,8 @@ pub(super) struct Event {
     pub(super) writes: bool,
     /// The step of the schedule that it is part of.
     pub(super) step: u32,
+    /// The step that took that lock, or else its own.
+    pub(super) began: u32,
     /// Its number among its thread's events.
     pub(super) number: usize,
     /// How often its thread has created, joined or waited for another before.
@@ -92,7 +94,10 @@ pub(super) struct Thread {
     pub(super) sections: Vec<(Position, Position)>,
     /// The one that it was waiting for when the execution ended.
     pub(super) wants: Option<(u64, Position)>,
-    pub(super) created: Option<Position>,
+    /// The condition wait that it was in then.
+    pub(super) sleeps: Option<Event>,
+    /// The thread that created it, where, and that thread's epoch afterwards.
+    pub(super) creator: Option<(ThreadId, Position, u32)>,
     /// The function at the bottom of its stack.
     pub(super) root: Option<FunctionId>,
 }
@@ -122,8 +127,10 @@ impl Execution {
             }
             if time < index.length() && matches!(traced.does(), Some(EventKind::Create { .. })) {
                 created += 1;
-                execution.thread(ThreadId(created)).created = positions[time];
-                execution.thread(traced.operation.thread).epoch += 1;
+                let creator = execution.thread(traced.operation.thread);
+                creator.epoch += 1;
+                let creator = positions[time].map(|at| (traced.operation.thread, at, creator.epoch));
+                execution.thread(ThreadId(created)).creator = creator;
             } else if let Some(event) = execution.thread(traced.operation.thread).perform(&index, time, &positions) {
                 let earlier = conflicts.add(time, traced, if event.writes { Use::Write } else { Use::Read });
                 let mut earlier: Vec<Event> = earlier.iter().map(|other| events[other]).collect();
@@ -201,7 +208,8 @@ impl Thread {
         let range = traced.footprint().filter(|_| !kind.is_injected())?;
         // An unlock lies within the section that it ends.
         let held = self.last.replace(time).into_iter().chain([time]).flat_map(|event| index.held(event));
-        let unlocked = held.map(|section| section.since).min().and_then(|taken| positions[taken]).unwrap_or(at);
+        let taken = held.map(|section| section.since).min();
+        let (unlocked, began) = (taken.and_then(|taken| positions[taken]).unwrap_or(at), index.events()[taken.unwrap_or(time)].step);
         if let (Kind::Pending(_), Some(Locking::Acquire { lock: LockKind::Mutex | LockKind::Semaphore, waits, .. })) =
             (traced.kind, kind.locking())
         {
@@ -209,6 +217,10 @@ impl Thread {
         }
         self.events += 1;
         let (thread, writes) = (traced.operation.thread, does == External || kind.access().is_some_and(Rw::writes));
-        Some(Event { thread, at, unlocked, range, writes, step: traced.step, number: self.events, epoch: self.epoch })
+        let event = Event { thread, at, unlocked, range, writes, step: traced.step, began, number: self.events, epoch: self.epoch };
+        if !matches!(traced.kind, Kind::Pending(_)) {
+            self.sleeps = matches!(does, WaitRelease { .. }).then_some(event);
+        }
+        Some(event)
     }
 }

@@ -4,8 +4,11 @@ mod execution;
 
 mod exclusion;
 
+mod gap;
+
 mod order;
 
 pub use exclusion::{exclusions, gates};
 pub use execution::{Execution, UserCode};
+pub use gap::{early_starts, wake_ups};
 pub use order::orders;

@@ -80,7 +80,7 @@ fn all(failing: &Execution, teardown: &[(&Event, SiteKey)], late: &Event, passin
 
 /// For each thread that runs `root`, the innermost call that creates no other kind of thread.
 fn creations<'a>(runs: impl Iterator<Item = &'a Execution>, root: FunctionId) -> Option<Vec<SiteKey>> {
-    let threads = runs.flat_map(|run| run.threads.values().filter_map(move |thread| Some((thread.root?, run.sites(thread.created?)))));
+    let threads = runs.flat_map(|run| run.threads.values().filter_map(move |thread| Some((thread.root?, run.sites(thread.creator?.1)))));
     let (own, others): (Vec<_>, Vec<_>) = threads.partition(|(function, _)| *function == root);
     let shared: BTreeSet<SiteKey> = others.into_iter().flat_map(|(_, sites)| sites).collect();
     let calls: Option<BTreeSet<SiteKey>> = own.into_iter().map(|(_, mut sites)| sites.find(|site| !shared.contains(site))).collect();

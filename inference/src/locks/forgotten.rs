@@ -1,0 +1,174 @@
+//! A mutex that most accesses of a variable hold and some forget. Those take it, and the others pay nothing.
+//!
+//! A mutex is known by its global or field, so the accesses that hold one are taken to hold that of the accessed object.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::address::Address;
+use model::external::SyncOp;
+use model::ids::FunctionId;
+use model::operation::Effect;
+use model::repair::Key;
+
+use super::group::Group;
+use super::mutexes::Mutexes;
+use super::nesting::Nesting;
+use crate::observed::code::{Point, Site};
+use crate::pairs::candidate::{Candidate, Region, Unit};
+use crate::policy::LONGEST_REGION_NS;
+
+/// One mutex as the mechanism of one lock.
+pub(super) struct Forgotten<'a> {
+    nesting: &'a Nesting<'a>,
+    candidates: &'a [Candidate],
+    group: &'a Group,
+    mutexes: &'a Mutexes,
+    pub(super) address: Address,
+}
+
+/// Whether a node can compute the mutex's address.
+type Locates<'l> = &'l dyn Fn(Point) -> bool;
+
+impl<'a> Forgotten<'a> {
+    /// The mutexes that may serve a lock, the one that most functions hold first.
+    pub(super) fn all(nesting: &'a Nesting<'a>, mutexes: &'a Mutexes, candidates: &'a [Candidate], group: &'a Group) -> Vec<Self> {
+        // Exclusive regions keep a lock of their own. Single accesses take the mutex of one of them, which also lasts until its thread waits.
+        let is_constraint = group.candidates.iter().any(|&n| candidates[n].unit == Unit::Constraint);
+        let evidence: Vec<Point> = match group.key {
+            Key::Mutex => Vec::new(),
+            _ if is_constraint && !group.regions.iter().all(Region::is_single) => Vec::new(),
+            _ if is_constraint => group.regions.iter().map(head).collect(),
+            _ => group.accesses().filter(|&point| nesting.context.execution.at(point).ran).collect(),
+        };
+        let mut holders: BTreeMap<&Address, BTreeSet<FunctionId>> = BTreeMap::new();
+        for point in nesting.context.execution.with_callers(evidence) {
+            mutexes.at(point).for_each(|mutex| _ = holders.entry(mutex).or_default().insert(point.0));
+        }
+        let mut ranked = Vec::from_iter(holders);
+        ranked.sort_by_key(|(mutex, functions)| (std::cmp::Reverse(functions.len()), matches!(mutex, Address::Global { .. })));
+        ranked.into_iter().map(|(address, _)| Self { nesting, candidates, group, mutexes, address: address.clone() }).collect()
+    }
+
+    /// The nodes that might have to take it.
+    pub(super) fn places(&self) -> BTreeSet<Point> {
+        let mut found: BTreeSet<Point> = self.group.accesses().chain(self.group.regions.iter().map(head)).collect();
+        let mut work: Vec<Point> = found.iter().copied().filter(|&point| !self.holds(point)).collect();
+        while let Some((function, _)) = work.pop() {
+            work.extend(
+                self.nesting.known_callers(function).filter(|&call| !self.holds(call) && self.is_short(call) && found.insert(call)),
+            );
+        }
+        found
+    }
+
+    /// The lock with this mutex, unless some access can neither hold nor take it, or most would have to take it.
+    pub(super) fn lock(&self, locates: Locates<'_>) -> Option<Group> {
+        let (context, old) = (self.nesting.context, self.group);
+        let (inside, mut takers) = (self.nesting.held_on_arrival(old), BTreeSet::new());
+        for point in old.accesses() {
+            if self.is_guarded(point) && (self.ran_locked(point) || !locates(point)) {
+                continue;
+            } else if !self.is_guarded(point) && self.mutexes.at(point).next().is_some() {
+                // To take one mutex under another would order two that the program keeps apart.
+                return None;
+            } else if locates(point) {
+                takers.insert(point);
+            } else if !inside.contains(&point) {
+                self.take_in_callers(point.0, locates, &mut takers, &mut BTreeSet::new())?;
+            }
+        }
+        let (variables, candidates, risks) = (old.variables.clone(), old.candidates.clone(), old.risks.clone());
+        let mut new = Group { key: Key::Mutex, address: Some(self.address.clone()), variables, candidates, risks, ..Group::default() };
+        for &n in &old.candidates {
+            let (candidate, region) = (&self.candidates[n], self.candidates[n].region.as_ref().ok()?);
+            if self.is_enclosed(candidate, region, &takers) {
+                new.enclosed.insert(n);
+                continue;
+            }
+            let firsts: Vec<Point> = candidate.firsts.iter().map(|site| site.point).collect();
+            let firsts = if !firsts.is_empty() && firsts.iter().all(|&first| locates(first)) { firsts } else { vec![head(region)] };
+            if firsts.iter().all(|&first| locates(first)) {
+                takers.extend(firsts);
+            } else if !inside.contains(&head(region)) {
+                return None;
+            }
+            new.regions.push(region.clone());
+            new.add_region(context, region, |_| true);
+        }
+        takers.iter().for_each(|&point| new.add_access(context, Site { point, effect: Effect::Write }));
+        let known = old.accesses().chain(old.regions.iter().map(head));
+        let holders: BTreeSet<FunctionId> =
+            context.execution.with_callers(known).into_iter().filter(|&point| self.holds(point)).map(|point| point.0).collect();
+        let forgetful: BTreeSet<FunctionId> =
+            takers.iter().filter(|&&point| context.execution.at(point).ran).map(|point| point.0).collect();
+        (!takers.is_empty() && forgetful.len() <= holders.len()).then_some(new)
+    }
+
+    /// Has each call of a function hold or take the mutex, or else the calls that lead to it.
+    fn take_in_callers(
+        &self,
+        function: FunctionId,
+        locates: Locates<'_>,
+        takers: &mut BTreeSet<Point>,
+        seen: &mut BTreeSet<FunctionId>,
+    ) -> Option<()> {
+        if !seen.insert(function) {
+            return Some(());
+        }
+        self.nesting.known_callers(function).next()?;
+        self.nesting.known_callers(function).filter(|&call| !self.is_guarded(call)).try_for_each(|call| {
+            match (self.is_short(call), locates(call)) {
+                (false, _) => None,
+                (true, true) => Some(_ = takers.insert(call)),
+                (true, false) => self.take_in_callers(call.0, locates, takers, seen),
+            }
+        })
+    }
+
+    /// Whether a pair needs no scope: the mutex is held or taken around it, and stays so.
+    fn is_enclosed(&self, candidate: &Candidate, region: &Region, takers: &BTreeSet<Point>) -> bool {
+        let context = self.nesting.context;
+        let unlocks = |point: Point| context.code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Unlock, _))));
+        let leaves = |point: Point| context.execution.at(point).sections > 0.0 || (unlocks(point) && context.execution.at(point).ran);
+        let is_around = |call| self.holds(call) || takers.contains(&call);
+        let is_held = self.holds(head(region)) || self.in_all_callers(head(region).0, &is_around, &mut BTreeSet::new());
+        is_held && candidate.sites().all(|site| !takers.contains(&site.point)) && !region.points().any(leaves)
+    }
+
+    /// Whether a node's own function holds the mutex there.
+    fn holds(&self, point: Point) -> bool {
+        self.mutexes.at(point).any(|mutex| *mutex == self.address)
+    }
+
+    /// Whether it does, or all its callers do.
+    fn is_guarded(&self, point: Point) -> bool {
+        self.holds(point) || self.in_all_callers(point.0, &|call| self.holds(call), &mut BTreeSet::new())
+    }
+
+    /// Whether each chain of calls that leads to a function has a call that passes a test.
+    fn in_all_callers(&self, function: FunctionId, passes: &dyn Fn(Point) -> bool, seen: &mut BTreeSet<FunctionId>) -> bool {
+        let mut callers = self.nesting.known_callers(function).peekable();
+        !seen.insert(function)
+            || (callers.peek().is_some() && callers.all(|call| passes(call) || self.in_all_callers(call.0, passes, seen)))
+    }
+
+    /// The code may lock on some paths only, so the runs have the last word.
+    fn ran_locked(&self, point: Point) -> bool {
+        let totals = &self.nesting.context.totals;
+        Effect::ALL
+            .into_iter()
+            .map(|effect| Site { point, effect })
+            .all(|site| !totals.sites.contains_key(&site) || totals.is_locked(&site))
+    }
+
+    /// Whether the mutex may be held over a whole call.
+    fn is_short(&self, call: Point) -> bool {
+        let (context, node) = (self.nesting.context, self.nesting.context.execution.at(call));
+        let is_open = context.code.program.function(call.0).refused.is_none();
+        is_open && node.waits == 0.0 && node.time <= LONGEST_REGION_NS && !context.callbacks.contains(&call)
+    }
+}
+
+fn head(region: &Region) -> Point {
+    (region.frontier.function, region.frontier.head)
+}

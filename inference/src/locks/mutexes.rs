@@ -1,0 +1,80 @@
+//! Which mutexes a function may hold at a node, each by the global or field in which it was locked.
+//!
+//! A guard or a wrapper is given a pointer, so its lock often has no name of its own. The arguments of the call that took it stand in;
+//! the passes tell which of them is a mutex.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::address::Address;
+use model::ids::{FunctionId, PointerId, SiteKey};
+use model::pair::Mode;
+use model::pointer::{Flow, Pointers};
+use model::program::Place;
+
+use super::nesting::Nesting;
+use crate::observed::code::Point;
+
+/// The mutexes that the user's functions hold.
+pub(super) struct Mutexes(BTreeMap<Point, BTreeSet<Address>>);
+
+impl Mutexes {
+    pub(super) fn of(nesting: &Nesting<'_>) -> Self {
+        let (code, mut held) = (&nesting.context.code, BTreeMap::new());
+        for function in code.functions() {
+            let mut taken: BTreeMap<_, Vec<Address>> = BTreeMap::new();
+            for (&node, holds) in &nesting.locks.arriving[function.index()] {
+                let mut all = BTreeSet::new();
+                for (&(lock, since), _) in holds.iter().filter(|(_, mode)| **mode == Mode::X) {
+                    let named = || {
+                        Address::of(nesting.locks.name(lock))
+                            .map_or_else(|| given(nesting, function, code.node((function, since)).site), |one| vec![one])
+                    };
+                    all.extend(taken.entry((lock, since)).or_insert_with(named).iter().cloned());
+                }
+                held.insert((function, node), all);
+            }
+        }
+        Self(held)
+    }
+
+    /// Those that a node's own function holds there.
+    pub(super) fn at(&self, point: Point) -> impl Iterator<Item = &Address> {
+        self.0.get(&point).into_iter().flatten()
+    }
+}
+
+/// The globals and fields that a call is given.
+fn given(nesting: &Nesting<'_>, function: FunctionId, call: Option<SiteKey>) -> Vec<Address> {
+    let pointers = &nesting.context.code.program.function(function).pointers;
+    let calls = pointers
+        .flows
+        .iter()
+        .filter_map(|flow| if let Flow::Call { site, arguments, .. } = flow { (*site == call).then_some(arguments) } else { None });
+    calls.flatten().flatten().filter_map(|&argument| name(pointers, argument).or_else(|| beside_a_field(pointers, argument))).collect()
+}
+
+fn name(pointers: &Pointers, pointer: PointerId) -> Option<Address> {
+    pointers.behind.iter().filter(|(_, own)| *own == pointer).find_map(|(place, _)| Address::of(place))
+}
+
+/// A pointer as a field of the record whose other fields the function accesses through the same base.
+fn beside_a_field(pointers: &Pointers, pointer: PointerId) -> Option<Address> {
+    let (base, offset) = within(pointers, pointer)?;
+    pointers.behind.iter().find_map(|(place, other)| match place {
+        Place::Field { record, offset: own } if within(pointers, *other) == Some((base, *own)) => {
+            Some(Address::Field { record: record.clone(), offset })
+        }
+        _ => None,
+    })
+}
+
+/// The object that a pointer is a field of, and the field's offset.
+pub(super) fn within(pointers: &Pointers, field: PointerId) -> Option<(PointerId, u64)> {
+    let step = |&(pointer, offset): &(PointerId, i64)| {
+        let back =
+            |flow: &Flow| if let Flow::Step { to, from, bytes } = *flow { (to == pointer).then_some((from, offset + bytes)) } else { None };
+        pointers.flows.iter().find_map(back)
+    };
+    let (base, offset) = std::iter::successors(step(&(field, 0)), step).take(pointers.flows.len()).last()?;
+    Some((base, u64::try_from(offset).ok()?))
+}

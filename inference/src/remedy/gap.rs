@@ -1,0 +1,50 @@
+//! Regions that a synchronization bounds: from a test to the wait that it decides, and from a thread's creation to its initialization.
+
+use std::collections::BTreeSet;
+
+use model::constraint::{Constraint, Region};
+
+use super::exclusion::{exclusive, region};
+use super::execution::{Event, Execution, Position};
+
+/// For lost wake-ups: a thread read something in a critical section and began to wait there, and another wrote it in between. Each
+/// constraint names the read and the write, so that the write takes the reader's mutex.
+#[must_use]
+pub fn wake_ups(failing: &Execution) -> Vec<Constraint> {
+    let gap = |(read, write): &(Event, Event)| {
+        let waits = failing.threads.get(&read.thread)?.sleeps?;
+        let is_between = (read.epoch + 1, read.unlocked) == (waits.epoch, waits.unlocked) && write.step <= waits.step;
+        (write.writes && is_between).then(|| apart(failing, (read.at, read.at), write))?
+    };
+    distinct(failing.conflicts.iter().rev().filter_map(gap))
+}
+
+/// For threads that start too early: one used something that its creator wrote only later. The use must keep out of the code from the creation to
+/// that write. This orders the two for each thread by itself, where an injected order has one counter for all. The longest comes first, so
+/// that one lock covers a whole initialization.
+#[must_use]
+pub fn early_starts(failing: &Execution) -> Vec<Constraint> {
+    let gap = |&(used, write): &(Event, Event)| {
+        let (creator, at, epoch) = failing.threads.get(&used.thread)?.creator?;
+        (write.writes && !used.writes && (write.thread, write.epoch) == (creator, epoch)).then_some((used, at, write))
+    };
+    let gaps: Vec<(Event, Position, Event)> = failing.conflicts.iter().filter_map(gap).collect();
+    let whole = gaps.iter().filter_map(|&(used, at, _)| {
+        let same = || gaps.iter().filter(|(other, ..)| other.thread == used.thread);
+        let (first, last) =
+            (same().map(|gap| gap.0).min_by_key(|used| used.number)?, same().map(|gap| gap.2).max_by_key(|write| write.number)?);
+        apart(failing, (at, last.at), &first)
+    });
+    distinct(whole.chain(gaps.iter().filter_map(|&(used, at, write)| apart(failing, (at, write.at), &used))))
+}
+
+/// One lock around the code between two positions of a thread, and around one access of another.
+fn apart(execution: &Execution, (from, to): (Position, Position), access: &Event) -> Option<Constraint> {
+    let ((gap, _), site) = (region(execution, from, to)?, execution.site(access.at));
+    Some(exclusive([Region { iterates: false, ..gap }, Region { from: site, to: site, iterates: false }]))
+}
+
+fn distinct(constraints: impl Iterator<Item = Constraint>) -> Vec<Constraint> {
+    let mut seen = BTreeSet::new();
+    constraints.filter(|constraint| seen.insert(constraint.clone())).collect()
+}

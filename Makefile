@@ -3,8 +3,8 @@
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 VERIFY = $${CARGO_TARGET_DIR:-target}/verify
-# The bug patterns that `make test` scores. `make bench` also scores the other two, and fails on them: their repairs lose outcomes.
-PATTERNS = $(filter-out logger_registry transport_lookup,$(notdir $(patsubst %/,%,$(dir $(wildcard benchmarks/patterns/*/expect.toml)))))
+# The bug patterns, all of which `make test` scores.
+PATTERNS = $(notdir $(patsubst %/,%,$(dir $(wildcard benchmarks/patterns/*/expect.toml))))
 # Those of them that it scores with three seeds, not one.
 THRICE = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
 
@@ -27,7 +27,7 @@ test: setup
 	shellcheck .ci/run scripts/*.sh packaging/*.sh fuzz/*.sh
 	cargo clippy --profile verify --workspace --all-targets -- -D warnings
 	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
-	cargo test --profile verify --workspace
+	cargo test --profile verify --workspace --no-fail-fast
 	cargo test --release -p atomfix-rt-lock --features loom --test protocol
 	cargo build --profile verify -p atomfix -p atomfix-benchmarks
 	"$(VERIFY)/atomfix-bench" kernels --short --seeds 3 --jobs $$(nproc) $(THRICE)

@@ -4,7 +4,7 @@ use crate::input::Subject;
 use crate::patch::draft::{Case, Draft};
 use crate::patch::evidence::suspect::{Region, Suspect};
 use crate::patch::locks::cover::Extent;
-use crate::patch::locks::new::global;
+use crate::patch::locks::new::{Origin, global};
 use crate::patch::{Code, Observed, Sources};
 use crate::syntax::edits::{Edits, unified};
 
@@ -33,7 +33,7 @@ pub fn patch(subject: &Subject) -> Patch {
         suspect.regions.extend(lock.accesses.iter().filter_map(|access| Some(Region::at((function(access.function)?, access.node)))));
         suspect.regions.extend(&all.regions);
         let draft = if lock.order.is_empty() {
-            global(&Case::new(&code, &observed, suspect.clone()), Extent::Regions)
+            global(&Case::new(&code, &observed, suspect.clone()), Extent::Regions, Origin::Standard)
         } else {
             Err("an order is no mutex".to_owned())
         };

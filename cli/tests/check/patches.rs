@@ -153,6 +153,13 @@ mechanisms! {
     two_objects_are_locked_by_address: "transfer.c",
     a_mutex_is_released_before_the_call_that_deadlocks: "call_under_lock.c",
     functions_that_share_a_static_buffer_become_reentrant: "static_buffer.c",
+    no_write_comes_under_a_mutex_that_is_held_to_wait_for_it: "spin_under_lock.c",
+    a_counter_under_two_mutexes_becomes_atomic: "split_counter.c",
+    a_section_begins_after_the_initialization_of_its_mutex: "late_init.c",
+    a_mutex_is_named_through_a_member_of_a_nested_class: "nested_notifier.cpp",
+    a_recursive_mutex_is_taken_earlier_though_a_caller_holds_it: "recursive.c",
+    a_new_mutex_is_of_the_projects_class_though_the_test_takes_none: "own_mutex.cpp",
+    a_new_global_stays_in_its_namespace: "first_in_namespace.cpp",
     a_lock_in_the_client_says_that_the_library_is_not_repaired: "client_only.c",
 }
 

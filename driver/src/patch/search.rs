@@ -12,6 +12,7 @@ use report::bugs::{Bug, Verified};
 use report::patch::{Candidate, Code, Evidence, Observed};
 
 use super::verify::{Class, OUT_OF_TIME, Progress, Step, Target, Verifier, Version};
+use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::wording::{counted, readable};
 use crate::fix::probe::Goal;
@@ -39,6 +40,13 @@ struct Open<'a> {
     start: Option<Step<'a>>,
 }
 
+/// The edits for one bug, in order.
+struct Repair {
+    edits: Vec<Candidate>,
+    /// The latest execution that found one of the failures which they remove.
+    first: u64,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Depth {
     Cause,
@@ -48,18 +56,23 @@ enum Depth {
 impl<'a> Search<'a> {
     /// The bugs of a version that fails: those with a patch in the order in which they apply, and then the others.
     pub(super) fn run(&self, mut version: Version<'a>) -> Result<Vec<Bug>, Failure> {
-        let (verifier, mut patched, mut open) = (&self.verifier, Vec::<(Bug, Vec<Candidate>)>::new(), Vec::new());
+        let (verifier, mut patched, mut open) = (&self.verifier, Vec::<(Bug, Repair)>::new(), Vec::new());
         for count in 0.. {
-            let Some((mut bug, mut edits, next)) = self.next_patch(&version, &mut open, count < MOST_PATCHED)? else { break };
+            let Some((mut bug, mut repair, next)) = self.next_patch(&version, &mut open, count < MOST_PATCHED)? else { break };
             version = next;
-            if !edits[0].accesses.is_empty() {
-                bug.accesses.clone_from(&edits[0].accesses);
-            }
+            let explain = |bug: &mut Bug, repair: &Repair| {
+                if !repair.edits[0].accesses.is_empty() {
+                    bug.accesses.clone_from(&repair.edits[0].accesses);
+                }
+            };
+            explain(&mut bug, &repair);
             if let Some((earlier, before)) = patched.pop_if(|(earlier, _)| have_one_cause(earlier, &bug)) {
-                (bug, edits) = (earlier, [before, edits].concat());
+                (bug, repair) = (earlier, Repair { edits: [before.edits, repair.edits].concat(), first: before.first.max(repair.first) });
             }
-            (bug.patch, bug.reasons) = (Some(self.verified(&edits, &version)), Vec::new());
-            patched.push((bug, edits));
+            version = self.pruned(&mut repair, version)?;
+            explain(&mut bug, &repair);
+            (bug.patch, bug.reasons) = (Some(self.verified(&repair.edits, &version)), Vec::new());
+            patched.push((bug, repair));
             // A start was made on the sources before this patch, so its bug gets another turn.
             let left = verifier.classes(&version)?;
             open.retain(|one| one.start.is_none() && one.classes.iter().any(|class| left.contains(class)));
@@ -73,7 +86,7 @@ impl<'a> Search<'a> {
         base: &Version<'a>,
         open: &mut Vec<Open<'a>>,
         has_room: bool,
-    ) -> Result<Option<(Bug, Vec<Candidate>, Version<'a>)>, Failure> {
+    ) -> Result<Option<(Bug, Repair, Version<'a>)>, Failure> {
         let verifier = &self.verifier;
         let classes = |open: &[Open<'a>]| open.iter().flat_map(|one| one.classes.clone()).collect::<BTreeSet<Class>>();
         while open.len() < MOST_UNPATCHED && !(verifier.limits.stop)() {
@@ -95,7 +108,9 @@ impl<'a> Search<'a> {
                 let start = verifier.best((base, found), &target, candidates, &mut reasons)?;
                 bug.reasons.splice(..0, reasons);
                 match start {
-                    Some(Step { candidate, version, progress: Progress::Gone }) => return Ok(Some((bug, vec![candidate], version))),
+                    Some(Step { candidate, version, progress: Progress::Gone }) => {
+                        return Ok(Some((bug, Repair { edits: vec![candidate], first: found.first }, version)));
+                    }
                     start => open.push(Open { bug, classes: vec![class], first: found.first, start }),
                 }
             }
@@ -107,30 +122,41 @@ impl<'a> Search<'a> {
             let Some(start) = open[n].start.take() else { continue };
             let others = &classes(&open[..n]) | &classes(&open[n + 1..]);
             let target = Target { base, class: open[n].classes[0].clone(), first: open[n].first, others: &others };
-            if let Some((edits, version)) = self.continued(start, &target)? {
-                return Ok(Some((open.remove(n).bug, edits, version)));
+            if let Some((repair, version)) = self.continued(start, &target)? {
+                return Ok(Some((open.remove(n).bug, repair, version)));
             }
         }
         Ok(None)
     }
 
     /// Adds edits to a first one until the target is reached.
-    fn continued(&self, mut step: Step<'a>, target: &Target<'_, 'a>) -> Result<Option<(Vec<Candidate>, Version<'a>)>, Failure> {
-        let (verifier, mut edits) = (&self.verifier, Vec::new());
+    fn continued(&self, mut step: Step<'a>, target: &Target<'_, 'a>) -> Result<Option<(Repair, Version<'a>)>, Failure> {
+        let (verifier, mut edits, mut first) = (&self.verifier, Vec::new(), target.first);
         let known = verifier.known(target)?;
         loop {
             let Step { candidate, version, progress } = step;
             edits.push(candidate);
             if progress == Progress::Gone {
-                return Ok(Some((edits, version)));
+                return Ok(Some((Repair { edits, first }, version)));
             }
             let is_in_the_way = |class: &Class| *class == target.class || !known.contains(class);
             let left = verifier.failures(&version)?.into_iter().find(|(class, ..)| is_in_the_way(class));
             let Some((_, found, explored)) = left.filter(|_| edits.len() < MOST_JOINED && !verifier.is_over()) else { return Ok(None) };
             let (_, candidates) = self.analyze(&version, found, explored.habits, Depth::Patches)?;
             let Some(next) = verifier.best((&version, found), target, candidates, &mut Vec::new())? else { return Ok(None) };
-            step = next;
+            (step, first) = (next, first.max(found.first));
         }
+    }
+
+    /// Drops each edit that the later ones make needless. The last was needed when it was added.
+    fn pruned(&self, repair: &mut Repair, mut version: Version<'a>) -> Result<Version<'a>, Failure> {
+        for n in (0..repair.edits.len() - 1).rev().take_while(|_| !(self.verifier.limits.stop)()) {
+            let Some((edits, overlay)) = without(&repair.edits, n, &version.overlay) else { continue };
+            if let Some(smaller) = self.verifier.as_good(&version, overlay, repair.first)? {
+                (repair.edits, version) = (edits, smaller);
+            }
+        }
+        Ok(version)
     }
 
     /// The cause of a failure, without a patch.
@@ -183,12 +209,24 @@ impl<'a> Search<'a> {
             (true, Goal::DataRacesToo) => "no failure and no data race",
         };
         patch.verification = format!(
-            "Verified by atomfix: the patched source compiles without a new warning, and {} search of {} finds {result}.",
+            "Verified by atomfix: the patched source compiles without a new warning, and {} search of {} finds {result}. \
+             This covers only the code that this test ran.",
             if is_exhausted { "an exhaustive" } else { "a partial" },
             counted(explored.counts.schedules, "schedule")
         );
         patch
     }
+}
+
+/// Some edits and their result, as if one had not been made.
+fn without(edits: &[Candidate], n: usize, overlay: &Overlay) -> Option<(Vec<Candidate>, Overlay)> {
+    let mut rest = edits.to_vec();
+    let dropped = rest.remove(n);
+    for change in rest[n..].iter_mut().flat_map(|later| &mut later.changes) {
+        (change.old, change.new) = (dropped.taken_out_of(&change.path, &change.old)?, dropped.taken_out_of(&change.path, &change.new)?);
+    }
+    let overlay = overlay.iter().map(|(path, text)| Some((path.clone(), dropped.taken_out_of(path, text)?)));
+    Some((rest, overlay.collect::<Option<_>>()?))
 }
 
 /// Whether two failures come from one statement. Line numbers differ between versions, so they only count where there is no source.

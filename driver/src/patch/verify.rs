@@ -130,7 +130,7 @@ impl<'a> Verifier<'a> {
                 let why = match built {
                     Err(why) => why,
                     Ok(version) => match version.explored.found.failures.first().map(|left| self.class(&version, left)).transpose()? {
-                        None if self.is_thorough(&version.explored, target) => {
+                        None if self.is_thorough(&version.explored, target.first) => {
                             return Ok(Some(Step { candidate, version, progress: Progress::Gone }));
                         }
                         None => "was explored too briefly to tell; run `atomfix fix` with a longer --timeout".to_owned(),
@@ -173,7 +173,7 @@ impl<'a> Verifier<'a> {
         best: &mut Option<Step<'a>>,
     ) -> Result<bool, Failure> {
         let (known, whole) = (self.known(target)?, self.whole(&version, self.time(target))?);
-        let (is_thorough, left) = (self.is_thorough(whole, target), self.classes(&version)?);
+        let (is_thorough, left) = (self.is_thorough(whole, target.first), self.classes(&version)?);
         let progress = match (left.is_subset(&known), left.contains(&target.class)) {
             (true, false) if is_thorough => Progress::Gone,
             (false, false) => Progress::Replaced,
@@ -205,8 +205,8 @@ impl<'a> Verifier<'a> {
         (target.base.explored.time * EFFORT).min(left).clamp(self.round, self.round * EFFORT)
     }
 
-    fn is_thorough(&self, explored: &Explored, target: &Target<'_, 'a>) -> bool {
-        let is_long = !explored.timed_out || explored.executions >= target.first.saturating_mul(EFFORT.into());
+    fn is_thorough(&self, explored: &Explored, first: u64) -> bool {
+        let is_long = !explored.timed_out || explored.executions >= first.saturating_mul(EFFORT.into());
         is_long && explored.counts.schedules > 0 && !(self.limits.stop)()
     }
 
@@ -219,12 +219,28 @@ impl<'a> Verifier<'a> {
         (self.observer)(Event::Patching(&candidate.title));
         let mut overlay = from.overlay.clone();
         overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
+        self.explored(overlay, self.time(target))
+    }
+
+    /// The version with fewer edits, if it shows no failure that `full` does not. `first` is the latest execution that found one of the
+    /// failures which the edits remove.
+    pub(super) fn as_good(&self, full: &Version<'a>, overlay: Overlay, first: u64) -> Result<Option<Version<'a>>, Failure> {
+        let time = full.searched().time.clamp(self.round, self.round * EFFORT);
+        let Ok(version) = self.explored(overlay, time)? else { return Ok(None) };
+        let known = self.classes(full)?;
+        let is_good = self.classes(&version)?.is_subset(&known)
+            && self.is_thorough(self.whole(&version, time)?, first)
+            && self.classes(&version)?.is_subset(&known);
+        Ok(is_good.then_some(version))
+    }
+
+    fn explored(&self, overlay: Overlay, time: Duration) -> Result<Result<Version<'a>, String>, Failure> {
         let probe = self.workspace.compile(&overlay)?.and_then(|subject| {
             let unlinked = |failure: Failure| format!("does not link: {}", failure.what.lines().take(3).collect::<Vec<_>>().join(" "));
             Probe::build(subject, self.arguments, self.limits, self.observer).map_err(unlinked)
         });
         Ok(probe.and_then(|probe| {
-            let explored = probe.search(self.goal, End::FirstFailure, self.time(target));
+            let explored = probe.search(self.goal, End::FirstFailure, time);
             Ok(Version::new(probe, overlay, explored.map_err(|failure| format!("cannot be explored: {}", failure.what))?))
         }))
     }

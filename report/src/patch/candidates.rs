@@ -20,6 +20,7 @@ use crate::bugs::{Change, Involved};
 use crate::syntax::declarations::Variable;
 use crate::syntax::file::File;
 use crate::syntax::item::Item;
+use crate::syntax::revert::reverted;
 
 /// A patch that adds more lines than this is tried after the shorter ones.
 const LONG: usize = 15;
@@ -53,6 +54,15 @@ pub struct Candidate {
     /// Whether it locks in the callers of the file or class that makes the accesses, or over a callback. That hides every bug in the code
     /// called, helps no other caller, and costs parallelism.
     pub is_last_resort: bool,
+}
+
+impl Candidate {
+    /// A text of one of the files that was made after this patch, without it. `None` if a later edit builds on it.
+    #[must_use]
+    pub fn taken_out_of(&self, path: &str, text: &str) -> Option<String> {
+        let change = self.changes.iter().find(|change| change.path == path);
+        change.map_or_else(|| Some(text.to_owned()), |change| reverted(&change.old, &change.new, text))
+    }
 }
 
 impl<'a> Evidence<'a> {
@@ -210,7 +220,8 @@ fn is_broad<'a>(case: &Case<'a>, draft: &Draft<'a>) -> bool {
     is_outside || draft.runs.iter().filter_map(|&run| code.callback(run)).any(|call| !frames.contains(&call) && is_outermost(call))
 }
 
-/// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class; then a new one.
+/// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class; then a new one. If
+/// the accesses race under different mutexes, none is meant for the data more than the other, and an atomic needs no order between them.
 fn first_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
     let mut declared = Mutex::declared(case);
     declared.sort_by_cached_key(|mutex| std::cmp::Reverse(mutex.sections_with_data(case)));
@@ -219,13 +230,18 @@ fn first_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
     let meant = Mutex::held(case).into_iter().chain(guarding).chain(idle).map(|mutex| cover(case, &mutex, Extent::Races));
     let unlocked = [atomic::atomic, private::copy, private::thread_local, private::once, private::local];
     let others = busy.into_iter().filter(Mutex::is_field).take(1).map(|mutex| cover(case, &mutex, Extent::Races));
-    let new = new::members(case, Extent::Races).into_iter().chain([new::global(case, Extent::Races)]);
-    meant.chain(unlocked.iter().filter_map(|mechanism| mechanism(case)).map(Ok)).chain(others).chain(new).collect()
+    let new = new::members(case, Extent::Races).into_iter().chain(new::globals(case, Extent::Races));
+    let observed = case.observed;
+    let mut races = observed.conflicts.iter().filter(|conflict| !conflict.is_locked && case.suspect.has(observed, **conflict));
+    let is_shared = |&n: &usize| observed.acquisitions[n].is_shared;
+    let is_split = races.any(|race| race.accesses.iter().all(|&n| !observed.accesses[n].held.iter().all(is_shared)));
+    let first = is_split.then(|| atomic::atomic(case)).flatten().map(Ok);
+    first.into_iter().chain(meant).chain(unlocked.iter().filter_map(|mechanism| mechanism(case)).map(Ok)).chain(others).chain(new).collect()
 }
 
 /// The same mutexes around more, or less.
 fn last_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
     let held = Mutex::held(case).into_iter().map(|mutex| cover(case, &mutex, Extent::Functions));
-    let new = |extent| new::members(case, extent).into_iter().chain([new::global(case, extent)]);
+    let new = |extent| new::members(case, extent).into_iter().chain(new::globals(case, extent));
     held.chain([Extent::Conflicts, Extent::Functions, Extent::Regions].into_iter().flat_map(new)).collect()
 }

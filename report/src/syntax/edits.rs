@@ -144,7 +144,12 @@ impl<'a> Edits<'a> {
 
     /// Includes a standard header, in its alphabetical place among the first ones.
     pub(crate) fn include(&mut self, file: &'a File, header: &str) {
-        let (line, items) = (format!("#include <{header}>"), Item::root(file).children());
+        self.include_line(file, format!("#include <{header}>"));
+    }
+
+    /// The same for a whole directive.
+    pub(crate) fn include_line(&mut self, file: &'a File, line: String) {
+        let items = Item::root(file).children();
         let is_standard = |item: &&Item<'_>| item.is("preproc_include") && item.text().contains('<');
         let is_unconditional = |item: &&Item<'_>| {
             file.conditionals
@@ -155,7 +160,7 @@ impl<'a> Edits<'a> {
             return;
         }
         let head = || items.iter().take_while(|item| item.is("preproc_include")).filter(is_unconditional);
-        let next = head().filter(is_standard).find(|item| item.text() > &*line).map(|item| item.start());
+        let next = head().filter(is_standard).find(|item| line.contains('<') && item.text() > &*line).map(|item| item.start());
         let last = head().filter(is_standard).last().or(head().last()).map(|item| file.line_end(item.start()));
         let at = next.or(last).or(items.first().map(|item| item.start())).unwrap_or_default();
         self.insert(file, at, line + "\n");

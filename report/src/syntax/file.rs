@@ -77,6 +77,10 @@ impl Sources {
         self.macros.0.contains_key(word) || !self.with_word(word).is_empty()
     }
 
+    pub(crate) fn files(&self) -> &[File] {
+        &self.files
+    }
+
     /// The files that have a word.
     pub(crate) fn with_word<'s>(&'s self, word: &str) -> Vec<&'s File> {
         self.files.iter().filter(|file| !file.offsets(word).is_empty()).collect()

@@ -201,6 +201,8 @@ impl<'a> Item<'a> {
     pub(crate) fn accessed(self) -> Option<Self> {
         let parent = self.parent()?;
         let whole = if self.node.is_named() && !self.is("field_identifier") { self } else { parent };
+        let scoped = whole.ancestors().skip(1).take_while(|outer| outer.is("qualified_identifier")).last();
+        let whole = scoped.filter(|_| self.is("namespace_identifier")).unwrap_or(whole);
         let called = whole.parent().filter(|call| call.is("call_expression") && call.field("function") == Some(whole));
         let operand = match (called, whole.kind()) {
             (Some(_), "field_expression") | (None, "update_expression" | "unary_expression") => whole.field("argument")?,

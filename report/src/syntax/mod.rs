@@ -15,3 +15,5 @@ pub(crate) mod declarations;
 pub(crate) mod run;
 
 pub(crate) mod edits;
+
+pub(crate) mod revert;

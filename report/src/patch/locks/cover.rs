@@ -9,11 +9,13 @@ use model::program::Access;
 
 use super::idiom::{self, Operation};
 use super::mutex::{Mutex, holding_frame};
+use super::setup::Setup;
 use super::siblings::siblings;
+use super::waiters::Waiters;
 use super::{habits, section, split};
 use crate::patch::draft::{Case, Draft, MOST_NAMED, function_of, listed};
 use crate::patch::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
-use crate::patch::evidence::suspect::Region;
+use crate::patch::evidence::suspect::{Region, Suspect};
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
@@ -48,6 +50,7 @@ struct Cover<'c, 'a> {
     inside: BTreeSet<usize>,
     /// Whether the data is accessed by tests alone, so that a patch may change them.
     is_in_tests: bool,
+    is_recursive: bool,
 }
 
 /// A patch that holds a mutex, or why there is none.
@@ -56,9 +59,10 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
     let accessed = case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses);
     let accessed: BTreeSet<Point> = accessed.filter_map(|n| observed.accesses[n].stack.last().copied()).collect();
     let is_in_tests = accessed.into_iter().filter_map(|point| code.token(point)).all(|token| token.file.is_test());
-    let mut cover = Cover { case, code, mutex, inside: inside(case, mutex), is_in_tests };
+    let setup = Setup::of(case, mutex);
+    let mut cover = Cover { case, code, mutex, inside: inside(case, mutex), is_in_tests, is_recursive: setup.is_recursive() };
     let needs = cover.needs(extent);
-    let (runs, skipped) = loop {
+    let (mut runs, skipped) = loop {
         let (runs, skipped) = cover.place(&needs, extent)?;
         let points: Vec<Point> = runs.iter().flat_map(|&run| code.points(run)).collect();
         let covered: BTreeSet<Point> = points.iter().copied().collect();
@@ -73,8 +77,12 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
         }
         cover.inside.extend(nested);
     };
-    let mut edits = Edits::default();
+    let (mut edits, mut moved, waiters) = (Edits::default(), Vec::new(), Waiters::of(code, setup.variable, &mutex.idiom.lock));
+    for run in &mut runs {
+        moved.extend(setup.precede(&mutex.at(code, *run).map(|idiom| idiom.mutex).unwrap_or_default(), run, &mut edits)?);
+    }
     for &run in &runs {
+        waiters.allow(run)?;
         let place = || code.points(run).first().map_or_else(|| function_of(run.first), |&point| code.place(point));
         let reader = mutex.for_reading().filter(|_| cover.only_reads(run));
         section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits)
@@ -90,7 +98,9 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
         format!("Hold {name} in {functions}")
     };
     let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
-    let mut draft = Draft { siblings: siblings(case, mutex, &runs, &cover.inside), runs, ..Draft::new(title, why, edits) };
+    let mut draft = Draft { siblings: siblings(case, mutex, &runs, &cover.inside, &waiters), runs, ..Draft::new(title, why, edits) };
+    let calls = listed(moved.iter().map(|call| call.text().trim_end_matches(';')));
+    draft.sentences.extend((!moved.is_empty()).then(|| format!("{calls} now comes first, since it may initialize the mutex.")));
     draft.sentences.extend(cover.cautions(&draft.runs, &skipped));
     Ok(draft)
 }
@@ -115,6 +125,7 @@ impl<'a> Cover<'_, 'a> {
     fn needs(&self, extent: Extent) -> BTreeSet<Need> {
         let Case { observed, suspect, .. } = self.case;
         let is_wanted = |is_locked: bool| extent == Extent::Conflicts || (extent != Extent::Regions && !is_locked);
+        let is_wake_up = Suspect::of_lost_wake_up(observed).as_ref() == Some(suspect);
         let frames = |stack: &[Point]| stack.iter().rev().copied().map(Region::at).collect::<Vec<_>>();
         let (mut needs, mut unseen) = (BTreeSet::new(), suspect.regions.clone());
         let sides = suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses.map(|n| (n, conflict.is_locked)));
@@ -127,12 +138,25 @@ impl<'a> Cover<'_, 'a> {
                     needs.insert(Need { is_region: true, frames: [vec![region], frames(&access.stack[..depth])].concat() });
                 }
             }
-            if held.is_empty() && is_wanted(is_locked) && suspect.regions.iter().all(|region| region.depth(&access.stack).is_none()) {
+            let is_apart = suspect.regions.iter().all(|region| region.depth(&access.stack).is_none());
+            let is_harmless = is_wake_up && extent == Extent::Races && access.is_atomic && !self.notifies(&access.stack);
+            if held.is_empty() && is_wanted(is_locked) && is_apart && !is_harmless {
                 needs.insert(Need { is_region: false, frames: frames(&access.stack) });
             }
         }
         needs.extend(unseen.into_iter().map(|region| Need { is_region: true, frames: vec![region] }));
         needs
+    }
+
+    /// Whether a function on a stack notifies a thread that waits under the mutex.
+    fn notifies(&self, stack: &[Point]) -> bool {
+        let observed = self.case.observed;
+        let shares =
+            |one: &[Point], other: &[Point]| one.iter().rev().take(2).any(|own| other.iter().rev().take(2).any(|at| at.0 == own.0));
+        let waiting = || observed.acquisitions.iter().filter(|taken| taken.waits && Some(taken.mutex) == self.mutex.observed);
+        let is_under =
+            |wait: &[Point]| waiting().any(|taken| taken.stack.iter().rev().take(2).any(|own| wait.last().is_some_and(|at| at.0 == own.0)));
+        observed.notifications.iter().any(|[notification, wait]| shares(notification, stack) && is_under(wait))
     }
 
     fn is_held_throughout(&self, region: Region, depth: usize, taken: &[Point], access: &[Point]) -> bool {
@@ -205,7 +229,7 @@ impl<'a> Cover<'_, 'a> {
             () if run.file().is_generated() => Err("the file is generated; change what it is made from"),
             () if run.file().is_test() && !self.is_in_tests => Err("only a lock in the test would exclude the failure"),
             () if is_constexpr => Err("a constexpr function cannot lock"),
-            () if self.inside.contains(&frame.head.0) => Err("the function is also called under the mutex"),
+            () if self.inside.contains(&frame.head.0) && !self.is_recursive => Err("the function is also called under the mutex"),
             () => self.mutex.at(self.code, run).map(|_| run).ok_or("the mutex cannot be named there"),
         }
     }
@@ -275,7 +299,7 @@ impl<'a> Cover<'_, 'a> {
     /// Redirects the calls in a new section that would take its mutex again.
     fn avoid_relocking(&self, run: Run<'a>, edits: &mut Edits<'a>) -> Result<(), String> {
         let (code, mutex) = (self.code, self.mutex);
-        let Some(idiom) = mutex.at(code, run).filter(|_| !mutex.variable.is_some_and(|own| own.type_text().contains("recursive"))) else {
+        let Some(idiom) = mutex.at(code, run).filter(|_| !self.is_recursive) else {
             return Ok(());
         };
         let takers: BTreeSet<usize> =

@@ -6,6 +6,10 @@ pub(crate) mod mutex;
 
 pub(crate) mod methods;
 
+mod setup;
+
+mod waiters;
+
 mod split;
 
 mod section;

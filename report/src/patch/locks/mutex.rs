@@ -1,14 +1,14 @@
 //! The program's mutexes that could protect a bug's data, and how to name one in another function.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::idiom::{self, Idiom, Operation};
 use crate::patch::draft::Case;
 use crate::patch::evidence::code::{Code, Point};
 use crate::syntax::declarations::{Variable, class_named, derives};
 use crate::syntax::item::Item;
-use crate::syntax::preprocessed::words;
+use crate::syntax::preprocessed::{has_word, words};
 use crate::syntax::run::Run;
 
 /// So many of the mutexes that conflicting accesses hold are tried.
@@ -40,12 +40,11 @@ impl<'a> Mutex<'a> {
     /// Those that the conflicting accesses hold, the commonest first.
     pub(crate) fn held(case: &Case<'a>) -> Vec<Self> {
         let mut found: BTreeMap<usize, Vec<(usize, usize)>> = BTreeMap::new();
-        for conflict in case.suspect.conflicts(case.observed) {
-            for access in conflict.accesses.map(|n| &case.observed.accesses[n]) {
-                for &n in &access.held {
-                    let acquisition = &case.observed.acquisitions[n];
-                    found.entry(acquisition.mutex).or_default().push((n, holding_frame(&acquisition.stack, &access.stack)));
-                }
+        let accesses: BTreeSet<usize> = case.suspect.conflicts(case.observed).into_iter().flat_map(|conflict| conflict.accesses).collect();
+        for access in accesses.into_iter().map(|n| &case.observed.accesses[n]) {
+            for &n in &access.held {
+                let acquisition = &case.observed.acquisitions[n];
+                found.entry(acquisition.mutex).or_default().push((n, holding_frame(&acquisition.stack, &access.stack)));
             }
         }
         let mut found: Vec<Vec<(usize, usize)>> = found.into_values().collect();
@@ -172,7 +171,11 @@ impl<'a> Mutex<'a> {
         let lambdas = run.first.ancestors().filter_map(|item| item.field("captures"));
         let has_this = lambdas.map(Item::text).all(|captures| ["this", "[&]", "[=", "[&,"].iter().any(|part| captures.contains(part)));
         let is_inside = has_this && run.first.class().is_some_and(|own| derives(code.sources, own, class_name));
-        if !is_inside && self.variable.is_some_and(|own| !own.is_public()) {
+        let own_class = run.first.class().and_then(|own| class_named(code.sources, own));
+        let is_friend = |part: &Item<'a>| part.is("friend_declaration") && run.first.class().is_some_and(|own| has_word(part.text(), own));
+        let has_access = own_class.is_some_and(|own| own != class && class.contains(own))
+            || class.field("body").is_some_and(|body| body.children().iter().any(is_friend));
+        if !is_inside && !has_access && self.variable.is_some_and(|own| !own.is_public()) {
             return None;
         }
         let declared: Vec<Variable<'a>> = run.descendants().into_iter().flat_map(Variable::all_of).collect();
@@ -184,8 +187,9 @@ impl<'a> Mutex<'a> {
         };
         let prefix = code.points(run).into_iter().find_map(prefix).or_else(|| {
             let inherited = if run.first.class() == Some(class_name) { "" } else { "this->" };
-            let object =
-                || local(&|local| local.has_class(code.sources, class_name)).map(|local| format!("{}{}", local.name.text(), local.arrow()));
+            let is_object = |variable: Variable<'a>| variable.has_class(code.sources, class_name);
+            let member = || own_class.into_iter().flat_map(Variable::members).find(|own| run.mentions(own.name.text()) && is_object(*own));
+            let object = || local(&is_object).or_else(member).map(|object| format!("{}{}", object.name.text(), object.arrow()));
             is_inside.then(|| inherited.to_owned()).or_else(object)
         });
         prefix
@@ -209,19 +213,19 @@ fn home(variable: Variable<'_>) -> Home<'_> {
     }
 }
 
-fn simple_statement(token: Item<'_>) -> Option<Item<'_>> {
+pub(super) fn simple_statement(token: Item<'_>) -> Option<Item<'_>> {
     token.ancestors().find(|item| matches!(item.kind(), "declaration" | "expression_statement")).filter(|item| item.function().is_some())
 }
 
 /// The mutex that a statement names.
-fn variable_in<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Variable<'a>> {
+pub(super) fn variable_in<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Variable<'a>> {
     let operand = Some(idiom::operand(statement)).filter(|operand| !operand.is_empty())?;
     let start = statement.start() + if statement.text().starts_with(operand) { 0 } else { statement.text().rfind(operand)? };
     Variable::of(code.sources, Item::around(statement.file, &(start..start + operand.len()))?.bare())
 }
 
 /// The first lock statement of a mutex in the source, with its unlock.
-fn written<'a>(code: &Code<'a>, variable: Variable<'a>) -> Option<Idiom> {
+pub(super) fn written<'a>(code: &Code<'a>, variable: Variable<'a>) -> Option<Idiom> {
     statements(code, variable).into_iter().filter(|lock| !idiom::is_shared(&lock.text().replace(variable.name.text(), ""))).find_map(
         |lock| {
             let mutex = idiom::operand(lock);
@@ -240,7 +244,7 @@ fn written<'a>(code: &Code<'a>, variable: Variable<'a>) -> Option<Idiom> {
 }
 
 /// The statements that take a mutex.
-fn statements<'a>(code: &Code<'a>, variable: Variable<'a>) -> Vec<Item<'a>> {
+pub(super) fn statements<'a>(code: &Code<'a>, variable: Variable<'a>) -> Vec<Item<'a>> {
     let name = variable.name.text();
     let uses = code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(simple_statement);
     let takes = |item: &Item<'a>| matches!(idiom::operation(*item), Some(Operation::Guard | Operation::Lock));

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use super::cover::{Extent, cover};
 use super::idiom::Idiom;
-use super::mutex::{Home, Mutex, holding_frame};
+use super::mutex::{Home, Mutex, holding_frame, written};
 use crate::patch::draft::{Case, Draft, function_of, listed};
 use crate::patch::evidence::observed::Access;
 use crate::syntax::declarations::{Variable, class_named, derives, unused_name};
 use crate::syntax::edits::Edits;
 use crate::syntax::file::File;
 use crate::syntax::item::Item;
-use crate::syntax::preprocessed::has_word;
+use crate::syntax::preprocessed::{has_word, words};
 use crate::syntax::run::Run;
 
 /// The type of a new mutex, and how it is taken.
@@ -20,11 +20,23 @@ struct Style<'a> {
     /// For a global in C.
     initializer: Option<&'a str>,
     idiom: Idiom,
+    /// The header of a class of the project, and the directive by which the project includes it.
+    header: Option<(&'a File, &'a str)>,
 }
+
+/// Where the type of a new mutex comes from, if the test takes none that could be copied.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Origin {
+    Project,
+    Standard,
+}
+
+/// The project's class may not be visible where it is needed, so the standard one is tried too.
+const ORIGINS: [Origin; 2] = [Origin::Project, Origin::Standard];
 
 impl<'a> Style<'a> {
     /// That of a mutex which the project takes elsewhere, or else the standard library's.
-    fn of(case: &Case<'a>, name: &str) -> Self {
+    fn of(case: &Case<'a>, name: &str, origin: Origin) -> Self {
         let (observed, is_cpp) = (case.observed, case.is_cpp());
         let model = |access: &Access| {
             let &n = access.held.first()?;
@@ -34,29 +46,67 @@ impl<'a> Style<'a> {
                 .filter(|own| own.stars().is_empty() && !own.name.file.is_test() && mutex.idiom.mutex.ends_with(own.name.text()))?;
             let initializer =
                 own.initializer().map(Item::text).or((own.type_text() == "pthread_mutex_t").then_some("PTHREAD_MUTEX_INITIALIZER"));
-            let is_plain =
-                !matches!(mutex.home, Home::Local(_)) && !["shared", "recursive", "rw"].iter().any(|word| own.type_text().contains(word));
+            let is_plain = !matches!(mutex.home, Home::Local(_)) && is_plain(own.type_text());
             let is_class = own.type_text().contains("::") || class_named(case.code.sources, own.type_text()).is_some();
             let is_usable = if is_cpp { is_class && mutex.idiom.unlock.is_none() } else { initializer.is_some() };
             let idiom = Idiom { lock: mutex.idiom.lock.replace("std::unique_lock", "std::lock_guard"), ..mutex.idiom }.naming(name);
-            (is_plain && is_usable).then_some(Self { type_text: own.type_text(), initializer: initializer.filter(|_| !is_cpp), idiom })
+            (is_plain && is_usable).then_some(Self {
+                type_text: own.type_text(),
+                initializer: initializer.filter(|_| !is_cpp),
+                idiom,
+                header: None,
+            })
         };
         let mut seen = BTreeSet::new();
-        observed.accesses.iter().filter(|access| seen.insert(access.held.first())).find_map(model).unwrap_or_else(|| {
+        let taken = observed.accesses.iter().filter(|access| seen.insert(access.held.first())).find_map(model);
+        taken.or_else(|| (is_cpp && origin == Origin::Project).then(|| Self::of_project(case, name))?).unwrap_or_else(|| {
             let (type_text, initializer) =
                 if is_cpp { ("std::mutex", None) } else { ("pthread_mutex_t", Some("PTHREAD_MUTEX_INITIALIZER")) };
-            Self { type_text, initializer, idiom: Idiom::standard(type_text, name).expect("the type is a standard one") }
+            Self { type_text, initializer, idiom: Idiom::standard(type_text, name).expect("the type is a standard one"), header: None }
+        })
+    }
+
+    /// The project's own mutex class, with the guard that some function of the source takes it by.
+    fn of_project(case: &Case<'a>, name: &str) -> Option<Self> {
+        let (code, sources) = (case.code, case.code.sources);
+        let files = || sources.files().iter().filter(|file| !file.is_test());
+        let is_mutex = |word: &&str| word.to_lowercase().ends_with("mutex") && is_plain(word);
+        let types: BTreeSet<&str> = files().flat_map(|file| words(&file.plain)).map(|(_, word)| word).filter(is_mutex).collect();
+        types.into_iter().filter_map(|word| Some((word, class_named(sources, word)?.file))).find_map(|(word, header)| {
+            let declarations = files()
+                .flat_map(|file| Item::uses(file, word))
+                .filter_map(|token| token.ancestors().find(|item| item.field("type").is_some()));
+            let mut variables =
+                declarations.flat_map(Variable::all_of).filter(|own| own.stars().is_empty() && own.type_text().ends_with(word));
+            let (own, idiom) = variables.find_map(|own| Some((own, written(code, own).filter(|idiom| idiom.unlock.is_none())?)))?;
+            let names_header = |line: &&str| {
+                let path = line.strip_prefix("#include").map(|rest| rest.trim().trim_matches(['<', '>', '"']).trim_start_matches("../"));
+                path.is_some_and(|path| header.path.ends_with(&format!("/{path}")))
+            };
+            let directive = std::iter::once(own.name.file).chain(files()).flat_map(|file| file.plain.lines()).find(names_header);
+            let header = directive.map(|line| (header, line.trim_end()));
+            Some(Self { type_text: own.type_text(), initializer: None, idiom: idiom.naming(name), header })
         })
     }
 
     fn include(&self, file: &'a File, edits: &mut Edits<'a>) {
         match self.type_text {
             _ if has_word(&file.plain, self.type_text) => {}
+            _ if let Some((_, line)) = self.header.filter(|(header, _)| *header != file) => edits.include_line(file, line.to_owned()),
             "std::mutex" => edits.include(file, "mutex"),
             "pthread_mutex_t" => edits.include(file, "pthread.h"),
             _ => {}
         }
     }
+}
+
+fn is_plain(type_text: &str) -> bool {
+    !["shared", "recursive", "rw"].iter().any(|word| type_text.to_lowercase().contains(word))
+}
+
+/// Those that a project offers.
+fn origins(case: &Case<'_>) -> &'static [Origin] {
+    if case.is_cpp() && Style::of_project(case, "").is_some() { &ORIGINS } else { &ORIGINS[1..] }
 }
 
 /// A mutex in each object, for each class that could hold it.
@@ -69,10 +119,10 @@ pub(crate) fn members<'a>(case: &Case<'a>, extent: Extent) -> Vec<Result<Draft<'
     let mut classes: Vec<Item<'a>> = methods.filter_map(|class| class_named(case.code.sources, class)).take(1).collect();
     classes.extend(case.variables.iter().filter_map(|(variable, _)| variable.owner()).take(1));
     classes.dedup();
-    classes.into_iter().filter_map(|class| member(case, class, extent)).collect()
+    origins(case).iter().flat_map(|&origin| classes.iter().filter_map(move |&class| member(case, class, extent, origin))).collect()
 }
 
-fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent) -> Option<Result<Draft<'a>, String>> {
+fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent, origin: Origin) -> Option<Result<Draft<'a>, String>> {
     let (class_name, fields) = (class.class_name()?, Variable::members(class));
     let data = case.variables.iter().map(|(variable, _)| *variable).find(|variable| variable.owner() == Some(class));
     let neighbor = data.or(fields.first().copied())?;
@@ -80,7 +130,7 @@ fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent) -> Option<Result
         (if neighbor.name.text().starts_with("m_") { "m_" } else { "" }, if neighbor.name.text().ends_with('_') { "_" } else { "" });
     let plain = format!("{prefix}{}{suffix}", if case.is_cpp() { "mutex" } else { "lock" });
     let name = if Run::from(class).mentions(&plain) { unused_name(&[class.file], &name_after(case, neighbor.name.text())) } else { plain };
-    let style = Style::of(case, &name);
+    let style = Style::of(case, &name, origin);
     let allocations =
         if case.is_cpp() { Vec::new() } else { allocations(case, class_name).filter(|_| style.type_text == "pthread_mutex_t")? };
     let mutex = Mutex::new(style.idiom.clone(), Home::Field(class));
@@ -158,13 +208,17 @@ fn allocations<'a>(case: &Case<'a>, class: &str) -> Option<Vec<(Item<'a>, &'a st
 }
 
 /// One mutex for the process.
-pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent) -> Result<Draft<'a>, String> {
+pub(crate) fn globals<'a>(case: &Case<'a>, extent: Extent) -> Vec<Result<Draft<'a>, String>> {
+    origins(case).iter().map(|&origin| global(case, extent, origin)).collect()
+}
+
+pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Result<Draft<'a>, String> {
     let data = case.variables.iter().map(|(variable, _)| *variable).min_by_key(|variable| !variable.is_global());
     let tokens: Vec<Item<'a>> = case.suspect.regions.iter().filter_map(|region| case.code.token(region.head)).collect();
     let stem = data.map(|data| data.name).or_else(|| tokens.first()?.function_name()).map_or("state", Item::text);
     let files: Vec<&File> = tokens.iter().map(|token| token.file).collect();
     let name = unused_name(&files, &name_after(case, stem.trim_matches('_')));
-    let style = Style::of(case, &name);
+    let style = Style::of(case, &name, origin);
     let mut draft = cover(case, &Mutex::new(style.idiom.clone(), Home::Global), extent)?;
     let definition = format!("{} {name}{};", style.type_text, style.initializer.map(|value| format!(" = {value}")).unwrap_or_default());
     let mut firsts: Vec<Item<'a>> = draft.runs.iter().map(|run| run.first).collect();
@@ -197,7 +251,8 @@ pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent) -> Result<Draft<'a>, S
         match data.map(|data| data.declaration).filter(|own| own.parent() == top.parent() && own.end() < top.start()) {
             Some(declaration) => draft.edits.after(declaration.into(), &[&line]),
             None => {
-                let at = top.previous().map_or(0, |previous| file.line_end(previous.end() - 1));
+                let brace = top.parent().filter(|parent| parent.is("declaration_list")).map(Item::start);
+                let at = top.previous().map(|previous| previous.end() - 1).or(brace).map_or(top.start(), |end| file.line_end(end));
                 draft.edits.insert(file, at.min(top.start()), format!("\n{line}\n"));
             }
         }

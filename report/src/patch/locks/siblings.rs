@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::mutex::{Home, Mutex};
+use super::waiters::Waiters;
 use super::{idiom, methods, section};
 use crate::patch::draft::{Case, Siblings, function_of};
 use crate::syntax::declarations::Variable;
@@ -12,7 +13,13 @@ use crate::syntax::item::Item;
 use crate::syntax::run::Run;
 
 /// `runs` are the statements of the patch, and `inside` the functions that run under the mutex.
-pub(super) fn siblings<'a>(case: &Case<'a>, mutex: &Mutex<'a>, runs: &[Run<'a>], inside: &BTreeSet<usize>) -> Siblings<'a> {
+pub(super) fn siblings<'a>(
+    case: &Case<'a>,
+    mutex: &Mutex<'a>,
+    runs: &[Run<'a>],
+    inside: &BTreeSet<usize>,
+    waiters: &Waiters<'_, 'a>,
+) -> Siblings<'a> {
     let Case { code, observed, variables, .. } = case;
     let mut takers: Vec<Item<'a>> = mutex.acquisitions(code).into_iter().filter_map(Item::definition).collect();
     takers.extend(runs.iter().filter_map(|run| run.first.definition()));
@@ -33,7 +40,7 @@ pub(super) fn siblings<'a>(case: &Case<'a>, mutex: &Mutex<'a>, runs: &[Run<'a>],
         if compiled.iter().any(|f| inside.contains(f)) {
             continue;
         }
-        let body = Run::body(function).filter(|_| can_be_guarded(case, mutex, function, &data));
+        let body = Run::body(function).filter(|&body| can_be_guarded(case, mutex, function, &data) && waiters.allow(body).is_ok());
         let reader = mutex.for_reading().filter(|_| function.is_const());
         if let Some(body) = body
             && section::hold(code, reader.as_ref().unwrap_or(mutex), body, &[body], &mut found.edits).is_some()

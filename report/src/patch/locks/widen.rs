@@ -6,6 +6,7 @@ use model::event::EventKind;
 
 use super::idiom::{self, Operation};
 use super::mutex::holding_frame;
+use super::waiters::Waiters;
 use crate::patch::draft::{Draft, function_of};
 use crate::patch::evidence::code::{Code, Point, locks, pauses};
 use crate::patch::evidence::observed::Observed;
@@ -60,6 +61,7 @@ pub(crate) fn close_gap<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
         if !is_pair || lock.start() < unlock.start() || between.any(is_busy) {
             return None;
         }
+        Waiters::at(code, lock).allow(Run { first: unlock, last: lock }).ok()?;
         let (name, mut edits) = (idiom::name(lock), Edits::default());
         [unlock, lock].into_iter().for_each(|item| edits.delete(item));
         let why = format!(
@@ -80,6 +82,7 @@ fn hoisted<'a>(code: &Code<'a>, update: Point, acquisition: Point) -> Option<Dra
     if !is_drawn || (operation != Operation::Guard && !passed.exits().is_empty()) || code.may(passed, |call| locks(call) || pauses(call)) {
         return None;
     }
+    Waiters::at(code, lock).allow(passed).ok()?;
     let mut edits = Edits::default();
     edits.move_before(lock, passed);
     let why = "The value is now drawn under the mutex, so threads use their values in the order in which they drew them.".to_owned();

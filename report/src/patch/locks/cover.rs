@@ -273,7 +273,8 @@ impl<'a> Cover<'_, 'a> {
         before.into_iter().chain(after).filter(|_| !has_operation).fold(run, |run, item| run.joined(&item.bytes()).unwrap_or(run))
     }
 
-    /// Two runs of a function become one if they overlap, or if nothing between them waits, calls back or takes the mutex.
+    /// Two runs of a function become one if they overlap, or if nothing between them waits, calls back, takes the mutex or ends another's
+    /// section.
     fn add(&self, runs: &mut Vec<Run<'a>>, run: Run<'a>, is_outermost: bool) {
         let operations = |run: Run<'a>| {
             let idiom = self.mutex.at(self.code, run)?;
@@ -285,7 +286,7 @@ impl<'a> Cover<'_, 'a> {
             let adds_callback = self.code.callback(both).is_some() && [run, *other].iter().all(|&one| self.code.callback(one).is_none());
             let is_tight =
                 !adds_loop && !adds_callback && !self.code.may(both, pauses) && operations(both)? == operations(run)? + operations(*other)?;
-            (run.overlaps(*other) || is_tight).then_some(both)
+            (run.overlaps(*other) || (is_tight && !self.crosses_section(both))).then_some(both)
         };
         match runs.iter().enumerate().filter(|(_, other)| other.file() == run.file()).find_map(|(n, other)| Some((n, joined(other)?))) {
             Some((n, both)) => {
@@ -294,6 +295,14 @@ impl<'a> Cover<'_, 'a> {
             }
             None => runs.push(run),
         }
+    }
+
+    /// Whether some statements have only one end of another mutex's section.
+    fn crosses_section(&self, run: Run<'a>) -> bool {
+        let own = self.mutex.at(self.code, run);
+        let others = run.statements().into_iter().filter(|item| own.as_ref().is_none_or(|idiom| idiom.operation(*item).is_none()));
+        let operations: Vec<Operation> = others.filter_map(idiom::operation).filter(|own| *own != Operation::Guard).collect();
+        operations.first() == Some(&Operation::Unlock) || operations.last() == Some(&Operation::Lock)
     }
 
     /// Redirects the calls in a new section that would take its mutex again.

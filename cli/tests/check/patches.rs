@@ -160,6 +160,7 @@ mechanisms! {
     a_recursive_mutex_is_taken_earlier_though_a_caller_holds_it: "recursive.c",
     a_new_mutex_is_of_the_projects_class_though_the_test_takes_none: "own_mutex.cpp",
     a_new_global_stays_in_its_namespace: "first_in_namespace.cpp",
+    an_edit_that_a_later_one_makes_needless_is_dropped: "needless_edit.c",
     a_lock_in_the_client_says_that_the_library_is_not_repaired: "client_only.c",
 }
 

@@ -36,7 +36,9 @@ pub(crate) fn join_earlier<'a>(code: &Code<'a>, observed: &Observed) -> Option<D
     let tears_down = |own: &Access, other: &Access| {
         frees(code, own) || other.sync.is_some() || own.stack.iter().any(|&(f, _)| code.function_name(f).contains('~'))
     };
-    let teardowns = observed.races().filter(|(own, other)| own.writes && tears_down(own, other));
+    // Where both threads run the function that frees, either may be the last owner.
+    let function = |access: &Access| access.stack.last().map(|&(f, _)| f);
+    let teardowns = observed.races().filter(|(own, other)| own.writes && tears_down(own, other) && function(own) != function(other));
     let pairs = teardowns.flat_map(|(own, _)| observed.joins.iter().filter_map(move |join| Some((siblings(code, &own.stack, join)?, own))));
     let ((teardown, join), access) = pairs.min_by_key(|((teardown, join), _)| (teardown.start(), join.start()))?;
     // What was cleared just before the deallocation is part of the teardown.

@@ -31,7 +31,7 @@ fn wake(cell: &AtomicU32, entry: Entry) {
 }
 
 /// Finds an entry for `lock`, if need be by releasing the oldest.
-#[inline(always)]
+#[inline(never)]
 pub(crate) fn allocate(me: Me, state: State, lock: &Lock) -> (State, Index) {
     let index = state.vacancy().unwrap_or_else(|| evict(me));
     (me.thread.scopes.assign(state, index, lock), index)
@@ -45,7 +45,7 @@ fn evict(me: Me) -> Index {
 }
 
 /// Closes the scope at this depth. The last scope of a lock releases its entries.
-#[inline(always)]
+#[inline(never)]
 pub(crate) fn close(me: Me, state: State, depth: usize) -> State {
     let scopes = &me.thread.scopes;
     let lock = scopes.scope(depth).lock();

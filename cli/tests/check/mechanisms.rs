@@ -129,6 +129,34 @@ fn only_the_method_that_forgot_the_mutex_takes_it() {
 }
 
 #[test]
+fn a_taken_mutex_on_a_lock_order_cycle_is_not_certified() {
+    let source = LIST
+        .replace("static int twice(int n) {", "static pthread_mutex_t audit;\nstatic int twice(int n) { ENTER; LEAVE;")
+        .replace("    int visits", "    void check() { ENTER; std::lock_guard<std::mutex> guard(mutex); LEAVE; }\n    int visits")
+        .replace("    assert(", "    list.check();\n    assert(")
+        .replace("ENTER", "pthread_mutex_lock(&audit)")
+        .replace("LEAVE", "pthread_mutex_unlock(&audit)");
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", &source, &[]);
+    sandbox.shell(FIX).has(0, &[TAKES]);
+    let plan = sandbox.read("app.atomfix/plan.toml");
+    let repair = plan.split("[[lock]]").find(|lock| lock.contains("class = \"repair\"")).expect("a repair");
+    assert!(repair.contains("\"guarded\"") && !repair.contains("\"certified\""), "{repair}");
+}
+
+#[test]
+fn a_member_mutex_is_not_mistaken_for_a_global_of_its_type() {
+    let sandbox = Sandbox::new();
+    sandbox.compile(
+        "app.cpp",
+        &LIST.replace("    List list;", "    static std::mutex other_use;\n    other_use.lock();\n    List list;"),
+        &[],
+    );
+    sandbox.shell(FIX).has(0, &["1 repair, always on", TAKES]);
+    assert!(sandbox.read("app.atomfix/plan.toml").contains("record = \"List\""));
+}
+
+#[test]
 fn a_method_takes_its_objects_mutex_for_data_on_the_heap() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", LIST, &[]);
@@ -163,4 +191,15 @@ fn fields_of_one_object_share_a_lock_by_object() {
     sandbox.compile("app.c", RANGE, &[]);
     sandbox.shell(FIX).has(0, &["1 repair, always on", "range.low", "per object", "0 guarded"]);
     assert!(sandbox.read("app.atomfix/plan.toml").contains("record = \"range\""));
+}
+
+#[test]
+fn a_field_of_a_class_within_a_template_has_its_name() {
+    let source = "#include <thread>
+template <class T> struct List { struct Node { T first, count; }; static void add(Node *node) { node->count++; } };
+int main() { auto *node = new List<long>::Node(); std::thread t(List<long>::add, node); List<long>::add(node); t.join(); }
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", source, &[]);
+    sandbox.shell("atomfix profile ./app --runs 2; atomfix infer ./app").has(0, &["protects List<long>::Node.count"]);
 }

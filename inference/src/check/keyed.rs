@@ -42,7 +42,7 @@ pub(super) fn entangled(
     for lock in &keyed {
         let own = AnyLock::Injected(lock.id);
         let inner: Vec<AnyLock> = nested.iter().filter(|(held, taken)| *held == own && !is_scope(taken)).map(|&(_, taken)| taken).collect();
-        let mut more: Vec<Edge> = Vec::new();
+        let (mutexes, mut more) = (address(lock).map(|address| effects.names_at(&address)).unwrap_or_default(), Vec::<Edge>::new());
         for (f, at) in lock.accesses.iter().filter_map(|access| Some((*functions.get(&access.function)?, access.node))) {
             let function = &program.functions[f];
             let holds = effects.program_holds(f, function).remove(&at).unwrap_or_default();
@@ -61,12 +61,13 @@ pub(super) fn entangled(
                 more.extend(held.iter().map(|&held| (held, own)).chain(inner.iter().map(|&taken| (own, taken))));
                 continue;
             }
-            if let Some(mutex) = address(lock).and_then(|address| effects.name_at(&address)).map(AnyLock::Program) {
-                let outer = nested.iter().filter(|(outer, taken)| *taken == own && !is_scope(outer)).map(|&(outer, _)| outer);
-                more.extend(held.iter().copied().chain(outer).map(|held| (held, mutex)).chain(inner.iter().map(|&taken| (mutex, taken))));
-                if held.is_empty() {
-                    continue;
-                }
+            let outer = nested.iter().filter(|(outer, taken)| *taken == own && !is_scope(outer)).map(|&(outer, _)| outer);
+            for mutex in mutexes.iter().map(|&name| AnyLock::Program(name)) {
+                more.extend(held.iter().copied().chain(outer.clone()).map(|held| (held, mutex)));
+                more.extend(inner.iter().map(|&taken| (mutex, taken)));
+            }
+            if held.is_empty() && !mutexes.is_empty() {
+                continue;
             }
             if held.is_empty() {
                 // A caller holds the mutex, and took it before the scope or within it.

@@ -19,10 +19,10 @@ use crate::observed::code::Point;
 use crate::pairs::candidate::{Candidate, Unit};
 
 /// Gives each lock the program's own mutex if that fits, or else makes one by object of a lock by type on the fields of one object.
-pub(super) fn addressed(nesting: &Nesting<'_>, candidates: &[Candidate], groups: Vec<Group>) -> Vec<Group> {
-    let (context, mutexes) = (nesting.context, Mutexes::of(nesting));
+pub(super) fn addressed(nesting: &Nesting<'_>, mutexes: &Mutexes, candidates: &[Candidate], groups: Vec<Group>) -> Vec<Group> {
+    let context = nesting.context;
     let ways: Vec<_> =
-        groups.iter().map(|group| (Forgotten::all(nesting, &mutexes, candidates, group), one_object(context, candidates, group))).collect();
+        groups.iter().map(|group| (Forgotten::all(nesting, mutexes, candidates, group), one_object(context, candidates, group))).collect();
     let mut wanted: BTreeSet<(Key, &Address, Point)> = BTreeSet::new();
     for (group, (mutexes, object)) in groups.iter().zip(&ways) {
         wanted.extend(mutexes.iter().flat_map(|way| way.places().into_iter().map(|point| (Key::Mutex, &way.address, point))));

@@ -1,7 +1,7 @@
 //! Which mutexes a function may hold at a node, each by the global or field in which it was locked.
 //!
-//! A guard or a wrapper is given a pointer, so its lock often has no name of its own. The arguments of the call that took it stand in;
-//! the passes tell which of them is a mutex.
+//! A guard or a wrapper is given a pointer, so its lock often has no name of its own. Pointer analysis may even name it after an unrelated
+//! global that is locked through the same code. The arguments of the call that took it stand in; the passes tell which of them is a mutex.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,8 +26,11 @@ impl Mutexes {
                 let mut all = BTreeSet::new();
                 for (&(lock, since), _) in holds.iter().filter(|(_, mode)| **mode == Mode::X) {
                     let named = || {
-                        Address::of(nesting.locks.name(lock))
-                            .map_or_else(|| given(nesting, function, code.node((function, since)).site), |one| vec![one])
+                        let (known, call) = (Address::of(nesting.locks.name(lock)), code.node((function, since)).site);
+                        let is_field = |address: &Address| matches!(address, Address::Field { .. });
+                        let mut found = if known.as_ref().is_some_and(is_field) { Vec::new() } else { given(nesting, function, call) };
+                        found.retain(|address| known.is_none() || is_field(address));
+                        found.into_iter().chain(known).collect()
                     };
                     all.extend(taken.entry((lock, since)).or_insert_with(named).iter().cloned());
                 }

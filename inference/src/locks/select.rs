@@ -14,6 +14,7 @@ use super::addressed::addressed;
 use super::group::{Allowance, Group};
 use super::grow::Locks;
 use super::mechanism::{crosses_mutex, is_atomic, is_free, keys};
+use super::mutexes::Mutexes;
 use super::nesting::{Nesting, Paths};
 use super::order::resolve;
 use super::place::placements;
@@ -67,7 +68,11 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candid
 fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], budget: f64) -> (Vec<Group>, Vec<Group>) {
     let is_wanted = |one: &Candidate| one.region.is_ok() && (one.risk.ignores_budget() || one.is_harmful_race(nesting.context));
     let wanted: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_wanted(&candidates[n])).collect();
-    let least = repairs_of(nesting, candidates, keys, wanted.iter().copied().collect(), budget);
+    if wanted.is_empty() {
+        return (Vec::new(), Vec::new());
+    }
+    let mutexes = Mutexes::of(nesting);
+    let least = repairs_of(nesting, &mutexes, candidates, keys, wanted.iter().copied().collect(), budget);
     let by_mutex = |groups: &[Group]| -> BTreeSet<usize> {
         groups.iter().filter(|group| group.takes_mutex()).flat_map(|group| group.candidates.clone()).collect()
     };
@@ -76,8 +81,8 @@ fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], budget
     if more.is_subset(&by_mutex(&least.1)) {
         return least;
     }
-    let whole = repairs_of(nesting, candidates, keys, wanted.union(&more).copied().collect(), budget);
-    if by_mutex(&least.1).union(&more).all(|n| by_mutex(&whole.1).contains(n)) { whole } else { least }
+    let whole = repairs_of(nesting, &mutexes, candidates, keys, wanted.union(&more).copied().collect(), budget);
+    if by_mutex(&whole.1).is_superset(&(&by_mutex(&least.1) | &more)) { whole } else { least }
 }
 
 /// The races in the functions that take a lock's mutex, as far as they share variables with it or with each other.
@@ -98,6 +103,7 @@ fn beside(nesting: &Nesting<'_>, candidates: &[Candidate], group: &Group) -> BTr
 
 fn repairs_of(
     nesting: &Nesting<'_>,
+    mutexes: &Mutexes,
     candidates: &[Candidate],
     keys: &[Key],
     mut wanted: Vec<usize>,
@@ -110,7 +116,7 @@ fn repairs_of(
         locks.add_within(&wanted, &mut allowance);
         open().filter(|n| wanted.binary_search(n).is_err()).for_each(|n| locks.add_if_covered(n));
         let (mut atomic, others): (Vec<Group>, Vec<Group>) = locks.into_groups().into_iter().partition(|group| is_atomic(context, group));
-        let ordered = resolve(nesting, addressed(nesting, candidates, others), &[], &mut allowance);
+        let ordered = resolve(nesting, addressed(nesting, mutexes, candidates, others), &[], &mut allowance);
         let (before, unhoisted) = (wanted.len(), unhoisted(context, &ordered, candidates));
         wanted.retain(|n| !unhoisted.contains(n));
         if wanted.len() == before {

@@ -29,6 +29,23 @@ fn an_aligned_block_is_live_at_the_address_of_a_freed_one() {
 }
 
 #[test]
+fn other_threads_run_while_an_exit_handler_polls_for_them() {
+    for wait in ["-DWAIT={}", "-DWAIT=usleep(10)", "-DWAIT=sched_yield()"] {
+        let result = check(&built("polls_at_exit.cpp", &[wait]), "--max-schedules 500");
+        assert!(result.failures.is_empty() && result.cut == 0, "{wait}: {result:?}");
+    }
+}
+
+#[test]
+fn code_that_the_linker_discards_may_use_undefined_symbols() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", format!("{LOST_UPDATE}\nvoid missing(void);\nvoid dead(void) {{ missing(); }}\n"));
+    sandbox
+        .shell("atomfix cc -g -pthread -ffunction-sections -Wl,--gc-sections app.c -o app; atomfix check ./app")
+        .has(1, &["1 failure found"]);
+}
+
+#[test]
 fn reference_counts_and_local_statics_are_no_races() {
     for name in ["refcount.c", "local_static.cpp"] {
         built(name, &[]).shell("atomfix check ./app --races").has(0, &["no failure found"]);

@@ -148,6 +148,10 @@ impl Instrumented<'_> {
 
     fn link_args(&self, linked: &Linked, out: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
         let mut arguments = match (linked.is_library(), self.hooks) {
+            // To export everything would keep dead code, whose symbols need not be defined.
+            (false, Hooks::Gate) if linked.capture.record.arguments.iter().any(|word| word.ends_with("-gc-sections")) => {
+                vec!["-Wl,--export-dynamic-symbol=__atomfix_*,-z,now".to_owned()]
+            }
             (false, Hooks::Gate) => vec!["-Wl,--export-dynamic,-z,now".to_owned()],
             (false, _) => vec!["--export-dynamic-symbol=__atomfix_*".to_owned()],
             (true, _) if self.in_place => {

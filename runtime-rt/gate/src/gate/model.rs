@@ -80,6 +80,8 @@ pub(crate) struct Model {
     pub(crate) revoked: u64,
     /// Who is ending the process.
     pub(super) exiting: Option<ThreadId>,
+    /// Whether its exit handlers have polled for other threads. Until then these run only while it blocks.
+    pub(super) is_exit_shared: bool,
     /// How many system calls were made that others may see.
     pub(super) calls: u64,
     /// Nobody could go on, so that what comes from outside counts until the next step.
@@ -100,7 +102,7 @@ impl Model {
         self.living = 0;
         self.unjoined = 0;
         self.for_all = 0;
-        self.exiting = None;
+        (self.exiting, self.is_exit_shared) = (None, false);
         self.calls = 0;
         self.open_to_outside = false;
         self.leaps = 0;
@@ -262,6 +264,11 @@ impl Model {
         self.exiting.is_some()
     }
 
+    /// A thread polls. If it is ending the process, the others run beside it from now on; returns whether that is new.
+    pub(crate) fn share_exit(&mut self, thread: ThreadId) -> bool {
+        self.exiting == Some(thread) && self.living > 1 && !core::mem::replace(&mut self.is_exit_shared, true)
+    }
+
     /// Whether the thread goes round in a circle with nothing changing.
     pub(crate) fn is_spinning(&self, thread: ThreadId) -> bool {
         self.threads[thread.index()].spinning_at == Some(self.changes_by_others(thread))
@@ -315,7 +322,7 @@ impl Model {
         }
         self.objects.hash::<H>().hash(digest);
         self.holds.all().for_each(|(thread, lock, mode)| (thread, lock, mode as u8).hash(digest));
-        self.exiting.hash(digest);
+        (self.exiting, self.is_exit_shared).hash(digest);
     }
 
     /// A thread asks for an access: what is most frequent, and needs nothing of what follows.

@@ -25,7 +25,7 @@ use crate::engine::state::fiber::{Fiber, Routine};
 use crate::engine::state::follower::Follower;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::Recorded;
-use crate::engine::state::rounds::{Digest, Round};
+use crate::engine::state::rounds::{Digest, Round, is_sign};
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::timers;
 use crate::engine::traps::child;
@@ -196,6 +196,9 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     if engine.model.borrow().holds.has_news() {
         tell_released(engine, strategy);
     }
+    if engine.model.borrow().is_exiting() && is_sign(step, result) {
+        engine.model.borrow_mut().share_exit(thread);
+    }
     engine.liveness.rounds.step(step, result, before);
     match stop {
         Stop::Point if engine.liveness.rounds.is_watching() => look_for_round(engine, strategy, thread).map_or(Ok(thread), Err),
@@ -216,7 +219,7 @@ fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId
     if round.is_fair && revoke_for_one(engine, strategy, &kept) {
         return None;
     }
-    if round.is_fair && engine.model.borrow_mut().wake_held() {
+    if engine.model.borrow_mut().share_exit(thread) || (round.is_fair && engine.model.borrow_mut().wake_held()) {
         engine.liveness.rounds.disturb();
         return None;
     }

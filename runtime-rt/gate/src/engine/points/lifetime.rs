@@ -147,7 +147,7 @@ pub(crate) fn begin(engine: &Engine, block: *mut u8) {
     engine.note_allocation(extent);
 }
 
-/// Shared memory is written or freed. During exit handlers, other threads run only while the exiting one is blocked.
+/// Shared memory is written or freed. During exit handlers, other threads run only once the exiting one blocks or polls.
 #[inline]
 pub(crate) fn note_write_at_exit(engine: &Engine) {
     let model = engine.model.borrow();

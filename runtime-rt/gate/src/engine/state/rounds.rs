@@ -247,7 +247,7 @@ impl Rounds {
     #[inline(never)]
     fn look_at(&self, taken: &Taken<'_>, number: u64) {
         let watched = self.watch.get();
-        if watched != Watch::States && is_sign(taken) {
+        if watched != Watch::States && is_sign(taken.step, taken.result) {
             self.signs.set(self.signs.get() + 1);
             if self.signs.get() == SIGNS {
                 self.look_at_states(Watch::States);
@@ -334,20 +334,20 @@ impl Rounds {
     }
 }
 
-/// Whether a step is one of a thread that tries again, or gives way.
-fn is_sign(Taken { step: Step { event, .. }, result, .. }: &Taken<'_>) -> bool {
+/// Whether a step with this result is one of a thread that tries again, or gives way.
+pub(crate) fn is_sign(Step { event, .. }: &Step, result: i32) -> bool {
     use EventKind as K;
     match event.kind {
         K::Yield | K::Sleep | K::WaitTimeout { .. } | K::LockTimeout { .. } => true,
         K::CompareAndSwap { finds, .. } => finds == Comparison::Unequal,
-        K::TryLock | K::TryReadLock | K::TimedLock | K::SemTryWait => *result != 0,
+        K::TryLock | K::TryReadLock | K::TimedLock | K::SemTryWait => result != 0,
         _ => false,
     }
 }
 
 /// Whether a step shows the thread something, and others nothing.
 fn is_look(taken: &Taken<'_>) -> bool {
-    matches!(taken.step.event.kind, EventKind::Access { rw: Rw::Read, .. }) || is_sign(taken)
+    matches!(taken.step.event.kind, EventKind::Access { rw: Rw::Read, .. }) || is_sign(taken.step, taken.result)
 }
 
 /// What a write changes: nothing when it writes what was there, and the same as the write that undoes it.

@@ -24,7 +24,7 @@ pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
     for before in others {
         say(&format!("\ncompared with {}\n", verdict(before)));
         show_build(options, before, detail.room(0), &named.result.notes, detail);
-        print!("\n{}", compare::table(&with_relative_paths(&before.result), &with_relative_paths(&named.result)));
+        print!("\n{}", compare::table(&with_known_places(before, named), &with_known_places(named, before)));
     }
 }
 
@@ -32,11 +32,14 @@ pub(super) fn say(text: &str) {
     print!("{}", relative(&readable(text)));
 }
 
-/// Before the table is laid out, so that its columns stay aligned.
-fn with_relative_paths(result: &CheckResult) -> CheckResult {
-    let mut result = result.clone();
+/// A result as the table shows it: with short paths, and with the user's call for a failure inside the C++ library. One that both builds
+/// have keeps one place.
+fn with_known_places(build: &CheckedBuild, other: &CheckedBuild) -> CheckResult {
+    let mut result = build.result.clone();
     for failure in &mut result.failures {
-        failure.location = relative(&readable(&failure.location));
+        let all = [build, other].into_iter().flat_map(|build| build.result.failures.iter().zip(&build.diagnoses));
+        let same = all.filter(|(known, _)| (known.kind, &known.location) == (failure.kind, &failure.location));
+        failure.location = relative(&readable(same.map(|(_, diagnosis)| &diagnosis.location).min().unwrap_or(&failure.location)));
     }
     result
 }

@@ -80,10 +80,20 @@ fn of_name(letter: char) -> bool {
 }
 
 fn source_name(word: &str) -> Option<String> {
-    let symbol = word.starts_with("_Z").then(|| Symbol::new(word).ok())??;
-    let name = symbol.demangle_with_options(&DemangleOptions::new().no_params().no_return_type()).ok()?;
+    let name = word.starts_with("_Z").then(|| demangled(word).or_else(|| outer_name(word)))??;
     // A type's linkage name is that of its name in the run-time type information.
     Some(without_long_arguments(name.strip_prefix("typeinfo name for ").unwrap_or(&name)))
+}
+
+fn demangled(word: &str) -> Option<String> {
+    Symbol::new(word).ok()?.demangle_with_options(&DemangleOptions::new().no_params().no_return_type()).ok()
+}
+
+/// The demangler knows no constraints of C++20. This is the name before the template arguments that have them; for a lambda, its function's.
+fn outer_name(word: &str) -> Option<String> {
+    let name = word.strip_prefix("_Z")?.trim_start_matches('Z');
+    let end = if name.starts_with('N') { "Ev" } else { "v" };
+    name.rmatch_indices(['I', 'Q']).find_map(|(at, _)| demangled(&format!("_Z{}{end}", &name[..at])))
 }
 
 /// Characters of template arguments that are still shown.
@@ -175,6 +185,7 @@ mod tests {
             ("über _ZN5Queue4pushEi …", "über Queue::push …"),
             ("_ZN4PairIilE4makeEv", "Pair<int, long>::make"),
             ("_ZNSt6vectorI10LongEnoughSaIS0_EE9push_backEOS0_", "std::vector<…>::push_back"),
+            ("_ZN1n4PoolIiE3runIiQsr3stdE8integralITL0__EEEvT_", "n::Pool<int>::run"),
             ("_ZlsRSo4Item", "operator<<"),
             (
                 "/usr/lib/gcc/12/../../../include/c++/12/deque:9 (_ZN1a1bEv) .. ../here/c.c:1",

@@ -17,13 +17,14 @@ use crate::terminal::{interruption, progress};
 const EXAMPLES: &str = "Examples:
   atomfix fix ./app -o app.fixed -- small.in             Repair what exploration finds in ./app small.in
   atomfix fix ./app --patch app.patch                    Write the repair as a source patch
+  atomfix fix libq.so -o dist/libq.so -- ./test          Repair a library, and nothing else
   atomfix fix ./app -o app.fixed --schedule a.schedule   Start from a failure that `check` found";
 
 /// The command line of `fix`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("paper", |paper| paper.hide(true)))]
 pub(crate) struct Arguments {
-    /// The program, built with `atomfix cc`; it is profiled first if it has no profile
+    /// The program, built with `atomfix cc`; it is profiled first if it has no profile. For a shared library, ARGS is a test program that loads it
     program: PathBuf,
     /// Write the repaired program to this file
     #[arg(short, long, value_name = "OUT", required_unless_present = "patch")]
@@ -51,7 +52,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
-    let mut options = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    let mut named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    let options = named.of_host()?;
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
         let diagnosed = progress::shown(|observer| driver::patch::find_and_patch(&options, patch, observer));
         let exit = match show_patch(patch, diagnosed.map_err(interruption::explain)?, detail) {
@@ -63,10 +65,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     }
     let started = Instant::now();
     if patch.is_some() {
-        options.timeout /= 2;
+        named.timeout /= 2;
     }
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
-    let fixed = progress::shown(|observer| driver::fix(&options, &|event| Some(event).filter(is_shown).map_or((), observer)));
+    let fixed = progress::shown(|observer| driver::fix(&named, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
     render::fix::show(&options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
     if interruption::requested() {
@@ -76,7 +78,6 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let mut is_patched = None;
     if !interruption::requested() {
         let left = timeout.saturating_sub(started.elapsed()).max(timeout / 2);
-        options.timeout = timeout;
         progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
         is_patched = patch.map(|patch| write_patch(&options, &patch, left, detail)).transpose()?;
     }

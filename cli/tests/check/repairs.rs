@@ -72,6 +72,23 @@ fn a_repair_lies_in_the_library_and_reaches_its_other_users() {
 }
 
 #[test]
+fn a_library_is_repaired_and_patched_under_a_command() {
+    let sandbox = Sandbox::new();
+    sandbox.write("slot.c", SLOT);
+    sandbox.write("main.c", SLOT_USER);
+    let build = "atomfix cc -g -fPIC -shared -Wl,-soname,libslot.so slot.c -o libslot.so; mkdir dist; cp libslot.so dist/other.so
+        atomfix cc -g -pthread -DPAUSE=20000 main.c -L. -lslot -Wl,-rpath,$PWD -o test";
+    sandbox
+        .shell(&format!("{build}; atomfix fix libslot.so -o dist/libslot.so --patch slot.patch --timeout 1200 -- ./test"))
+        .has(0, &["+++ b/slot.c"]);
+    sandbox.shell("LD_LIBRARY_PATH=dist atomfix check ./test").has(0, &["1 failure gone"]);
+    sandbox.shell("atomfix fix libslot.so -o out.so").has(2, &["cannot run by itself"]);
+    sandbox.shell("atomfix fix libslot.so -o out.so -- sh -c ./test").has(2, &["sh: not a program built with `atomfix cc`"]);
+    sandbox.shell("atomfix fix dist/other.so -o out.so -- ./test").has(2, &["it does not load dist/other.so"]);
+    sandbox.shell("atomfix fix libslot.so -o libslot.so -- ./test").has(2, &[]);
+}
+
+#[test]
 fn the_repairs_of_a_unit_test_reach_a_program_with_the_same_code() {
     let sandbox = Sandbox::new();
     sandbox.write("slot.c", SLOT);

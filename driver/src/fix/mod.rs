@@ -2,6 +2,8 @@
 
 mod options;
 
+mod host;
+
 mod trial;
 
 mod proposals;

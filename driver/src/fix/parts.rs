@@ -26,15 +26,19 @@ pub(super) fn parts(subject: &Subject, options: &infer::Options, observer: Obser
         }
         let of_library = || infer::Options { profiles: Vec::new(), blocking: Vec::new(), program: linked.path.clone(), ..options.clone() };
         let options = if linked.is_library() { of_library() } else { options.clone() };
-        let mut inputs = Inputs::read(&project, linked, &options, observer)?;
-        let sites = inputs.program.sites();
-        inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
-        found.extend((!inputs.paper || !linked.is_library()).then(|| Part { project, linked: linked.clone(), inputs }));
+        found.extend(Some(Part::read(project, linked, &options, observer)?).filter(|part| !part.inputs.paper || !linked.is_library()));
     }
     Ok(found)
 }
 
 impl Part {
+    pub(super) fn read(project: Project, linked: &Linked, options: &infer::Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        let mut inputs = Inputs::read(&project, linked, options, observer)?;
+        let sites = inputs.program.sites();
+        inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
+        Ok(Self { project, linked: linked.clone(), inputs })
+    }
+
     /// Stores its constraints with some more, each with the text of its schedule.
     pub(super) fn store<'a>(&self, mut all: Vec<Stored>, added: impl Iterator<Item = (&'a Stored, &'a str)>) -> Result<(), Failure> {
         for (entry, schedule) in added {

@@ -22,8 +22,10 @@ use crate::build::gated::Subject;
 use crate::check::CheckedBuild;
 use crate::harden::{self, Hardened};
 use crate::infer::Decision;
+use crate::project::Project;
 use crate::project::constraints::Justified;
-use crate::{profile, replay};
+use crate::project::linked::Linked;
+use crate::{infer, profile, replay};
 
 /// The share of the time that one exploration gets.
 const ROUNDS: u32 = 12;
@@ -49,13 +51,17 @@ pub struct Fixed {
 }
 
 /// Writes a hardened program in which exploration finds as few failures as possible, and stores the constraints that this took.
+///
+/// If the options name a library, their arguments are a command that loads it. All repairs then lie in that library, which is the output.
 pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> {
+    let (library, host) = options.library()?.unzip();
+    let options = host.as_ref().unwrap_or(options);
     let given = options.schedule.as_deref().map(|path| replay::read(path).map(|schedule| (path, schedule))).transpose()?;
     let arguments = match &given {
         Some((_, schedule)) if options.arguments.is_empty() => schedule.arguments.iter().map(OsString::from).collect(),
         _ => options.arguments.clone(),
     };
-    let (subject, parts) = open(options, &arguments, observer)?;
+    let (subject, parts) = open(options, library.as_ref(), &arguments, observer)?;
     let round = options.timeout / ROUNDS;
     let limits = Limits { whole: Some(options.timeout.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop: options.stop };
     let conditions = Conditions { arguments: &arguments, limits, observer };
@@ -134,16 +140,23 @@ fn write(parts: &[Part], mut decisions: Vec<Decision>, output: &Path, observer: 
     harden::apply(&program.project, &program.linked, own, output, observer)
 }
 
-/// The program and its libraries with their profiles, which are made if there are none.
-fn open(options: &Options, arguments: &[OsString], observer: Observer<'_>) -> Result<(Subject, Vec<Part>), Failure> {
+/// The program and its libraries with their profiles, which are made if there are none. With a `library`, that is the only part.
+fn open(
+    options: &Options,
+    library: Option<&Linked>,
+    arguments: &[OsString],
+    observer: Observer<'_>,
+) -> Result<(Subject, Vec<Part>), Failure> {
     let subject = Subject::open(&options.infer.program, arguments, observer)?;
-    let (project, linked) = (&subject.project, subject.own());
-    if linked.capture.record.hardened.is_some() {
-        let what = format!("{}: it is hardened already", subject.program.display());
-        return Err(Failure::usage(what, format!("name its original, {}", pasted(&project.program))));
+    for (linked, name) in library.map(|library| (library, &library.path)).into_iter().chain([(subject.own(), &subject.program)]) {
+        if let Some(hardened) = &linked.capture.record.hardened {
+            let what = format!("{}: it is hardened already", name.display());
+            return Err(Failure::usage(what, format!("name its original, {}", pasted(&hardened.original))));
+        }
     }
-    harden::refuse_output(project, &options.output)?;
-    if !project.is_profiled() && options.infer.profiles.is_empty() {
+    let own = library.map(|library| Project::of(&library.path));
+    own.iter().chain([&subject.project]).try_for_each(|project| harden::refuse_output(project, &options.output))?;
+    if !own.as_ref().unwrap_or(&subject.project).is_profiled() && options.infer.profiles.is_empty() {
         let runs = profile::Options {
             arguments: arguments.to_vec(),
             interrupt: options.interrupt.clone(),
@@ -151,7 +164,13 @@ fn open(options: &Options, arguments: &[OsString], observer: Observer<'_>) -> Re
         };
         profile(&runs, observer)?.stored?;
     }
-    let parts = parts(&subject, &options.infer, observer)?;
+    let parts = match library.zip(own) {
+        Some((library, project)) => {
+            let options = infer::Options { program: library.path.clone(), ..options.infer.clone() };
+            vec![Part::read(project, library, &options, observer)?]
+        }
+        None => parts(&subject, &options.infer, observer)?,
+    };
     if parts.iter().any(|part| part.inputs.paper) {
         return Err(Failure::usage("`fix` cannot add constraints to the paper's algorithm", "profile and fix without --paper"));
     }

@@ -6,7 +6,7 @@
     <testcase classname="{{ search.program }}" name="{{ failure.kind }} at {{ failure.location }}">
       <failure type="{{ failure.kind }}" message="{{ failure.message }}">in {{ failure.count }} of {{ search.schedules }} schedules
 {% for line in failure.details %}{{ line }}
-{% endfor %}to reproduce: {{ failure.replay }}</failure>
+{% endfor %}{% if failure.replay %}to reproduce: {{ failure.replay }}{% endif %}</failure>
     </testcase>
     {%- else %}
     <testcase classname="{{ search.program }}" name="schedules" time="{{ search.seconds|round(3) }}">{% if error %}<error message="{{ error }}"/>{% endif %}</testcase>

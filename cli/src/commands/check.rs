@@ -159,7 +159,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         stop: interruption::requested,
     };
     if swap {
-        return check_swap::run(options, detail);
+        return check_swap::run(options, arguments.junit.as_deref(), detail);
     }
     let options = Job::adapt(options);
     let junit = arguments.junit.filter(|_| options.job.is_none());

@@ -1,8 +1,7 @@
 //! The output of `atomfix check --swap`.
 
-use driver::profile::{Options, Profiled};
+use driver::profile::{Options, Profiled, pause};
 use driver::wording::{counted, pasted};
-use model::operation::Effect;
 
 use super::Detail;
 use super::check::{say, show_rest};
@@ -15,22 +14,9 @@ pub(crate) fn show(options: &Options, Profiled { tally, fuzzed, program, .. }: &
     println!("{}: {verdict}\n  assetfuzzer on real threads: {}", options.program.display(), tally.outcome());
     let (tried, all) = (fuzzed.candidates - fuzzed.left, counted(fuzzed.candidates, "prediction"));
     println!("  note: tried {tried} of {all}; {} were seen to happen", fuzzed.created.len());
-    let sites = program.sites();
-    // The key of an effect of a call turns back into that of the call.
-    let place = |site| match Effect::ALL.iter().find_map(|effect| sites.get(&effect.of(site))) {
-        Some(&(function, node)) => program.function(function).place_of(node),
-        None => "?".to_owned(),
-    };
     for (ending, traps) in fuzzed.failures.iter().take(detail.room(FAILURES_SHOWN)) {
         println!("\nerror: a directed run failed ({ending})");
-        for trap in traps {
-            say(&format!(
-                "  a thread was paused between {} and {} for another at {}\n",
-                place(trap.first),
-                place(trap.second),
-                place(trap.remote)
-            ));
-        }
+        traps.iter().for_each(|trap| say(&format!("  {}\n", pause(program, trap))));
     }
     show_rest(fuzzed.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failed run");
     if !tally.failed.is_empty() {

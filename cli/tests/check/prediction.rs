@@ -109,7 +109,10 @@ fn real_threads_are_paused_until_an_outside_client_interleaves_them() {
     let clients = "for i in $(seq 12); do printf x >&3; sleep 0.01; printf x >&4; sleep 0.01; done 3>a 4>b";
     sandbox.write("test.sh", format!("./app >count & {clients}; wait; test $(cat count) = 24"));
     sandbox
-        .shell("mkfifo a b; cp app before; atomfix check ./app --strategy assetfuzzer --swap -- sh test.sh")
+        .shell("mkfifo a b; cp app before; atomfix check ./app --strategy assetfuzzer --swap --json out.json --junit out.xml -- sh test.sh")
         .has(1, &["a directed run failed", "between app.c:12 (increment) and app.c:15 (increment) for another at app.c:15"]);
+    let result = crate::sandbox::report(&sandbox, "out.json");
+    assert!(!result.complete && result.failures[0].message == "the command failed (exit status 1)", "{result:?}");
+    assert!(sandbox.read("out.xml").contains("a thread was paused between app.c:12"));
     sandbox.shell("cmp app before; atomfix harden ./app -o hard; cat app.atomfix/plan.toml").has(0, &["counter"]);
 }

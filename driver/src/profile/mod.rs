@@ -6,6 +6,7 @@
 mod correlation;
 mod fuzz;
 mod options;
+mod results;
 mod runs;
 mod stage;
 mod tally;
@@ -14,6 +15,7 @@ mod target;
 pub use correlation::Steps;
 pub use fuzz::Fuzzed;
 pub use options::{Fuzzing, Options};
+pub use results::{pause, write_results};
 pub(crate) use runs::{run_plain, statuses};
 pub use stage::{Profiled, profile};
 pub use tally::Tally;

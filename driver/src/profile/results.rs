@@ -1,0 +1,95 @@
+//! The directed runs of `check --swap`, in the JSON and JUnit forms of `check`.
+
+use std::path::Path;
+use std::time::Duration;
+
+use model::ids::SiteKey;
+use model::operation::Effect;
+use model::prediction::trap::Trap;
+use model::program::Program;
+use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind, Report};
+use profiler::run::Ending;
+use report::{Finding, Search};
+
+use super::options::Options;
+use super::stage::Profiled;
+use crate::base::error::Failure;
+use crate::base::input;
+
+const NOTE: &str = "real threads leave no schedule to replay";
+
+/// Where a directed run paused a thread, in words.
+#[must_use]
+pub fn pause(program: &Program, trap: &Trap) -> String {
+    let [first, second, remote] = [trap.first, trap.second, trap.remote].map(|site| place(program, site));
+    format!("a thread was paused between {first} and {second} for another at {remote}")
+}
+
+fn place(program: &Program, site: SiteKey) -> String {
+    let sites = program.sites();
+    // The key of an effect of a call turns back into that of the call.
+    let found = Effect::ALL.iter().find_map(|effect| sites.get(&effect.of(site)));
+    found.map_or_else(|| "?".to_owned(), |&(function, node)| program.function(function).place_of(node))
+}
+
+/// Writes the result of a profile with directed runs, which took `time`, to the files that are named. A run counts as a schedule.
+pub fn write_results(
+    options: &Options,
+    profiled: &Profiled,
+    time: Duration,
+    json: Option<&Path>,
+    junit: Option<&Path>,
+) -> Result<(), Failure> {
+    let (program, seconds) = (options.program.display().to_string(), time.as_secs_f64());
+    let (schedules, failures) = (u64::from(profiled.tally.passed + profiled.tally.failed.values().sum::<u32>()), findings(profiled));
+    let reported = |finding: &Finding| {
+        let Finding { kind, message, location, count, details, .. } = finding.clone();
+        Reported { kind, message, location, schedule: String::new(), violations: details, count, first: None }
+    };
+    let result = CheckResult {
+        program: program.clone(),
+        build: Build::Original,
+        strategy: "assetfuzzer".to_owned(),
+        schedules,
+        complete: false,
+        coverage: Coverage::Sampled(schedules),
+        abandoned: 0,
+        cut: 0,
+        diverged: 0,
+        failures: failures.iter().map(reported).collect(),
+        estimate: None,
+        outcomes: Vec::new(),
+        reads_from: None,
+        interleaved: Vec::new(),
+        seconds,
+        schedules_per_second: schedules as f64 / seconds,
+        notes: vec![NOTE.to_owned()],
+    };
+    let (coverage, notes) = (result.coverage.to_string(), result.notes.clone());
+    let search = Search { program, schedules, coverage, complete: false, seconds, notes, outcomes: Vec::new(), failures };
+    let text = serde_json::to_vec_pretty(&Report::new(vec![result])).map_err(|error| Failure::internal(error.to_string()))?;
+    let written = json.map_or(Ok(()), |path| input::write(path, &text));
+    written.and(junit.map_or(Ok(()), |path| input::write(path, report::junit(&search, None).as_bytes())))
+}
+
+/// One for each directed run that failed, and one for each ending of observing runs.
+fn findings(Profiled { tally, fuzzed, program, .. }: &Profiled) -> Vec<Finding> {
+    let finding = |ending: Ending, traps: &[Trap], count: usize| Finding {
+        kind: match ending {
+            Ending::Signal(_) => FailureKind::Signal,
+            Ending::TimedOut => FailureKind::StepLimit,
+            Ending::Differs { .. } => FailureKind::OutputMismatch,
+            Ending::UsedAfterFree => FailureKind::UseAfterFree,
+            Ending::Passed | Ending::Status(_) | Ending::Interrupted => FailureKind::ExitStatus,
+        },
+        message: format!("the command failed ({ending})"),
+        location: traps.first().map_or_else(|| "?".to_owned(), |trap| place(program, trap.first)),
+        count: count as u64,
+        details: traps.iter().map(|trap| pause(program, trap)).collect(),
+        replay: String::new(),
+        timeline: Vec::new(),
+    };
+    let directed = |ending: Ending| fuzzed.failures.iter().filter(|(own, _)| *own == ending).count();
+    let observing = tally.failed.iter().map(|(&ending, &all)| finding(ending, &[], (all as usize).saturating_sub(directed(ending))));
+    fuzzed.failures.iter().map(|(ending, traps)| finding(*ending, traps, 1)).chain(observing.filter(|finding| finding.count > 0)).collect()
+}

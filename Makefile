@@ -34,7 +34,7 @@ test: setup
 	"$(VERIFY)/atomfix-bench" kernels --short --seeds 1 --jobs $$(nproc) $(filter-out $(THRICE),$(PATTERNS))
 	"$(VERIFY)/atomfix-bench" campaign --short
 	"$(VERIFY)/atomfix-bench" random-programs --count 100 --compiled 3
-	"$(VERIFY)/atomfix-bench" real --short --rounds 1
+	"$(VERIFY)/atomfix-bench" real --short --rounds 1 pbzip2 memcached
 
 # What `make test` leaves out, since it needs more than stable Rust: the injected locks under Miri (`rustup component add miri rust-src
 # --toolchain nightly`) and their build for aarch64 (`rustup target add aarch64-unknown-linux-gnu`).

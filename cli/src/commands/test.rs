@@ -1,11 +1,14 @@
 //! `atomfix test`: explores the tests of a project's existing suite.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::process::ExitCode;
+use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
-use driver::suite::{Options, Outcome, Status};
+use anyhow::Context;
+use driver::check::Cluster;
+use driver::suite::{Options, Outcome, Status, Tested};
 
 use crate::options;
 use crate::render::{self, Detail};
@@ -38,6 +41,9 @@ pub(crate) struct Arguments {
     /// Run N tests at a time
     #[arg(short = 'j', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: u16,
+    /// Deal the tests out to N Slurm jobs, each with -j CPUs and the whole --timeout
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
+    slurm: Option<u32>,
     /// Seed the randomized strategies
     #[arg(long, value_name = "S", default_value_t = 0)]
     seed: u64,
@@ -47,6 +53,9 @@ pub(crate) struct Arguments {
     /// Count a failure that needs a sleep or a timeout to end early
     #[arg(long)]
     fail_on_timing: bool,
+    /// Then look for a verified source patch for each bug, as `atomfix fix --patch` does
+    #[arg(long)]
+    fix: bool,
 
     /// Also write the results as JSON
     #[arg(help_heading = "Report", long, value_name = "FILE")]
@@ -73,13 +82,17 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     (options.jobs, options.seed) = (arguments.jobs.into(), arguments.seed);
     (options.races, options.timing_fails) = (arguments.races, arguments.fail_on_timing);
     (options.json, options.junit, options.sarif, options.html) = (arguments.json, arguments.junit, arguments.sarif, arguments.html);
+    options.cluster = arguments.slurm.map(Cluster::of_this_command).transpose()?;
     options.stop = interruption::requested;
     interruption::catch()?;
     let tested =
         progress::shown_with_output(|observer, print| driver::test(&options, observer, &|outcome| print(&render::test::line(outcome))));
     let tested = tested.map_err(interruption::explain)?;
     render::test::show(&tested, detail);
-    tested.finished?;
+    tested.finished.clone()?;
+    if arguments.fix && !options.is_job() {
+        fix(&tested)?;
+    }
     let is_explored = |outcome: &Outcome| matches!(outcome.status, Status::Passed | Status::Timing);
     let is_settled = |outcome: &Outcome| match outcome.status {
         Status::Passed => outcome.checked.as_ref().is_some_and(|checked| checked.result.complete),
@@ -93,4 +106,19 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         () => Exit::Clean,
     }
     .into())
+}
+
+/// Runs `fix` on the first test of each bug. It is a process of its own, because it needs that test's folder and environment.
+fn fix(tested: &Tested) -> anyhow::Result<()> {
+    let atomfix = std::env::current_exe().context("--fix: cannot find atomfix")?;
+    let (tests, mut patches): (BTreeSet<usize>, _) = (tested.bugs.iter().map(|bug| bug.tests[0]).collect(), Vec::new());
+    for outcome in tests.into_iter().map(|test| &tested.outcomes[test]).take_while(|_| !interruption::requested()) {
+        let Some((mut command, patch)) = outcome.fix(&atomfix) else { continue };
+        println!("\n{}", render::test::plain(&format!("fixing {}", outcome.name)));
+        let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
+        let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
+        patches.push((outcome, is_written.then_some(patch)));
+    }
+    render::test::show_patches(&patches);
+    Ok(())
 }

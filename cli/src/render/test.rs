@@ -1,5 +1,7 @@
 //! The output of `atomfix test`: a line for each test, each distinct bug once, and the counts.
 
+use std::path::PathBuf;
+
 use driver::suite::{Outcome, Status, Tested};
 use driver::wording::{counted, readable};
 
@@ -22,9 +24,23 @@ const WORDS: [(Status, &str, &str); 5] = [
 /// One test's line.
 pub(crate) fn line(outcome: &Outcome) -> String {
     let label = WORDS.iter().find(|(status, ..)| *status == outcome.status).map_or("", |(_, label, _)| label);
-    let line = format!("{label:>12} [{:7.2} s] {}: {}", outcome.time.as_secs_f64(), outcome.name, outcome.summary);
-    // Names and output are the project's own text.
-    relative(&readable(&line)).replace(char::is_control, " ")
+    plain(&format!("{label:>12} [{:7.2} s] {}: {}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
+}
+
+/// A line with names or output, which are the project's own text.
+pub(crate) fn plain(line: &str) -> String {
+    relative(&readable(line)).replace(char::is_control, " ")
+}
+
+/// Prints the patch of each test that `fix` was given.
+pub(crate) fn show_patches(patches: &[(&Outcome, Option<PathBuf>)]) {
+    if !patches.is_empty() {
+        println!();
+    }
+    for (outcome, patch) in patches {
+        let (label, what) = patch.as_ref().map_or(("UNPATCHED", "see above".to_owned()), |patch| ("PATCHED", patch.display().to_string()));
+        println!("{}", plain(&format!("{label:>12} {}: {what}", outcome.name)));
+    }
 }
 
 /// Prints what follows the lines.
@@ -54,5 +70,5 @@ fn show_failure(outcome: &Outcome, index: usize, detail: Detail) {
     let Some((checked, replay)) = outcome.checked.as_ref().zip(outcome.replay(index)) else { return };
     say(&failure::explained(checked, index, detail));
     // A command that changes its folder needs whole paths.
-    println!("  to reproduce: {}", if outcome.prefix.is_empty() { relative(&replay) } else { replay });
+    println!("  to reproduce: {}", if outcome.prefix().is_empty() { relative(&replay) } else { replay });
 }

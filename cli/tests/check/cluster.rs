@@ -123,3 +123,13 @@ fn jobs_divide_the_predictions() {
     sandbox.atomfix(&["replay", &sandbox.schedules()[0]]).has(1, &["the same failure as recorded"]);
     assert_eq!(directed(&report(&sandbox, "all.json")), directed(&check(&sandbox, "--strategy predict -- 20")));
 }
+
+#[test]
+fn the_tests_of_a_suite_are_dealt_out_and_a_killed_job_is_resubmitted() {
+    let sandbox = crate::suites::ctest(&["alone", "joins", "loses-late", "sleeps"], "");
+    let script = "scontrol update partition=test state=down; atomfix test . --slurm 2 --json out.json &
+         await '[ $(squeue -hr | wc -l) = 2 ]'; scancel $(squeue -hro %i | grep _2); scontrol update partition=test state=up; wait $!";
+    on_slurm(&sandbox, script).has(1, &["resubmitting", "found by: loses-late", "assert at", "1 distinct bug"]);
+    assert_eq!(crate::suites::statuses(&sandbox), ["alone skipped", "joins passed", "loses-late failed", "sleeps timing"]);
+    sandbox.shell("atomfix test . --filter loses-late").has(1, &["in 1 of 1 schedules"]);
+}

@@ -6,14 +6,14 @@ use crate::sandbox::Sandbox;
 use crate::verdicts::built;
 
 /// The status of each test in a JSON report.
-fn statuses(sandbox: &Sandbox) -> Vec<String> {
+pub(crate) fn statuses(sandbox: &Sandbox) -> Vec<String> {
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     let status = |test: &Value| format!("{} {}", test["name"], test["status"]).replace('"', "");
     report["tests"].as_array().expect("tests").iter().map(status).collect()
 }
 
 /// A build directory of CTest with a test of each of these names.
-fn ctest(names: &[&str], more: &str) -> Sandbox {
+pub(crate) fn ctest(names: &[&str], more: &str) -> Sandbox {
     let sandbox = built("suite.c", &[]);
     let tests: String = names.iter().map(|name| format!("add_test({name} {} {name})\n", sandbox.path("app").display())).collect();
     sandbox.write("CTestTestfile.cmake", tests + more);
@@ -36,6 +36,16 @@ fn each_test_gets_its_own_verdict_and_each_bug_is_told_once() {
     let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
     sandbox.shell(replay).has(1, &["reproduced: the same failure"]);
     sandbox.shell("atomfix test . --filter placed-loses").has(1, &["in 1 of 1 schedules"]);
+}
+
+#[test]
+fn a_bug_is_patched_in_the_folder_and_environment_of_its_test() {
+    let more = "set_tests_properties(placed-loses PROPERTIES WORKING_DIRECTORY inner ENVIRONMENT \"GREETING=a b\")";
+    let sandbox = ctest(&["joins", "placed-loses"], more);
+    sandbox
+        .shell("mkdir inner; touch inner/data; atomfix test . --fix")
+        .has(1, &["  PATCHED placed-loses: app.atomfix/tests/placed_loses-"]);
+    sandbox.shell("cat app.atomfix/tests/placed_loses-*.patch").has(0, &["Verified by atomfix", "count"]);
 }
 
 #[test]

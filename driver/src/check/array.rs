@@ -4,11 +4,10 @@ use std::ffi::OsString;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use super::exploration::Task;
 use super::options::Job;
 use super::slurm::{Queue, State};
 use crate::base::error::Failure;
-use crate::base::event::Event;
+use crate::base::event::{Event, Observer};
 use crate::base::input;
 
 /// How often a shard is submitted.
@@ -21,13 +20,16 @@ const OUTAGE: Duration = Duration::from_secs(600);
 /// How long canceled jobs get to store what they found.
 const GRACE: Duration = Duration::from_secs(10);
 
-/// The jobs of one build.
-pub(super) struct Array<'a> {
-    pub(super) task: &'a Task<'a>,
-    pub(super) queue: Queue,
-    pub(super) cpus: u32,
+/// The jobs of one search.
+pub(crate) struct Array<'a> {
+    pub(crate) queue: Queue,
+    pub(crate) cpus: u32,
     /// The batch script and its arguments.
-    pub(super) script: Vec<OsString>,
+    pub(crate) script: Vec<OsString>,
+    /// Whether a job that has left the queue did its part.
+    pub(crate) is_done: fn(&Job) -> bool,
+    pub(crate) observer: Observer<'a>,
+    pub(crate) stop: fn() -> bool,
 }
 
 /// A job that is not known to have ended.
@@ -40,24 +42,24 @@ struct Attempt<'a> {
 
 impl Array<'_> {
     /// Returns when no job is left. `look` is called after each poll. A shard that is lost for good is an error, once the others have ended.
-    pub(super) fn run(&self, jobs: &[&Job], look: impl Fn() -> ControlFlow<()>) -> Result<(), Failure> {
+    pub(crate) fn run(&self, jobs: &[&Job], look: impl FnMut() -> ControlFlow<()>) -> Result<(), Failure> {
         let mut attempts: Vec<_> = jobs.iter().map(|job| Attempt { job, number: 1, id: None }).collect();
         let watched = self.watch(&mut attempts, look);
         // Ctrl-C also ends a running `sbatch`, whose jobs may exist by then.
-        let stopped = (self.task.limits.stop)();
+        let stopped = (self.stop)();
         if stopped || attempts.iter().any(|attempt| attempt.id.is_some()) {
             self.cancel();
         }
         if stopped { Ok(()) } else { watched }
     }
 
-    fn watch(&self, attempts: &mut Vec<Attempt<'_>>, look: impl Fn() -> ControlFlow<()>) -> Result<(), Failure> {
+    fn watch(&self, attempts: &mut Vec<Attempt<'_>>, mut look: impl FnMut() -> ControlFlow<()>) -> Result<(), Failure> {
         let (begin, mut outage, mut lost) = (Instant::now(), None::<Instant>, Ok(()));
         while !attempts.is_empty() && look().is_continue() {
             self.submit(attempts)?;
             self.pause((begin.elapsed() / 20).clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
             match self.queue.states() {
-                _ if (self.task.limits.stop)() => break,
+                _ if (self.stop)() => break,
                 Ok(states) => {
                     outage = None;
                     for attempt in std::mem::take(attempts) {
@@ -94,7 +96,7 @@ impl Array<'_> {
         let Attempt { job, number, id } = attempt;
         // Opening the folder makes an NFS client forget that the result was missing at the last look.
         let _ = std::fs::read_dir(&job.folder);
-        if job.result().is_some_and(|result| !result.killed) {
+        if (self.is_done)(job) {
             return Ok(None);
         }
         let (id, state) = (id.unwrap_or_default(), state.map_or("unknown to Slurm", |state| &state.0));
@@ -118,13 +120,13 @@ impl Array<'_> {
 
     fn pause(&self, length: Duration) {
         let begin = Instant::now();
-        while begin.elapsed() < length && !(self.task.limits.stop)() {
+        while begin.elapsed() < length && !(self.stop)() {
             std::thread::sleep(SHORTEST_PAUSE);
         }
     }
 
     fn warn(&self, text: &str) {
-        (self.task.observer)(Event::Warning(text));
+        (self.observer)(Event::Warning(text));
     }
 }
 

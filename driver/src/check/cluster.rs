@@ -2,7 +2,6 @@
 //!
 //! A search is complete only if every shard finished. Otherwise the result has what the shards found so far, and the folder is kept.
 
-use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
 use std::ops::ControlFlow;
@@ -50,9 +49,10 @@ pub(super) fn run(task: &Task<'_>, options: &Options, cluster: &Cluster) -> Resu
     let _claim = claim(&folder).map_err(unwritable)?;
     let jobs: Vec<Job> = (1..=of).map(|index| Job { folder: folder.clone(), shard: Shard { index, of } }).collect();
     let due = unfinished(task, &jobs)?;
-    let mut script = prepare(&folder, &due).map_err(unwritable)?;
-    script.extend(cluster.command.iter().map(|word| OsString::from_iter(["+".as_ref(), word.as_os_str()])));
-    let ran = Array { task, queue, cpus, script }.run(&due, || look(task, options, &jobs));
+    let script = prepare(&folder, &due).and_then(|stdin| job::script(&folder, &stdin, cluster)).map_err(unwritable)?;
+    let is_done = |job: &Job| job.result().is_some_and(|result| !result.killed);
+    let ran =
+        Array { queue, cpus, script, is_done, observer: task.observer, stop: task.limits.stop }.run(&due, || look(task, options, &jobs));
     let has_begun = jobs.iter().any(|job| job.file("log").exists());
     let (mut explored, left) = merge(task, &jobs, Workers(cpus))?;
     let is_finished = left == 0 && !explored.timed_out;
@@ -82,16 +82,15 @@ fn claim(folder: &Path) -> io::Result<File> {
     }
 }
 
-/// Removes the results of an earlier search, and writes the script and our standard input. Returns the script with its first arguments.
-fn prepare(folder: &Path, due: &[&Job]) -> io::Result<Vec<OsString>> {
+/// Removes the results of an earlier search, and returns a file with our standard input.
+fn prepare(folder: &Path, due: &[&Job]) -> io::Result<PathBuf> {
     due.iter().map(|job| job.file("result")).filter(|stale| stale.exists()).try_for_each(fs::remove_file)?;
-    let (script, mut stdin) = (folder.join("job.sh"), PathBuf::from("/dev/null"));
-    fs::write(&script, job::SCRIPT)?;
+    let mut stdin = PathBuf::from("/dev/null");
     if let Some(mut file) = input_file()? {
         stdin = folder.join("stdin");
         io::copy(&mut file, &mut File::create(&stdin)?)?;
     }
-    Ok(vec![script.into(), folder.into(), stdin.into()])
+    Ok(stdin)
 }
 
 /// A job's checkpoint. One of another build or of other options is an error.

@@ -2,6 +2,7 @@
 //!
 //! A build's folder has three files for shard I: `I.checkpoint`, `I.log`, and `I.result`, which the job writes last.
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use explorer::parts::campaign::Shard;
@@ -12,17 +13,22 @@ use explorer::target::watch::{Ending, Explored};
 use model::report::Build;
 use serde::{Deserialize, Serialize};
 
-use super::options::{Guide, Job, Options};
+use super::options::{Cluster, Guide, Job, Options};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::Subject;
 
-/// The batch script. It is the same for every search: all that varies is in its arguments.
-pub(super) const SCRIPT: &str = include_str!("job.sh");
+/// Writes the batch script, and returns it with its arguments. It is the same for every search.
+pub(crate) fn script(folder: &Path, stdin: &Path, cluster: &Cluster) -> std::io::Result<Vec<OsString>> {
+    let script = folder.join("job.sh");
+    std::fs::write(&script, include_str!("job.sh"))?;
+    let command = cluster.command.iter().map(|word| OsString::from_iter(["+".as_ref(), word.as_os_str()]));
+    Ok([script.into(), folder.into(), stdin.into()].into_iter().chain(command).collect())
+}
 
 /// What a job found, whatever its strategy. Unlike a checkpoint, it includes work units that were cut short.
 #[derive(Serialize, Deserialize)]
-pub(super) struct JobResult {
+pub(crate) struct JobResult {
     /// Whether a signal or an error ended the search.
     pub(super) killed: bool,
     timed_out: bool,
@@ -40,7 +46,7 @@ impl Job {
         Options { shard, checkpoint, guide, until_failure: false, json: None, cluster: None, job: Some(job), ..options }
     }
 
-    fn from_environment(of: u32) -> Option<Self> {
+    pub(crate) fn from_environment(of: u32) -> Option<Self> {
         let index = std::env::var("SLURM_ARRAY_TASK_ID").ok()?.parse().ok().filter(|index| (1..=of).contains(index))?;
         Some(Self { folder: std::env::var_os("ATOMFIX_JOB_FOLDER")?.into(), shard: Shard { index, of } })
     }
@@ -53,27 +59,13 @@ impl Job {
         self.file("checkpoint")
     }
 
-    pub(super) fn file(&self, extension: &str) -> PathBuf {
+    pub(crate) fn file(&self, extension: &str) -> PathBuf {
         self.folder.join(format!("{}.{extension}", self.shard.index))
     }
 
     pub(super) fn store(&self, options: &Options, explored: &Explored, finished: &Result<(), Failure>) -> Result<(), Failure> {
-        let Explored {
-            counts: Counts { schedules, failed, cut, abandoned, diverged },
-            steps,
-            executions,
-            threads,
-            notes,
-            habits,
-            timed_out,
-            ..
-        } = *explored;
-        let result = JobResult {
-            killed: finished.is_err() || (options.stop)() || (explored.ending != Ending::Ended && !timed_out),
-            timed_out,
-            numbers: [schedules, failed, cut, abandoned, diverged, steps, executions, threads, notes, habits],
-            found: explored.found.to_text(),
-        };
+        let killed = finished.is_err() || (options.stop)() || (explored.ending != Ending::Ended && !explored.timed_out);
+        let result = JobResult { killed, ..JobResult::of(explored) };
         input::write(&self.file("result"), &serde_json::to_vec(&result).expect("a result has a JSON form"))
     }
 
@@ -83,7 +75,14 @@ impl Job {
 }
 
 impl JobResult {
-    pub(super) fn explored(&self) -> Explored {
+    pub(crate) fn of(explored: &Explored) -> Self {
+        let Explored { steps, executions, threads, notes, habits, timed_out, .. } = *explored;
+        let Counts { schedules, failed, cut, abandoned, diverged } = explored.counts;
+        let numbers = [schedules, failed, cut, abandoned, diverged, steps, executions, threads, notes, habits];
+        Self { killed: false, timed_out, numbers, found: explored.found.to_text() }
+    }
+
+    pub(crate) fn explored(&self) -> Explored {
         let [schedules, failed, cut, abandoned, diverged, steps, executions, threads, notes, habits] = self.numbers;
         let (counts, found) = (Counts { schedules, failed, cut, abandoned, diverged }, Found::from_text(&self.found));
         Explored { counts, steps, executions, threads, notes, habits, found, timed_out: self.timed_out && !self.killed, ..nothing() }

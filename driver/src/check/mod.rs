@@ -1,13 +1,13 @@
 //! Explores the thread schedules of a program; for a hardened program, those of its original too.
 
-mod array;
+pub(crate) mod array;
 pub(crate) mod callers;
 mod causes;
 mod cluster;
 mod diagnosis;
 pub(crate) mod exploration;
 mod guided;
-mod job;
+pub(crate) mod job;
 mod kept;
 mod marking;
 mod options;
@@ -16,7 +16,7 @@ pub(crate) mod plain;
 mod precautions;
 pub(crate) mod prediction;
 pub(crate) mod sequence;
-mod slurm;
+pub(crate) mod slurm;
 pub(crate) mod stage;
 pub(crate) mod summary;
 mod task;

@@ -98,8 +98,8 @@ pub struct Cluster {
 /// A shard of a search on a cluster.
 #[derive(Clone, Debug)]
 pub struct Job {
-    pub(super) folder: PathBuf,
-    pub(super) shard: Shard,
+    pub(crate) folder: PathBuf,
+    pub(crate) shard: Shard,
 }
 
 impl Options {

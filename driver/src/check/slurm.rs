@@ -13,8 +13,8 @@ const FINAL: [&str; 10] =
     ["BOOT_FAIL", "CANCELLED", "COMPLETED", "DEADLINE", "FAILED", "NODE_FAIL", "OUT_OF_MEMORY", "PREEMPTED", "REVOKED", "TIMEOUT"];
 
 /// The jobs of one search.
-pub(super) struct Queue {
-    pub(super) name: String,
+pub(crate) struct Queue {
+    pub(crate) name: String,
 }
 
 /// A job's state, as `squeue` prints it.
@@ -28,7 +28,7 @@ impl State {
 
 impl Queue {
     /// Fails if one of the commands is missing: nothing is submitted that could not be canceled.
-    pub(super) fn open() -> Result<Self, Failure> {
+    pub(crate) fn open() -> Result<Self, Failure> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let is_missing = |tool: &&str| !std::env::split_paths(&path).any(|folder| folder.join(tool).is_file());
         if let Some(tool) = ["sbatch", "squeue", "scancel"].into_iter().find(is_missing) {

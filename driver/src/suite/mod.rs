@@ -14,6 +14,8 @@ mod pool;
 
 mod trial;
 
+mod cluster;
+
 mod reports;
 
 mod stage;

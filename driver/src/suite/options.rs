@@ -4,6 +4,8 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crate::check::{Cluster, Job};
+
 /// The options of [`test()`](super::test).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -20,6 +22,8 @@ pub struct Options {
     pub step_timeout: Duration,
     /// How many tests run at a time.
     pub jobs: usize,
+    /// Slurm jobs to deal the tests out to. Each has the whole `timeout`, and runs `jobs` tests at a time.
+    pub cluster: Option<Cluster>,
     /// The seed of randomized strategies.
     pub seed: u64,
     /// Whether data races are failures.
@@ -48,6 +52,7 @@ impl Options {
             timeout: Duration::from_secs(60),
             step_timeout: Duration::from_secs(10),
             jobs: 1,
+            cluster: None,
             seed: 0,
             races: false,
             timing_fails: false,
@@ -57,5 +62,15 @@ impl Options {
             html: None,
             stop: || false,
         }
+    }
+
+    /// Whether this process is one of the cluster's jobs, which leave reports and patches to the process that submitted them.
+    #[must_use]
+    pub fn is_job(&self) -> bool {
+        self.job().is_some()
+    }
+
+    pub(super) fn job(&self) -> Option<Job> {
+        Job::from_environment(self.cluster.as_ref()?.shards)
     }
 }

@@ -1,16 +1,19 @@
 //! What came of each test, and the distinct bugs among them.
 
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 use model::report::FailureKind;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
+use super::discovery::Case;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 use crate::check::CheckedBuild;
 
 /// The verdict on one test.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Status {
@@ -40,15 +43,30 @@ pub struct Outcome {
     pub time: Duration,
     /// Its exploration, if there was one.
     pub checked: Option<CheckedBuild>,
-    /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.
-    pub prefix: String,
+    pub(super) case: Case,
 }
 
 impl Outcome {
+    /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.
+    #[must_use]
+    pub fn prefix(&self) -> String {
+        self.case.prefix()
+    }
+
+    /// The command of this atomfix that looks for patches of the test's bugs, and the file that it writes. `None` without a failure.
+    #[must_use]
+    pub fn fix(&self, atomfix: &Path) -> Option<(Command, PathBuf)> {
+        let schedule = Path::new(&self.checked.as_ref()?.result.failures.first()?.schedule);
+        let (patch, mut command) = (std::path::absolute(schedule.parent()?).ok()?.with_extension("patch"), Command::new(atomfix));
+        command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).arg("--").args(&self.case.arguments);
+        self.case.surroundings.apply(&mut command);
+        Some((command, patch))
+    }
+
     /// The command that reproduces its failure with this index.
     #[must_use]
     pub fn replay(&self, failure: usize) -> Option<String> {
-        Some(format!("{}atomfix replay {}", self.prefix, pasted(self.checked.as_ref()?.result.failures.get(failure)?.schedule.as_ref())))
+        Some(format!("{}atomfix replay {}", self.prefix(), pasted(self.checked.as_ref()?.result.failures.get(failure)?.schedule.as_ref())))
     }
 }
 
@@ -72,7 +90,7 @@ pub struct Tested {
     pub bugs: Vec<Bug>,
     /// The time that the tests took, without building.
     pub time: Duration,
-    /// An error in writing the reports, which must not cost the results.
+    /// An error of the cluster or in writing the reports, which must not cost the results.
     pub finished: Result<(), Failure>,
 }
 

@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use super::cluster;
 use super::discovery::{self, Case, Framework};
 use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::portable::Portable;
 use super::reports;
-use super::trial::{Program, Trial};
+use super::trial::{Program, Trial, Trials};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::build::gated::Subject;
@@ -67,10 +68,18 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
             (None, _) => record(index, unexplored(case, Status::Inconclusive, "interrupted before it was built")),
         }
     }
-    explore(options, trials, &mut record);
+    let job = options.job();
+    let explored = match (&options.cluster, &job) {
+        (_, Some(job)) => cluster::work(options, job, trials, &mut record, |trials, record| explore(options, trials, record)),
+        (Some(cluster), None) => cluster::submit(options, cluster, trials, observer, &mut record)?,
+        (None, None) => {
+            explore(options, trials, &mut record);
+            Ok(())
+        }
+    };
     let outcomes: Vec<Outcome> = outcomes.into_values().collect();
     let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, time: begin.elapsed(), finished: Ok(()) };
-    tested.finished = reports::write(options, &tested);
+    tested.finished = if job.is_some() { explored } else { explored.and(reports::write(options, &tested)) };
     Ok(tested)
 }
 
@@ -102,11 +111,8 @@ fn find(options: &Options, observer: Observer<'_>) -> Result<(Vec<Case>, Program
 }
 
 fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
-    Outcome { name: case.name.clone(), status, summary: why.to_owned(), time: Duration::ZERO, checked: None, prefix: case.prefix() }
+    Outcome { name: case.name.clone(), status, summary: why.to_owned(), time: Duration::ZERO, checked: None, case: case.clone() }
 }
-
-/// Tests by their place in the suite.
-type Trials<'a> = Vec<(usize, Trial<'a>)>;
 
 fn explore(options: &Options, trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
     let deadline = Instant::now() + options.timeout.min(MOST_TIME);

@@ -42,7 +42,7 @@ pub(super) struct Program {
 pub(super) struct Trial<'a> {
     options: &'a Options,
     pub(super) case: &'a Case,
-    program: &'a Program,
+    pub(super) program: &'a Program,
     spent: Duration,
     /// Whether its first run passed.
     has_passed: bool,
@@ -53,6 +53,9 @@ pub(super) struct Trial<'a> {
     /// A failure that needs a timer to fire early. Timers are timely in all searches after it.
     timing: Option<Portable<CheckedBuild>>,
 }
+
+/// Tests by their place in the suite.
+pub(super) type Trials<'a> = Vec<(usize, Trial<'a>)>;
 
 /// A verdict, or `None` while more time could change it.
 type Judged = Result<Option<Outcome>, Failure>;
@@ -152,6 +155,18 @@ impl<'a> Trial<'a> {
             (_, cut) => (Status::Passed, format!("{}; {cut} more hit a limit", counted(ended, "schedule"))),
         };
         Ok(Some(self.outcome(status, summary, Some(checked))))
+    }
+
+    /// The verdict that a job of a cluster came to.
+    pub(super) fn adopt(&mut self, status: Status, summary: &str, time: Duration, explored: Option<Explored>) -> Judged {
+        self.spent = time;
+        let folder = match status {
+            Status::Failed => self.folder(),
+            Status::Timing => self.folder().join("timing"),
+            _ => self.folder().join("inconclusive"),
+        };
+        let checked = explored.map(|explored| self.describe(Explored { time, ..explored }, &folder)).transpose()?;
+        Ok(Some(self.outcome(status, summary, checked)))
     }
 
     /// The verdict on a failure; `None` if it needs a timer to fire early.
@@ -254,7 +269,7 @@ impl<'a> Trial<'a> {
             summary: readable(summary.as_ref()),
             time: self.spent,
             checked,
-            prefix: self.case.prefix(),
+            case: self.case.clone(),
         }
     }
 

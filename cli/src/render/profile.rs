@@ -45,6 +45,10 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&
         println!("recorded library: {}", relative(&pasted(library)));
     }
     experiments.into_iter().for_each(|experiments| show_experiments(options, experiments));
+    if options.swap && !options.paper && !tally.conflicting.is_empty() {
+        println!("experiments: none under a command, so a bug without a data race may get only a precaution, which pauses under load");
+        println!("  help: force interleavings with `atomfix check {} --strategy assetfuzzer --swap -- COMMAND`", pasted(&options.program));
+    }
     let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("harden {} -o OUT", pasted(&options.program)) };
     println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
 }
@@ -53,7 +57,10 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
     let verdict = match experiments {
         Experiments { schedules: 0, failed: false, .. } => "the test is too long to explore; `atomfix fix` takes a shorter one".to_owned(),
         Experiments { schedules, failed: false, .. } => format!("no failure in {}", counted(*schedules, "forced schedule")),
-        Experiments { left, .. } if left.is_empty() => "a forced interleaving fails the test, and the repairs exclude it".to_owned(),
+        Experiments { left, sampled, .. } if left.is_empty() => {
+            let sample = sampled.map(|count| format!(" in a sample of {}; `check` searches further", counted(count, "schedule")));
+            format!("a forced interleaving fails the test, and the repairs exclude it{}", sample.unwrap_or_default())
+        }
         Experiments { .. } => "a forced interleaving fails the test".to_owned(),
     };
     println!("experiments: {verdict}");

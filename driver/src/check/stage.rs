@@ -75,7 +75,9 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
         });
         if let Some(effort) = effort.filter(|_| build.result.failures.is_empty() && options.job.is_none() && !(options.stop)()) {
             let note = precautions::note(options, subject, effort, observer);
-            build.result.notes.extend(note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what))));
+            let note = note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what)));
+            // The brief form shows only the first notes, and this one qualifies the verdict.
+            build.result.notes.splice(..0, note);
         }
         checked.builds.push(build);
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());

@@ -42,6 +42,8 @@ pub struct Experiments {
     pub added: Vec<Justified>,
     /// The failures that no repair excludes.
     pub left: Vec<String>,
+    /// The schedules that were explored with the repairs, unless that was all of them.
+    pub sampled: Option<u64>,
 }
 
 /// Explores the profiled test for about as long as it was profiled, and stores a constraint for each atomicity violation that makes it fail.
@@ -106,6 +108,7 @@ fn explore(
         part.store(part.project.constraints()?, in_part(&added, n))?;
     }
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
+    done.sampled = (!best.is_exhausted()).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();
     Ok(done)
 }

@@ -131,6 +131,9 @@ fn all_failed(project: &Project, tally: &Tally) -> Failure {
         Some(_) => {
             "the program passes without the recorder, which slows it down even when it injects no delays: relax its own time limits, raise --timeout, or give more --runs"
         }
+        None if tally.failed.values().sum::<u32>() == 1 => {
+            "the injected delays may have exposed a bug: give more --runs; otherwise profile with arguments for which the program passes"
+        }
         None => "profile with arguments for which the program passes; a longer --timeout may help, or --duration for a server",
     };
     Failure::usage(what + &complaint, next)

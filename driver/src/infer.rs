@@ -1,12 +1,12 @@
 //! From the profile to the plan, which people can read before anything is changed.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
 use inference::decide::{self, Decided, Locator, Proposal, Sought};
-use inference::{Statistics, repair};
+use inference::{Optimization, Statistics, repair};
 use model::certificate::Certificate;
 use model::constraint::Constraint;
 use model::hardening::Hardening;
@@ -254,7 +254,11 @@ impl Inputs {
         let rules = rules.map(|(place, _)| format!("{place}: unused entry: it matches no pair of this program that can be interleaved"));
         let constraints = decision.unenforced.iter().filter_map(|&n| self.constraints.get(n));
         let lost = |known: &Stored| format!("a constraint no longer applies, so run `atomfix fix` again: {}", known.summary);
-        rules.chain(constraints.map(lost)).collect()
+        let on = self.given.repair.config.optimizations;
+        let off =
+            [Optimization::Loops, Optimization::Sequences].into_iter().filter(|&one| on.has(Optimization::Acquisitions) && !on.has(one));
+        let idle = off.map(|one| format!("--no-opt {one} has no effect: only --paper has this optimization"));
+        rules.chain(constraints.map(lost)).chain(idle).collect()
     }
 
     pub(crate) fn infer(&self) -> Result<Decision, Failure> {
@@ -303,13 +307,19 @@ impl Inputs {
 
 /// The called functions that the settings name as blocking, by source or linkage name.
 fn linkage_names(program: &Program, settings: &Settings, observer: Observer<'_>) -> Vec<String> {
+    let functions = if settings.blocking.is_empty() { &[] } else { &program.functions[..] };
+    let called: BTreeSet<&str> = functions.iter().flat_map(|function| &function.nodes).flat_map(callees).collect();
+    let mut by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for callee in called {
+        for name in BTreeSet::from([callee.to_owned(), readable(callee)]) {
+            by_name.entry(name).or_default().push(callee.to_owned());
+        }
+    }
     let mut found = Vec::new();
     for (place, name) in &settings.blocking {
-        let called: BTreeSet<&str> = program.functions.iter().flat_map(|function| &function.nodes).flat_map(callees).collect();
-        let before = found.len();
-        found.extend(called.into_iter().filter(|callee| callee == name || readable(callee) == *name).map(str::to_owned));
-        if found.len() == before {
-            observer(Event::Warning(&format!("{place}: unused entry: this program calls no external function {name}")));
+        match by_name.get_mut(name) {
+            Some(linkage) => found.append(linkage),
+            None => observer(Event::Warning(&format!("{place}: unused entry: this program calls no external function {name}"))),
         }
     }
     found

@@ -147,12 +147,14 @@ pub(crate) fn read(path: &Path) -> Result<Schedule, Failure> {
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "name a schedule file that `atomfix check` wrote"))?;
     // Blanks at the end of an argument or message may be part of it; the checksum tells which reading is right.
     let parse = |tidy: fn(&str) -> &str| {
-        let lines = text.lines().filter(|line| !line.trim().is_empty());
-        schedule::parse(
-            &lines
-                .map(|line| if tidy(line) == "argument" { "argument \n".to_owned() } else { format!("{}\n", tidy(line)) })
-                .collect::<String>(),
-        )
+        let lines = text.trim().lines().filter(|line| !line.trim().is_empty()).map(tidy);
+        let mut lines = lines.flat_map(|line| [if line == "argument" { "argument " } else { line }, "\n"]);
+        let start: String = lines.by_ref().take(1000).collect();
+        match schedule::parse(&start) {
+            // Junk is refused by its first lines.
+            Err(error) if !matches!(error.problem, schedule::Problem::Truncated(_)) => Err(error),
+            _ => schedule::parse(&lines.fold(start, |text, line| text + line)),
+        }
     };
     let schedule = parse(|line| line).or_else(|_| parse(str::trim)).map_err(|error| damaged(path, &error.to_string()))?;
     if schedule.len() > MOST_STEPS {

@@ -36,6 +36,23 @@ fn a_plan_that_is_no_plan_is_refused_with_its_line() {
 }
 
 #[test]
+fn a_large_plan_of_junk_is_refused_in_little_memory() {
+    let (sandbox, large) = (Sandbox::new(), |piece: &str| piece.repeat((30 << 20) / piece.len()));
+    let plan = sandbox.plan();
+    for (text, words) in [
+        (format!("x = [{}]", large("1,")), "line 1: more than the limit of 1 MiB follows"),
+        (format!("{plan}{}", large("[[lock]]\n")), "missing field `id`"),
+        (format!("{plan}{}", large("[[lock]]\nid = 0\nvariable = ''\n")), "but locks are numbered in order"),
+    ] {
+        fs::write(sandbox.path("junk.toml"), text).expect("a file");
+        let said = sandbox.shell("/usr/bin/time -qo kilobytes -f %M \"$ATOMFIX\" harden ./app -o app.hard --plan junk.toml");
+        assert!(said.code == 2 && said.err.contains(words), "{words}: {}", said.err);
+        let kilobytes: u32 = fs::read_to_string(sandbox.path("kilobytes")).expect("a file").trim().parse().expect("a number");
+        assert!(kilobytes < 500_000, "{words}: {kilobytes} kB");
+    }
+}
+
+#[test]
 fn a_plan_of_another_form_or_build_is_refused() {
     let plan = Sandbox::new().plan();
     refused(&edited(&plan, "schema = 3", "schema = 99"), "schema 99 is not known to this atomfix, which reads 1 to 3");

@@ -15,20 +15,45 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
     fs::read(path)
 }
 
+/// A file that `model::wire` has framed; of anything else, only enough to tell that it is not.
+pub(crate) fn read_framed(path: &Path) -> io::Result<Vec<u8>> {
+    refuse_endless(path)?;
+    let (mut file, mut bytes) = (fs::File::open(path)?, Vec::new());
+    file.by_ref().take(32).read_to_end(&mut bytes)?;
+    if let Some((b"atomfix\0", rest)) = bytes.split_first_chunk()
+        && let Some(&length) = rest.get(8..).and_then(<[u8]>::first_chunk)
+    {
+        file.take(u64::from_le_bytes(length).saturating_add(1)).read_to_end(&mut bytes)?;
+    }
+    Ok(bytes)
+}
+
 /// A text file of at most `mebibytes`, without a byte order mark and with `\n` for every line end.
 pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
     refuse_endless(path)?;
     let (file, limit, mut bytes) = (fs::File::open(path)?, mebibytes << 20, Vec::new());
     // A pipe has no length to ask for.
-    if file.metadata()?.len() > limit || file.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit {
+    let length = file.metadata()?.len();
+    bytes.reserve_exact(usize::try_from(length).ok().filter(|_| length <= limit).map_or(0, |length| length + 1));
+    if length > limit || file.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than the limit of {mebibytes} MiB")));
     }
     let why = match bytes[..] {
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => "it is UTF-16 text; save it as UTF-8",
         _ => "it is not UTF-8 text",
     };
-    let text = String::from_utf8(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, why))?;
-    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"))
+    // In place, since the file may be large.
+    if bytes.contains(&b'\r') {
+        let mut last = 0;
+        bytes.retain_mut(|byte| {
+            let is_second = std::mem::replace(&mut last, *byte) == b'\r' && *byte == b'\n';
+            *byte = if *byte == b'\r' { b'\n' } else { *byte };
+            !is_second
+        });
+    }
+    let mut text = String::from_utf8(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, why))?;
+    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
+    Ok(text)
 }
 
 fn refuse_endless(path: &Path) -> io::Result<()> {
@@ -53,9 +78,18 @@ pub(crate) fn help_to_write(error: &io::Error) -> &'static str {
     }
 }
 
-/// `FILE:LINE` of an offset in a file's text.
-pub(crate) fn place(path: &Path, text: &str, offset: usize) -> String {
-    format!("{}:{}", path.display(), 1 + text.bytes().take(offset).filter(|&byte| byte == b'\n').count())
+/// Where the lines of a text end.
+pub(crate) struct Lines(Vec<usize>);
+
+impl Lines {
+    pub(crate) fn of(text: &str) -> Self {
+        Self(text.match_indices('\n').map(|(at, _)| at).collect())
+    }
+
+    /// The line of an offset, from 1.
+    pub(crate) fn at(&self, offset: usize) -> usize {
+        1 + self.0.partition_point(|&end| end < offset)
+    }
 }
 
 /// A temporary folder.

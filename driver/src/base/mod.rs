@@ -5,4 +5,5 @@ pub(crate) mod error;
 pub(crate) mod event;
 pub(crate) mod input;
 pub(crate) mod stdin;
+pub(crate) mod tables;
 pub mod wording;

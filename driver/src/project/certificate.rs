@@ -13,6 +13,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use crate::base::error::Failure;
+use crate::base::input::Lines;
 use crate::base::wording::readable;
 use crate::project::Project;
 
@@ -82,10 +83,8 @@ struct Entry {
 /// What is wrong with the plan in `text`, each finding with `name` and its line in front.
 pub(crate) fn wrong(text: &str, name: &str, certificate: &Certificate) -> Vec<String> {
     let entries: Option<Entries> = toml::from_str(text).ok();
-    let line = |finding: &Finding| {
-        let start = entries.as_ref().and_then(|entries| start(entries, finding))?;
-        Some(text.get(..start)?.matches('\n').count() + 1)
-    };
+    let lines = Lines::of(text);
+    let line = |finding: &Finding| Some(lines.at(start(entries.as_ref()?, finding)?));
     let said = |finding: &Finding| match line(finding) {
         Some(line) => format!("{name}:{line}: {}", finding.text),
         None => format!("{name}: {}", finding.text),

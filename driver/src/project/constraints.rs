@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Project;
 use crate::base::error::Failure;
-use crate::base::input;
+use crate::base::{input, tables};
 
 const NAME: &str = "constraints.toml";
 const SCHEMA: u32 = 1;
@@ -71,13 +71,11 @@ impl Project {
         }
         let wrong = |what: String| Failure::usage(what, "undo the edit, or delete the file and run `atomfix fix` again");
         let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| wrong(format!("{}: {error}", path.display())))?;
-        match toml::from_str(&text) {
-            Ok(File { schema: SCHEMA, constraint }) => Ok(constraint),
-            Ok(File { schema, .. }) => Err(wrong(format!("{}: schema {schema} is not known to this atomfix", path.display()))),
-            Err(error) => {
-                Err(wrong(format!("{}: {}", input::place(&path, &text, error.span().map_or(0, |span| span.start)), error.message())))
-            }
-        }
+        let is_known = |&File { schema, .. }: &File| match schema {
+            SCHEMA => Ok(()),
+            _ => Err(format!("schema {schema} is not known to this atomfix")),
+        };
+        Ok(tables::parse_large(&text, is_known).map_err(|mistake| wrong(mistake.in_file(path.display())))?.constraint)
     }
 
     pub(crate) fn store_constraints(&self, constraints: &[Stored]) -> Result<(), Failure> {

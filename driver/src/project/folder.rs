@@ -28,6 +28,7 @@ use profiler::swap::Recovery;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::tables;
 use crate::base::wording::pasted;
 
 /// A program and its folder.
@@ -165,7 +166,7 @@ pub(crate) fn plan_in(path: &Path) -> Result<Hardening, Failure> {
         Some(hardened) => hardened.plan,
         None => plan_file(path)?,
     };
-    any_plan(&text, &path.display().to_string())
+    any_plan(&text, &path.display().to_string(), None)
 }
 
 fn plan_file(path: &Path) -> Result<String, Failure> {
@@ -182,32 +183,36 @@ pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Hardening, String),
 
 /// Reads a plan's text; `name` is for messages.
 pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Hardening, Failure> {
-    let plan = any_plan(text, name)?;
-    if plan.build != build {
-        return Err(Failure::usage(format!("{name}: this plan was made for another build"), "write it anew with `atomfix infer`"));
-    }
-    Ok(plan)
+    any_plan(text, name, Some(build))
 }
 
-fn any_plan(text: &str, name: &str) -> Result<Hardening, Failure> {
-    let again = "undo the edit, or write the plan anew with `atomfix infer`";
-    let plan: Hardening =
-        toml::from_str(text).map_err(|error| Failure::usage(format!("{name}: not a plan: {}", error.to_string().trim_end()), again))?;
+fn any_plan(text: &str, name: &str, build: Option<&str>) -> Result<Hardening, Failure> {
+    let refused = |what: String| Failure::usage(what, "undo the edit, or write the plan anew with `atomfix infer`");
+    let plan = tables::parse_large(text, |plan| check_part(plan, build)).map_err(|mistake| match mistake.line {
+        Some(line) => refused(format!("{name}: not a plan: TOML parse error at line {line}: {}", mistake.what)),
+        None => refused(mistake.in_file(name)),
+    })?;
+    match plan.locks.first().filter(|lock| lock.id.index() != 0) {
+        Some(lock) => Err(refused(format!("{name}: lock number 0 has the id {}", lock.id))),
+        None => Ok(plan),
+    }
+}
+
+/// What must hold of a plan, and of any run of its locks.
+fn check_part(plan: &Hardening, build: Option<&str>) -> Result<(), String> {
     if !(PLAN_SCHEMA..=HARDENING_SCHEMA).contains(&plan.schema) {
-        return Err(Failure::usage(
-            format!("{name}: schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} to {HARDENING_SCHEMA}", plan.schema),
-            again,
-        ));
+        return Err(format!("schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} to {HARDENING_SCHEMA}", plan.schema));
     }
     if let Some(percent) = plan.max_overhead.filter(|percent| !percent.is_finite() || *percent < 0.0) {
-        return Err(Failure::usage(format!("{name}: max_overhead = {percent} is no percentage"), again));
+        return Err(format!("max_overhead = {percent} is no percentage"));
     }
-    for (index, lock) in plan.locks.iter().enumerate() {
-        if lock.id.index() != index {
-            return Err(Failure::usage(format!("{name}: lock number {index} has the id {}", lock.id), again));
-        }
+    if build.is_some_and(|build| plan.build != build) {
+        return Err("this plan was made for another build".to_owned());
     }
-    Ok(plan)
+    match plan.locks.windows(2).find(|two| two[1].id.index() != two[0].id.index() + 1) {
+        Some(two) => Err(format!("{} follows {}, but locks are numbered in order from 0", two[1].id, two[0].id)),
+        None => Ok(()),
+    }
 }
 
 fn undo_swap(project: &Project, observer: Observer<'_>) -> Result<(), Failure> {

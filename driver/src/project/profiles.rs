@@ -1,7 +1,6 @@
 //! Stored profiles, and what they say about one build. A profile belongs to code: whatever links the same functions can use it.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use model::ids::{FunctionKey, SiteKey};
@@ -107,7 +106,7 @@ fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
 }
 
 fn read(path: &Path) -> Result<Observations, Failure> {
-    let bytes = fs::read(path).map_err(|error| {
+    let bytes = crate::base::input::read_framed(path).map_err(|error| {
         let next =
             format!("make it readable, or move what is in its place and profile again: `ls -ld {}`", pasted(path.parent().unwrap_or(path)));
         Failure::usage(format!("{}: cannot read: {error}", path.display()), next)

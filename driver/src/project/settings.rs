@@ -7,7 +7,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use crate::base::error::Failure;
-use crate::base::input;
+use crate::base::{input, tables};
 
 const NAME: &str = "atomfix.toml";
 const MOST_MEBIBYTES: u64 = 1;
@@ -52,9 +52,10 @@ impl Settings {
     }
 
     fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
-        let place = |start: usize| input::place(path, text, start);
+        let file: File = tables::parse(text).map_err(|mistake| Failure::usage(mistake.in_file(path.display()), HELP))?;
+        let lines = input::Lines::of(text);
+        let place = |start: usize| format!("{}:{}", path.display(), lines.at(start));
         let wrong = |start: usize, what: &str| Failure::usage(format!("{}: {what}", place(start)), HELP);
-        let file: File = toml::from_str(text).map_err(|error| wrong(error.span().map_or(0, |span| span.start), error.message()))?;
         if let Some(budget) = file.max_overhead.as_ref().filter(|budget| !(0.0..=1000.0).contains(budget.get_ref())) {
             return Err(wrong(budget.span().start, "max-overhead must be a percentage from 0 to 1000"));
         }
@@ -85,6 +86,7 @@ mod tests {
             ("\nbudgett = 3", "atomfix.toml:2: unknown field `budgett`"),
             ("[[ignore]]\nfile = 'a'\nfunc = 'f'", "atomfix.toml:3: unknown field `func`"),
             ("\n\n[[require]]", "atomfix.toml:3: this entry needs"),
+            (&"a.".repeat(300_000), "atomfix.toml:1: more than the limit of 200000 dots"),
             ("max-overhead = nan", "atomfix.toml:1: max-overhead must be"),
             ("\nblocking = 'f'", "atomfix.toml:2: invalid type"),
             ("\n[[ignore]\n", "atomfix.toml:2: "),
@@ -92,5 +94,7 @@ mod tests {
             let what = Settings::parse(text, Path::new(NAME)).expect_err(text).what;
             assert!(what.starts_with(expected), "{what}");
         }
+        let pasted = Settings::parse("max-overhead =\u{a0}3", Path::new(NAME)).expect_err("a no-break space").what;
+        assert!(pasted.contains("\n  | max-overhead =<U+00A0>3\n"), "{pasted}");
     }
 }

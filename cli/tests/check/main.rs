@@ -29,6 +29,7 @@ mod prediction;
 mod primitives;
 mod projects;
 mod races;
+mod released;
 mod repairs;
 mod reports;
 mod sandbox;

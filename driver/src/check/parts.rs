@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use explorer::parts::campaign::{Campaign, Shard, Subject as Explores, WHOLE};
 use explorer::parts::file::{self, Unusable};
 use explorer::parts::task::{Division, division};
+use explorer::parts::total::total;
 use explorer::strategy::config::Name;
 use explorer::target::pool::{self, Workers};
 use explorer::target::process::input_file;
@@ -16,6 +17,7 @@ use model::wire;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::input;
+use crate::base::wording::counted;
 use crate::build::gated::Gated;
 use crate::build::runtime::Runtime;
 use crate::check::exploration::{self, Task};
@@ -51,34 +53,55 @@ pub(super) fn resume(task: &Task<'_>, parts: &Parts) -> Result<Campaign, Failure
         arguments: task.arguments.iter().map(|argument| argument.to_string_lossy().into_owned()).collect(),
         setup: task.setup.clone(),
     };
-    let campaign = match &parts.checkpoint {
-        Some(path) if path.exists() => {
-            let campaign = read(path)?;
-            file::check(&campaign, &explores, parts.shard).map_err(|error| unusable(path, &error))?;
-            campaign
-        }
-        _ => Campaign::new(explores, parts.shard),
-    };
-    Ok(campaign)
+    let Some(path) = parts.checkpoint.as_ref().filter(|path| path.exists()) else { return Ok(Campaign::new(explores, parts.shard)) };
+    let campaign = read(path)?;
+    check(&campaign, &explores, parts.shard).map_err(|error| unusable(path, &error))?;
+    let can_stay = campaign.is_over() || campaign.subject().build == explores.build;
+    Ok(if can_stay { campaign } else { restarted(&[campaign], explores, parts.shard) })
 }
 
 /// Joins the files of all shards.
 pub(crate) fn merge(paths: &[PathBuf], gated: &Gated) -> Result<Campaign, Failure> {
     let shards = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
-    let other = shards.iter().position(|shard| shard.subject().build != identity(gated));
-    if let Some(path) = other.and_then(|other| paths.get(other)) {
-        return Err(unusable(path, &Unusable::OtherBuild));
+    let first = shards.first().ok_or_else(|| Failure::usage("there is no checkpoint to merge", "name one for each shard"))?.subject();
+    let (explores, is_one_release) =
+        (Explores { build: identity(gated), ..first.clone() }, shards.iter().all(|shard| shard.subject().build == first.build));
+    for (path, shard) in paths.iter().zip(&shards) {
+        check(shard, &explores, shard.shard()).map_err(|error| unusable(path, &error))?;
     }
-    file::merge(shards).map_err(|(at, error)| unusable(paths.get(at).map_or(Path::new("?"), PathBuf::as_path), &error))
+    if !is_one_release {
+        return Ok(restarted(&shards, explores, WHOLE));
+    }
+    let earlier = (first.build != explores.build).then(|| shards.clone());
+    let joined = file::merge(shards).map_err(|(at, error)| unusable(paths.get(at).map_or(Path::new("?"), PathBuf::as_path), &error))?;
+    Ok(earlier.filter(|_| !joined.is_over()).map_or(joined, |earlier| restarted(&earlier, explores, WHOLE)))
+}
+
+/// Whether a checkpoint is of the wanted exploration, by whichever release.
+fn check(campaign: &Campaign, wanted: &Explores, shard: Shard) -> Result<(), Unusable> {
+    let build = &campaign.subject().build;
+    if without_gate(build) != without_gate(&wanted.build) {
+        return Err(Unusable::OtherBuild);
+    }
+    file::check(campaign, &Explores { build: build.clone(), ..wanted.clone() }, shard)
+}
+
+/// Work units name steps and addresses of one gate, so the search of another release starts over. What it found is kept.
+fn restarted(earlier: &[Campaign], explores: Explores, shard: Shard) -> Campaign {
+    let mut found = total(earlier.iter().map(Campaign::total).collect::<Vec<_>>().iter());
+    found.found.remarks.push(format!(
+        "the unfinished search of another release of atomfix started over; its failures and {} are included, and may count twice",
+        counted(found.counts.schedules, "schedule")
+    ));
+    Campaign::inheriting(explores, shard, found)
 }
 
 /// Says so if shards that were joined leave something to do.
 pub(crate) fn explored_besides(joined: &Campaign) -> Option<&'static str> {
-    let anew = joined.counted().schedules == 0;
-    let what = if anew {
-        "the shards found different shared memory, so the merge repeats the search"
-    } else {
-        "the merge also explores the work that lies between shards"
+    let what = match joined.counted().schedules {
+        0 => "the shards found different shared memory, so the merge repeats the search",
+        all if all == joined.inherited_schedules() => "the merge repeats the search",
+        _ => "the merge also explores the work that lies between shards",
     };
     (!joined.is_over()).then_some(what)
 }
@@ -98,7 +121,10 @@ pub(crate) fn finish(task: &Task<'_>, mut campaign: Campaign, parts: &Parts) -> 
         result
     };
     let mut show = |progress| (task.observer)(Event::Exploring { program: &name, progress });
-    let explored = pool::run(&process, &mut campaign, parts.workers, task.limits, &mut show, &mut save);
+    let mut explored = pool::run(&process, &mut campaign, parts.workers, task.limits, &mut show, &mut save);
+    if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(task.gated)) {
+        explored.found.remarks.push("another release of atomfix finished this search; remove the checkpoint to search again".to_owned());
+    }
     let saved = saved.into_inner();
     match (explored, saved) {
         (Ok(explored), saved) => Ok(Joined { explored: exploration::judge(&name, explored)?, saved }),
@@ -130,7 +156,7 @@ pub(crate) fn is_whole(name: Name) -> bool {
     division(name) == Division::None
 }
 
-/// What a checkpoint must agree on besides options and arguments: the build, the gate and the standard input.
+/// What a checkpoint is of, besides options and arguments: the build, the gate and the standard input.
 fn identity(gated: &Gated) -> String {
     // Input that cannot be opened is reported when the program is started.
     let hash = |file| Some(format!(" {}", blake3::Hasher::new().update_reader(file).ok()?.finalize()));
@@ -138,9 +164,13 @@ fn identity(gated: &Gated) -> String {
     format!("{} {}{input}", gated.identity, Runtime::Gate.hash())
 }
 
+fn without_gate(identity: &str) -> Vec<&str> {
+    identity.split(' ').enumerate().filter_map(|(at, word)| (at != 1).then_some(word)).collect()
+}
+
 fn read(path: &Path) -> Result<Campaign, Failure> {
-    let bytes =
-        input::read(path).map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`--checkpoint` writes such files"))?;
+    let bytes = input::read_framed(path)
+        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`--checkpoint` writes such files"))?;
     file::from_bytes(&bytes).map_err(|error| unusable(path, &error))
 }
 

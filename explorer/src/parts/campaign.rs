@@ -111,6 +111,8 @@ pub struct Campaign {
     /// The block of samples after those that have been begun.
     pub(super) next_block: u64,
     pub(super) end: Ended,
+    /// What an earlier search of the same subject found, which could not be continued. It counts, but covers nothing.
+    pub(super) inherited: Option<Explored>,
 }
 
 /// Whether parts that are not done are no longer wanted.
@@ -143,6 +145,7 @@ impl Campaign {
             broken_off: Vec::new(),
             next_block: 0,
             end: Ended::No,
+            inherited: None,
         };
         campaign.restart();
         campaign
@@ -455,7 +458,7 @@ impl Campaign {
     #[must_use]
     pub fn counted(&self) -> Progress {
         let counted = self.done.values().filter(|done| done.what != What::Void).map(|done| done.explored.counts);
-        let sum = counted.fold(Counts::default(), Counts::plus);
+        let sum = counted.chain(self.inherited.iter().map(|earlier| earlier.counts)).fold(Counts::default(), Counts::plus);
         Progress { schedules: sum.schedules, failed: sum.failed, estimate: self.estimate() }
     }
 
@@ -486,7 +489,7 @@ impl Campaign {
     #[must_use]
     pub fn total(&self) -> Explored {
         let counted = self.done.values().filter(|done| done.what != What::Void).map(|done| &done.explored);
-        let mut total = total(counted.chain(&self.broken_off));
+        let mut total = total(self.inherited.iter().chain(counted).chain(&self.broken_off));
         total.found.coverage = Some(self.coverage(&total));
         total.estimate = self.estimate();
         total

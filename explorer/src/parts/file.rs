@@ -11,6 +11,7 @@
 //! shared 7ffff7d0+4
 //! blocks 3
 //! end no
+//! inherited search                    of another release; then as after `done`
 //! todo 0.3 - search split             then the part, as in `protocol::setup`
 //! part sleep 65536
 //! end
@@ -40,7 +41,7 @@ use thiserror::Error;
 use super::campaign::{Campaign, Done, Ended, Shard, Subject, Todo, WHOLE, What};
 use super::id::PartId;
 use super::task::{Rest, Task};
-use super::total::{class, nothing};
+use super::total::{class, nothing, total};
 use crate::base::step::{range_text, read_range};
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, escape, unescape};
@@ -66,7 +67,7 @@ pub enum Unusable {
         line: usize,
     },
     /// Of another build of the program.
-    #[error("it explores another build of the program, or was made by another atomfix")]
+    #[error("it explores another build of the program")]
     OtherBuild,
     /// Of other arguments of the program.
     #[error("it explores the program with other arguments: {there}")]
@@ -167,6 +168,9 @@ pub fn merge(mut shards: Vec<Campaign>) -> Result<Campaign, (usize, Unusable)> {
     let mut grown = Vec::new();
     for shard in shards {
         joined.done.extend(shard.done);
+        if let Some(earlier) = &shard.inherited {
+            joined.inherited = Some(total(joined.inherited.iter().chain([earlier])));
+        }
         joined.trunks.extend(shard.trunks);
         joined.next_block = joined.next_block.max(shard.next_block);
         if shard.shared != joined.shared {
@@ -199,6 +203,10 @@ fn to_text(campaign: &Campaign) -> String {
         Ended::Early => "early",
     };
     text += &format!("blocks {}\nend {end}\n", campaign.next_block);
+    if let Some(earlier) = &campaign.inherited {
+        text += "inherited search\n";
+        write_explored(&mut text, earlier);
+    }
     for (id, todo) in campaign.running.iter().chain(&campaign.waiting) {
         write_todo(&mut text, "todo", id, todo);
     }
@@ -214,7 +222,6 @@ fn to_text(campaign: &Campaign) -> String {
         };
         text += &format!("done {id} {what}\n");
         write_explored(&mut text, &done.explored);
-        text += "done-end\n";
         if let Some(task) = &done.task {
             write_todo(&mut text, "again", id, &Todo { task: task.clone(), executions: None });
         }
@@ -248,6 +255,7 @@ fn write_explored(text: &mut String, explored: &Explored) {
         *text += &format!("early {:x} {}\n", end.key(), end.count);
     }
     *text += &explored.found.to_text();
+    *text += "done-end\n";
 }
 
 struct Reader<'a> {
@@ -293,6 +301,7 @@ impl<'a> Reader<'a> {
                         .into_iter()
                         .find_map(|(word, end)| (word == value).then_some(end))?
                 }
+                "inherited" => campaign.inherited = Some(self.read_explored()?),
                 "todo" => {
                     let (id, todo) = self.read_todo(value)?;
                     campaign.waiting.insert(id, todo);
@@ -345,6 +354,10 @@ impl<'a> Reader<'a> {
             "void" => What::Void,
             _ => return None,
         };
+        Some((id.parse().ok()?, Done { explored: self.read_explored()?, what, task: None }))
+    }
+
+    fn read_explored(&mut self) -> Option<Explored> {
         let mut explored = self.read_numbers()?;
         let mut found = String::new();
         loop {
@@ -360,7 +373,7 @@ impl<'a> Reader<'a> {
             }
         }
         explored.found = Found::from_text(&found);
-        Some((id.parse().ok()?, Done { explored, what, task: None }))
+        Some(explored)
     }
 
     fn read_numbers(&mut self) -> Option<Explored> {

@@ -14,6 +14,7 @@ mod covered;
 mod estimate;
 pub mod file;
 pub mod id;
+mod inherited;
 pub mod pool;
 pub mod task;
 pub mod total;

@@ -59,8 +59,10 @@ impl Unit {
 }
 
 fn placed(code: Span<'_>) -> String {
-    const MOST_INDENT: usize = 1000;
+    // Pieces further right lose their column, or one long line would become hundreds of megabytes of blanks.
+    const MOST_INDENT: usize = 200;
     let position = code.position();
+    let indent = Some(position.column - 1).filter(|&indent| indent <= MOST_INDENT).unwrap_or(0);
     let file: String = position.file.bytes().map(|byte| format!("\\{byte:03o}")).collect();
-    format!("\n#line {} \"{file}\"\n{}{}", position.line, " ".repeat((position.column - 1).min(MOST_INDENT)), code.text)
+    format!("\n#line {} \"{file}\"\n{}{}", position.line, " ".repeat(indent), code.text)
 }

@@ -6,7 +6,7 @@ use monitors::specification::{Mode, Property, Specification, Trigger};
 
 use crate::code::Unit;
 use crate::events::{self, Declaration, Scope};
-use crate::source::{Error, File, Span, distinct, unique};
+use crate::source::{Error, File, Indexed, Span, distinct, unique};
 use crate::syntax::{self, Formula, Item, Member, Variable};
 use crate::{formalisms, parser};
 
@@ -38,8 +38,9 @@ struct Members<'a, 't> {
 
 /// Compiles the properties of some files, which apply together.
 pub fn compile(files: &[File], mode: Mode) -> Result<Compiled, Error> {
+    let files: Vec<_> = files.iter().map(Indexed::of).collect();
     let (mut compiled, mut code, mut properties) = (Compiled::default(), Unit::default(), Vec::new());
-    for file in files {
+    for file in &files {
         for item in parser::parse(file)? {
             match item {
                 Item::Code(declarations) => code.declare(declarations),

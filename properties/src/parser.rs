@@ -6,7 +6,7 @@ use std::time::Duration;
 use model::weave::{Operation, When};
 use monitors::monitor::Verdict;
 
-use crate::source::{Error, File, Span, suggestion};
+use crate::source::{Error, Indexed, Span, suggestion};
 use crate::syntax::{
     Clause, Event, Formula, FsmState, Group, Item, Member, Operator, Production, Property, Regex, Rewrite, Temporal, Variable,
 };
@@ -34,7 +34,7 @@ const RESERVED: [&str; 16] = [
 ];
 
 struct Context<'t> {
-    file: &'t File,
+    file: &'t Indexed<'t>,
     depth: Cell<usize>,
     /// Where nesting first exceeded its limit.
     too_deep: Cell<Option<usize>>,
@@ -55,9 +55,9 @@ impl<'t> Context<'t> {
     }
 }
 
-pub(crate) fn parse(file: &File) -> Result<Vec<Item<'_>>, Error> {
+pub(crate) fn parse<'t>(file: &'t Indexed<'t>) -> Result<Vec<Item<'t>>, Error> {
     let context = Context { file, depth: Cell::new(0), too_deep: Cell::new(None) };
-    let parsed = grammar::file(&file.text, &context);
+    let parsed = grammar::file(file.text, &context);
     if let Some(at) = context.too_deep.get() {
         return Err(context.span(at, at).too_many(MOST_NESTED, "levels of nesting"));
     }

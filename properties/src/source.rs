@@ -35,10 +35,35 @@ pub struct Error {
     pub help: String,
 }
 
+/// A file in which the position of an offset is found in constant time.
+#[derive(Debug)]
+pub(crate) struct Indexed<'t> {
+    name: &'t str,
+    pub(crate) text: &'t str,
+    /// The line and column of every `STRIDE`th byte.
+    marks: Vec<(usize, usize)>,
+}
+
+const STRIDE: usize = 64;
+
+impl<'t> Indexed<'t> {
+    pub(crate) fn of(File { name, text }: &'t File) -> Self {
+        let mut marks = vec![(1, 1)];
+        text.as_bytes().chunks(STRIDE).for_each(|chunk| marks.push(advanced(marks[marks.len() - 1], chunk)));
+        Self { name, text, marks }
+    }
+}
+
+/// The line and column behind some UTF-8.
+fn advanced(start: (usize, usize), bytes: &[u8]) -> (usize, usize) {
+    let starts_character = |byte: u8| usize::from(byte & 0xc0 != 0x80);
+    bytes.iter().fold(start, |(line, column), &byte| if byte == b'\n' { (line + 1, 1) } else { (line, column + starts_character(byte)) })
+}
+
 /// A piece of a file's text.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Span<'t> {
-    pub(crate) file: &'t File,
+    pub(crate) file: &'t Indexed<'t>,
     pub(crate) offset: usize,
     pub(crate) text: &'t str,
 }
@@ -47,12 +72,12 @@ impl Span<'_> {
     pub(crate) fn position(self) -> Position {
         const AROUND: usize = 100;
         let (before, after) = self.file.text.split_at(self.offset);
-        let (left, right) = (before.rsplit('\n').next().unwrap_or_default(), after.lines().next().unwrap_or_default());
-        let width = left.chars().count();
-        let shown = left.chars().skip(width.saturating_sub(AROUND)).chain(right.chars().take(AROUND));
+        let (line, column) = advanced(self.file.marks[self.offset / STRIDE], &before.as_bytes()[self.offset / STRIDE * STRIDE..]);
+        let width = (column - 1).min(AROUND);
+        let left = &before[before.char_indices().rev().take(width).last().map_or(before.len(), |(at, _)| at)..];
+        let shown = left.chars().chain(after.chars().take(AROUND).take_while(|&c| c != '\n'));
         let shown: String = shown.map(|c| if c.is_control() { ' ' } else { c }).collect();
-        let excerpt = format!("  | {shown}\n  | {}^", " ".repeat(width.min(AROUND)));
-        Position { file: self.file.name.clone(), line: 1 + before.matches('\n').count(), column: 1 + width, excerpt }
+        Position { file: self.file.name.to_owned(), line, column, excerpt: format!("  | {shown}\n  | {}^", " ".repeat(width)) }
     }
 
     pub(crate) fn error(self, message: impl Into<String>, help: impl Into<String>) -> Error {

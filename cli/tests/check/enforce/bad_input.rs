@@ -18,6 +18,8 @@ fn an_event_that_does_not_fit_the_program_is_refused_and_nothing_is_written() {
     }
     enforce(&sandbox, "", &[]).has(2, &["p.prop:1:1: expected `code` or `property`"]);
     enforce(&sandbox, "code { }", &[]).has(2, &["p.prop: it has no property"]);
+    sandbox.write("many.prop", "code {}\n".repeat(100_000) + "/* é */ property P { ere { a } }");
+    sandbox.shell("ulimit -t 20; atomfix enforce app -p many.prop -o safe").has(2, &["many.prop:100001:18: "]);
     enforce(&sandbox, &" ".repeat(2 << 20), &[]).has(2, &["limit of 1 MiB"]);
     sandbox.shell("atomfix enforce app -p p.prop -o main.c").has(2, &["already exists"]);
     assert!(!sandbox.path("safe").exists());

@@ -10,7 +10,7 @@ use wildmatch::WildMatch;
 
 use super::fields::{self, Field};
 use super::names::Names;
-use super::survey::{Survey, is_of_accesses};
+use super::survey::{Offset, Survey, is_of_accesses};
 use crate::extract::{Act, Body, Calls, Touch, resolve};
 use crate::llvm::{Function, Instruction, Module, Opcode, Type, Value, source_of};
 
@@ -41,10 +41,10 @@ pub(super) enum Operand<'m> {
     Blank,
 }
 
-/// A pattern; `Class+::method` has one alternative for each class.
+/// A pattern; `Class+::method` has one alternative for each class, with the offset of `Class` in it.
 struct Pattern {
     text: String,
-    alternatives: Vec<WildMatch>,
+    alternatives: Vec<(WildMatch, Offset)>,
 }
 
 struct Selector {
@@ -63,26 +63,34 @@ pub(crate) struct Weaver {
 impl Pattern {
     fn new(text: &str, survey: &Survey) -> Self {
         let alternatives = match text.split_once("+::") {
-            Some((class, method)) => survey.family(class).iter().map(|class| WildMatch::new(&format!("{class}::{method}"))).collect(),
-            None => vec![WildMatch::new(text)],
+            Some((class, method)) => {
+                survey.family(class).into_iter().map(|(class, offset)| (WildMatch::new(&format!("{class}::{method}")), offset)).collect()
+            }
+            None => vec![(WildMatch::new(text), Some(0))],
         };
         Self { text: text.to_owned(), alternatives }
     }
 
     fn matches(&self, name: &str) -> bool {
-        self.alternatives.iter().any(|pattern| pattern.matches(name))
+        self.alternatives.iter().any(|(pattern, _)| pattern.matches(name))
     }
 
-    /// Template arguments, parameters and lambdas take part only if the pattern mentions them.
     fn matches_function(&self, symbol: &str, names: &Names) -> bool {
+        self.offset_in_function(symbol, names).is_some()
+    }
+
+    /// The offset of the alternative that matches. Template arguments, parameters and lambdas take part only if the pattern mentions them.
+    fn offset_in_function(&self, symbol: &str, names: &Names) -> Option<Offset> {
+        let find = |name: &str| self.alternatives.iter().find(|(pattern, _)| pattern.matches(name)).map(|&(_, offset)| offset);
         if self.text.starts_with("_Z") {
-            return self.matches(symbol);
+            return find(symbol);
         }
-        let is_spelled = |name: &str| self.matches(name) || (self.text.contains('(') && self.matches(&[name, &names.parameters].concat()));
         let (is_thunk, is_nested) = (symbol.starts_with("_ZT"), symbol.starts_with("_ZZ"));
-        !is_thunk
-            && (!is_nested || self.text.contains(")::"))
-            && (is_spelled(&names.plain) || (self.text.contains('<') && is_spelled(&names.instance)))
+        if is_thunk || (is_nested && !self.text.contains(")::")) {
+            return None;
+        }
+        let spelled = |name: &str| find(name).or_else(|| self.text.contains('(').then(|| find(&[name, &names.parameters].concat()))?);
+        spelled(&names.plain).or_else(|| self.text.contains('<').then(|| spelled(&names.instance))?)
     }
 }
 
@@ -184,7 +192,9 @@ impl Weaver {
                         let warning = format!("`{name}` takes a small structure by value, which counts as one argument for each 8 bytes");
                         self.found().warnings.insert((pointcut, warning));
                     }
-                    word(argument.ty(), Operand::Known(*argument, 0), &format!("argument {} of `{name}`", index + 1))
+                    let is_this = index == 0 && callee.parameter_has(hidden, "dereferenceable");
+                    let offset = if is_this { self.base_offset(pointcut, callee)? } else { 0 };
+                    word(argument.ty(), Operand::Known(*argument, offset), &format!("argument {} of `{name}`", index + 1))
                 }
                 Source::Result if hidden == 1 => Ok(Operand::Known(arguments[0], 0)),
                 Source::Result => word(callee.result_type(), Operand::Result, &format!("the result of `{name}`")),
@@ -192,6 +202,20 @@ impl Weaver {
             })
         };
         pointcuts.iter().filter_map(event).collect()
+    }
+
+    /// `this` in a match of `Class+::method` is the `Class` in the object, so that all its methods bind one value.
+    fn base_offset(&self, pointcut: usize, callee: Function<'_>) -> Result<u64, String> {
+        let symbol = callee.name();
+        let names = Names::of(&symbol);
+        let mut patterns = self.selectors[pointcut].patterns.iter();
+        let Some((pattern, offset)) = patterns.find_map(|pattern| Some((pattern, pattern.offset_in_function(&symbol, &names)?))) else {
+            return Ok(0);
+        };
+        offset.ok_or_else(|| {
+            let base = pattern.text.split("+::").next().unwrap_or_default();
+            format!("`this` of `{}` cannot be bound: `{base}` is a virtual base of its class, or has no single offset in it", names.plain)
+        })
     }
 
     fn access_events<'m>(&self, touch: &Touch<'m>, fields: &[Field<'m>]) -> Vec<Event<'m>> {

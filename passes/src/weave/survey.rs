@@ -1,6 +1,6 @@
 //! What must be known of the whole program before one unit is changed: which functions it defines, and its types.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::weave::{Operation, Pointcut};
 
@@ -9,12 +9,15 @@ use super::names::plain;
 use crate::PassError;
 use crate::llvm::{Value, demangle, with_module};
 
+/// Where a base class lies in an object. `None` if that varies: the base is virtual, or occurs at several offsets.
+pub(super) type Offset = Option<u64>;
+
 #[derive(Default)]
 pub(crate) struct Survey {
     /// The global symbols of functions with a body, and of aliases.
     pub(super) defined: BTreeSet<String>,
-    /// Classes, each with a direct base. Only classes with run-time type information are known.
-    bases: BTreeSet<(String, String)>,
+    /// Classes, each with a direct base and its offset. Only classes with run-time type information are known.
+    bases: BTreeSet<(String, String, Offset)>,
     /// Empty unless a pointcut needs them.
     pub(super) layouts: Layouts,
 }
@@ -26,8 +29,8 @@ impl Survey {
             let defined = bodies.chain(module.aliases()).filter(|symbol| !symbol.is_local()).map(Value::name).collect();
             let mut bases = BTreeSet::new();
             for (class, info) in module.globals().filter_map(|global| class_of(global).zip(global.initializer())) {
-                bases
-                    .extend((0..info.operand_count()).filter_map(|index| class_of(info.operand(index)?)).map(|base| (class.clone(), base)));
+                let base = |index| Some((class.clone(), class_of(info.operand(index)?)?, offset_behind(info, index)));
+                bases.extend((0..info.operand_count()).filter_map(base));
             }
             Ok(Self {
                 defined,
@@ -44,14 +47,28 @@ impl Survey {
         self
     }
 
-    /// A class and all that derive from it.
-    pub(super) fn family<'a>(&'a self, class: &'a str) -> BTreeSet<&'a str> {
-        let mut family = BTreeSet::from([class]);
-        while let Some((derived, _)) = self.bases.iter().find(|(derived, base)| family.contains(&**base) && !family.contains(&**derived)) {
-            family.insert(derived);
+    /// A class and all that derive from it, each with the offset of that class in it.
+    pub(super) fn family<'a>(&'a self, class: &'a str) -> BTreeMap<&'a str, Offset> {
+        let (mut family, mut todo) = (BTreeMap::from([(class, Some(0))]), vec![class]);
+        while let Some(known) = todo.pop() {
+            // Instances of one template may derive from each other.
+            for (derived, _, own) in self.bases.iter().filter(|(derived, base, _)| base == known && derived != class) {
+                let (offset, before) = (own.zip(family[known]).map(|(own, inner)| own + inner), family.get(&**derived).copied());
+                let merged = offset.filter(|_| before.is_none_or(|before| before == offset));
+                if family.insert(derived, merged) != Some(merged) {
+                    todo.push(derived);
+                }
+            }
         }
         family
     }
+}
+
+/// In the type information of a class with several bases, each is followed by its offset and flags (Itanium C++ ABI, 2.9.5).
+fn offset_behind(info: Value<'_>, base: u32) -> Offset {
+    const VIRTUAL: i64 = 1;
+    let word = info.operand(base + 1).and_then(Value::as_integer).unwrap_or(0);
+    u64::try_from(word >> 8).ok().filter(|_| word & VIRTUAL == 0)
 }
 
 pub(super) fn is_of_accesses(pointcut: &Pointcut) -> bool {

@@ -54,3 +54,18 @@ fn a_field_is_known_in_units_that_do_not_describe_its_type() {
     enforce(&sandbox, &format!("property P {{ {event} ere {{ w* }} }}"), &[]).has(0, &[]);
     assert_eq!(sandbox.shell("./safe").has(0, &[]).out, "1234567");
 }
+
+#[test]
+fn the_methods_of_a_base_class_bind_one_target_wherever_the_base_lies() {
+    let source = "struct Named { virtual ~Named() {} long name; };
+        struct Counter { virtual void add() {} virtual void remove() {} long value = 7; };
+        struct Gauge : Named, Counter { void add() override {} }; struct Pad { virtual ~Pad() {} };
+        struct Dial : Pad, Gauge { void remove() override {} }; struct Shared : virtual Counter { void add() override {} };
+        int main() { Counter *all[] = {new Gauge, new Dial}; for (Counter *one : all) one->add(), one->remove(); new Shared; }";
+    let sandbox = program("main.cpp", source);
+    let property = r#"property P(c) { event e before call "Counter+::add", "Counter+::remove" except "Shared::*" target(long *c)
+        { printf("%ld", c[1]); } ere { e* } }"#;
+    enforce(&sandbox, property, &[]).has(0, &[]);
+    assert_eq!(sandbox.shell("./safe").has(0, &[]).out, "7777");
+    enforce(&sandbox, &property.replace("except \"Shared::*\"", ""), &[]).has(2, &["`this` of `Shared::add` cannot be bound"]);
+}

@@ -22,9 +22,12 @@ pub(crate) fn perform(guard: &mut Guard, occurrences: &[Occurrence], place: &'st
         trial = hold(guard, Held { identity, signal: &thread.signal, occurrences, queue, place, handled: None, woken: None });
     }
     let faults: Vec<_> = trial.0.iter().filter_map(|(index, change)| Some((&occurrences[*index], change.binding, change.fault?))).collect();
+    if mode == Mode::Enforce && !trial.is_allowed() {
+        proceed(guard, occurrences, &mut trial);
+    }
     guard.world().commit(thread, occurrences, trial);
     for (occurrence, binding, fault) in faults {
-        let report = Report::fault(occurrence, binding, fault, place);
+        let report = Report::fault(occurrence, binding, fault, mode, place);
         // An enforced property is only violated when a handler asks for it.
         if mode == Mode::Report || fault != Fault::Violation {
             report.fail_schedule();
@@ -34,6 +37,17 @@ pub(crate) fn perform(guard: &mut Guard, occurrences: &[Occurrence], place: &'st
             handle(guard, handler, occurrence, binding);
         }
     }
+}
+
+/// Hides the events that a handler lets proceed from the instances that they violate.
+fn proceed(guard: &mut Guard, occurrences: &[Occurrence], trial: &mut Trial) {
+    let (identity, mut violating) = (guard.thread.identity(), trial.violations().collect::<Vec<_>>());
+    let instance = |index: usize, binding: Binding| (occurrences[index].trigger.property, binding);
+    trial.0.retain(|(index, change)| {
+        violating.iter().all(|&(first, binding)| *index < first || instance(*index, change.binding) != instance(first, binding))
+    });
+    violating.dedup_by_key(|(index, _)| *index);
+    violating.iter().for_each(|&(index, _)| guard.world().detours.begin(identity, &occurrences[index]));
 }
 
 /// Waits until the events are allowed, or a handler lets them proceed.

@@ -19,7 +19,8 @@ unsafe extern "C" fn __atomfix_monitor_event(words: *const u64, count: usize, pl
             world.threads += 1;
             thread.number.set(world.threads);
         }
-        let occurrences = occurrence::decode(world.specification, thread, words, mark);
+        let mut occurrences = occurrence::decode(world.specification, thread, words, mark);
+        occurrences.iter_mut().for_each(|one| one.is_exempt = world.detours.take(thread.identity(), one));
         if !occurrences.is_empty() {
             enforce::perform(guard, &occurrences, place);
         }

@@ -18,6 +18,8 @@ mod tasks;
 mod filter;
 mod occurrence;
 
+mod detour;
+
 mod world;
 
 mod lock;

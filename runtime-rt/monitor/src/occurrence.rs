@@ -15,13 +15,16 @@ pub(crate) struct Occurrence {
     pub(crate) property: &'static Property,
     pub(crate) trigger: &'static Trigger,
     pub(crate) binding: Binding,
+    /// Whether only a detour of its thread sees it.
+    pub(crate) is_exempt: bool,
     values: [u64; VALUES],
 }
 
 /// Occurrences are equal if monitors cannot tell them apart.
 impl PartialEq for Occurrence {
     fn eq(&self, other: &Self) -> bool {
-        (self.trigger.property, self.trigger.event, self.binding) == (other.trigger.property, other.trigger.event, other.binding)
+        let key = |one: &Self| (one.trigger.property, one.trigger.event, one.binding, one.is_exempt);
+        key(self) == key(other)
     }
 }
 
@@ -57,7 +60,7 @@ pub(crate) fn decode(specification: &'static Specification, thread: &Thread, wor
             *slot = if value.origin == Origin::Thread { thread.number.get() } else { word };
         }
         let binding = trigger.values.iter().zip(values).filter_map(|(value, word)| Some((value.parameter?, word))).collect();
-        let occurrence = Occurrence { property: &specification.properties[trigger.property], trigger, binding, values };
+        let occurrence = Occurrence { property: &specification.properties[trigger.property], trigger, binding, is_exempt: false, values };
         if !found.contains(&occurrence) && occurrence.applies(thread, mark) {
             found.push(occurrence);
         }

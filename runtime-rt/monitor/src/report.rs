@@ -7,7 +7,7 @@ use core::ffi::CStr;
 
 use monitors::binding::Binding;
 use monitors::instances::Fault;
-use monitors::specification::Threads;
+use monitors::specification::{Mode, Threads};
 
 use crate::occurrence::Occurrence;
 use crate::world::{Held, Wake, World};
@@ -22,13 +22,14 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    pub(crate) fn fault(occurrence: &Occurrence, binding: Binding, fault: Fault, place: &CStr) -> Self {
+    pub(crate) fn fault(occurrence: &Occurrence, binding: Binding, fault: Fault, mode: Mode, place: &CStr) -> Self {
         let (event, property) = (occurrence.name(), &occurrence.property.name);
         let message = match fault {
             Fault::Violation => format!("event `{event}` violates property {property}"),
             Fault::Overflow(overflow) => format!("at event `{event}`, the monitor of property {property} {overflow}"),
         };
-        let details = [format!("{} is no longer monitored ({})", instance(occurrence, binding), occurrence.trigger.declared)].into();
+        let then = if (fault, mode) == (Fault::Violation, Mode::Enforce) { "stays in force" } else { "is no longer monitored" };
+        let details = [format!("{} {then} ({})", instance(occurrence, binding), occurrence.trigger.declared)].into();
         Self { is_deadlock: false, location: place.to_string_lossy().into(), message, details }
     }
 

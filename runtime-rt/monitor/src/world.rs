@@ -12,6 +12,7 @@ use monitors::binding::Binding;
 use monitors::instances::{Change, Fault, Instances};
 use monitors::specification::Specification;
 
+use crate::detour::Detours;
 use crate::filter;
 use crate::host::{self, Thread};
 use crate::occurrence::Occurrence;
@@ -25,6 +26,7 @@ pub(crate) struct World {
     pub(crate) performers: Vec<Vec<Option<Identity>>>,
     /// In the order of their arrival.
     pub(crate) held: Vec<Held>,
+    pub(crate) detours: Detours,
     /// How many events have happened.
     pub(crate) events: u64,
     /// How many threads have had one.
@@ -93,13 +95,13 @@ impl World {
         let specification: &Specification = Box::leak(Box::new(host::specification()));
         let instances = specification.properties.iter().map(Instances::new).collect();
         let performers = specification.properties.iter().map(|property| alloc::vec![None; property.events.len()]).collect();
-        Self { specification, instances, performers, held: Vec::new(), events: 0, threads: 0, queues: 0 }
+        Self { specification, instances, performers, held: Vec::new(), detours: Detours::default(), events: 0, threads: 0, queues: 0 }
     }
 
     /// Tries events in order, and leaves the monitors as they were.
     pub(crate) fn trial(&mut self, occurrences: &[Occurrence]) -> Trial {
         let (mut all, mut undo) = (Vec::new(), Vec::new());
-        for (index, &Occurrence { trigger, binding, .. }) in occurrences.iter().enumerate() {
+        for (index, &Occurrence { trigger, binding, .. }) in occurrences.iter().enumerate().filter(|(_, one)| !one.is_exempt) {
             let instances = &mut self.instances[trigger.property];
             let changes = match trigger.event {
                 Some(event) => instances.trial(event, binding),

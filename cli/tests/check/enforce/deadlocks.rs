@@ -48,6 +48,20 @@ fn a_handler_may_cause_the_missing_event_or_let_the_held_one_proceed() {
 }
 
 #[test]
+fn a_property_stays_in_force_after_an_event_has_proceeded() {
+    let source = "#include <assert.h>\n#include <pthread.h>\nint n; pthread_t t; void *run(void *);
+        void work(int nested) { int seen = n; n = seen + 1; if (nested) pthread_create(&t, 0, run, 0), pthread_join(t, 0); }
+        void *run(void *unused) { work(0); return 0; }
+        int main(void) { work(1); pthread_create(&t, 0, run, 0); work(0); pthread_join(t, 0); assert(n == 4); }";
+    let sandbox = program("main.c", source);
+    let property = r#"property One { event begin before call "work"; event end after call "work"; ere { (begin end)* }
+        on deadlock { puts(atomfix_event); atomfix_proceed(); } }"#;
+    enforce(&sandbox, property, &[]).has(0, &[]);
+    assert_eq!(sandbox.shell("./safe").has(0, &["stays in force"]).out, "begin\n");
+    sandbox.atomfix(&["check", "./safe"]).has(0, &[CLEAN, "1 failure gone"]);
+}
+
+#[test]
 fn a_timeout_ends_a_wait_while_other_threads_could_still_wake() {
     let sandbox = program("main.c", LATE);
     enforce(&sandbox, &open_first("timeout 10 ms; on deadlock { exit(id); }"), &[]).has(0, &[]);

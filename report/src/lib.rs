@@ -28,3 +28,4 @@ pub use html::{html, html_with};
 pub use input::{Finding, Search, SourceFile, Step, Subject, line_of};
 pub use junit::junit;
 pub use sarif::{sarif, sarif_with};
+pub use syntax::preprocessed::is_system_header;

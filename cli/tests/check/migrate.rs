@@ -51,6 +51,27 @@ int main(int count, char **words) { sem_init(&go, 0, 0); first(); second(); poll
 }
 
 #[test]
+fn a_diff_leaves_nothing_unused_and_drops_no_effect() {
+    let sandbox = Sandbox::new();
+    let source = "static sem_t go; static _Atomic int done; static int turns;
+static void sleep_ms(int ms) { usleep(ms * 1000); }
+static int next(void) { return ++turns; }
+static void *waiter(void *unused) { sem_wait(&go); done = 1; return unused; }
+int main(void) {
+  pthread_t t; sem_init(&go, 0, 0); pthread_create(&t, 0, waiter, 0);
+  struct timespec delay = {0, 30000000};
+  nanosleep(&delay, 0);
+  assert(!done); sem_post(&go);
+  sleep_ms(30);
+  assert(done); pthread_join(t, 0);
+  usleep(next());
+}\n";
+    sandbox.compile("main.c", &format!("{PRELUDE}{source}"), &["-Wall", "-Werror"]);
+    patch(&sandbox, MIGRATE).has(0, &["replaced 2 of 3 sleeps", "main.c:17: its result is used, or its arguments have side effects"]);
+    sandbox.shell(&format!("atomfix cc -Wall -Wextra -Werror '{INCLUDE}' -pthread main.c; ./a.out")).has(0, &[]);
+}
+
+#[test]
 fn what_cannot_be_migrated_is_an_error() {
     let sandbox = Sandbox::new();
     sandbox.compile("main.c", "int main(void) {}", &[]);

@@ -9,7 +9,7 @@ use inference::schedules::log::PointId;
 use inference::schedules::sleeps::{self, Event, Kept, MOST_REPEATS, Ordering, Term};
 use profiler::run::Ending;
 use profiler::signals::Interrupt;
-use report::events::{Point, Rewrite, Role};
+use report::events::{Point, Reach, Rewrite, Role};
 
 use super::probes::observe;
 use super::workshop::{Diff, File, Runs, Workshop, count, diff, unique_names};
@@ -169,6 +169,12 @@ impl Migration<'_> {
         });
         let names = unique_names(self.files, wanted.collect());
         let mut rewrites: Vec<_> = self.files.iter().map(|file| Rewrite::new(&file.source, PREAMBLE)).collect();
+        for (index, (file, rewrite)) in self.files.iter().zip(&mut rewrites).enumerate() {
+            let sleeps = replaced.iter().map(|id| &self.points[id.0 as usize]).filter(|(own, _)| *own == index);
+            let is_main_file = self.workshop.modules.iter().any(|module| self.workshop.paths.get(&module.name) == Some(&file.path));
+            let reach = if is_main_file { Reach::File } else { Reach::Functions };
+            rewrite.remove_with_unused(&sleeps.map(|(_, point)| &point.place).collect::<Vec<_>>(), reach);
+        }
         for (id, (file, Point { place, role, .. })) in (0..).map(PointId).zip(self.points) {
             let rewrite = &mut rewrites[*file];
             let own: Vec<&Ordering> = orderings.iter().copied().filter(|ordering| ordering.scope == id).collect();
@@ -179,9 +185,7 @@ impl Migration<'_> {
                 rewrite.thread(place, name);
             }
             let Some(name) = names.get(&Event::At(id)) else { continue };
-            if replaced.contains(&id) {
-                rewrite.remove(place);
-            } else if *role == Role::Wake {
+            if *role == Role::Wake && !replaced.contains(&id) {
                 rewrite.pass(place);
             }
             rewrite.event(place, name);

@@ -2,6 +2,10 @@
 
 mod place;
 
+mod effects;
+
+mod unused;
+
 mod outline;
 
 mod locate;
@@ -12,3 +16,4 @@ pub use locate::{Operation, Source};
 pub use outline::{Point, Role};
 pub use place::Place;
 pub use rewrite::Rewrite;
+pub use unused::Reach;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use tree_sitter::Node;
 
+use super::effects::{has_effects, may_have_effects};
 use super::place::{Place, Shape, ancestors, callee, descendants, function_body, function_name, is_constexpr, is_test, word};
 use crate::syntax::tree::children;
 
@@ -82,10 +83,6 @@ pub(super) fn points(text: &str, root: Node<'_>, sleeps: &[String]) -> Vec<Point
     points
 }
 
-fn has_side_effects(node: Node<'_>) -> bool {
-    descendants(node).any(|inner| matches!(inner.kind(), "assignment_expression" | "update_expression"))
-}
-
 /// The statement before or after one, as `step` says.
 fn neighbor<'n>(node: Node<'n>, step: fn(&Node<'n>) -> Option<Node<'n>>) -> Option<Node<'n>> {
     std::iter::successors(step(&node), step).find(|other| other.kind() != "comment")
@@ -109,7 +106,7 @@ impl<'t> Outline<'t> {
     fn is_sleep(&self, statement: Node<'_>) -> bool {
         let expression = statement.named_child(0).filter(|_| statement.kind() == "expression_statement");
         let call = expression.map(|outer| outer.child_by_field_name("value").unwrap_or(outer));
-        call.is_some_and(|call| self.is_sleep_call(call) && !has_side_effects(call))
+        call.is_some_and(|call| self.is_sleep_call(call) && !children(call).into_iter().any(|part| has_effects(self.text, part)))
     }
 
     /// The name of the function or macro that a node defines, if it only sleeps and cannot be a thread or a task.
@@ -117,13 +114,17 @@ impl<'t> Outline<'t> {
         let field = |name| node.child_by_field_name(name).map(|child| &self.text[child.byte_range()]);
         if node.kind() == "preproc_function_def" {
             let (called, rest) = field("value")?.split_once('(')?;
-            return field("name").filter(|_| self.is_sleep_name(called.rsplit(':').next().unwrap_or(called).trim()) && !rest.contains(';'));
+            let only_sleeps = self.is_sleep_name(called.rsplit(':').next().unwrap_or(called).trim()) && !rest.contains(';');
+            return field("name").filter(|_| only_sleeps && !may_have_effects(rest));
         }
         let body = node.child_by_field_name("body").filter(|_| node.kind() == "function_definition" && field("type") == Some("void"))?;
         let statements = children(body);
         let (&last, before) = statements.split_last()?;
-        let prepares =
-            |statement: &Node<'_>| ["timespec", ".tv_sec", ".tv_nsec"].iter().any(|part| self.text[statement.byte_range()].contains(part));
+        let prepares = |statement: &Node<'_>| {
+            let value = statement.named_child(0).and_then(|assignment| assignment.child_by_field_name("right")).unwrap_or(*statement);
+            ["timespec", ".tv_sec", ".tv_nsec"].iter().any(|part| self.text[statement.byte_range()].contains(part))
+                && !has_effects(self.text, value)
+        };
         (self.is_sleep(last) && before.iter().all(prepares) && !field("declarator")?.contains('*')).then(|| function_name(self.text, body))
     }
 

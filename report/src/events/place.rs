@@ -118,7 +118,7 @@ fn head<'t>(text: &'t str, body: Node<'_>) -> &'t str {
     text[start..body.start_byte()].split('(').next().unwrap_or_default()
 }
 
-fn words(text: &str) -> impl DoubleEndedIterator<Item = &str> {
+pub(super) fn words(text: &str) -> impl DoubleEndedIterator<Item = &str> {
     text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|word| !word.is_empty())
 }
 

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use super::locate::Source;
 use super::place::{Place, Shape, Update};
+use super::unused::{self, Reach};
 use crate::syntax::edits::unified;
 use crate::syntax::tree::children;
 
@@ -14,6 +15,8 @@ pub struct Rewrite<'s> {
     /// Lines of code; at a place in an expression, names of events.
     added: BTreeMap<Place, Vec<String>>,
     removed: BTreeSet<Place>,
+    /// What only removed statements used.
+    unused: Vec<Range<usize>>,
     preamble: &'static str,
 }
 
@@ -24,7 +27,7 @@ impl<'s> Rewrite<'s> {
     /// No changes yet. If there will be any, `preamble` goes after the last `#include` before them.
     #[must_use]
     pub fn new(source: &'s Source, preamble: &'static str) -> Self {
-        Self { source, added: BTreeMap::new(), removed: BTreeSet::new(), preamble }
+        Self { source, added: BTreeMap::new(), removed: BTreeSet::new(), unused: Vec::new(), preamble }
     }
 
     /// Adds a line of code at a place between statements.
@@ -53,6 +56,15 @@ impl<'s> Rewrite<'s> {
         self.removed.insert(statement.clone());
     }
 
+    /// Deletes statements and the declarations that only they use. A name that must stay declared is cast to `void` in their place.
+    pub fn remove_with_unused(&mut self, statements: &[&Place], reach: Reach) {
+        let bytes: Vec<_> = statements.iter().map(|place| place.bytes()).collect();
+        let unused = unused::after(&self.source.text, self.source.syntax.root(), &bytes, reach);
+        statements.iter().for_each(|place| self.remove(place));
+        unused.kept.into_iter().for_each(|(statement, name)| self.code(statements[statement], format!("(void){name};")));
+        self.unused.extend(unused.deleted);
+    }
+
     /// Makes later additions at a statement come after it.
     pub fn pass(&mut self, statement: &Place) {
         self.remove(statement);
@@ -68,6 +80,7 @@ impl<'s> Rewrite<'s> {
         let (opening, closing): (Vec<Edit>, Vec<Edit>) = places.into_iter().map(|(place, added)| self.edits(place, added)).unzip();
         // At one offset: inner places close, then outer ones; then outer places open, then inner ones.
         let mut edits: Vec<Edit> = self.preamble().into_iter().chain(closing.into_iter().rev()).chain(opening).collect();
+        edits.extend(self.unused.iter().map(|bytes| (self.with_gap(bytes), String::new())));
         edits.sort_by_key(|(bytes, _)| bytes.start);
         let (mut new, mut done, line_end) = (String::new(), 0, if old.contains("\r\n") { "\r\n" } else { "\n" });
         for (bytes, text) in edits {
@@ -84,6 +97,12 @@ impl<'s> Rewrite<'s> {
     #[must_use]
     pub fn diff(&self, path: &str) -> String {
         unified(path, &self.source.text, &self.text())
+    }
+
+    /// Some text and the white space behind it, unless that indents the end of a block.
+    fn with_gap(&self, bytes: &Range<usize>) -> Range<usize> {
+        let rest = self.source.text[bytes.end..].trim_start();
+        bytes.start..if rest.starts_with('}') { bytes.end } else { self.source.text.len() - rest.len() }
     }
 
     fn preamble(&self) -> Option<Edit> {
@@ -180,12 +199,47 @@ mod tests {
     }
 
     #[test]
+    fn what_only_a_replaced_sleep_used_goes_with_it() {
+        for (code, expected) in [
+            ("void f() { g(); struct timespec t = {0, 5}; nanosleep(&t, 0); }", "void f() { g(); E; }"),
+            ("void f() { int ms = 5; timespec t; t.tv_nsec = ms; g(); nanosleep(&t, 0); }", "void f() { g(); E; }"),
+            ("void f() { int us = 5; usleep(us); g(us); }", "void f() { int us = 5; E; g(us); }"),
+            ("void f(int us) { g(); usleep(us); }", "void f(int us) { g(); (void)us; E; }"),
+            ("void f() { int us = g(); if (a) usleep(us); }", "void f() { int us = g(); if (a) { (void)us; E; } }"),
+            ("void f() { int a = 1, us = 5; usleep(us); }", "void f() { int a = 1, us = 5; (void)us; E; }"),
+            ("void f() { int us = 5; g([us] { usleep(us); }); }", "void f() { int us = 5; g([us] { (void)us; E; }); }"),
+            (
+                "int a;\nstatic const int US = 5;\nstatic void nap(void);\n// Naps.\nstatic void nap(void) { usleep(US); }\n#define NAP() nap()\nint f() { NAP(); }",
+                "int a;\nint f() { E; }",
+            ),
+            ("namespace { int a; void nap() { usleep(1); } int b; } int f() { nap(); }", "namespace { int a; int b; } int f() { E; }"),
+            ("void nap() { usleep(1); } int f() { nap(); }", "void nap() { usleep(1); } int f() { E; }"),
+            (
+                "static void nap() { usleep(1); } void f() { nap(); while (a) nap(); }",
+                "static void nap() { usleep(1); } void f() { E; while (a) nap(); }",
+            ),
+        ] {
+            let source = Source::of(code.to_owned());
+            let sleep = source.points(&[]).into_iter().find(|point| point.role == Role::Wake).expect(code).place;
+            let mut rewrite = Rewrite::new(&source, "");
+            rewrite.remove_with_unused(&[&sleep], Reach::File);
+            rewrite.code(&sleep, "E;".to_owned());
+            assert_eq!(rewrite.text(), expected);
+        }
+    }
+
+    #[test]
     fn only_a_statement_that_just_sleeps_can_be_replaced() {
         for (code, expected) in [
             ("void f() { g(); (void)usleep(1); }", &[Role::Sleep][..]),
             ("void nap() { usleep(1); }\n#define NAP() nap()\nvoid f() { nap(); NAP(); }", &[Role::Sleep; 2]),
             ("void f() { while (!done) { usleep(1); } }", &[Role::Poll]),
             ("void f() { assert(!usleep(1)); usleep(n++); }", &[Role::Entangled; 2]),
+            (
+                "void f() { usleep(next()); sleep_for(milliseconds(n++)); sleep_for(chrono::seconds(int(n))); }",
+                &[Role::Entangled, Role::Entangled, Role::Sleep],
+            ),
+            ("#define NAP() usleep(next())\n#define MS(n) usleep((n) * 1000)\nvoid f() { NAP(); MS(1); }", &[Role::Sleep]),
             ("void Wait() { sleep(1); } void f() { latch.Wait(); device.sleep(); device_sleep(1); }", &[]),
         ] {
             let roles = Source::of(code.to_owned()).points(&[]).into_iter().map(|point| point.role);

@@ -7,6 +7,8 @@ use std::ops::Range;
 
 /// Headers below these folders are not the project's.
 const SYSTEM: [&str; 3] = ["/usr/include/", "/usr/lib/", "/usr/local/include/"];
+/// Nor are those of a toolchain under another prefix.
+const TOOLCHAIN: [&str; 4] = ["/sysroot/usr/include/", "/include/c++/", "/lib/gcc/", "/lib/clang/"];
 /// A macro that begins with one of these decorates a declaration.
 const DECORATIONS: [&str; 11] =
     ["__attribute__", "__declspec", "[[", "inline", "__inline", "__inline__", "noexcept", "_Pragma", "namespace", "extern", "}"];
@@ -14,6 +16,12 @@ const DECORATIONS: [&str; 11] =
 const KEYWORDS: [&str; 6] = ["try", "constexpr", "static", "override", "const", "final"];
 /// Macros are followed through so many others.
 const DEEPEST: u32 = 4;
+
+/// Whether a path is that of a header of the system or of the compiler.
+#[must_use]
+pub fn is_system_header(path: &str) -> bool {
+    SYSTEM.iter().any(|folder| path.starts_with(folder)) || TOOLCHAIN.iter().any(|folder| path.contains(folder))
+}
 
 /// The output of `clang -E -dD` for one unit, without the system's headers.
 #[derive(Clone, Debug, Default)]
@@ -40,7 +48,7 @@ impl Preprocessed {
         let (mut unit, mut file, mut number) = (Self::default(), None, 0);
         for line in output.lines() {
             if let Some((at, name)) = marker(line) {
-                let is_own = !name.starts_with('<') && !SYSTEM.iter().any(|folder| name.starts_with(folder));
+                let is_own = !name.starts_with('<') && !is_system_header(&name);
                 (file, number) = (is_own.then_some(name), at);
                 file.iter().for_each(|name| _ = unit.lines.entry(name.clone()).or_default());
                 continue;

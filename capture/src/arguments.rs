@@ -207,7 +207,7 @@ fn object_of(source: &OsStr) -> PathBuf {
 }
 
 /// Whether an input is source code that the front end compiles.
-fn is_compiled(input: &OsStr, language: Option<&[u8]>) -> bool {
+pub(super) fn is_compiled(input: &OsStr, language: Option<&[u8]>) -> bool {
     match language {
         Some(language) if language != b"none" => !language.starts_with(b"assembler"),
         _ => input.to_str().and_then(|name| name.rsplit_once('.')).is_some_and(|(_, extension)| SOURCES.contains(&extension)),

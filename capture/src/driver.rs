@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 use super::arguments::{self, Additions, Linker, Stage};
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION};
 use super::toolchain::{self, Tool};
-use super::{CaptureError, Language, response, section};
+use super::{CaptureError, Language, own_header, response, section};
 
 /// The variable in which the driver tells the linker about the call.
 pub const CALL_VARIABLE: &str = "ATOMFIX_CALL";
@@ -64,6 +64,9 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     }
     let mut command = Command::new(&compiler);
     command.args(&additions.before);
+    if let Some(folder) = own_header::missing_folder(&expanded) {
+        command.arg("-idirafter").arg(folder);
+    }
     let start = |source| CaptureError::ToolStart { tool: compiler.clone(), source };
     match &additions.stage {
         Stage::Objects(objects) => {

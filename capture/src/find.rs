@@ -5,9 +5,9 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use object::read::elf::{Dyn, ElfFile64};
-use object::{Object, ObjectSection, ReadCache};
+use object::{Object, ObjectSection, ReadCache, SectionFlags, elf};
 
-use super::record::{LINK_SECTION, LinkRecord, OutputKind};
+use super::record::{HARDENED_SECTION, LASTING_SECTION, LINK_SECTION, LinkRecord, OutputKind};
 use super::section;
 
 /// The file that a name stands for: what libtool's wrapper script runs, or the library behind a `.la` file or symbolic links.
@@ -43,6 +43,31 @@ pub fn record_of(path: &Path) -> Option<LinkRecord> {
     serde_json::from_slice(section.data().ok()?).ok()
 }
 
+/// The mark of a hardened file, stripped or not: the hash of its certificate, or `-` if it has none.
+#[must_use]
+pub fn hardened_mark(path: &Path) -> Option<String> {
+    let content = ReadCache::new(regular(path)?);
+    let file = ElfFile64::<object::Endianness, _>::parse(&content).ok()?;
+    let section = file.section_by_name(HARDENED_SECTION).or_else(|| file.section_by_name(LASTING_SECTION))?;
+    Some(section.data().ok()?.escape_ascii().to_string())
+}
+
+/// Whether two ELF files come from one link. Installing may have stripped one, or changed its run path.
+#[must_use]
+pub fn is_same_link(one: &Path, other: &Path) -> bool {
+    let loaded = |path: &Path| {
+        let content = ReadCache::new(regular(path)?);
+        let (file, mut hasher) = (ElfFile64::<object::Endianness, _>::parse(&content).ok()?, blake3::Hasher::new());
+        for section in file.sections().filter(|section| !matches!(section.name(), Ok(".dynamic" | ".dynstr" | ".dynsym"))) {
+            if matches!(section.flags(), SectionFlags::Elf { sh_flags } if sh_flags & u64::from(elf::SHF_ALLOC) != 0) {
+                hasher.update(section.data().ok()?);
+            }
+        }
+        Some((hasher.finalize(), dynamic_strings(path, &[elf::DT_NEEDED, elf::DT_SONAME])))
+    };
+    loaded(one).is_some_and(|image| loaded(other) == Some(image))
+}
+
 /// The files with a link record in a folder and `depth` levels below, sorted. Links, our own folders and compiler probes are left out.
 #[must_use]
 pub fn linked_below(folder: &Path, depth: usize) -> Vec<(PathBuf, LinkRecord)> {
@@ -65,14 +90,20 @@ pub fn linked_below(folder: &Path, depth: usize) -> Vec<(PathBuf, LinkRecord)> {
 #[must_use]
 pub fn run_path(path: &Path) -> Vec<PathBuf> {
     let read = || {
-        let cache = ReadCache::new(File::open(path).ok()?);
-        let file = ElfFile64::<object::Endianness, _>::parse(&cache).ok()?;
-        let (sections, endian) = (file.elf_section_table(), file.endian());
-        let (entries, strings) = sections.dynamic(endian, &cache).ok()??;
-        let entry = entries.iter().find(|entry| matches!(entry.tag32(endian), Some(object::elf::DT_RUNPATH | object::elf::DT_RPATH)))?;
-        let text = str::from_utf8(sections.strings(endian, &cache, strings).ok()?.get(entry.val32(endian)?).ok()?).ok()?;
+        let text = dynamic_strings(path, &[elf::DT_RUNPATH, elf::DT_RPATH])?.into_iter().next()?;
         let (folders, origin) = (text.split(':').filter(|folder| !folder.is_empty()), path.parent()?.to_str()?);
         Some(folders.map(|folder| folder.replace("${ORIGIN}", origin).replace("$ORIGIN", origin).into()).collect())
     };
     read().unwrap_or_default()
+}
+
+/// The values of the entries of the dynamic section that have one of these tags.
+fn dynamic_strings(path: &Path, tags: &[u32]) -> Option<Vec<String>> {
+    let cache = ReadCache::new(File::open(path).ok()?);
+    let file = ElfFile64::<object::Endianness, _>::parse(&cache).ok()?;
+    let (sections, endian) = (file.elf_section_table(), file.endian());
+    let (entries, strings) = sections.dynamic(endian, &cache).ok()??;
+    let strings = sections.strings(endian, &cache, strings).ok()?;
+    let tagged = entries.iter().filter(|entry| entry.tag32(endian).is_some_and(|tag| tags.contains(&tag)));
+    tagged.map(|entry| Some(str::from_utf8(strings.get(entry.val32(endian)?).ok()?).ok()?.to_owned())).collect()
 }

@@ -18,6 +18,7 @@ pub mod toolchain;
 mod arguments;
 mod error;
 mod link_arguments;
+mod own_header;
 mod response;
 mod section;
 

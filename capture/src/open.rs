@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io;
+use std::io::{self, Read};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -14,10 +14,8 @@ use model::program::{Gap, Uncovered};
 use object::{Object, ObjectSection, ObjectSymbol};
 
 use super::moved::Move;
-use super::record::{
-    Giver, HARDENED_SECTION, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION, RECORD_VERSION,
-};
-use super::{CaptureError, bitcode, command, coverage, members, section};
+use super::record::{Giver, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION, RECORD_VERSION};
+use super::{CaptureError, bitcode, command, coverage, find, members, section};
 
 /// A program, taken apart.
 #[derive(Clone, Debug)]
@@ -116,7 +114,7 @@ pub fn open(program: &Path) -> Result<Capture, CaptureError> {
 
 /// Reads a program or a shared library.
 pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
-    let content = fs::read(program).map_err(|source| CaptureError::Read { path: program.to_owned(), source })?;
+    let content = read_program(program).map_err(|source| CaptureError::Read { path: program.to_owned(), source })?;
     let file = parse(program, &content)?;
     let data = |name: &str| file.section_by_name(name).or_else(|| file.section_by_name(&section::strippable(name)))?.data().ok();
     let text = data(LINK_SECTION).ok_or_else(|| CaptureError::NotRecorded { path: program.to_owned() })?;
@@ -176,13 +174,17 @@ fn locate(program: &Path, record: LinkRecord, objects: &[u8]) -> Result<Located,
 /// Whether a file is a hardened program.
 #[must_use]
 pub fn is_hardened(file: &Path) -> bool {
-    let Ok(content) = fs::read(file) else { return false };
-    let Ok(parsed) = parse(file, &content) else { return false };
-    if parsed.section_by_name(HARDENED_SECTION).is_some() {
-        return true;
+    find::hardened_mark(file).is_some() || find::record_of(file).is_some_and(|record| record.hardened.is_some())
+}
+
+/// All of an ELF file, and only the start of anything else.
+fn read_program(path: &Path) -> io::Result<Vec<u8>> {
+    let (mut file, mut content) = (fs::File::open(path)?, Vec::new());
+    file.by_ref().take(4096).read_to_end(&mut content)?;
+    if section::is_elf64(&content) {
+        file.read_to_end(&mut content)?;
     }
-    let text = parsed.section_by_name(LINK_SECTION).and_then(|section| section.data().ok());
-    text.and_then(|text| record(file, text).ok()).is_some_and(|record| record.hardened.is_some())
+    Ok(content)
 }
 
 fn parse<'a>(program: &Path, content: &'a [u8]) -> Result<object::File<'a>, CaptureError> {

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `.atomfix.link` | `LinkRecord` as JSON |
 //! | `.atomfix.objects` | the objects that the compiler deleted after the link, one after the other |
-//! | `.atomfix.hardened` | in a hardened program: the hash of its certificate |
+//! | `.atomfix.hardened`, `.gnu.warning.__atomfix_hardened` | in a hardened program: the hash of its certificate |
 //! | `.atomfix.properties` | in a monitored program: `Capture::properties` |
 //!
 //! A hardened program is made to be shipped, so its record, objects, bitcode and compiler commands have `.debug` in front of their section
@@ -29,6 +29,9 @@ pub(super) const LINK_SECTION: &str = ".atomfix.link";
 pub(super) const OBJECTS_SECTION: &str = ".atomfix.objects";
 /// The section that marks a hardened program, also after `strip`.
 pub(super) const HARDENED_SECTION: &str = ".atomfix.hardened";
+/// The same again. LLVM's and elfutils' `strip` remove sections that are not loaded, unless they have this prefix. It names a symbol
+/// to warn of, and nothing refers to this one.
+pub(super) const LASTING_SECTION: &str = ".gnu.warning.__atomfix_hardened";
 /// The section with the properties of a monitored program.
 pub(super) const PROPERTIES_SECTION: &str = ".atomfix.properties";
 /// The version of the record that we write and read.

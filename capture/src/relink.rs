@@ -23,7 +23,7 @@ use tempfile::NamedTempFile;
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::{Cache, Entry};
 use super::open::{Capture, Part, Piece, Unit};
-use super::record::{Giver, HARDENED_SECTION, Hardened, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION};
+use super::record::{Giver, HARDENED_SECTION, Hardened, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION};
 use super::toolchain::{self, Tool};
 use super::{CaptureError, command, link_arguments, members, own_functions, section, version_script};
 
@@ -292,8 +292,8 @@ fn record(capture: &Capture, hardened: &Hardened, program: &Path) -> Result<(), 
             objects.extend_from_slice(&piece.content);
         }
     }
-    let mut sections: Vec<(&str, &[u8])> =
-        vec![(LINK_SECTION, &text), (HARDENED_SECTION, hardened.certificate.as_deref().unwrap_or("-").as_bytes())];
+    let mark = hardened.certificate.as_deref().unwrap_or("-").as_bytes();
+    let mut sections: Vec<(&str, &[u8])> = vec![(LINK_SECTION, &text), (HARDENED_SECTION, mark), (LASTING_SECTION, mark)];
     if !objects.is_empty() {
         sections.push((OBJECTS_SECTION, &objects));
     }

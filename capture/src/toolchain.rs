@@ -1,10 +1,11 @@
 //! Where the tools of LLVM 22 are.
 //!
-//! `ATOMFIX_LLVM_BIN` names the only folder to look in, if it is set; else it is `TOOL-22` on `PATH`, as Debian installs
-//! them, or `TOOL` in `/usr/lib/llvm-22/bin`.
+//! `ATOMFIX_LLVM_BIN` names the only folder to look in, if it is set. Otherwise a tool is `TOOL-22` on `PATH`, or `TOOL` in a folder
+//! that a distribution has for LLVM 22, or else a plain `TOOL` on `PATH` or beside atomfix that reports version 22.
 
 use std::env;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use super::CaptureError;
 
@@ -13,7 +14,17 @@ pub const FOLDER_VARIABLE: &str = "ATOMFIX_LLVM_BIN";
 /// The major version of LLVM that everything here is made for.
 pub const VERSION: u32 = 22;
 
-const DEBIAN_FOLDER: &str = "/usr/lib/llvm-22/bin";
+/// Of Debian, Fedora, Arch, Gentoo and Homebrew. `scripts/llvm-prefix.sh` has the same list.
+const FOLDERS: [&str; 5] = [
+    "/usr/lib/llvm-22/bin",
+    "/usr/lib64/llvm22/bin",
+    "/usr/lib/llvm22/bin",
+    "/usr/lib/llvm/22/bin",
+    "/home/linuxbrew/.linuxbrew/opt/llvm@22/bin",
+];
+/// The shared library that `atomfix-passes` loads.
+const LIBRARY: &str = "libLLVM.so.22.1";
+const LOADER_VARIABLE: &str = "LD_LIBRARY_PATH";
 
 /// A tool that we run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,16 +72,66 @@ pub fn find(tool: Tool) -> Result<PathBuf, CaptureError> {
     let found = match &folder {
         Some(folder) => [folder.join(&versioned), folder.join(tool.name())].into_iter().find(|path| is_program(path)),
         None => {
-            let path = env::var_os("PATH").unwrap_or_default();
-            let on_path = env::split_paths(&path).filter(|folder| folder.is_absolute()).map(|folder| folder.join(&versioned));
-            on_path.chain([Path::new(DEBIAN_FOLDER).join(tool.name())]).find(|path| is_program(path))
+            let named = search_path().into_iter().map(|folder| folder.join(&versioned));
+            let mut certain = named.chain(FOLDERS.map(|folder| Path::new(folder).join(tool.name())));
+            certain.find(|path| is_program(path)).or_else(|| unversioned(tool).find(|path| has_our_version(path)))
         }
     };
     found.ok_or(CaptureError::ToolMissing { tool: versioned, looked: folder })
+}
+
+/// The programs of this name, without a version in it, on `PATH` and beside atomfix.
+pub fn unversioned(tool: Tool) -> impl Iterator<Item = PathBuf> {
+    search_path().into_iter().map(move |folder| folder.join(tool.name())).filter(|path| is_program(path))
+}
+
+/// The version that a tool reports, such as `22.1.8`.
+#[must_use]
+pub fn version_of(tool: &Path) -> Option<String> {
+    // A `clang` that is a script around `atomfix cc` must not search again.
+    let output = Command::new(tool).arg("--version").env(FOLDER_VARIABLE, "/dev/null").stdin(Stdio::null()).output().ok()?;
+    let is_number = |word: &&str| word.starts_with(|first: char| first.is_ascii_digit()) && word.contains('.');
+    String::from_utf8_lossy(&output.stdout).split_whitespace().find(is_number).map(str::to_owned)
+}
+
+/// A command for a program that links LLVM. It also finds the library beside clang, where the loader may not look.
+#[must_use]
+pub fn with_llvm_library(program: &Path) -> Command {
+    let mut command = Command::new(program);
+    let prefix = find(Tool::Clang).ok().and_then(|clang| Some(clang.canonicalize().ok()?.parent()?.parent()?.to_owned()));
+    let folders = prefix.into_iter().flat_map(|prefix| ["lib", "lib64"].map(|name| prefix.join(name)));
+    let own = folders.filter(|folder| folder.join(LIBRARY).exists());
+    let given = env::var_os(LOADER_VARIABLE).filter(|given| !given.is_empty());
+    if let Ok(all) = env::join_paths(given.iter().flat_map(env::split_paths).chain(own)) {
+        command.env(LOADER_VARIABLE, all);
+    }
+    command
+}
+
+fn search_path() -> Vec<PathBuf> {
+    let beside = env::current_exe().ok().and_then(|own| own.parent().map(Path::to_owned));
+    env::split_paths(&env::var_os("PATH").unwrap_or_default()).filter(|folder| folder.is_absolute()).chain(beside).collect()
+}
+
+/// Asking takes as long as a small compilation, and `clang` is mostly a link to `clang-22`.
+fn has_our_version(tool: &Path) -> bool {
+    tool.canonicalize().is_ok_and(|real| real.to_string_lossy().ends_with(&format!("-{VERSION}")))
+        || version_of(tool).is_some_and(|version| version.starts_with(&format!("{VERSION}.")))
 }
 
 fn is_program(path: &Path) -> bool {
     use std::os::unix::fs::PermissionsExt;
 
     path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.permissions().mode() & 0o111 != 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tool_without_a_version_in_its_name_must_report_ours() {
+        assert!(has_our_version(&find(Tool::Ar).expect("llvm-ar")));
+        assert!(version_of(Path::new("cat")).is_some() && !has_our_version(Path::new("cat")));
+    }
 }

@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
+use capture::CaptureError;
 use capture::toolchain::{self, Tool};
 use driver::Failure;
 use driver::wording::counted;
@@ -34,7 +35,7 @@ enum Finding {
     Note(String),
 }
 
-const TOOLS: [Tool; 5] = [Tool::Clang, Tool::ClangCxx, Tool::Lld, Tool::Ar, Tool::Nm];
+const TOOLS: [Tool; 4] = [Tool::Clang, Tool::ClangCxx, Tool::Ar, Tool::Nm];
 const C_PROGRAM: (&str, &str, &str) = ("program.c", "#include <pthread.h>\nint main(void) { return 0; }\n", "libc6-dev binutils");
 const CXX_PROGRAM: (&str, &str, &str) = ("program.cpp", "#include <mutex>\nint main() { std::mutex m; m.lock(); return 0; }\n", "g++");
 
@@ -45,8 +46,10 @@ pub(crate) fn run(arguments: &Arguments, detail: Detail) -> anyhow::Result<ExitC
     findings.push((driver::PASSES.to_owned(), has_passes()));
     findings.push(("C programs".to_owned(), makes_programs(Tool::Clang, C_PROGRAM)));
     findings.push(("C++ programs".to_owned(), makes_programs(Tool::ClangCxx, CXX_PROGRAM)));
-    findings.push(("make".to_owned(), runs("make", "make")));
-    findings.push(("z3".to_owned(), solver()));
+    findings.push((format!("{}-{}", Tool::Lld.name(), toolchain::VERSION), optional(version(Tool::Lld), "`-fuse-ld=lld`")));
+    findings.push(("make".to_owned(), optional(runs("make", "make"), "a project with a Makefile")));
+    findings.push(("z3".to_owned(), optional(runs("z3", "z3"), "`check --strategy mcr`")));
+    findings.push(("git".to_owned(), optional(runs("git", "git"), "`check --changed-since`")));
     findings.push(("FSGSBASE".to_owned(), fsgsbase()));
     findings.push(("user dispatch".to_owned(), user_dispatch()));
     let program = arguments.program.as_deref().map(about).transpose()?;
@@ -67,52 +70,67 @@ pub(crate) fn run(arguments: &Arguments, detail: Detail) -> anyhow::Result<ExitC
     for fix in BTreeSet::from_iter(&fixes) {
         println!("  help: {fix}");
     }
+    if !fixes.is_empty() {
+        println!("  help: without root, take LLVM from conda-forge, as the manual page install.md describes");
+    }
     if let Some(program) = program {
         println!("{}", relative(&program));
     }
     Ok(if fixes.is_empty() { Exit::Clean } else { Exit::Toolchain }.into())
 }
 
+/// How to install these Debian packages, or their like.
 fn install(packages: &str) -> String {
-    format!("sudo apt-get update && sudo apt-get install -y {packages}")
+    if Path::new("/usr/bin/apt-get").exists() {
+        format!("sudo apt-get update && sudo apt-get install -y {packages}")
+    } else {
+        format!("install your distribution's packages for {packages}")
+    }
 }
 
-/// What a program's link record says of it.
+/// What a program says of itself. A hardened one may have been shipped, without the inputs of its link or its link record.
 fn about(program: &Path) -> Result<String, Failure> {
-    let capture = capture::open_any(program).map_err(Failure::from)?;
-    let Some(hardened) = &capture.record.hardened else {
-        return Ok(format!("{}: built by atomfix, {}, not hardened", program.display(), counted(capture.units.len(), "unit")));
+    let certificate = |hash: Option<String>| hash.map_or_else(|| "no certificate".to_owned(), |hash| format!("certificate {hash}"));
+    let real = capture::find::real_file(program);
+    let what = match (capture::find::record_of(&real).and_then(|record| record.hardened), capture::find::hardened_mark(&real)) {
+        (Some(from), _) => {
+            format!("hardened from {}, build {}, {}", from.original.display(), from.original_hash, certificate(from.certificate))
+        }
+        (None, Some(mark)) => format!("hardened and stripped, {}", certificate(Some(mark).filter(|mark| mark != "-"))),
+        (None, None) => format!("built by atomfix, {}, not hardened", counted(capture::open_any(&real)?.units.len(), "unit")),
     };
-    let certificate = hardened.certificate.as_ref().map_or_else(|| "no certificate".to_owned(), |hash| format!("certificate {hash}"));
-    Ok(format!("{}: hardened from {}, build {}, {certificate}", program.display(), hardened.original.display(), hardened.original_hash))
+    Ok(format!("{}: {what}", program.display()))
 }
 
 /// Whether a tool runs and is of the right version.
 fn version(tool: Tool) -> Finding {
     let bad = |why: String| Finding::Bad { why, mend: mend_tool(tool) };
-    let path = match toolchain::find(tool) {
-        Ok(path) => path,
-        Err(error) => return bad(error.to_string()),
+    let path = match (toolchain::find(tool), toolchain::unversioned(tool).next()) {
+        (Ok(path), _) | (Err(CaptureError::ToolMissing { looked: None, .. }), Some(path)) => path,
+        (Err(error), _) => return bad(error.to_string()),
     };
-    let output = match Command::new(&path).arg("--version").output() {
-        Ok(output) => output,
-        Err(error) => return bad(format!("{}: cannot start: {error}", path.display())),
-    };
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
     let wanted = toolchain::VERSION;
-    let is_number = |word: &str| word.chars().next().is_some_and(|first| first.is_ascii_digit()) && word.contains('.');
-    match text.split_whitespace().find(|word| is_number(word)) {
-        Some(found) if found.split('.').next() == Some(&wanted.to_string()) => Finding::Good(format!("{found} ({})", path.display())),
+    match toolchain::version_of(&path) {
+        Some(found) if found.starts_with(&format!("{wanted}.")) => Finding::Good(format!("{found} ({})", path.display())),
         Some(found) => bad(format!("{} is version {found}, not {wanted}", path.display())),
-        None => bad(format!("{} does not tell its version", path.display())),
+        None => bad(format!("{} does not run, or does not tell its version", path.display())),
+    }
+}
+
+/// What only some builds or options need is no fault.
+fn optional(finding: Finding, user: &str) -> Finding {
+    match finding {
+        Finding::Bad { mend, .. } => Finding::Note(format!("missing; only {user} needs it: {mend}")),
+        good => good,
     }
 }
 
 /// Whether the part of atomfix that has LLVM is where it is looked for, and starts.
 fn has_passes() -> Finding {
     let path = driver::passes();
-    let bad = |why: String| Finding::Bad { why: format!("{}: {why}", path.display()), mend: "make install".to_owned() };
-    match Command::new(&path).arg("--version").output() {
+    let mend = if path.exists() { mend_tool(Tool::Clang) } else { "make install".to_owned() };
+    let bad = |why: String| Finding::Bad { why: format!("{}: {why}", path.display()), mend };
+    match toolchain::with_llvm_library(&path).arg("--version").output() {
         Ok(output) if output.status.success() => Finding::Good(path.display().to_string()),
         Ok(output) => bad(String::from_utf8_lossy(&output.stderr).lines().next().unwrap_or("does not work").to_owned()),
         Err(error) => bad(format!("cannot start: {error}")),
@@ -162,13 +180,6 @@ fn runs(tool: &str, package: &str) -> Finding {
     match Command::new(tool).arg("--version").output() {
         Ok(output) => Finding::Good(String::from_utf8_lossy(&output.stdout).lines().next().unwrap_or("runs").to_owned()),
         Err(error) => Finding::Bad { why: error.to_string(), mend: install(package) },
-    }
-}
-
-fn solver() -> Finding {
-    match runs("z3", "z3") {
-        Finding::Bad { mend, .. } => Finding::Note(format!("missing; only `check --strategy mcr` needs it: {mend}")),
-        good => good,
     }
 }
 

@@ -6,6 +6,7 @@ mod cc;
 mod check;
 mod check_prediction;
 mod check_swap;
+mod conflicts;
 mod doctor;
 mod enforce;
 mod fix;
@@ -16,11 +17,12 @@ mod migrate;
 mod profile;
 mod replay;
 mod report;
+mod same_link;
 mod test;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::render::Detail;
 use crate::terminal::exit::Exit;
@@ -87,6 +89,9 @@ enum Command {
     /// Write man pages and shell completions, for packaging
     #[command(hide = true)]
     Manuals(manuals::Arguments),
+    /// Exit with 0 if one file is an installed copy of another, for the CMake module
+    #[command(hide = true)]
+    SameLink(same_link::Arguments),
 }
 
 /// Runs the command that the process's arguments name.
@@ -94,13 +99,18 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
     if let Some(request) = cc::requested(std::env::args_os()) {
         return cc::run(request);
     }
-    let line = match CommandLine::try_parse() {
-        Ok(line) => line,
+    let parsed = CommandLine::command().try_get_matches().and_then(|given| Ok((CommandLine::from_arg_matches(&given)?, given)));
+    let (line, given) = match parsed {
+        Ok(parsed) => parsed,
         Err(error) => {
             error.print()?;
             return Ok(if error.use_stderr() { Exit::Usage } else { Exit::Clean }.into());
         }
     };
+    if let Some((command, given)) = given.subcommand() {
+        conflicts::refuse_shared_files(given)?;
+        conflicts::idle_options(command, given).iter().for_each(|warning| eprintln!("atomfix: warning: {warning}"));
+    }
     let detail = if line.verbose { Detail::Full } else { Detail::Brief };
     match line.command {
         Command::Doctor(arguments) => doctor::run(&arguments, detail),
@@ -118,5 +128,6 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Report(arguments) => report::run(arguments, detail),
         Command::Migrate(arguments) => migrate::run(arguments, detail),
         Command::Manuals(arguments) => manuals::run(&arguments, CommandLine::command()),
+        Command::SameLink(arguments) => Ok(same_link::run(&arguments)),
     }
 }

@@ -97,3 +97,30 @@ fn readers_survive_random_damage() {
         });
     }
 }
+
+#[test]
+fn no_result_replaces_a_file_of_the_user() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", LOST_UPDATE, &[]);
+    sandbox.shell("echo rule >rules; echo rule >p.prop; echo 1 >input; cp app other; ln -s app.c link; sha1sum * >.sums").has(0, &[]);
+    for line in [
+        "check ./app --junit app",
+        "check ./app --json other",
+        "check ./app --json app.c",
+        "check ./app --json link",
+        "check ./app --json input -- input",
+        "check ./app --json new --junit ./new",
+        "check ./app --strategy predict --save-trace app.c",
+        "test ./app --html app.c",
+        "profile ./app --expect input --json input",
+        "infer ./app --json p.prop",
+        "harden ./app -o new --json new",
+        "enforce ./app --property rules -o new --json rules",
+        "report ./app -o p.prop",
+    ] {
+        sandbox.shell(&format!("atomfix {line}")).has(2, &["the result would overwrite", "help: choose another name"]);
+    }
+    sandbox.shell("sha1sum -c .sums; ! test -e new").has(0, &[]);
+    sandbox.shell("echo stale >old; atomfix check ./app --json old --junit /dev/null").has(1, &[]);
+    assert!(sandbox.read("old").starts_with('{'));
+}

@@ -82,6 +82,22 @@ fn cmake_installs_what_ctest_taught_although_one_test_fails() {
 }
 
 #[test]
+fn cmake_replaces_no_other_file_of_the_same_name() {
+    let lists = "cmake_minimum_required(VERSION 3.21)\nproject(count C)\nfind_package(Atomfix REQUIRED)
+        foreach(kind input output)\nadd_library(${kind} SHARED count.c)\ntarget_compile_definitions(${kind} PRIVATE n=${kind}_count)
+        set_target_properties(${kind} PROPERTIES OUTPUT_NAME file LIBRARY_OUTPUT_DIRECTORY ${kind} INSTALL_RPATH /elsewhere)
+        install(TARGETS ${kind} DESTINATION ${kind})\nendforeach()
+        atomfix_harden(input)\nadd_executable(unit unit.c)\ntarget_link_libraries(unit input)";
+    let modules = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging");
+    let sandbox = project(&format!(
+        "echo '{lists}' >CMakeLists.txt; CC='atomfix cc' cmake -B b -DAtomfix_DIR='{modules}'; cmake --build b
+        atomfix profile --project b --runs 1 -- b/unit 1; cmake --install b --prefix out --strip"
+    ));
+    let is_hardened = ["input", "output"].map(|kind| capture::is_hardened(&sandbox.path(&format!("out/{kind}/libfile.so"))));
+    assert_eq!(is_hardened, [true, false]);
+}
+
+#[test]
 fn libtool_wrappers_are_followed() {
     let sandbox = project(
         "printf 'AC_INIT(count, 1)\\nAM_INIT_AUTOMAKE(foreign)\\nLT_INIT\\nAC_CONFIG_FILES(Makefile)\\nAC_OUTPUT\\n' >configure.ac

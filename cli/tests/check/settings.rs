@@ -47,6 +47,8 @@ fn unused_and_unknown_entries_are_named_with_their_line() {
     let sandbox = profiled();
     sandbox.write("atomfix.toml", "blocking = ['nap']\n\n[[ignore]]\nfunction = 'gone'");
     sandbox.shell("atomfix infer ./app").has(0, &["atomfix.toml:1: unused entry", "atomfix.toml:3: unused entry"]);
+    sandbox.write("atomfix.toml", format!("blocking = [{}]", "'getppid',\n".repeat(50_000) + "'nap'"));
+    sandbox.shell("ulimit -t 20; atomfix infer ./app").has(0, &["atomfix.toml:50001: unused entry"]);
     let plan = sandbox.read("app.atomfix/plan.toml");
     sandbox.write("atomfix.toml", "\nbudget = 3");
     sandbox.shell("atomfix harden ./app -o hard").has(2, &["atomfix.toml:2: unknown field `budget`"]);
@@ -64,4 +66,18 @@ fn an_edited_plan_is_kept_and_an_untouched_one_replaced() {
     let edited = sandbox.read("app.atomfix/plan.toml");
     sandbox.shell("atomfix harden ./app -o hard").has(0, &["was edited", "plan.toml.edited-1"]);
     assert_eq!(sandbox.read("app.atomfix/plan.toml.edited-1"), edited);
+}
+
+#[test]
+fn an_option_without_effect_says_so() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", SOURCE, &[]);
+    for (line, warning) in [
+        ("profile ./app --runs 2 --no-experiments --set-support 2", "--set-support has no effect without --paper"),
+        ("infer ./app --no-opt loops", "--no-opt loops has no effect"),
+        ("harden ./app -o hard --plan app.atomfix/plan.toml --confidence 60", "--confidence has no effect with --plan"),
+    ] {
+        let said = sandbox.shell(&format!("atomfix {line}")).has(0, &[warning]);
+        assert_eq!(said.err.matches("has no effect").count(), 1, "{}", said.err);
+    }
 }

@@ -205,7 +205,9 @@ fn an_installed_header_orders_events_in_a_shared_library() {
          '{TOP}/packaging/install.sh' built prefix
          cmake -B out -DCMAKE_PREFIX_PATH=\"$PWD/prefix\"; cmake --build out
          flags=$(PKG_CONFIG_PATH=prefix/share/pkgconfig pkg-config --cflags --libs atomfix-test)
-         clang-22 -std=c99 {STRICT} -fvisibility=hidden -Wl,--gc-sections main.c -Lout -lpart $flags; LD_LIBRARY_PATH=out ./a.out"
+         clang-22 -std=c99 {STRICT} -fvisibility=hidden -Wl,--gc-sections main.c -Lout -lpart $flags; LD_LIBRARY_PATH=out ./a.out
+         echo '#include \"part.c\"' >outer.c; mv prefix moved; moved/bin/atomfix cc -DATOMFIX_TEST main.c outer.c; ./a.out
+         echo 'int n;' >plain.c; moved/bin/atomfix cc -c plain.c -o one.o; atomfix cc -c plain.c -o two.o; cmp one.o two.o"
     );
     sandbox.shell(&script).has(0, &[]);
 }

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Seek, Write};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use capture::Unit;
 use capture::cache::Cache;
@@ -22,6 +22,8 @@ use crate::project::plan_text;
 
 /// The name of the executable that runs the LLVM passes.
 pub const PASSES: &str = "atomfix-passes";
+/// The exit code of the dynamic loader.
+const LOADER_FAILED: i32 = 127;
 
 /// Where [`PASSES`] is: at `ATOMFIX_PASSES_BIN` if that is set, otherwise beside the running executable.
 pub fn passes() -> PathBuf {
@@ -119,10 +121,15 @@ fn exchange<A: DeserializeOwned>(order: Vec<u8>) -> Result<A, Failure> {
     })?;
     drop(order);
     let path = passes();
-    let output = Command::new(&path).stdin(file).stdout(Stdio::piped()).stderr(Stdio::inherit()).output().map_err(|error| {
+    let mut command = capture::toolchain::with_llvm_library(&path);
+    let output = command.stdin(file).stdout(Stdio::piped()).stderr(Stdio::inherit()).output().map_err(|error| {
         let help = "it must be in the same folder as `atomfix`; `make install` installs both";
         Failure::toolchain(format!("{}: cannot start: {error}", path.display()), help)
     })?;
+    if output.status.code() == Some(LOADER_FAILED) {
+        let what = format!("{}: its shared libraries cannot be loaded", path.display());
+        return Err(Failure::toolchain(what, "`atomfix doctor` says how to install LLVM"));
+    }
     if !output.status.success() {
         let what = format!("{}: ended with {}", path.display(), output.status);
         return Err(Failure::internal(what));

@@ -33,7 +33,6 @@ const ROUNDS: u32 = 12;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 /// So many bugs of `fix` are explained.
 const MOST_EXPLAINED: usize = 3;
-const SOURCE_EXTENSIONS: [&str; 10] = ["c", "h", "cc", "hh", "cpp", "hpp", "cxx", "hxx", "inl", "ipp"];
 
 /// The options of [`patch()`].
 #[derive(Clone, Debug)]
@@ -166,8 +165,7 @@ pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
 pub fn refuse_output(program: &Path, output: &Path) -> Result<(), Failure> {
     refuse_unwritable(output)?;
     let Ok(existing) = output.canonicalize() else { return Ok(()) };
-    let is_source = existing.extension().is_some_and(|own| SOURCE_EXTENSIONS.iter().any(|known| own.eq_ignore_ascii_case(known)));
-    if is_source || program.canonicalize().is_ok_and(|program| program == existing) {
+    if program.canonicalize().is_ok_and(|program| program == existing) {
         return Err(Failure::usage(
             format!("{}: the patch would overwrite the program or its source", output.display()),
             "choose another name",

@@ -3,12 +3,15 @@
 //! Not here: `doctor`, which looks at programs of every kind.
 
 use std::fs;
+use std::io::Read;
 use std::path::Path;
 
 use capture::Capture;
 
 use crate::base::error::Failure;
 use crate::base::input::NAME_ANOTHER;
+
+const SOURCE_EXTENSIONS: [&str; 15] = ["c", "h", "cc", "hh", "cpp", "hpp", "cxx", "hxx", "c++", "cppm", "inc", "inl", "ipp", "tcc", "s"];
 
 /// A program that runs with our runtimes in it.
 pub(crate) fn captured(program: &Path) -> Result<Capture, Failure> {
@@ -21,8 +24,31 @@ pub(crate) fn captured(program: &Path) -> Result<Capture, Failure> {
     Ok(capture)
 }
 
-/// Refuses a file that could not be written in the end, before any work is done for it.
+/// Refuses a result file before any work is done for it: one that could not be written in the end, or that would replace a program,
+/// a source file or a file that atomfix reads.
 pub fn refuse_unwritable(path: &Path) -> Result<(), Failure> {
+    refuse_without_place(path)?;
+    let Some(what) = precious(path) else { return Ok(()) };
+    Err(Failure::usage(format!("{}: the result would overwrite {what}", path.display()), "choose another name, or remove it first"))
+}
+
+/// What an existing file is, if no result may replace it.
+fn precious(path: &Path) -> Option<&'static str> {
+    let real = path.canonicalize().ok().filter(|real| real.is_file())?;
+    let mut head = Vec::new();
+    fs::File::open(&real).and_then(|file| file.take(12).read_to_end(&mut head)).ok().filter(|&length| length > 0)?;
+    let extension = real.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+    match &*extension {
+        _ if [&b"\x7fELF"[..], b"!<arch>", b"!<thin>", b"#!"].iter().any(|magic| head.starts_with(magic)) => Some("a program or library"),
+        _ if head == b"atomfix\0prof" => Some("a profile"),
+        "prop" => Some("a property file"),
+        "toml" => Some("a plan or settings"),
+        "schedule" => Some("a schedule"),
+        other => SOURCE_EXTENSIONS.contains(&other).then_some("a source file"),
+    }
+}
+
+fn refuse_without_place(path: &Path) -> Result<(), Failure> {
     if path.is_dir() {
         return Err(Failure::usage(format!("{}: cannot write: it is a folder", path.display()), "name a file in it"));
     }
@@ -37,7 +63,7 @@ pub fn refuse_unwritable(path: &Path) -> Result<(), Failure> {
 
 /// Refuses to write a hardened program over what is none, which may be a source.
 pub(crate) fn refuse_to_overwrite(output: &Path) -> Result<(), Failure> {
-    refuse_unwritable(output)?;
+    refuse_without_place(output)?;
     let is_nothing = fs::metadata(output).map_or(true, |file| file.is_file() && file.len() == 0);
     if is_nothing || capture::is_hardened(output) {
         return Ok(());

@@ -1,0 +1,7 @@
+//! The public Rust API of every release still holds, or this does not compile. `scripts/api-snapshot.py` writes the code.
+//!
+//! It calls each function with its released signature, matches each type with all its fields and variants, and requires its traits.
+//! To mend a failure, restore the item in its crate's `compat` module.
+#![allow(warnings, clippy::all, clippy::pedantic, clippy::nursery, reason = "generated code that is never run")]
+
+include!("released.rs.in");

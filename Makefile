@@ -1,5 +1,6 @@
 # `make demo` shows what atomfix does; `make test` runs every check. Both install what they need (as root; otherwise they
-# print the command). The `bench` targets reproduce the published numbers, except those that docs/measurements.md marks as by hand.
+# print the command). `install`, `dist` and `deb` need only a toolchain (docs/install.md).
+# The `bench` targets reproduce the published numbers, except those that docs/measurements.md marks as by hand.
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 VERIFY = $${CARGO_TARGET_DIR:-target}/verify
@@ -8,7 +9,7 @@ PATTERNS = $(notdir $(patsubst %/,%,$(dir $(wildcard benchmarks/patterns/*/expec
 # Those of them that it scores with three seeds, not one.
 THRICE = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
 
-.PHONY: all setup build demo test test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-sct products install deb fuzz
+.PHONY: all setup build demo test test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -84,13 +85,21 @@ fuzz: build
 	cargo fuzz --version || cargo install --locked cargo-fuzz
 	fuzz/run.sh "$(RELEASE)/atomfix"
 
-products: setup
-	cargo build --release -p atomfix -p atomfix-passes-plugin
+products:
+	@scripts/prerequisites.sh
+	LLVM_SYS_221_PREFIX=$$(scripts/llvm-prefix.sh) cargo build --release -p atomfix -p atomfix-passes-plugin
 
 # Beside cargo's own commands, unless PREFIX says otherwise.
 PREFIX ?= $${CARGO_INSTALL_ROOT:-$${CARGO_HOME:-$$HOME/.cargo}}
 install: products
 	packaging/install.sh "$(RELEASE)" "$(DESTDIR)$(PREFIX)"
+
+dist: products
+	packaging/dist.sh "$(RELEASE)" "$${CARGO_TARGET_DIR:-target}/dist"
+
+# As root, with micromamba.
+test-dist: products
+	scripts/test-dist.sh "$$(packaging/dist.sh "$(RELEASE)" "$${CARGO_TARGET_DIR:-target}/dist")"
 
 deb: products
 	cargo deb --version || cargo install --locked cargo-deb

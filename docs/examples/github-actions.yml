@@ -3,6 +3,7 @@
 name: atomfix
 on: [push, pull_request]
 permissions:
+  actions: read
   contents: read
   security-events: write
 jobs:
@@ -33,14 +34,18 @@ jobs:
           atomfix profile --project build -- ctest --test-dir build
           cmake --install build --prefix dist --strip
       - name: Explore
+        # The test must load the hardened libraries, and `check` needs them unstripped.
         run: |
+          cmake --install build --prefix unstripped
           atomfix harden "$TEST" -o "$TEST.hard"
+          export LD_LIBRARY_PATH="$PWD/unstripped/lib"
           atomfix check "$TEST.hard" --timeout 120 --junit atomfix.xml
       - name: Report
         if: ${{ !cancelled() }}
         run: |
-          atomfix report "$TEST" -o atomfix.sarif
-          atomfix report "$TEST" -o atomfix.html
+          export LD_LIBRARY_PATH="$PWD/unstripped/lib"
+          atomfix report "$TEST.hard" -o atomfix.sarif
+          atomfix report "$TEST.hard" -o atomfix.html
       - uses: github/codeql-action/upload-sarif@v3
         if: ${{ !cancelled() }}
         with:

@@ -162,6 +162,62 @@ mechanisms! {
     a_new_global_stays_in_its_namespace: "first_in_namespace.cpp",
     an_edit_that_a_later_one_makes_needless_is_dropped: "needless_edit.c",
     a_lock_in_the_client_says_that_the_library_is_not_repaired: "client_only.c",
+    a_lock_repeats_the_test_of_its_pointer: "null_pointer.c",
+    a_lock_stands_under_the_flag_and_the_directive_of_the_others: "optional_lock.c",
+    a_flag_no_longer_skips_the_lock: "skipped_lock.c",
+    a_lock_behind_a_pointer_wins_over_a_new_one: "lock_pointer.c",
+    the_mutex_of_the_enclosing_object_wins_over_a_new_one: "owners_mutex.c",
+    branches_and_overloads_that_never_ran_get_the_guard: "other_branches.cpp",
+    an_atomic_update_that_needs_no_lock_gets_none: "lone_update.c",
+    the_message_names_the_field_that_races: "copied_field.c",
+}
+
+/// Two threads update `n` around a call of `pause_here`.
+const AROUND_A_WAIT: &str = "#include <assert.h>\n#include <linux/futex.h>\n#include <poll.h>\n#include <pthread.h>
+#include <sys/syscall.h>\n#include <unistd.h>\nint n, word;\nvoid idle(void) { WAIT; }\nvoid (*volatile pause_here)(void) = idle;
+void *work(void *p) {\n  int old = n;\n  pause_here();\n  n = old * 2 + 1;\n  return p;\n}
+int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  work(0);\n  pthread_join(t, 0);\n  assert(n == 3);\n}\n";
+
+#[test]
+fn no_section_covers_a_call_that_waited() {
+    for wait in ["syscall(SYS_futex, &word, FUTEX_WAIT_PRIVATE, 1, 0)", "poll(0, 0, 1)"] {
+        let sandbox = compiled(&AROUND_A_WAIT.replace("WAIT;", &format!("{wait};")));
+        let said = sandbox.shell("atomfix check ./app --until-failure >/dev/null || :; atomfix report ./app -o app.diff");
+        said.has(0, &["app.diff is empty: no patch was verified", "leaves a failure (assert)"]);
+    }
+}
+
+/// A mutex around the updates of `n` ends the lost update, but hangs in `await`, where the program can hang already when `late` comes first.
+const HANGS_ALREADY: &str = "#include <assert.h>\n#include <pthread.h>\n#include <sched.h>\nint n;\n_Atomic int done, late;
+void await(void) {\n  while (!done)\n    sched_yield();\n}\nvoid (*volatile meet)(void) = await;
+void *work(void *p) {\n  n = n * 2 + 1;\n  done = 1;\n  return p;\n}\nvoid *maybe(void *p) {\n  done = !late;\n  return p;\n}
+void update(void) {\n  int old = n;\n  meet();\n  n = old * 2 + 1;\n}
+int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  update();\n  pthread_join(t, 0);\n  assert(n == 3);
+  pthread_create(&t, 0, maybe, 0);\n  late = 1;\n  pthread_join(t, 0);\n  meet();\n}\n";
+
+#[test]
+fn a_new_hang_is_not_taken_for_an_old_one() {
+    let sandbox = compiled(HANGS_ALREADY);
+    let said = sandbox.shell("atomfix check ./app >/dev/null || :; atomfix report ./app -o app.diff");
+    said.has(0, &["app.diff is empty: no patch was verified", "fails (livelock) at or under the lock that it adds"]);
+}
+
+#[test]
+fn a_patch_calls_a_search_complete_only_if_check_does() {
+    for (more, search) in [("", "incomplete"), ("-DNONE", "complete")] {
+        let sandbox = Sandbox::new();
+        sandbox.write("main.c", MAIN);
+        let clock = "#include <time.h>\n#ifdef NONE\n#define time(p)\n#endif\n";
+        sandbox.write(
+            "add.c",
+            format!("{clock}static int n;\nint total(void) {{ return n; }}\nvoid add(int k) {{\n  time(0);\n  n += k;\n}}\n"),
+        );
+        let compile = format!("atomfix cc -g {more} main.c add.c -pthread -o app");
+        let script =
+            format!("{compile}; atomfix fix ./app --patch app.patch --timeout 1200; patch -p1 <app.patch; {compile}; atomfix check ./app");
+        sandbox.shell(&script).has(0, &[&format!("no failure found ({search} search)")]);
+        assert!(sandbox.read("app.patch").replace('\n', " ").contains(&format!(" {search} search of")), "{}", sandbox.read("app.patch"));
+    }
 }
 
 /// A worker and the main thread update `n`, which the worker forgets to lock; and the semaphore is destroyed before the join.

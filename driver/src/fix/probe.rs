@@ -1,6 +1,7 @@
 //! An unhardened build as the search for patches explores and traces it.
 
 use std::ffi::OsString;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
@@ -67,6 +68,15 @@ impl<'a> Probe<'a> {
     /// Stores a search as `check` would, for reports and for `replay`.
     pub(crate) fn store(&self, explored: &Explored, time: Duration) -> Result<(), Failure> {
         self.trial.conclude(explored.clone(), time).map(drop)
+    }
+
+    /// Whether a search found no failure, and `check` would call it complete.
+    pub(crate) fn is_complete(&self, explored: &Explored) -> bool {
+        let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
+        let (setup, sources) = (Setup::exploring(strategy), Sources::of(self.subject(), self.conditions.observer));
+        // Without a failure, no schedule is written to the folder.
+        explored.found.failures.is_empty()
+            && exploration::conclude_in(Path::new(""), &self.task(&setup), String::new(), explored, &sources).result.complete
     }
 
     /// Where a failure is; inside the C++ library, the user's call that led there.

@@ -4,6 +4,8 @@ mod stored;
 
 mod workspace;
 
+mod harm;
+
 mod verify;
 
 mod search;

@@ -202,7 +202,6 @@ impl<'a> Search<'a> {
                 }
             }
         }
-        let is_exhausted = explored.found.coverage.is_some_and(|coverage| coverage.is_complete());
         let result = match (version.explored.found.failures.is_empty(), self.verifier.goal) {
             (false, _) => "neither this failure nor a new one",
             (true, Goal::Failures) => "no failure",
@@ -211,7 +210,7 @@ impl<'a> Search<'a> {
         patch.verification = format!(
             "Verified by atomfix: the patched source compiles without a new warning, and {} search of {} finds {result}. \
              This covers only the code that this test ran.",
-            if is_exhausted { "an exhaustive" } else { "a partial" },
+            if version.probe.is_complete(explored) { "a complete" } else { "an incomplete" },
             counted(explored.counts.schedules, "schedule")
         );
         patch

@@ -10,11 +10,13 @@ use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::watch::{Explored, Limits};
 use model::report::FailureKind;
-use report::patch::Candidate;
+use report::patch::{Candidate, Code, Observed};
 
+use super::harm;
 use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::wording::readable;
 use crate::fix::probe::{Goal, Probe};
 
 /// For one failure, so many candidates are compiled, and so many explored.
@@ -74,7 +76,7 @@ pub(super) struct Step<'a> {
 pub(super) enum Progress {
     /// The failure is gone, and none is new.
     Gone,
-    /// It is gone, but executions now get as far as another, or the edit has caused one.
+    /// It is gone, but executions now get as far as another, or the edit has caused one or made one worse.
     Replaced,
     /// It is still there, and none is new: two bugs may end in it.
     Harmless,
@@ -130,6 +132,7 @@ impl<'a> Verifier<'a> {
                 let why = match built {
                     Err(why) => why,
                     Ok(version) => match version.explored.found.failures.first().map(|left| self.class(&version, left)).transpose()? {
+                        None if let Some(why) = self.harm(&version, target.base)? => why,
                         None if self.is_thorough(&version.explored, target.first) => {
                             return Ok(Some(Step { candidate, version, progress: Progress::Gone }));
                         }
@@ -144,7 +147,7 @@ impl<'a> Verifier<'a> {
                             let is_apart = is_stuck(left.0) != is_stuck(found.kind) || [left.0, found.kind] == [FailureKind::Assert; 2];
                             if is_same || !(is_apart || target.others.contains(&left)) {
                                 partial.push((is_same, candidate, version));
-                            } else if self.judge(candidate, version, target, &mut best)? {
+                            } else if self.judge(candidate, version, target, &mut best, reasons)? {
                                 return Ok(best);
                             }
                             format!("leaves a failure ({})", left.0)
@@ -156,7 +159,7 @@ impl<'a> Verifier<'a> {
             }
             partial.sort_by_key(|(is_same, ..)| *is_same);
             for (_, candidate, version) in partial.into_iter().take(MOST_PARTIAL).take_while(|_| !self.is_over()) {
-                if self.judge(candidate, version, target, &mut best)? {
+                if self.judge(candidate, version, target, &mut best, reasons)? {
                     return Ok(best);
                 }
             }
@@ -171,10 +174,15 @@ impl<'a> Verifier<'a> {
         version: Version<'a>,
         target: &Target<'_, 'a>,
         best: &mut Option<Step<'a>>,
+        reasons: &mut Vec<String>,
     ) -> Result<bool, Failure> {
         let (known, whole) = (self.known(target)?, self.whole(&version, self.time(target))?);
         let (is_thorough, left) = (self.is_thorough(whole, target.first), self.classes(&version)?);
         let progress = match (left.is_subset(&known), left.contains(&target.class)) {
+            (true, false) if let Some(why) = self.harm(&version, target.base)? => {
+                reasons.insert(0, format!("\"{}\" {why}", candidate.title));
+                Progress::Replaced
+            }
             (true, false) if is_thorough => Progress::Gone,
             (false, false) => Progress::Replaced,
             (true, true) => Progress::Harmless,
@@ -184,6 +192,27 @@ impl<'a> Verifier<'a> {
             *best = Some(Step { candidate, version, progress });
         }
         Ok(progress == Progress::Gone)
+    }
+
+    /// What makes a version worse than an earlier one, though it has no failure of a new class. A new deadlock can have the class of an
+    /// old one, and hide every other failure.
+    fn harm(&self, version: &Version<'a>, earlier: &Version<'a>) -> Result<Option<String>, Failure> {
+        let (explored, probe) = (version.searched(), &version.probe);
+        let why = harm::by_counts(explored.counts, earlier.searched().counts);
+        if why.is_some() || explored.found.failures.is_empty() {
+            return Ok(why);
+        }
+        let (program, sources) = (probe.subject().extracted(self.observer)?, self.workspace.sources(&version.overlay)?);
+        let (code, original) = (Code::new(&program, &sources, readable), self.workspace.sources(&Overlay::new())?);
+        // Replaying a cut execution would take as long again.
+        for found in explored.found.failures.iter().filter(|found| found.kind != FailureKind::StepLimit) {
+            let ((trace, critical), mut observed) = (probe.failing(found, explored.habits)?, Observed::default());
+            observed.add_failing(&code, &trace, critical);
+            if let Some(function) = observed.blamed_edit(&code, &original, found.kind, found.thread) {
+                return Ok(Some(format!("fails ({}) at or under the lock that it adds to {function}", found.kind)));
+            }
+        }
+        Ok(None)
     }
 
     /// The failures of the version that a patch starts from.
@@ -230,7 +259,8 @@ impl<'a> Verifier<'a> {
         let known = self.classes(full)?;
         let is_good = self.classes(&version)?.is_subset(&known)
             && self.is_thorough(self.whole(&version, time)?, first)
-            && self.classes(&version)?.is_subset(&known);
+            && self.classes(&version)?.is_subset(&known)
+            && self.harm(&version, full)?.is_none();
         Ok(is_good.then_some(version))
     }
 

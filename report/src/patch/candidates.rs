@@ -14,7 +14,7 @@ use super::evidence::suspect::Suspect;
 use super::explain;
 use super::locks::cover::{Extent, cover};
 use super::locks::mutex::Mutex;
-use super::locks::{deadlock, new, unnamed, upgrade, widen};
+use super::locks::{deadlock, new, skipped, unnamed, upgrade, widen};
 use super::mechanisms::{atomic, conditions, members, order, private, wake_ups, weak};
 use crate::bugs::{Change, Involved};
 use crate::syntax::declarations::Variable;
@@ -111,6 +111,7 @@ impl<'a> Evidence<'a> {
         let mechanisms = [
             unnamed::name_guards,
             upgrade::upgrade,
+            skipped::always_lock,
             weak::lock_once,
             widen::notify_under_lock,
             members::thread_last,
@@ -132,7 +133,8 @@ impl<'a> Evidence<'a> {
     #[must_use]
     pub fn candidates(&self) -> (Vec<Candidate>, Vec<String>) {
         let (code, observed) = (self.code, self.observed);
-        let cases: Vec<Case<'a>> = self.suspects().into_iter().map(|suspect| Case::new(code, observed, suspect)).collect();
+        let cases = self.suspects().into_iter().map(|suspect| Case::new(code, observed, suspect));
+        let cases: Vec<Case<'a>> = cases.flat_map(|case| case.leaner().into_iter().chain([case])).collect();
         let mut drafts: Vec<(Option<&Case<'a>>, Result<Draft<'a>, String>)> = Vec::new();
         drafts.extend(cases.iter().flat_map(|case| first_choices(case).into_iter().map(move |draft| (Some(case), draft))));
         let is_order = self.repairs.iter().any(|lock| !lock.order.is_empty()) || self.constraints.iter().all(Constraint::is_order);
@@ -141,22 +143,29 @@ impl<'a> Evidence<'a> {
         let first = drafts.iter().take_while(|(case, _)| is_late && case.is_some_and(|case| case.suspect == cases[0].suspect)).count();
         drafts.splice(first..first, self.moves().into_iter().map(|draft| (None, Ok(draft))));
         drafts.splice(..0, self.evident().into_iter().map(|draft| (None, Ok(draft))));
-        drafts.extend(cases.iter().take(MOST_VARIED).flat_map(|case| last_choices(case).into_iter().map(move |draft| (Some(case), draft))));
+        drafts.extend(
+            cases
+                .iter()
+                .filter(|case| case.spared.is_empty())
+                .take(MOST_VARIED)
+                .flat_map(|case| last_choices(case).into_iter().map(move |draft| (Some(case), draft))),
+        );
 
-        let (mut candidates, mut reasons) = (Vec::<Candidate>::new(), Vec::new());
+        let (mut candidates, mut reasons) = (Vec::<(Candidate, bool)>::new(), Vec::new());
         for (case, draft) in drafts {
+            let is_in_owner = draft.as_ref().is_ok_and(|draft| draft.is_in_owner);
             let variants = |draft: Draft<'a>| draft.variants().into_iter().map(|variant| self.candidate(case, variant)).collect();
             for candidate in draft.map_or_else(|why| vec![Err(why)], variants) {
                 match candidate {
-                    Ok(new) if new.changes.is_empty() || candidates.iter().any(|old| old.changes == new.changes) => {}
-                    Ok(new) => candidates.push(new),
+                    Ok(new) if new.changes.is_empty() || candidates.iter().any(|(old, _)| old.changes == new.changes) => {}
+                    Ok(new) => candidates.push((new, is_in_owner)),
                     Err(why) => reasons.extend((!reasons.contains(&why)).then_some(why)),
                 }
             }
         }
         let is_long = |candidate: &Candidate| candidate.changes.iter().map(Change::added_lines).sum::<usize>() > LONG;
-        candidates.sort_by_cached_key(|candidate| (candidate.is_last_resort, is_long(candidate)));
-        (candidates, reasons)
+        candidates.sort_by_cached_key(|(candidate, is_in_owner)| (candidate.is_last_resort, !is_in_owner && is_long(candidate)));
+        (candidates.into_iter().map(|(candidate, _)| candidate).collect(), reasons)
     }
 
     fn candidate(&self, case: Option<&Case<'a>>, draft: Draft<'a>) -> Result<Candidate, String> {
@@ -199,7 +208,7 @@ fn unpatched_callee<'a>(case: &Case<'a>, draft: &Draft<'a>) -> Option<&'a File> 
     let tokens = |&n: &usize| observed.accesses[n].stack.iter().filter_map(|&point| code.token(point)).collect();
     let stacks: Vec<Vec<Item<'a>>> = accesses.iter().filter(|_| !draft.runs.is_empty()).map(tokens).collect();
     let owners = || stacks.iter().filter_map(|stack| Some(stack.last()?.file));
-    if !owners().any(is_patched) {
+    if !owners().any(is_patched) && !draft.is_in_owner {
         return owners().next();
     }
     let is_client = |file: &File| file.is_test() || Item::uses(file, "main").iter().any(|name| name.function_name() == Some(*name));
@@ -220,8 +229,9 @@ fn is_broad<'a>(case: &Case<'a>, draft: &Draft<'a>) -> bool {
     is_outside || draft.runs.iter().filter_map(|&run| code.callback(run)).any(|call| !frames.contains(&call) && is_outermost(call))
 }
 
-/// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class; then a new one. If
-/// the accesses race under different mutexes, none is meant for the data more than the other, and an atomic needs no order between them.
+/// A mutex that is meant for the data comes first; then what needs no mutex; then another of the same class, or of an
+/// object that the data is part of; then a new one. If the accesses race under different mutexes, none is meant for the data
+/// more than the other, and an atomic needs no order between them.
 fn first_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
     let mut declared = Mutex::declared(case);
     declared.sort_by_cached_key(|mutex| std::cmp::Reverse(mutex.sections_with_data(case)));
@@ -229,7 +239,12 @@ fn first_choices<'a>(case: &Case<'a>) -> Vec<Result<Draft<'a>, String>> {
     let (idle, busy): (Vec<Mutex<'a>>, _) = declared.into_iter().partition(|mutex| mutex.is_idle(case.code));
     let meant = Mutex::held(case).into_iter().chain(guarding).chain(idle).map(|mutex| cover(case, &mutex, Extent::Races));
     let unlocked = [atomic::atomic, private::copy, private::thread_local, private::once, private::local];
-    let others = busy.into_iter().filter(Mutex::is_field).take(1).map(|mutex| cover(case, &mutex, Extent::Races));
+    let others = busy
+        .into_iter()
+        .filter(Mutex::is_field)
+        .take(1)
+        .chain(Mutex::of_owners(case).into_iter().take(1))
+        .map(|mutex| cover(case, &mutex, Extent::Races));
     let new = new::members(case, Extent::Races).into_iter().chain(new::globals(case, Extent::Races));
     let observed = case.observed;
     let mut races = observed.conflicts.iter().filter(|conflict| !conflict.is_locked && case.suspect.has(observed, **conflict));

@@ -1,5 +1,7 @@
 //! What every mechanism reads and what it makes.
 
+use std::collections::BTreeSet;
+
 use super::evidence::code::{Code, Point};
 use super::evidence::observed::Observed;
 use super::evidence::suspect::Suspect;
@@ -18,6 +20,8 @@ pub(crate) struct Case<'a> {
     pub(crate) suspect: Suspect,
     /// See [`Suspect::variables`].
     pub(crate) variables: Vec<(Variable<'a>, Item<'a>)>,
+    /// Conflicting accesses that get no lock.
+    pub(crate) spared: BTreeSet<usize>,
 }
 
 /// A patch that has not been compiled.
@@ -32,6 +36,8 @@ pub(crate) struct Draft<'a> {
     /// Without a [`Case`]: the accesses, or the calls that lead to them, by which to explain the bug.
     pub(crate) about: Vec<Point>,
     pub(crate) siblings: Siblings<'a>,
+    /// Whether it takes the mutex of an object that the data is part of.
+    pub(crate) is_in_owner: bool,
 }
 
 /// Other functions that use the data of a patch without its mutex.
@@ -46,7 +52,27 @@ pub(crate) struct Siblings<'a> {
 
 impl<'a> Case<'a> {
     pub(crate) fn new(code: &'a Code<'a>, observed: &'a Observed, suspect: Suspect) -> Self {
-        Self { variables: suspect.variables(code, observed), code, observed, suspect }
+        Self { variables: suspect.variables(code, observed), code, observed, suspect, spared: BTreeSet::new() }
+    }
+
+    /// The same without a lock around atomic updates whose result is not used, if the regions alone conflict in the failure. Such an
+    /// update often counts work in a hot path.
+    pub(crate) fn leaner(&self) -> Option<Self> {
+        let Self { code, observed, suspect, .. } = self;
+        let is_lone_update = |&n: &usize| {
+            let access = &observed.accesses[n];
+            let is_update = |item: Item<'a>| {
+                let called = item.field("function").is_some_and(|called| called.name().contains("fetch"));
+                called || item.is("update_expression") || item.field("operator").is_some_and(|own| matches!(own.text(), "+=" | "-="))
+            };
+            let statement = || code.token(*access.stack.last()?)?.ancestors().find(|item| item.is_statement() || item.is_body());
+            let is_alone = || statement().filter(|own| own.is("expression_statement")).and_then(Item::child).is_some_and(is_update);
+            access.is_atomic && access.writes && !suspect.is_end(observed, n) && is_alone()
+        };
+        let accesses = suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses);
+        let spared: BTreeSet<usize> = accesses.filter(is_lone_update).collect();
+        let is_enough = observed.failing.iter().any(|(conflict, _)| conflict.accesses.iter().all(|&n| suspect.is_end(observed, n)));
+        (is_enough && !spared.is_empty()).then(|| Self { spared, ..Self::new(code, observed, suspect.clone()) })
     }
 
     pub(crate) fn is_cpp(&self) -> bool {
@@ -56,7 +82,7 @@ impl<'a> Case<'a> {
 
 impl<'a> Draft<'a> {
     pub(crate) fn new(title: String, why: String, edits: Edits<'a>) -> Self {
-        Self { title, sentences: vec![why], edits, runs: Vec::new(), about: Vec::new(), siblings: Siblings::default() }
+        Self { title, sentences: vec![why], edits, runs: Vec::new(), about: Vec::new(), siblings: Siblings::default(), is_in_owner: false }
     }
 
     pub(crate) fn about(self, points: impl IntoIterator<Item = Point>) -> Self {
@@ -74,7 +100,7 @@ impl<'a> Draft<'a> {
         };
         let mut whole = self.clone();
         whole.edits.extend(edits);
-        whole.sentences.push(format!("The same guard is added to {}, where the test shows no race.", listed(&mended)));
+        whole.sentences.push(format!("The same lock is added to uses of the data in {}, where the test shows no race.", listed(&mended)));
         whole.sentences.extend(told(&left));
         let is_larger = !mended.is_empty();
         self.sentences.extend(told(&[mended, left].concat()));

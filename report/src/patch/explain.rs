@@ -9,6 +9,7 @@ use super::evidence::code::{Code, Point};
 use super::evidence::observed::{Moment, Observed};
 use super::evidence::suspect::Suspect;
 use crate::bugs::{Frame, Involved};
+use crate::syntax::declarations::referent;
 use crate::syntax::item::Item;
 
 /// A call stack is shown so deep.
@@ -17,8 +18,10 @@ const MOST_FRAMES: usize = 12;
 /// Two conflicts between two threads in opposite directions, which no serial order explains; or else one. In the order of the execution.
 pub(super) fn accesses(code: &Code<'_>, observed: &Observed, suspect: Option<&Suspect>) -> Vec<Involved> {
     let ends = |moments: &[Moment; 2]| moments.iter().filter(|one| suspect.is_some_and(|own| own.is_end(observed, one.access))).count();
-    let mut conflicts: Vec<[Moment; 2]> = observed.failing.iter().map(|(_, moments)| *moments).collect();
-    conflicts.sort_by_key(|moments| std::cmp::Reverse(ends(moments)));
+    let mut conflicts = observed.failing.clone();
+    // A data race says more than two accesses that hold the mutex.
+    conflicts.sort_by_key(|(conflict, moments)| (ends(moments) == 0, conflict.is_locked, std::cmp::Reverse(ends(moments))));
+    let conflicts: Vec<[Moment; 2]> = conflicts.into_iter().map(|(_, moments)| moments).collect();
     let Some(&[a, b]) = conflicts.first() else { return Vec::new() };
     let is_reverse = |other: &&[Moment; 2]| other[0].thread == b.thread && other[1].thread == a.thread && ends(other) > 0;
     let distance = |other: &&[Moment; 2]| (2 - ends(other), other[1].time.abs_diff(a.time) + other[0].time.abs_diff(b.time));
@@ -39,11 +42,11 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
         false if access.sync.is_some() => "uses",
         false => "reads",
     };
-    let named = code.token(point).and_then(|token| token.accessed());
-    let element = named
-        .and_then(Item::parent)
-        .filter(|outer| outer.is("subscript_expression") || (outer.is("pointer_expression") && outer.text().starts_with('*')));
-    let variable = element.or(named).map_or("shared memory", Item::text);
+    let action = match (operand(code, point, access.writes), code.token(point).filter(|_| code.call(point).is_some())) {
+        (Some(operand), _) => format!("{verb} {}", operand.text()),
+        (None, Some(token)) if token.is("identifier") => format!("calls {}", token.text()),
+        (None, _) => format!("{verb} shared memory"),
+    };
     let frame = |&point: &Point| Frame {
         function: code.function_name(point.0),
         place: code.place(point),
@@ -55,10 +58,27 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
     };
     Involved {
         thread: moment.thread.0,
-        action: format!("{verb} {variable}"),
+        action,
         stack: access.stack.iter().rev().take(MOST_FRAMES).map(frame).collect(),
         locked_at: access.held.iter().filter_map(|&n| observed.acquisitions[n].stack.last()).map(|&point| code.place(point)).collect(),
     }
+}
+
+/// The expression that an access is about: for a local reference, what it refers to; for the read of a copy, its source.
+fn operand<'a>(code: &Code<'a>, point: Point, writes: bool) -> Option<Item<'a>> {
+    let token = code.token(point)?;
+    let mut named = token.accessed()?;
+    let copies = code.program.functions[point.0].node(point.1).accesses().iter().any(|own| own.rw.writes());
+    if !writes
+        && copies
+        && let Some(arguments) = token.parent().and_then(|call| call.field("arguments"))
+    {
+        let is_name = |item: &Item<'a>| matches!(item.kind(), "identifier" | "field_expression");
+        named = arguments.children().into_iter().skip(1).take(1).map(Item::bare).find(is_name).unwrap_or(named);
+    }
+    let is_element =
+        |outer: &Item<'a>| outer.is("subscript_expression") || (outer.is("pointer_expression") && outer.text().starts_with('*'));
+    Some(named.parent().filter(is_element).unwrap_or_else(|| referent(named)))
 }
 
 /// The same as a sentence.

@@ -28,7 +28,11 @@ impl<'a> Variable<'a> {
             Some(Self { declaration, declarator, name })
         };
         let declarators = if DECLARATIONS.contains(&declaration.kind()) { declaration.fields("declarator") } else { Vec::new() };
-        declarators.into_iter().filter_map(variable).collect()
+        let bound = |declarator: Item<'a>| {
+            let list = std::iter::successors(Some(declarator), |item| item.child()).find(|item| item.is("structured_binding_declarator"));
+            list.into_iter().flat_map(Item::children).map(move |name| Self { declaration, declarator, name })
+        };
+        declarators.into_iter().flat_map(|declarator| variable(declarator).into_iter().chain(bound(declarator))).collect()
     }
 
     /// The parameters and locals that are in scope at an item, innermost first.
@@ -155,6 +159,13 @@ impl<'a> Variable<'a> {
     pub(crate) fn is_atomic(self) -> bool {
         self.name.file.text[self.declaration.start()..self.name.start()].to_lowercase().contains("atomic")
     }
+}
+
+/// What a local reference or pointer was initialized with, if that is a variable or a field; or else the expression itself.
+pub(crate) fn referent(expression: Item<'_>) -> Item<'_> {
+    let local = Variable::in_scope(expression).into_iter().find(|local| local.name.text() == expression.text());
+    let value = local.filter(|local| local.stars().contains(['&', '*'])).and_then(Variable::initializer).map(Item::bare);
+    value.filter(|value| matches!(value.kind(), "identifier" | "field_expression" | "qualified_identifier")).map_or(expression, referent)
 }
 
 /// The definition of a class or struct.

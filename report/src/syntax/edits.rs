@@ -120,7 +120,7 @@ impl<'a> Edits<'a> {
                 self.insert(file, end_of_lines(run), indented(file.indentation(control.start()), &["}"]));
             }
             None => {
-                let inside = |lines: &[&str]| lines.iter().map(|line| format!("{unit}{line}")).collect::<Vec<_>>();
+                let inside = |lines: &[&str]| lines.iter().map(|&line| indented(unit, &[line]).trim_end().to_owned()).collect::<Vec<_>>();
                 let (before, after) = (inside(before), inside(after));
                 self.before(run, &std::iter::once("{").chain(before.iter().map(String::as_str)).collect::<Vec<_>>());
                 self.after(run, &after.iter().map(String::as_str).chain(["}"]).collect::<Vec<_>>());
@@ -227,8 +227,13 @@ fn end_of_lines(run: Run<'_>) -> usize {
     cut.map(|group| group.end).max().unwrap_or(file.line_end(bytes.end))
 }
 
-fn indented(indentation: &str, lines: &[&str]) -> String {
-    lines.iter().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("{indentation}{line}\n") }).collect()
+/// An entry may be several lines, of which directives stay at the margin.
+pub(crate) fn indented(indentation: &str, lines: &[&str]) -> String {
+    let line = |line: &str| match line.trim_start() {
+        bare if bare.is_empty() || bare.starts_with('#') => format!("{bare}\n"),
+        _ => format!("{indentation}{line}\n"),
+    };
+    lines.iter().flat_map(|entry| entry.split('\n')).map(line).collect()
 }
 
 impl<'a> From<Item<'a>> for Run<'a> {

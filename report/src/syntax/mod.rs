@@ -14,6 +14,8 @@ pub(crate) mod declarations;
 
 pub(crate) mod run;
 
+pub(crate) mod facts;
+
 pub(crate) mod edits;
 
 pub(crate) mod revert;

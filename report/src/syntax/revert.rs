@@ -1,4 +1,4 @@
-//! Takes one change out of a text that has changed further since.
+//! Compares versions of a text: which lines are new, and how to take out one change after further ones.
 
 use similar::{DiffOp, DiffTag, TextDiff};
 
@@ -21,6 +21,13 @@ pub(crate) fn reverted(old: &str, new: &str, later: &str) -> Option<String> {
     Some(text + &base[done..].concat())
 }
 
+/// Whether `old` lacks a line of `new`, counted from 1. Indentation is no difference.
+pub(crate) fn is_added(old: &str, new: &str, line: usize) -> bool {
+    let [old, new] = [old, new].map(|text| text.lines().map(str::trim).collect::<Vec<_>>());
+    let diff = TextDiff::configure().diff_slices(&old, &new);
+    diff.ops().iter().map(DiffOp::as_tag_tuple).any(|(tag, _, to)| tag != DiffTag::Equal && to.contains(&(line - 1)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -29,5 +36,10 @@ mod tests {
     fn a_change_goes_unless_a_later_one_builds_on_it() {
         assert_eq!(reverted("a\nb\nc\n", "x\na\nb\nc\n", "x\na\nb\ny\nc\n").as_deref(), Some("a\nb\ny\nc\n"));
         assert_eq!(reverted("a\nb\n", "a\nx\nb\n", "a\ny\nb\n"), None);
+    }
+
+    #[test]
+    fn a_line_that_is_only_indented_is_not_added() {
+        assert_eq!([1, 2, 3].map(|line| is_added("a\nb\n", "a\nx\n  b\n", line)), [false, true, false]);
     }
 }

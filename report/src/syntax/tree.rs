@@ -13,7 +13,7 @@ pub(crate) struct Syntax {
 impl Syntax {
     /// A header may be C or C++, so the grammar is the one that fits best.
     pub(crate) fn of(text: &str) -> Self {
-        let plain = without_atomic_specifiers(text);
+        let plain = with_stand_ins(text);
         let [cpp, c] = [tree_sitter_cpp::LANGUAGE, tree_sitter_c::LANGUAGE].map(|language| {
             let mut parser = Parser::new();
             parser.set_language(&language.into()).expect("the grammar fits the parser");
@@ -32,11 +32,14 @@ impl Syntax {
     }
 }
 
-/// Neither grammar knows `_Atomic(type)`; a name of the same length stands in for it.
-fn without_atomic_specifiers(text: &str) -> Vec<u8> {
+/// Neither grammar knows `_Atomic(type)`; a name of the same length stands in for it. `->` stands in for `->*`.
+fn with_stand_ins(text: &str) -> Vec<u8> {
     let mut plain = text.as_bytes().to_vec();
     for (start, _) in text.match_indices("_Atomic(") {
         plain[start..][..=text[start..].find(')').unwrap_or(0)].fill(b'_');
+    }
+    for (start, _) in text.match_indices("->*") {
+        plain[start + 2] = b' ';
     }
     plain
 }

@@ -201,6 +201,11 @@ pub(crate) fn locks(call: &Call) -> bool {
     is(call, &[SyncOp::Lock, SyncOp::ReadLock, SyncOp::TryLock])
 }
 
+/// Releases one.
+pub(crate) fn unlocks(call: &Call) -> bool {
+    is(call, &[SyncOp::Unlock])
+}
+
 /// Waits on a condition variable.
 pub(crate) fn awaits_condition(call: &Call) -> bool {
     is(call, &[SyncOp::Wait])

@@ -7,3 +7,5 @@ pub(crate) mod observed;
 mod traces;
 
 pub(crate) mod suspect;
+
+mod blame;

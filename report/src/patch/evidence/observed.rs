@@ -60,10 +60,20 @@ pub(crate) struct Moment {
 
 /// What a thread did last, or was about to do.
 pub(crate) struct End {
+    pub(crate) thread: ThreadId,
     pub(crate) stack: Stack,
     pub(crate) does: EventKind,
     /// As [`Access::held`].
     pub(crate) held: Vec<usize>,
+}
+
+/// A call that waited for another thread, a peer or the clock.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Wait {
+    pub(crate) stack: Stack,
+    /// As [`Access::held`]; of a condition wait, with the mutex that it releases.
+    pub(crate) held: Vec<usize>,
+    pub(crate) is_condition: bool,
 }
 
 /// Executions of one build, analyzed.
@@ -83,6 +93,7 @@ pub struct Observed {
     /// A notification, and a wait on the same condition variable.
     pub(crate) notifications: BTreeSet<[Stack; 2]>,
     pub(crate) joins: BTreeSet<Stack>,
+    pub(crate) waits: BTreeSet<Wait>,
     /// The accesses that read memory which their thread had not written.
     pub(crate) inherits: BTreeSet<usize>,
     /// The functions that ran.

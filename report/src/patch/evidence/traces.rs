@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;
 
 use model::event::{EventKind, Range};
+use model::external::Blocking;
 use model::ids::ThreadId;
 use model::locking::Locking;
 use model::operation::is_self_synchronized;
@@ -14,7 +15,7 @@ use model::trace::{Kind, Operation, Record};
 use predictor::execution::{Clock, Event, EventId, Execution, Section};
 
 use super::code::{Code, Point};
-use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack};
+use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack, Wait};
 
 /// Of a larger access, only so many bytes are compared.
 const MOST_BYTES: u32 = 1 << 12;
@@ -104,6 +105,9 @@ impl Observed {
             locate(code, &mut replay.threads.entry(event.operation.thread).or_default().stack, point);
             replay.observed.ran.extend(point.map(|(f, _)| f));
             let is_own_business = is_self_synchronized(name) || COUNTING.iter().any(|part| name.contains(part));
+            let blocks =
+                point.and_then(|point| code.call(point)).is_some_and(|call| call.sync.is_none() && call.blocking == Some(Blocking::Peer));
+            replay.wait(time, event, closed.get(&time).copied(), blocks);
             replay.step(time, event, closed.get(&time).copied(), Some(event).filter(|_| !is_own_business).and_then(touched));
         }
         let Replay { conditions, read, .. } = replay;
@@ -146,8 +150,18 @@ impl Replay<'_> {
             self.section(time, &stack, closed, &thread);
             self.synchronize(event, does, &stack, &mut thread);
         }
-        self.read.ends.insert(id, End { stack, does, held: numbers });
+        self.read.ends.insert(id, End { thread: id, stack, does, held: numbers });
         self.threads.insert(id, thread);
+    }
+
+    /// Notes an event that waits. `blocks` says that it is in a call such as `poll`, which has no event of its own kind.
+    fn wait(&mut self, time: EventId, event: &Event, closed: Option<&Section>, blocks: bool) {
+        use EventKind::{BarrierLeave, FutexWait, Join, SemWait, Sleep, WaitRelease};
+        let is_condition = closed.is_some() && matches!(event.does(), Some(WaitRelease { .. }));
+        if blocks || is_condition || matches!(event.does(), Some(FutexWait | SemWait | BarrierLeave | Sleep | Join { .. })) {
+            let held = self.index.held(time).chain(closed).filter_map(|section| self.acquired.get(&section.since).copied()).collect();
+            self.observed.waits.insert(Wait { stack: self.threads[&event.operation.thread].stack.clone(), held, is_condition });
+        }
     }
 
     fn access(&mut self, thread: &mut Thread, new: Remembered) {

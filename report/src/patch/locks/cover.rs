@@ -12,6 +12,7 @@ use super::mutex::{Mutex, holding_frame};
 use super::setup::Setup;
 use super::siblings::siblings;
 use super::waiters::Waiters;
+use super::waits::waited;
 use super::{habits, section, split};
 use crate::patch::draft::{Case, Draft, MOST_NAMED, function_of, listed};
 use crate::patch::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
@@ -33,6 +34,9 @@ pub(crate) enum Extent {
     /// All accesses that conflict with them.
     Conflicts,
 }
+
+/// An access that fits no frame, and why.
+type Skipped = (Point, &'static str);
 
 /// Code that must run under the mutex.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -81,12 +85,17 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
     for run in &mut runs {
         moved.extend(setup.precede(&mutex.at(code, *run).map(|idiom| idiom.mutex).unwrap_or_default(), run, &mut edits)?);
     }
+    let mut sections = Vec::new();
     for &run in &runs {
         waiters.allow(run)?;
         let place = || code.points(run).first().map_or_else(|| function_of(run.first), |&point| code.place(point));
         let reader = mutex.for_reading().filter(|_| cover.only_reads(run));
-        section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits)
-            .ok_or_else(|| format!("{}: a macro or a conditional unlock leaves the statements", place()))?;
+        let held = section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits)
+            .ok_or_else(|| format!("{}: a macro leaves the statements, or the mutex is only used under a condition", place()))?;
+        if let Some(call) = waited(case, mutex, held) {
+            return Err(format!("{}: the call waits, and would do so with {} held", code.place(call), mutex.name()));
+        }
+        sections.push(held);
         cover.avoid_relocking(run, &mut edits)?;
     }
     let (name, functions) = (mutex.name(), listed(runs.iter().map(|run| function_of(run.first))));
@@ -98,7 +107,12 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
         format!("Hold {name} in {functions}")
     };
     let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
-    let mut draft = Draft { siblings: siblings(case, mutex, &runs, &cover.inside, &waiters), runs, ..Draft::new(title, why, edits) };
+    let mut draft = Draft {
+        siblings: siblings(case, mutex, &sections, &cover.inside, &waiters),
+        runs,
+        is_in_owner: mutex.is_of_owner,
+        ..Draft::new(title, why, edits)
+    };
     let calls = listed(moved.iter().map(|call| call.text().trim_end_matches(';')));
     draft.sentences.extend((!moved.is_empty()).then(|| format!("{calls} now comes first, since it may initialize the mutex.")));
     draft.sentences.extend(cover.cautions(&draft.runs, &skipped));
@@ -123,12 +137,13 @@ fn inside(case: &Case<'_>, mutex: &Mutex<'_>) -> BTreeSet<usize> {
 
 impl<'a> Cover<'_, 'a> {
     fn needs(&self, extent: Extent) -> BTreeSet<Need> {
-        let Case { observed, suspect, .. } = self.case;
+        let Case { observed, suspect, spared, .. } = self.case;
         let is_wanted = |is_locked: bool| extent == Extent::Conflicts || (extent != Extent::Regions && !is_locked);
         let is_wake_up = Suspect::of_lost_wake_up(observed).as_ref() == Some(suspect);
         let frames = |stack: &[Point]| stack.iter().rev().copied().map(Region::at).collect::<Vec<_>>();
         let (mut needs, mut unseen) = (BTreeSet::new(), suspect.regions.clone());
         let sides = suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses.map(|n| (n, conflict.is_locked)));
+        let sides = sides.filter(|(n, _)| !spared.contains(n));
         for (access, is_locked) in sides.collect::<BTreeSet<_>>().into_iter().map(|(n, is_locked)| (&observed.accesses[n], is_locked)) {
             let held = access.held.iter().map(|&n| &observed.acquisitions[n]).filter(|taken| Some(taken.mutex) == self.mutex.observed);
             let held: Vec<&[Point]> = held.map(|taken| &taken.stack[..]).collect();
@@ -170,7 +185,7 @@ impl<'a> Cover<'_, 'a> {
     }
 
     /// The statements for all needs, and the accesses that fit nowhere.
-    fn place(&self, needs: &BTreeSet<Need>, extent: Extent) -> Result<(Vec<Run<'a>>, Vec<Point>), String> {
+    fn place(&self, needs: &BTreeSet<Need>, extent: Extent) -> Result<(Vec<Run<'a>>, Vec<Skipped>), String> {
         let (mut runs, mut skipped) = (Vec::<Run<'a>>::new(), Vec::new());
         let (mut placed, takers) = (BTreeSet::new(), self.mutex.acquisitions(self.code));
         let data = if extent == Extent::Races && !takers.is_empty() { habits::guarded(self.case, self.mutex) } else { Vec::new() };
@@ -191,7 +206,7 @@ impl<'a> Cover<'_, 'a> {
                 Err(why) if need.is_region && (!is_single || needs.len() == 1) => {
                     return Err(format!("{}: {why}", self.code.place(need.frames[0].head)));
                 }
-                Err(_) => skipped.push(need.frames[0].head),
+                Err(why) => skipped.push((need.frames[0].head, why)),
             }
         }
         runs.sort_by_key(|run| (&run.file().path, run.first.start()));
@@ -210,6 +225,7 @@ impl<'a> Cover<'_, 'a> {
                 Ok(run) if self.code.may(run, awaits_thread) || (self.mutex.observed.is_none() && self.code.may(run, awaits_condition)) => {
                     return Err("the statements wait for another thread");
                 }
+                Ok(run) if waited(self.case, self.mutex, run).is_some() => return Err("the statements wait or sleep"),
                 Ok(run) if frame.head == frame.tail && self.polls(run, frame.head) => {
                     return Err("a loop waits for the variable to change");
                 }
@@ -329,7 +345,7 @@ impl<'a> Cover<'_, 'a> {
     }
 
     /// What a reviewer should look at.
-    fn cautions(&self, runs: &[Run<'a>], skipped: &[Point]) -> Vec<String> {
+    fn cautions(&self, runs: &[Run<'a>], skipped: &[Skipped]) -> Vec<String> {
         let Case { code, observed, .. } = self.case;
         let places = |points: &[Point]| listed(points.iter().take(MOST_NAMED).map(|&point| code.place(point)));
         let callbacks: Vec<Point> = runs.iter().filter_map(|&run| code.callback(run)).collect();
@@ -337,8 +353,13 @@ impl<'a> Cover<'_, 'a> {
         let is_work = |run: &&Run<'a>| {
             run.loops() > 0 && code.points(**run).iter().any(|point| code.callee(*point).is_some() && outermost.contains(point))
         };
+        let unlocked = listed(skipped.iter().take(MOST_NAMED).map(|&(point, why)| format!("{} ({why})", code.place(point))));
+        let spared: Vec<Point> = self.case.spared.iter().filter_map(|&n| observed.accesses[n].stack.last().copied()).collect();
         [
-            (!skipped.is_empty()).then(|| format!("No lock fits the access at {}.", places(skipped))),
+            (!skipped.is_empty()).then(|| {
+                format!("The same data is still used without the mutex at {unlocked}: check that this is safe while another thread is in these sections.")
+            }),
+            (!spared.is_empty()).then(|| format!("No explored schedule needs the mutex around the atomic update at {}.", places(&spared))),
             (!callbacks.is_empty())
                 .then(|| format!("The mutex is held during the indirect call at {}, which must not take it again.", places(&callbacks))),
             runs.iter()

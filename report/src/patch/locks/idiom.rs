@@ -118,6 +118,8 @@ pub(super) fn operation(statement: Item<'_>) -> Option<Operation> {
     let has = |parts: &[&str]| parts.iter().any(|part| rest.contains(part));
     match statement.kind() {
         _ if has(&["try", "defer", "adopt", "wait", "init", "destroy", "assert"]) => None,
+        // `locked = 1;`
+        _ if text.contains('=') && !text.contains(['(', '{']) => None,
         "declaration" => has(&["lock", "guard"]).then_some(Operation::Guard),
         "expression_statement" if has(&["unlock", "release", "leave"]) => Some(Operation::Unlock),
         "expression_statement" if has(&["guard", "scoped"]) => Some(Operation::Guard),
@@ -128,7 +130,7 @@ pub(super) fn operation(statement: Item<'_>) -> Option<Operation> {
 
 /// The innermost first argument in a statement without its `&`, or else the object whose method it calls.
 pub(super) fn operand(statement: Item<'_>) -> &str {
-    let whole = statement.text().trim_end_matches(';').trim_end();
+    let whole = statement.text().trim_start_matches("(void)").trim_end_matches(';').trim();
     let mut text = whole;
     while let Some(open) = text.find(['(', '{']).filter(|_| text.ends_with([')', '}']))
         && let Some(first) = text[open + 1..text.len() - 1].split(',').next().map(str::trim).filter(|first| !first.is_empty())
@@ -167,10 +169,11 @@ fn unqualified(mutex: &str) -> &str {
 }
 
 /// The guard's declaration or the call that a token is part of.
-fn statement_at(token: Item<'_>) -> Option<Item<'_>> {
+pub(super) fn statement_at(token: Item<'_>) -> Option<Item<'_>> {
     let call = token.ancestors().find(|item| matches!(item.kind(), "call_expression" | "declaration" | "expression_statement"))?;
     let whole = call.ancestors().find(|item| item.is("declaration")).filter(|whole| whole.text().starts_with("auto"));
-    Some(whole.or(call.parent().filter(|parent| parent.is("expression_statement"))).unwrap_or(call))
+    let parent = call.ancestors().skip(1).find(|parent| !parent.is("cast_expression"));
+    Some(whole.or(parent.filter(|parent| parent.is("expression_statement"))).unwrap_or(call))
 }
 
 fn as_statement(item: Item<'_>) -> String {

@@ -2,17 +2,25 @@
 
 mod idiom;
 
+mod owners;
+
 pub(crate) mod mutex;
 
 pub(crate) mod methods;
 
 mod setup;
 
+mod conditional;
+
+mod waits;
+
 mod waiters;
 
 mod split;
 
 mod section;
+
+mod twins;
 
 mod siblings;
 
@@ -23,6 +31,8 @@ pub(crate) mod cover;
 pub(crate) mod new;
 
 pub(crate) mod unnamed;
+
+pub(crate) mod skipped;
 
 pub(crate) mod upgrade;
 

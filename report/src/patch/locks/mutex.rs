@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::idiom::{self, Idiom, Operation};
+use super::owners::enclosing_fields;
 use crate::patch::draft::Case;
 use crate::patch::evidence::code::{Code, Point};
 use crate::syntax::declarations::{Variable, class_named, derives};
@@ -24,6 +25,8 @@ pub(crate) struct Mutex<'a> {
     pub(super) variable: Option<Variable<'a>>,
     /// See `Acquisition::mutex`.
     pub(super) observed: Option<usize>,
+    /// Whether it belongs to an object that the data's own object is part of.
+    pub(super) is_of_owner: bool,
 }
 
 /// What it takes to name a mutex.
@@ -67,12 +70,12 @@ impl<'a> Mutex<'a> {
             Some(Idiom::observed(case.code, taken, holding_frame(&taken.stack, &access.stack))?.0)
         });
         let idiom = idiom.exclusive().filter(|_| is_shared).unwrap_or(idiom);
-        Some(Self { idiom, reader, home: variable.map_or(Home::Global, home), variable, observed: Some(mutex) })
+        Some(Self { idiom, reader, home: variable.map_or(Home::Global, home), variable, observed: Some(mutex), is_of_owner: false })
     }
 
     /// One that a patch adds.
     pub(super) fn new(idiom: Idiom, home: Home<'a>) -> Self {
-        Self { idiom, reader: None, home, variable: None, observed: None }
+        Self { idiom, reader: None, home, variable: None, observed: None, is_of_owner: false }
     }
 
     /// The same mutex as its readers take it.
@@ -88,10 +91,18 @@ impl<'a> Mutex<'a> {
             let methods = case.suspect.regions.iter().filter_map(|region| case.code.token(region.head)?.class());
             scopes.extend(methods.filter_map(|class| class_named(case.code.sources, class)));
         }
+        Self::of_scopes(case, scopes)
+    }
+
+    /// Those of the objects that the data is part of.
+    pub(crate) fn of_owners(case: &Case<'a>) -> Vec<Self> {
+        let all = Self::of_scopes(case, enclosing_fields(case).into_iter().filter_map(Variable::owner).collect());
+        all.into_iter().map(|mutex| Self { is_of_owner: true, ..mutex }).collect()
+    }
+
+    fn of_scopes(case: &Case<'a>, scopes: Vec<Item<'a>>) -> Vec<Self> {
         let mut found: Vec<Self> = Vec::new();
-        for variable in
-            scopes.into_iter().flat_map(Variable::members).filter(|variable| variable.stars().is_empty() && !variable.is_array())
-        {
+        for variable in scopes.into_iter().flat_map(Variable::members).filter(|variable| !variable.is_array()) {
             let is_mutex = ["mutex", "mtx", "lock"]
                 .iter()
                 .any(|word| variable.type_text().to_lowercase().replace("block", "").replace("clock", "").contains(word));
@@ -100,7 +111,9 @@ impl<'a> Mutex<'a> {
             }
             let is_its = |n: &usize| {
                 let tokens = case.observed.acquisitions[*n].stack.iter().filter_map(|&point| case.code.token(point));
-                tokens.filter_map(simple_statement).any(|statement| variable_in(case.code, statement) == Some(variable))
+                tokens
+                    .filter_map(|token| simple_statement(token).or_else(|| idiom::statement_at(token)))
+                    .any(|statement| variable_in(case.code, statement) == Some(variable))
             };
             let observed = (0..case.observed.acquisitions.len()).find(is_its).map(|n| case.observed.acquisitions[n].mutex);
             let guard = statements(case.code, variable)
@@ -113,8 +126,16 @@ impl<'a> Mutex<'a> {
                 Some(Self::of_acquisitions(case, vec![(n, holding_frame(&case.observed.acquisitions[n].stack, &access.stack))])?.idiom)
             };
             let idiom = copied.or_else(seen).or_else(|| written(case.code, variable));
-            let idiom = idiom.or_else(|| Idiom::standard(variable.type_text(), variable.name.text()));
-            found.extend(idiom.map(|idiom| Self { idiom, reader: None, home: home(variable), variable: Some(variable), observed }));
+            let idiom =
+                idiom.or_else(|| Idiom::standard(variable.type_text(), variable.name.text()).filter(|_| variable.stars().is_empty()));
+            found.extend(idiom.map(|idiom| Self {
+                idiom,
+                reader: None,
+                home: home(variable),
+                variable: Some(variable),
+                observed,
+                is_of_owner: false,
+            }));
         }
         found
     }
@@ -192,8 +213,9 @@ impl<'a> Mutex<'a> {
             let object = || local(&is_object).or_else(member).map(|object| format!("{}{}", object.name.text(), object.arrow()));
             is_inside.then(|| inherited.to_owned()).or_else(object)
         });
+        let star = if self.idiom.mutex.starts_with('*') { "*" } else { "" };
         prefix
-            .map(|prefix| self.idiom.naming(&(prefix + name)))
+            .map(|prefix| self.idiom.naming(&format!("{star}{prefix}{name}")))
             .or_else(|| root.filter(|_| self.variable.is_some()).map(|_| self.idiom.clone()))
     }
 }
@@ -232,6 +254,8 @@ pub(super) fn written<'a>(code: &Code<'a>, variable: Variable<'a>) -> Option<Idi
             let unlock = lock
                 .following()
                 .into_iter()
+                .flat_map(Item::descendants)
+                .filter(|item| item.is("expression_statement"))
                 .find(|item| idiom::operation(*item) == Some(Operation::Unlock) && idiom::operand(*item) == mutex);
             let is_whole = unlock.is_some() || idiom::operation(lock) == Some(Operation::Guard);
             is_whole.then(|| Idiom {

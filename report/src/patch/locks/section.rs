@@ -1,5 +1,6 @@
 //! Makes some statements one critical section. The operations on the mutex within them go, so sections are joined or grow.
 
+use super::conditional::Conditions;
 use super::idiom::{self, Idiom, Operation};
 use super::mutex::Mutex;
 use super::split;
@@ -13,13 +14,17 @@ use crate::syntax::run::Run;
 /// With more ways out of a section than this, a wrapper that locks is shorter than an unlock before each.
 const MOST_EXITS: usize = 3;
 
-/// `None` if these statements cannot be made a section. `all` are the statements of the whole patch.
-pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[Run<'a>], edits: &mut Edits<'a>) -> Option<()> {
+/// The statements that then hold the mutex, which may be more; `None` if these cannot be made a section. `all` are those of the whole patch.
+pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[Run<'a>], edits: &mut Edits<'a>) -> Option<Run<'a>> {
     let idiom = mutex.at(code, run)?;
     let inner: Vec<(Item<'a>, Operation)> = run.descendants().into_iter().filter_map(|item| Some((item, idiom.operation(item)?))).collect();
     let jumps_in_macro = words(&run.file().plain[run.bytes()]).any(|(_, word)| code.sources.macros.jumps(word));
     if idiom.unlock.is_some() && inner.is_empty() && (jumps_in_macro || run.exits().len() > MOST_EXITS) {
-        return split::wrap(&mutex.at(code, Run::body(run.first.function()?)?)?, run.first.function()?, edits);
+        let body = Run::body(run.first.function()?)?;
+        let Idiom { lock, unlock, mutex: path } = mutex.at(code, body)?;
+        let conditions = Conditions::of(code, mutex, &path, body)?;
+        let idiom = Idiom { lock: conditions.around(&lock), unlock: unlock.map(|unlock| conditions.around(&unlock)), mutex: path };
+        return split::wrap(&idiom, run.first.function()?, edits).map(|()| body);
     }
     if inner.iter().any(|(item, _)| item.is_body()) {
         return None;
@@ -30,9 +35,14 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
     let acquisitions = inner.iter().filter(|(_, operation)| *operation != Operation::Unlock);
     let own = acquisitions.min_by_key(|(item, _)| (idiom::is_shared(item.text()), !item.text().contains("unique_lock")));
     let (starts_held, ends_held) = (is_held(&idiom, run.first, Moment::Before), is_held(&idiom, run.last, Moment::After));
+    let conditions = if starts_held { Conditions::default() } else { Conditions::of(code, mutex, &idiom.mutex, run)? };
+    // A guard cannot stand under a test, and a section that is there would have to keep its own.
+    if !conditions.tests.is_empty() && (idiom.unlock.is_none() || !inner.is_empty()) {
+        return None;
+    }
     if !starts_held && own.map_or(idiom.unlock.is_none(), |(_, operation)| *operation == Operation::Guard) {
         let lock = own.map_or_else(|| with_free_name(&idiom, run, all), |(item, _)| item.text().to_owned());
-        return guard(code, &idiom, run, all, &lock, edits);
+        return guard(code, &idiom, run, all, (&lock, &conditions), edits);
     }
     let release = inner.iter().find(|(_, operation)| *operation == Operation::Unlock).map(|&(item, _)| item);
     let unlock =
@@ -42,9 +52,10 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
     if jumps_in_macro && guard.is_none() {
         return None;
     }
-    let lock = (!starts_held).then(|| own.map_or(&*idiom.lock, |(item, _)| item.text()));
+    let lock = (!starts_held).then(|| conditions.around(own.map_or(&*idiom.lock, |(item, _)| item.text())));
+    let unlock = conditions.around(&unlock);
     let is_released = run.ends_in_jump() || (run.rest().is_none() && guard.is_some_and(|guard| guard.parent() == run.first.parent()));
-    let (before, after) = (Vec::from_iter(lock), Vec::from_iter((!ends_held && !is_released).then_some(&*unlock)));
+    let (before, after) = (Vec::from_iter(lock.as_deref()), Vec::from_iter((!ends_held && !is_released).then_some(&*unlock)));
     if run.is_bare() {
         edits.braced(run, &before, &after);
     } else {
@@ -54,7 +65,8 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
     let exits = run.exits().into_iter().filter(|&exit| !is_held(&idiom, exit, Moment::Before));
     exits
         .filter(|exit| guard.is_none() || !exit.is("return_statement"))
-        .try_for_each(|exit| release_before(code, run, exit, &unlock, edits))
+        .try_for_each(|exit| release_before(code, run, exit, &unlock, edits))?;
+    Some(run)
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -78,7 +90,14 @@ pub(super) fn is_guarded_block(idiom: &Idiom, statement: Item<'_>) -> bool {
 }
 
 /// A guard lasts to the end of its block if nothing there locks, waits, loops or calls back.
-fn guard<'a>(code: &Code<'a>, idiom: &Idiom, run: Run<'a>, all: &[Run<'a>], lock: &str, edits: &mut Edits<'a>) -> Option<()> {
+fn guard<'a>(
+    code: &Code<'a>,
+    idiom: &Idiom,
+    run: Run<'a>,
+    all: &[Run<'a>],
+    (lock, conditions): (&str, &Conditions<'a>),
+    edits: &mut Edits<'a>,
+) -> Option<Run<'a>> {
     let file = run.file();
     let blocks: Vec<Item<'a>> = run.statements().into_iter().filter(|item| is_guarded_block(idiom, *item)).collect();
     for block in &blocks {
@@ -101,15 +120,20 @@ fn guard<'a>(code: &Code<'a>, idiom: &Idiom, run: Run<'a>, all: &[Run<'a>], lock
     let last_use = run.rest().and_then(|rest| rest.statements().into_iter().rfind(is_needed));
     let movable = lock.replacen("std::lock_guard", "std::unique_lock", 1);
     match last_use {
-        _ if is_in_block && (is_held(idiom, run.last, Moment::After) || run.rest().is_none_or(is_quiet)) => edits.before(run, &[lock]),
-        None => edits.braced(run, &[lock], &[]),
-        Some(_) if movable.contains("unique_lock") => {
-            edits.before(run, &[&movable]);
-            edits.after(run, &[&format!("{}.unlock();", idiom::guard_name(lock)?)]);
+        _ if is_in_block && (is_held(idiom, run.last, Moment::After) || run.rest().is_none_or(is_quiet)) => {}
+        None => {
+            edits.braced(run, &[&conditions.around(lock)], &[]);
+            return Some(run);
         }
-        Some(_) => edits.before(run, &[lock]),
+        Some(_) if movable.contains("unique_lock") => {
+            edits.before(run, &[&conditions.around(&movable)]);
+            edits.after(run, &[&conditions.around(&format!("{}.unlock();", idiom::guard_name(lock)?))]);
+            return Some(run);
+        }
+        Some(_) => {}
     }
-    Some(())
+    edits.before(run, &[&conditions.around(lock)]);
+    Some(Run { last: run.rest().map_or(run.last, |rest| rest.last), ..run })
 }
 
 /// The idiom's guard in its simplest form, under a name that neither the function nor an earlier guard of the patch uses.

@@ -26,12 +26,7 @@ impl<'a> Setup<'a> {
             let taken = case.observed.acquisitions.iter().filter(|taken| Some(taken.mutex) == mutex.observed);
             taken.filter_map(|taken| simple_statement(code.token(*taken.stack.last()?)?)).find_map(|lock| variable_in(code, lock))
         });
-        let initializes = |item: &Item<'a>| {
-            let called = item.child().and_then(|call| call.field("function"));
-            called.is_some_and(|called| called.name().to_lowercase().contains("init")) && variable_in(code, *item) == variable
-        };
-        let uses = variable.into_iter().flat_map(|own| uses(code, own.name.text()));
-        Self { code, variable, statements: uses.filter_map(simple_statement).filter(initializes).collect() }
+        Self { code, variable, statements: initializations(code, variable) }
     }
 
     /// Whether a thread that holds it may take it again.
@@ -93,6 +88,15 @@ impl<'a> Setup<'a> {
         };
         function.descendants().into_iter().filter(initializes).collect()
     }
+}
+
+/// The statements that initialize a mutex.
+pub(super) fn initializations<'a>(code: &Code<'a>, variable: Option<Variable<'a>>) -> Vec<Item<'a>> {
+    let initializes = |item: &Item<'a>| {
+        let called = item.child().and_then(|call| call.field("function"));
+        called.is_some_and(|called| called.name().to_lowercase().contains("init")) && variable_in(code, *item) == variable
+    };
+    variable.into_iter().flat_map(|own| uses(code, own.name.text())).filter_map(simple_statement).filter(initializes).collect()
 }
 
 fn uses<'a>(code: &Code<'a>, word: &str) -> Vec<Item<'a>> {

@@ -5,14 +5,16 @@
 use std::collections::BTreeSet;
 
 use super::mutex::{Home, Mutex};
+use super::owners::enclosing_fields;
 use super::waiters::Waiters;
-use super::{idiom, methods, section};
+use super::{idiom, methods, section, twins};
 use crate::patch::draft::{Case, Siblings, function_of};
 use crate::syntax::declarations::Variable;
+use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
 
-/// `runs` are the statements of the patch, and `inside` the functions that run under the mutex.
+/// `runs` are the sections of the patch, and `inside` the functions that run under the mutex.
 pub(super) fn siblings<'a>(
     case: &Case<'a>,
     mutex: &Mutex<'a>,
@@ -23,7 +25,10 @@ pub(super) fn siblings<'a>(
     let Case { code, observed, variables, .. } = case;
     let mut takers: Vec<Item<'a>> = mutex.acquisitions(code).into_iter().filter_map(Item::definition).collect();
     takers.extend(runs.iter().filter_map(|run| run.first.definition()));
-    let data: Vec<Variable<'a>> = variables.iter().map(|(variable, _)| *variable).filter(|variable| !variable.is_atomic()).collect();
+    let mut data = if mutex.is_of_owner { enclosing_fields(case) } else { variables.iter().map(|(variable, _)| *variable).collect() };
+    data.retain(|variable| !variable.is_atomic());
+    let mut found = Siblings::default();
+    takers.extend(twins::mend(case, mutex, (&data, runs), waiters, &mut found));
     let mut users: Vec<Item<'a>> = Vec::new();
     for variable in &data {
         let name = variable.name.text();
@@ -34,7 +39,6 @@ pub(super) fn siblings<'a>(
             users.extend((!users.contains(&function) && !takers.contains(&function)).then_some(function));
         }
     }
-    let mut found = Siblings::default();
     for function in users {
         let compiled: Vec<usize> = code.points(function.into()).into_iter().map(|(f, _)| f).collect();
         if compiled.iter().any(|f| inside.contains(f)) {
@@ -42,9 +46,9 @@ pub(super) fn siblings<'a>(
         }
         let body = Run::body(function).filter(|&body| can_be_guarded(case, mutex, function, &data) && waiters.allow(body).is_ok());
         let reader = mutex.for_reading().filter(|_| function.is_const());
-        if let Some(body) = body
-            && section::hold(code, reader.as_ref().unwrap_or(mutex), body, &[body], &mut found.edits).is_some()
-        {
+        let mut edits = Edits::default();
+        if body.and_then(|body| section::hold(code, reader.as_ref().unwrap_or(mutex), body, &[body], &mut edits)).is_some() {
+            found.edits.extend(edits);
             found.mended.push(function);
         } else if compiled.iter().all(|f| !observed.ran.contains(f)) {
             found.left.push(function_of(function));

@@ -2,7 +2,7 @@
 
 use super::idiom::{Idiom, Operation};
 use crate::syntax::declarations::{Variable, class_named, unused_name};
-use crate::syntax::edits::Edits;
+use crate::syntax::edits::{Edits, indented};
 use crate::syntax::file::Sources;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
@@ -76,7 +76,7 @@ fn add_wrapper<'a>(parts: &Parts<'a>, idiom: &Idiom, edits: &mut Edits<'a>) -> O
     let (file, result) = (parts.definition.file, result_of(parts.definition));
     let call = result.as_ref().map_or_else(|| format!("{};", parts.call), |(declaration, _)| format!("{declaration} = {};", parts.call));
     let lines = [Some(idiom.lock.clone()), Some(call), idiom.unlock.clone(), result.map(|(_, name)| format!("return {name};"))];
-    let lines: String = lines.into_iter().flatten().map(|line| format!("{}{line}\n", file.indent_unit())).collect();
+    let lines: String = lines.into_iter().flatten().map(|line| indented(file.indent_unit(), &[&line])).collect();
     let head = &file.text[file.line_start(parts.definition.start())..=parts.body.start()];
     edits.replace(parts.name, &*parts.inner);
     edits.insert(file, parts.definition.end(), format!("\n\n{head}\n{lines}}}"));

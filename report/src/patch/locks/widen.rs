@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::event::EventKind;
 
+use super::conditional::untested_pointers;
 use super::idiom::{self, Operation};
 use super::mutex::holding_frame;
 use super::waiters::Waiters;
@@ -82,7 +83,7 @@ fn hoisted<'a>(code: &Code<'a>, update: Point, acquisition: Point) -> Option<Dra
     if !is_drawn || (operation != Operation::Guard && !passed.exits().is_empty()) || code.may(passed, |call| locks(call) || pauses(call)) {
         return None;
     }
-    Waiters::at(code, lock).allow(passed).ok()?;
+    Waiters::at(code, lock).allow(passed).ok().filter(|()| untested_pointers(code, idiom::operand(lock), passed).is_empty())?;
     let mut edits = Edits::default();
     edits.move_before(lock, passed);
     let why = "The value is now drawn under the mutex, so threads use their values in the order in which they drew them.".to_owned();

@@ -360,3 +360,12 @@ pub(crate) fn peek_word(address: usize) -> usize {
     unsafe { asm!("mov {0}, qword ptr [{0}]", inout(reg) address => word, options(nostack, readonly, preserves_flags)) };
     word
 }
+
+/// Whether libc has its environment yet.
+pub(crate) fn has_environment() -> bool {
+    unsafe extern "C" {
+        static mut environ: *const *const core::ffi::c_char;
+    }
+    // SAFETY: libc's variable is always readable.
+    !unsafe { environ }.is_null()
+}

@@ -56,10 +56,14 @@ pub fn measure(work: &Path) -> Result<Costs> {
 fn build(folder: &Path, name: &str) -> Result<PathBuf> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let archive = archive::lock(folder)?;
-    let program = folder.join(name);
-    let mut clang = Command::new("clang-22");
-    clang.args(["-O2", "-pthread", "-o"]).arg(&program).arg(here.join(format!("locks/{name}.c"))).arg(archive);
-    ensure!(clang.status().context("cannot start clang-22")?.success(), "{name}.c does not compile");
+    let (program, object) = (folder.join(name), folder.join(format!("{name}.o")));
+    let clang = |arguments: &[&str], inputs: &[PathBuf], out: &Path| {
+        let status = Command::new("clang-22").args(arguments).args(inputs).arg("-o").arg(out).status().context("cannot start clang-22")?;
+        ensure!(status.success(), "{name}.c does not compile");
+        Ok(())
+    };
+    clang(&["-O2", "-pthread", "-c"], &[here.join(format!("locks/{name}.c"))], &object)?;
+    clang(&["-pthread"], &capture::with_lock_runtime(&[object], &archive, folder)?, &program)?;
     Ok(program)
 }
 

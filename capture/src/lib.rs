@@ -4,7 +4,7 @@
 //! (`arguments` decides what it adds); clang calls `linker` in the place of its linker, which links and then appends a
 //! `record` of the link to the output as a section (`section`). Later `open` reads the record, checks that no input
 //! changed, and takes the bitcode (`bitcode`) out of objects and archives; `relink` compiles transformed modules
-//! (`command`) and links once more.
+//! (`command`), leads `calls` to the lock runtime, and links once more.
 //!
 //! Objects that clang deletes after a compile-and-link call are kept inside the output itself, in a second section, so
 //! a record needs no cache to stay valid. Not handled: 32-bit and non-ELF outputs (linked, but without a record).
@@ -22,8 +22,10 @@ mod response;
 mod section;
 
 mod bitcode;
+mod calls;
 mod command;
 mod coverage;
+mod files;
 mod members;
 mod moved;
 mod open;
@@ -33,6 +35,7 @@ mod record;
 mod relink;
 mod version_script;
 
+pub use calls::with_lock_runtime;
 pub use command::{c_to_bitcode, compile_c};
 pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};

@@ -303,8 +303,9 @@ fn take(capture: &mut Capture, input: &Input, content: Vec<u8>) -> Result<Part, 
 
 /// Whether a file is a library of C or C++ itself, such as `libm.so`: compilers add the others of these without being asked, and what
 /// their functions do is known by name.
-fn is_of_the_language(name: &str) -> bool {
-    const STEMS: [&str; 14] = [
+pub(super) fn is_of_the_language(name: &str) -> bool {
+    const STEMS: [&str; 15] = [
+        "ld-linux-x86-64",
         "libanl",
         "libatomic",
         "libc",

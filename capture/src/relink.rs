@@ -9,9 +9,10 @@
 //! interposed functions, are roots (`-u`). Shared libraries have to meet what is interposed, also those that are opened later:
 //! linkers export what a library defines too, unless they are told not to. So the objects are not handed over as an archive, which
 //! `--exclude-libs` would hide, and `version_script` adds the symbols to what hides them.
+//!
+//! The lock runtime defines no function of libc: `calls` leads the program to it.
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,10 +23,11 @@ use tempfile::NamedTempFile;
 
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::{Cache, Entry};
+use super::files::{archive, fresh, store};
 use super::open::{Capture, Part, Piece, Unit};
-use super::record::{Giver, HARDENED_SECTION, Hardened, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION};
+use super::record::{Giver, HARDENED_SECTION, Hardened, InputKind, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION};
 use super::toolchain::{self, Tool};
-use super::{CaptureError, command, link_arguments, members, own_functions, section, version_script};
+use super::{CaptureError, calls, command, link_arguments, members, own_functions, section, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -56,21 +58,25 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
     let temporary = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
     let clang = toolchain::find(Tool::Clang)?;
     let objects = compile_units(capture, relink, cache, &clang, temporary.path())?;
-    let extra = compile_extras(relink, &clang, temporary.path())?;
-    let replaced = replacements(capture, &objects, temporary.path())?;
+    let mut extra = compile_extras(relink, &clang, temporary.path())?;
+    let mut replaced = replacements(capture, &objects, temporary.path())?;
     let program = temporary.path().join("program");
     let own = if relink.hardened.is_some() || capture.record.output == OutputKind::Shared {
         version_script::own_symbols(capture)
     } else {
         BTreeSet::new()
     };
-    let runtime = runtime(&relink.archives, &own, temporary.path())?;
+    let mut objects = unpack(&relink.archives, &own, temporary.path())?;
+    lead_calls(capture, &mut replaced, &mut extra, &mut objects, temporary.path())?;
+    let runtime = Runtime::of(objects)?;
     let mut line = arguments(capture, replaced, &added(relink, &extra, &runtime));
     let versioned = match (capture.record.output, &relink.hardened) {
         (OutputKind::Shared, _) => BTreeSet::new(),
         (OutputKind::Executable, Some(_)) => version_script::open_up(&mut line, capture, &runtime.interposed(), temporary.path())?,
         (OutputKind::Executable, None) => {
-            // Instrumented libraries call the hooks.
+            // Instrumented libraries call the hooks. gold takes no pattern for them.
+            let hooks = runtime.doors.iter().filter(|symbol| symbol.starts_with("__atomfix_"));
+            line.splice(0..0, hooks.map(|symbol| format!("--export-dynamic-symbol={symbol}")));
             let exported = runtime.interposed().into_iter().chain(["__atomfix_*".to_owned()]).collect();
             version_script::open_up(&mut line, capture, &exported, temporary.path())?
         }
@@ -151,17 +157,6 @@ fn compile_extras(relink: &Relink, clang: &Path, folder: &Path) -> Result<Vec<Pa
     relink.extra_bitcode.iter().enumerate().map(compile).collect()
 }
 
-/// A path in a folder of its own, which is made. The name may be a path, as that of a thin archive's member is; only its end counts.
-fn fresh(folder: &Path, own: &str, name: &str) -> Result<PathBuf, CaptureError> {
-    let folder = folder.join(own);
-    fs::create_dir_all(&folder).map_err(|source| CaptureError::Write { path: folder.clone(), source })?;
-    Ok(folder.join(Path::new(name).file_name().unwrap_or(OsStr::new("unnamed.o"))))
-}
-
-fn store(path: &Path, content: &[u8]) -> Result<(), CaptureError> {
-    fs::write(path, content).map_err(|source| CaptureError::Write { path: path.to_owned(), source })
-}
-
 /// For each input of the record: the file that takes its place, if one does.
 fn replacements(capture: &Capture, objects: &[Option<PathBuf>], folder: &Path) -> Result<Vec<Option<PathBuf>>, CaptureError> {
     let mut replaced: Vec<Option<PathBuf>> = Vec::new();
@@ -213,15 +208,33 @@ fn piece_file(capture: &Capture, piece: &Piece, objects: &[Option<PathBuf>], fol
     Ok(path)
 }
 
-/// Builds an archive of members in their order, names repeated where they were.
-fn archive(path: &Path, members: &[PathBuf], origin: &str) -> Result<(), CaptureError> {
-    let ar = toolchain::find(Tool::Ar)?;
-    command::run(Command::new(&ar).arg("qcS").arg(path).args(members), "llvm-ar", origin)?;
-    command::run(Command::new(&ar).arg("s").arg(path), "llvm-ar", origin)
+/// Has the user's inputs and the further modules call the lock runtime, if that is among the `runtime` objects.
+fn lead_calls(
+    capture: &Capture,
+    replaced: &mut [Option<PathBuf>],
+    extra: &mut [PathBuf],
+    runtime: &mut Vec<PathBuf>,
+    folder: &Path,
+) -> Result<(), CaptureError> {
+    let record = &capture.record;
+    let paths = record.inputs.iter().zip(&*replaced).map(|(input, new)| {
+        let is_sanitizer = input.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(calls::SANITIZER));
+        let counts = input.giver == Giver::User || input.kind == InputKind::Shared || is_sanitizer;
+        counts.then(|| new.clone().unwrap_or_else(|| record.absolute(&input.path)))
+    });
+    let paths: Vec<Option<PathBuf>> = paths.collect();
+    let inputs: Vec<PathBuf> = paths.iter().flatten().chain(&*extra).filter(|path| path.exists()).cloned().collect();
+    let changed = calls::lead(&inputs, runtime, record.output, folder)?;
+    for (place, path) in replaced.iter_mut().zip(paths) {
+        *place = path.and_then(|path| changed.get(&path)).cloned().or(place.take());
+    }
+    for path in extra {
+        *path = changed.get(path).unwrap_or(path).clone();
+    }
+    Ok(())
 }
 
 /// What runtime archives hold.
-#[derive(Default)]
 struct Runtime {
     objects: Vec<PathBuf>,
     /// The symbols that they define for others.
@@ -229,6 +242,17 @@ struct Runtime {
 }
 
 impl Runtime {
+    fn of(objects: Vec<PathBuf>) -> Result<Self, CaptureError> {
+        let mut doors = BTreeSet::new();
+        for path in &objects {
+            let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.clone(), source })?;
+            let object = object::File::parse(&*content)
+                .map_err(|error| CaptureError::DamagedInput { origin: path.display().to_string(), why: error.to_string() })?;
+            doors.extend(version_script::defined(&object));
+        }
+        Ok(Self { objects, doors })
+    }
+
     /// Functions that stand in front of a library's: the others are hooks, which only transformed modules call.
     fn interposed(&self) -> BTreeSet<String> {
         self.doors.iter().filter(|symbol| !symbol.starts_with("__atomfix_")).cloned().collect()
@@ -236,21 +260,19 @@ impl Runtime {
 }
 
 /// The objects of the archives, as files, without the weak definitions that would replace the program's `own`.
-fn runtime(archives: &[PathBuf], own: &BTreeSet<String>, folder: &Path) -> Result<Runtime, CaptureError> {
-    let mut runtime = Runtime::default();
+fn unpack(archives: &[PathBuf], own: &BTreeSet<String>, folder: &Path) -> Result<Vec<PathBuf>, CaptureError> {
+    let mut objects = Vec::new();
     for path in archives {
         let damaged = |why: String| CaptureError::DamagedInput { origin: path.display().to_string(), why };
         let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })?;
         for member in members::read(path, &content).map_err(damaged)? {
             let content = own_functions::yield_to(&member.content, own).map_err(|error| damaged(error.to_string()))?;
-            let object = object::File::parse(&*content).map_err(|error| damaged(error.to_string()))?;
-            runtime.doors.extend(version_script::defined(&object));
-            let object = fresh(folder, &format!("runtime{}", runtime.objects.len()), &member.name)?;
+            let object = fresh(folder, &format!("runtime{}", objects.len()), &member.name)?;
             store(&object, &content)?;
-            runtime.objects.push(object);
+            objects.push(object);
         }
     }
-    Ok(runtime)
+    Ok(objects)
 }
 
 /// The linker's arguments for what is added.

@@ -31,6 +31,9 @@ pub(super) fn open_up(
 ) -> Result<BTreeSet<String>, CaptureError> {
     let own = own_symbols(capture);
     let symbols: BTreeSet<&str> = symbols.iter().map(String::as_str).filter(|symbol| !own.contains(*symbol)).collect();
+    if symbols.is_empty() {
+        return Ok(BTreeSet::new());
+    }
     let mut exported = Vec::new();
     let mut versioned = BTreeSet::new();
     for index in 0..line.len() {

@@ -66,7 +66,7 @@ pub fn enforce(options: &Options, observer: Observer<'_>) -> Result<Enforced, Fa
     let monitors = read(options)?;
     let origin = origin(&linked);
     let plan = project::parse_plan(&origin.plan, &format!("{}: its plan", project.name()), &linked.capture.build)?;
-    let plan = linked.capture.record.hardened.is_some().then(|| variant::with_unseen_waits(&linked, &plan));
+    let plan = linked.capture.record.hardened.is_some().then_some(plan);
     observer(Event::Building);
     let woven = monitors.weave(&linked, plan.as_ref(), None, &[])?;
     judge(&monitors.compiled.declarations, &woven.found, observer)?;

@@ -13,7 +13,17 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-const ARCHIVES: [&str; 4] = ["record", "lock", "gate", "monitor"];
+/// Each archive's name, package and features.
+const ARCHIVES: [(&str, &str, &str); 5] =
+    [("record", "record", ""), ("lock", "lock", ""), ("lock_hidden", "lock", "library"), ("gate", "gate", ""), ("monitor", "monitor", "")];
+
+/// The packages that go into programs for production, and so must keep their marks for Intel CET.
+const SHIPPED: [&str; 2] = ["lock", "monitor"];
+/// `endbr64` at every target of an indirect branch. Rust's own option for it is unstable, and this one of LLVM does not cover jump tables.
+const BRANCH_TRACKING: [&str; 2] = ["-Cllvm-args=-x86-indirect-branch-tracking", "-Cllvm-args=-min-jump-table-entries=1000000"];
+
+/// What stand-ins call that a program may lack: C++'s functions, and those of newer versions of glibc.
+const OPTIONAL: [&str; 4] = ["_ZNSt*", "__cxa_guard_acquire", "__isoc23_*", "epoll_pwait2"];
 
 fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
@@ -29,24 +39,12 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed={LLVM}");
     let target = out.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file()).unwrap_or(&out).join("atomfix-archives");
-    build(&workspace, &target);
-    for archive in ARCHIVES {
-        let name = format!("libatomfix_rt_{archive}.a");
-        let reduced = out.join(&name);
-        reduce(&target.join("runtime").join(&name), &reduced);
-        println!("cargo::rustc-env={}_HASH={:016x}", archive.to_uppercase(), hash(&reduced));
+    for (name, package, features) in ARCHIVES {
+        let built = build(&workspace, &target, package, features);
+        let reduced = out.join(format!("libatomfix_rt_{name}.a"));
+        reduce(&built, &reduced, package);
+        println!("cargo::rustc-env={}_HASH={:016x}", name.to_uppercase(), hash(&reduced));
     }
-    for_libraries(&out.join("libatomfix_rt_lock.o"), &out.join("libatomfix_rt_lock_hidden.a"));
-}
-
-/// The lock runtime for shared libraries: it exports nothing, and has no `.preinit_array`, which only executables may have.
-fn for_libraries(from: &Path, to: &Path) {
-    let object = to.with_extension("o");
-    run(tool("llvm-objcopy")
-        .args(["--wildcard", "--remove-section=*.preinit_array", "--set-symbol-visibility=__*atomfix_*=hidden"])
-        .arg(format!("--set-symbols-visibility={}=hidden", from.with_extension("doors").display()))
-        .args([from, &object]));
-    pack(&object, to);
 }
 
 /// Made here, so that the command need not read all of an archive each time it runs.
@@ -57,22 +55,30 @@ fn hash(file: &Path) -> u64 {
 }
 
 /// Each by itself, as an archive and nothing else: cargo optimizes across crates only what is no Rust library as well.
-fn build(workspace: &Path, target: &Path) {
-    for archive in ARCHIVES {
-        let mut cargo = Command::new(env::var_os("CARGO").expect("cargo sets CARGO"));
-        cargo.current_dir(workspace).args(["rustc", "--quiet", "--profile", "runtime", "--crate-type", "staticlib"]);
-        cargo.arg(format!("--package=atomfix-rt-{archive}")).arg("--target-dir").arg(target);
-        // What clippy and coverage tools set is meant for the outer build, not for code that runs inside other programs.
-        for variable in ["RUSTC_WORKSPACE_WRAPPER", "RUSTC_WRAPPER", "CARGO_ENCODED_RUSTFLAGS", "RUSTFLAGS", "CLIPPY_ARGS"] {
-            cargo.env_remove(variable);
-        }
-        if archive == "gate" {
-            // What all processors since 2009 have: an instruction that counts bits, above all.
-            cargo.env("RUSTFLAGS", "-C target-cpu=x86-64-v2");
-        }
-        let status = cargo.status().expect("cargo starts");
-        assert!(status.success(), "the runtime archives do not build");
+fn build(workspace: &Path, target: &Path, package: &str, features: &str) -> PathBuf {
+    let mut cargo = Command::new(env::var_os("CARGO").expect("cargo sets CARGO"));
+    cargo.current_dir(workspace).args(["rustc", "--quiet", "--profile", "runtime", "--crate-type", "staticlib", "--features", features]);
+    cargo.arg(format!("--package=atomfix-rt-{package}")).arg("--target-dir").arg(target);
+    // What clippy and coverage tools set is meant for the outer build, not for code that runs inside other programs.
+    for variable in ["RUSTC_WORKSPACE_WRAPPER", "RUSTC_WRAPPER", "CARGO_ENCODED_RUSTFLAGS", "RUSTFLAGS", "CLIPPY_ARGS"] {
+        cargo.env_remove(variable);
     }
+    if package == "gate" {
+        // What all processors since 2009 have: an instruction that counts bits, above all.
+        cargo.env("RUSTFLAGS", "-C target-cpu=x86-64-v2");
+    }
+    if SHIPPED.contains(&package) {
+        cargo.arg("--").args(BRANCH_TRACKING);
+    }
+    if package == "lock" {
+        // Most of it is slow paths, and every hardened file has a copy. The fast paths say themselves what is inlined.
+        cargo.arg("-Copt-level=s");
+        // In a pointer to a member function of C++, an odd address would mean a virtual function.
+        cargo.arg("-Cllvm-args=-align-all-functions=1");
+    }
+    let status = cargo.status().expect("cargo starts");
+    assert!(status.success(), "the runtime archives do not build");
+    target.join("runtime").join(format!("libatomfix_rt_{package}.a"))
 }
 
 /// Names the folder of LLVM, also to `llvm-sys`.
@@ -90,13 +96,14 @@ fn run(command: &mut Command) -> String {
 }
 
 /// Makes an archive of one object, which has nothing but the doors of `from` and what they need.
-fn reduce(from: &Path, to: &Path) {
+fn reduce(from: &Path, to: &Path, package: &str) {
     let object = to.with_extension("o");
     let doors = doors(from);
     // GNU's linker: LLVM's drops the unwind tables when it leaves sections out of an object.
     run(Command::new("ld.bfd")
         .args(["-r", "--gc-sections", "-o"])
         .arg(&object)
+        .args(["-zibt", "-zshstk"].into_iter().filter(|_| SHIPPED.contains(&package)))
         .args(doors.iter().map(|door| format!("--undefined={door}")))
         .arg(from));
     let kept = to.with_extension("doors");
@@ -107,6 +114,10 @@ fn reduce(from: &Path, to: &Path) {
         .arg(format!("--keep-global-symbols={}", kept.display()))
         .arg("--weaken")
         .arg(&object));
+    if package == "lock" {
+        let optional = OPTIONAL.map(|name| format!("--weaken-symbol={name}"));
+        run(tool("llvm-objcopy").args(["--wildcard", "--set-symbol-visibility=__atomfix_*=hidden"]).args(optional).arg(&object));
+    }
     pack(&object, to);
 }
 

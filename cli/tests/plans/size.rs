@@ -1,4 +1,4 @@
-//! What hardening adds to a program: at most 108 KiB of code, none of std's machinery, and few functions of libc.
+//! What hardening adds to a program: at most 56 KiB of code, none of std's machinery, and few functions of libc.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -16,15 +16,13 @@ int main(void) {
 ";
 
 /// What the archive may want of the C library: nothing that allocates, formats, or finds thread-local variables by a call.
-const WANTED: [&str; 22] = [
+const WANTED: [&str; 16] = [
     "__errno_location",
     "__libc_single_threaded",
     "abort",
     "bcmp",
     "clock_gettime",
-    "dlsym",
     "dlvsym",
-    "fcntl",
     "fstat",
     "getauxval",
     "memcpy",
@@ -32,13 +30,9 @@ const WANTED: [&str; 22] = [
     "__register_atfork",
     "pthread_getcpuclockid",
     "pthread_key_create",
-    "pthread_key_delete",
     "pthread_self",
     "pthread_setspecific",
-    "stdin",
-    "stdout",
     "strlen",
-    "syscall",
 ];
 
 /// Bytes of code; all symbols; those that the program takes from libraries.
@@ -52,7 +46,7 @@ fn facts(program: &Path) -> (u64, BTreeSet<String>, BTreeSet<String>) {
 }
 
 #[test]
-fn a_hardened_program_has_at_most_108_kib_of_code_more_without_formatting_or_allocator() {
+fn a_hardened_program_has_at_most_56_kib_of_code_more_without_formatting_or_allocator() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let source = format!("{HEAD}{BODY}");
     let door = compile(folder.path(), &source, &[]);
@@ -62,9 +56,9 @@ fn a_hardened_program_has_at_most_108_kib_of_code_more_without_formatting_or_all
     let (after, names, taken) = facts(&hardened);
     let added = after - before;
     assert!(added > 4096, "the archive is linked in");
-    assert!(added <= 108 * 1024, "{added} bytes");
+    assert!(added <= 56 * 1024, "{added} bytes");
 
-    assert!(names.contains("__atomfix_acquire") && names.contains("pthread_cond_wait"));
+    assert!(names.contains("__atomfix_acquire") && !names.iter().any(|name| name.contains("pthread_cond_wait")));
     // Mangled paths: core's formatting, std, alloc.
     for unwanted in ["4core3fmt", "3std", "5alloc", "__rdl_"] {
         let found: Vec<&String> = names.iter().filter(|name| name.contains(unwanted)).collect();

@@ -6,26 +6,11 @@ use std::path::{Path, PathBuf};
 use super::runtime::Runtime;
 use crate::base::error::Failure;
 
-/// Functions of the C++ libraries that wait where a hardened library's runtime cannot see it.
-pub(super) const UNSEEN_WAITS: [&str; 6] = [
-    "_ZNSt6thread4joinEv",
-    "_ZNSt28__atomic_futex_unsigned_base19_M_futex_wait_untilEPjjbNSt6chrono8durationIlSt5ratioILl1ELl1EEEENS2_IlS3_ILl1ELl1000000000EEEE",
-    "_ZNSt28__atomic_futex_unsigned_base26_M_futex_wait_until_steadyEPjjbNSt6chrono8durationIlSt5ratioILl1ELl1EEEENS2_IlS3_ILl1ELl1000000000EEEE",
-    "_ZNSt3__16thread4joinEv",
-    "_ZNSt3__117__assoc_sub_state4waitEv",
-    "_ZNSt3__117__assoc_sub_state10__sub_waitERNS_11unique_lockINS_5mutexEEE",
-];
-
 /// Compiles a text, and returns the link arguments that put its `__wrap_` functions in place.
 fn linked(text: &str, object: &Path) -> Result<Vec<String>, Failure> {
     capture::compile_c(text, &["-c".as_ref()], object)?;
     let wrapped = text.split("__wrap_").skip(1).filter_map(|rest| rest.split_once('('));
     Ok(wrapped.map(|(name, _)| format!("--wrap={name}")).chain([object.display().to_string()]).collect())
-}
-
-/// Link arguments for a hardened library.
-pub(super) fn hardened_library(scratch: &Path) -> Result<Vec<String>, Failure> {
-    linked(include_str!("support/hardened_library.c"), &scratch.join("library.o"))
 }
 
 /// Link arguments with which `dlopen` of an original opens its replacement.

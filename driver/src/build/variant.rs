@@ -30,7 +30,7 @@ pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardene
         let (request, operations) = with_locks(linked, &plan, cache, scratch.path(), out)?;
         (Relink { extra_bitcode: Vec::new(), archives: Vec::new(), link_args: Vec::new(), ..request }, operations)
     } else {
-        with_locks(linked, &with_unseen_waits(linked, plan), cache, scratch.path(), out)?
+        with_locks(linked, plan, cache, scratch.path(), out)?
     };
     relink_cached(&linked.capture, &Relink { hardened: origin, ..request }, Some(cache))?;
     Ok(operations)
@@ -60,19 +60,10 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<
     Ok(relink_cached(&linked.capture, &Relink { hardened: Some(origin), ..request }, Some(&cache))?)
 }
 
-/// The plan for production: in a library it also lists the waits that the runtime cannot see.
-pub(crate) fn with_unseen_waits(linked: &Linked, plan: &Hardening) -> Hardening {
-    let unseen = support::UNSEEN_WAITS.into_iter().filter(|name| linked.is_library() && linked.capture.imports_any(&[name]));
-    let mut plan = plan.clone();
-    plan.blocking.extend(unseen.map(str::to_owned));
-    plan
-}
-
 /// The link that adds a plan's locks, and how many operations were inserted.
 fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
-    let (runtime, link_args) =
-        if linked.is_library() { (Runtime::HiddenLock, support::hardened_library(scratch)?) } else { (Runtime::Lock, Vec::new()) };
+    let runtime = if linked.is_library() { Runtime::HiddenLock } else { Runtime::Lock };
     let (transformed, table) = units::transform(&planned_units(capture, plan, cache)?, Some(plan), None)?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
@@ -80,7 +71,7 @@ fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, 
         bitcode: changed.clone().map(|done| Some(done?.bitcode.clone())).collect(),
         extra_bitcode: table.map(|table| (TABLE.to_owned(), table)).into_iter().collect(),
         archives: vec![runtime.unpack(scratch)?],
-        link_args,
+        link_args: Vec::new(),
         hardened: None,
         out: out.to_owned(),
     };
@@ -149,12 +140,11 @@ impl Instrumented<'_> {
     fn link_args(&self, linked: &Linked, out: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
         let mut arguments = match (linked.is_library(), self.hooks) {
             (false, Hooks::Gate) => vec!["-Wl,--export-dynamic,-z,now".to_owned()],
-            (false, _) => vec!["--export-dynamic-symbol=__atomfix_*".to_owned()],
             (true, _) if self.in_place => {
                 let fallback = support::no_recorder(out.parent().unwrap_or(scratch))?;
                 vec!["-Wl,--push-state,--no-as-needed".to_owned(), fallback.display().to_string(), "--pop-state".to_owned()]
             }
-            (true, _) => Vec::new(),
+            _ => Vec::new(),
         };
         if self.replaced().next().is_some() && linked.opens_plugins() {
             arguments.extend(support::plugins(self.replaced(), scratch)?);

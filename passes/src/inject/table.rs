@@ -11,6 +11,11 @@ use super::switches::has_switches;
 use crate::PassError;
 use crate::llvm::{Module, Value, with_new_module};
 
+/// A file is marked for Intel CET only if all its objects are, even those without code.
+const CET_MARKS: &str = "!llvm.module.flags = !{!0, !1}
+!0 = !{i32 8, !\"cf-protection-return\", i32 1}
+!1 = !{i32 8, !\"cf-protection-branch\", i32 1}";
+
 /// Bitcode that defines `__atomfix_locks`, `__atomfix_lock_count` and `__atomfix_lock_names`. An empty plan has a table of
 /// one slot and a count of zero, so that the runtime's references link.
 pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
@@ -45,6 +50,7 @@ pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
         if has_switches(plan) {
             define_budget(module, plan, count as usize);
         }
+        module.link_text(CET_MARKS)?;
         module.verify()?;
         Ok(module.bitcode())
     })

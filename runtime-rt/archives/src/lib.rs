@@ -15,12 +15,12 @@ pub struct Archive {
 pub const RECORD: Archive =
     Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_record.a")), hash: env!("RECORD_HASH") };
 
-/// Injected locks (`harden`).
+/// Injected locks (`harden`). It sees only the calls that `capture::relink` or `capture::with_lock_runtime` redirects to it.
 pub const LOCK: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock.a")), hash: env!("LOCK_HASH") };
 
-/// The same for a shared library, which exports none of it.
+/// The same for a shared library.
 pub const LOCK_HIDDEN: Archive =
-    Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.a")), hash: LOCK.hash };
+    Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.a")), hash: env!("LOCK_HIDDEN_HASH") };
 
 /// The scheduling gate (`check`).
 pub const GATE: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_gate.a")), hash: env!("GATE_HASH") };

@@ -2,17 +2,23 @@
 //!
 //! Not covered: a child made by a raw `clone` or `_Fork`, which run no handlers; waiters there find the old holders' threads dead.
 
-use crate::held::OBJECTS;
+use crate::held::FENCES;
 use crate::process::{self, DOMAIN};
 use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
 use crate::protocol::word::{BIASED, OFF, PRECAUTION, READERS, RESUMES, Word};
-use crate::table;
+use crate::{order, table};
 
 /// Has `in_child` run in forked children.
 pub fn arrange() {
-    // SAFETY: the handler has the type that is asked for and lives as long as the program.
-    let _ = unsafe { libc::pthread_atfork(None, None, Some(in_child)) };
+    type Handler = Option<unsafe extern "C" fn()>;
+    // What `pthread_atfork` calls. That function is linked statically, and would take a file's marks for CET away where glibc has none.
+    unsafe extern "C" {
+        static __dso_handle: u8;
+        fn __register_atfork(prepare: Handler, parent: Handler, child: Handler, file: *const u8) -> core::ffi::c_int;
+    }
+    // SAFETY: the handler has the type that is asked for, and is unregistered when its file is unloaded.
+    let _ = unsafe { __register_atfork(None, None, Some(in_child), &raw const __dso_handle) };
 }
 
 unsafe extern "C" fn in_child() {
@@ -28,7 +34,8 @@ unsafe extern "C" fn in_child() {
         thread.stall.inspectors.store(0, Ordering::Relaxed);
         DOMAIN.waiting(slot).store(0, Ordering::Relaxed);
     }
-    OBJECTS.fences.after_fork();
+    FENCES.after_fork();
+    order::after_fork();
     for lock in table::locks() {
         lock.reset(without_others(lock, me));
     }

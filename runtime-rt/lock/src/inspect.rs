@@ -5,22 +5,23 @@
 //! | its thread is dead | `dead-thread` |
 //! | waits for something unknown, directly or not | `blocked` |
 //! | used the processor for an interval since it was first watched | `spinning` |
+//! | sleeps in the kernel, in a program that calls other libraries than C's and C++'s | `blocked` |
 //! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown; at the 3rd in a library |
 //!
 //! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
 //! Inspections are counted, not seconds, so stopping the whole process revokes nothing. Cycles are found earlier, in `deadlock`.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
-use core::sync::atomic::{AtomicU32, AtomicU64};
 
 use crate::options;
-use crate::protocol::domain::MAX_THREADS;
+use crate::process::DOMAIN;
 use crate::protocol::entry::Blocker;
 use crate::protocol::graph::{Fate, fate};
 use crate::protocol::hold::{Place, Slot};
 use crate::protocol::lock::{Cause, Lock, Me, Obstructor};
 use crate::protocol::scope::MAX_ENTRIES;
 use crate::protocol::thread::MAX_HOLDS;
+use crate::protocol::watch::{WATCHES, Watch};
 use crate::sys;
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 
@@ -28,23 +29,6 @@ pub(crate) const PATIENCE: u32 = 50;
 const PATIENCE_WITHOUT_CLOCK: u32 = 5;
 /// A library's runtime does not see waits in the host's code, so it must take a holder that stands still for blocked.
 const PATIENCE_IN_LIBRARY: u32 = 3;
-
-/// What is known about one hold.
-struct Watch {
-    /// Its ticket or its entry; 0: none.
-    hold: AtomicU32,
-    inspections: AtomicU32,
-    inspected: AtomicU64,
-    /// The holder's processor time when the watch began.
-    cpu: AtomicU64,
-}
-
-/// Per thread: its keyed entries, its other holds, and a lock word that it owns without an entry.
-const PER_THREAD: usize = MAX_ENTRIES + MAX_HOLDS + 1;
-
-static WATCHES: [Watch; MAX_THREADS * PER_THREAD] =
-    [const { Watch { hold: AtomicU32::new(0), inspections: AtomicU32::new(0), inspected: AtomicU64::new(0), cpu: AtomicU64::new(0) } };
-        MAX_THREADS * PER_THREAD];
 
 /// Why this hold of a type-wide lock has to end now, if it has to.
 pub(crate) fn holder(me: Me, lock: &Lock, of: Obstructor) -> Option<Cause> {
@@ -69,7 +53,7 @@ pub(crate) fn forget(of: Blocker) {
 }
 
 fn watch(slot: Slot, index: usize) -> &'static Watch {
-    &WATCHES[(usize::from(slot.0) * PER_THREAD + index) % WATCHES.len()]
+    &DOMAIN.thread(slot).watches[index % WATCHES]
 }
 
 fn verdict(me: Me, holder: Slot, watch: &Watch, hold: u32) -> Option<Cause> {
@@ -98,6 +82,7 @@ pub(crate) fn judge(tid: u32, fate: Fate, inspections: u32, cpu: Nanoseconds) ->
     match (fate, cpu_of(tid).map(|used| used.since(cpu))) {
         (Fate::Blocked, _) => Some(Cause::Blocked),
         (Fate::Runs, Some(ran)) if ran >= options::inspection() => Some(Cause::Spinning),
+        (Fate::Runs, _) if sys::linkage::calls_libraries() && sys::thread::sleeps(tid) => Some(Cause::Blocked),
         (Fate::Runs, None) if inspections >= PATIENCE_WITHOUT_CLOCK => Some(Cause::Timeout),
         _ if sys::linkage::is_library() => (inspections >= PATIENCE_IN_LIBRARY).then_some(Cause::Timeout),
         _ => (inspections >= PATIENCE).then_some(Cause::Timeout),

@@ -4,7 +4,7 @@
 //! the locks as data, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
 //! `docs/internals/locks.md` states the semantics.
 //!
-//! No std, no allocation, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
+//! No std, no allocator, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
 #![no_std]
 
 // With unwinding (ordinary builds of the workspace) the linker wants std's handlers; the archive is built to abort.
@@ -52,6 +52,8 @@ pub mod start;
 #[cfg(not(feature = "loom"))]
 pub mod statistics;
 
+#[cfg(not(any(feature = "loom", panic = "abort")))]
+mod compat;
 #[cfg(not(feature = "loom"))]
 pub mod hooks;
 #[cfg(not(feature = "loom"))]

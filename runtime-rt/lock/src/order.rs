@@ -2,13 +2,25 @@
 //!
 //! A wait that lasts as long as a hold may is revoked, and switches its order off: a wrong order delays a process once.
 
-use core::sync::atomic::Ordering::{AcqRel, Acquire};
+use core::sync::atomic::AtomicBool;
+use core::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 
 use model::order::Role;
 
 use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::OFF;
-use crate::{hooks, inspect, options, process, sys};
+use crate::{hooks, inspect, options, process, sys, table, tls};
+
+/// Whether this process was forked from one with several threads, so that an event may be due from a thread that it does not have.
+static ORPHANED: AtomicBool = AtomicBool::new(false);
+
+/// In a forked child: forgets the parent's other threads. In a lock the same field numbers arrivals, which may start anywhere.
+pub(crate) fn after_fork() {
+    if !sys::thread::is_alone() {
+        ORPHANED.store(true, Relaxed);
+        table::locks().iter().for_each(|order| order.stamp.store(0, Relaxed));
+    }
+}
 
 /// `model::abi::ORDER`.
 ///
@@ -18,6 +30,7 @@ use crate::{hooks, inspect, options, process, sys};
 pub unsafe extern "C" fn __atomfix_order(order: &'static Lock, role: u32) {
     let Some(role) = Role::from_abi(role) else { return };
     match order.stamp.fetch_update(AcqRel, Acquire, |counter| Some(role.next(counter)).filter(|&next| next != counter)) {
+        _ if tls::is_barred() || role == Role::AwaitFirst && ORPHANED.load(Relaxed) => {}
         Ok(before) if role.wakes(before) => sys::futex::wake_all(&order.stamp),
         Err(counter) if role.blocks(counter) && !order.word().has(OFF) && !sys::thread::is_alone() => wait(order, role),
         _ => {}

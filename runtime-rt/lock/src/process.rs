@@ -1,18 +1,21 @@
 //! The one domain of this process: its table of threads, and how a thread gets into and out of it.
 //!
-//! A thread registers at its first acquire, or when it first blocks on a lock of the program. It leaves by a destructor of
+//! A thread registers at its first acquire, or when it first blocks on a lock of the program. In an executable it leaves by a destructor of
 //! thread-specific data, which runs after C++'s thread-local destructors, also on `pthread_exit` and cancellation.
 //! Should another such destructor acquire again afterwards, the thread registers once more; what the fourth and last round leaves
 //! behind is found by waiters, since its thread is dead.
+//!
+//! A library has no such destructor: it may be unloaded while one runs, keys are few, and under `dlmopen` they collide with the host's. There,
+//! threads that register free the records of those that have ended.
 //!
 //! A thread that blocks with no holds *rests*: scans for holders skip it, so idle threads cost nothing. Meanwhile `me` finds no
 //! record, which sends a signal handler's first hook through `register`, where the rest ends.
 
 use core::ffi::c_void;
-use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
 use crate::owner;
-use crate::protocol::domain::{Domain, MAX_THREADS, RESTING};
+use crate::protocol::domain::{BATCH, BATCHES, Domain, MAX_THREADS, RESIDENT, RESTING};
 use crate::protocol::hold::Slot;
 use crate::protocol::leave::drop_tenure;
 use crate::protocol::lock::{Lock, Me};
@@ -22,8 +25,8 @@ use crate::sys;
 use crate::sys::membarrier::Support;
 use crate::tls;
 
-static THREADS: [Thread; MAX_THREADS] = [const { Thread::new() }; MAX_THREADS];
-static WAITING: [AtomicU64; MAX_THREADS] = [const { AtomicU64::new(0) }; MAX_THREADS];
+static THREADS: [Thread; RESIDENT] = [const { Thread::new() }; RESIDENT];
+static WAITING: [AtomicU64; RESIDENT] = [const { AtomicU64::new(0) }; RESIDENT];
 
 /// The records in use.
 static TAKEN: Slots = Slots::empty();
@@ -35,7 +38,13 @@ static BY_TID: [AtomicU16; 2 * MAX_THREADS] = [const { AtomicU16::new(0) }; 2 * 
 /// The first records never rest: scanning so few costs less than two atomic operations around each blocking call.
 const ALWAYS_ACTIVE: Slot = Slot(16);
 
+/// The population at which a library next asks the kernel which of its threads have ended.
+static NEXT_SWEEP: AtomicUsize = AtomicUsize::new(BATCH);
+/// In the place of a thread's number while its record is being freed.
+const ENDED: u32 = u32::MAX;
+
 /// The domain of this process.
+#[cfg_attr(panic = "abort", unsafe(link_section = ".data.rel.ro.atomfix_domain"))]
 pub static DOMAIN: Domain = Domain {
     threads: &THREADS,
     waiting: &WAITING,
@@ -81,21 +90,48 @@ fn register() -> Option<Me> {
     if tls::registered().is_some() {
         return rouse();
     }
+    if tls::is_barred() {
+        return None;
+    }
+    // SAFETY: the call has no preconditions.
+    let handle = usize::try_from(unsafe { libc::pthread_self() }).unwrap_or(0);
+    if sys::linkage::is_library() {
+        reclaim(handle);
+    }
     if POPULATION.load(Ordering::Relaxed) as usize >= MAX_THREADS {
         return None;
     }
     let slot = TAKEN.absent(MAX_THREADS).find(|&slot| TAKEN.insert(slot))?;
+    if !BATCHES.iter().take(usize::from(slot.0) / BATCH + 1).skip(RESIDENT.div_ceil(BATCH)).all(sys::memory::provide) {
+        TAKEN.remove(slot);
+        return None;
+    }
     POPULATION.fetch_add(1, Ordering::Relaxed);
     let thread = DOMAIN.thread(slot);
     thread.settle_in(slot);
     identify(of(thread));
-    DOMAIN.high.fetch_max(u32::from(slot.0) + 1, Ordering::SeqCst);
-    // SAFETY: the call has no preconditions.
-    let handle = unsafe { libc::pthread_self() };
-    thread.handle.store(usize::try_from(handle).unwrap_or(0), Ordering::Relaxed);
+    DOMAIN.extend_to(slot);
+    thread.handle.store(handle, Ordering::Relaxed);
     tls::set_registered(Some(thread));
     arrange_end(thread);
     rouse()
+}
+
+/// Frees the records of threads that have ended: one whose handle is the caller's now, and all of them whenever their number has doubled.
+fn reclaim(handle: usize) {
+    let sweeps = POPULATION.load(Ordering::Relaxed) as usize >= NEXT_SWEEP.load(Ordering::Relaxed);
+    for slot in DOMAIN.slots() {
+        let thread = DOMAIN.thread(slot);
+        let tid = thread.tid.load(Ordering::Acquire);
+        let has_ended = || thread.handle.load(Ordering::Relaxed) == handle || sweeps && !sys::thread::lives(tid);
+        if tid != 0 && tid != ENDED && has_ended() && thread.tid.compare_exchange(tid, ENDED, Ordering::AcqRel, Ordering::Relaxed).is_ok() {
+            end(of(thread));
+            vacate(slot);
+        }
+    }
+    if sweeps {
+        NEXT_SWEEP.store((2 * POPULATION.load(Ordering::Relaxed) as usize).clamp(BATCH, MAX_THREADS), Ordering::Relaxed);
+    }
 }
 
 /// Records the calling thread's id.
@@ -136,6 +172,7 @@ pub(crate) fn rouse() -> Option<Me> {
 
 /// Frees the record of a thread that holds nothing.
 pub(crate) fn vacate(slot: Slot) {
+    DOMAIN.thread(slot).handle.store(0, Ordering::Relaxed);
     if DOMAIN.thread(slot).tid.swap(0, Ordering::Release) != 0 {
         POPULATION.fetch_sub(1, Ordering::Relaxed);
     }
@@ -150,8 +187,11 @@ fn arrange_end(thread: &'static Thread) {
     let _ = unsafe { libc::pthread_setspecific(key, core::ptr::from_ref(thread).cast()) };
 }
 
-/// The key for `on_thread_end`. A race to make it costs a spare key, no more.
+/// The key for `on_thread_end`. A race to make it costs a spare key, no more. A library has none.
 pub fn key() -> Option<libc::pthread_key_t> {
+    if sys::linkage::is_library() {
+        return None;
+    }
     let known = KEY.load(Ordering::Acquire);
     if let Some(key) = known.checked_sub(1) {
         return Some(key);
@@ -168,16 +208,12 @@ pub fn key() -> Option<libc::pthread_key_t> {
     }
 }
 
-/// Stops watching for the ends of threads. What is left is no valid key, so setting it fails.
-pub(crate) fn delete_key() {
-    if let Some(key) = KEY.swap(u32::MAX, Ordering::AcqRel).checked_sub(1) {
-        // SAFETY: the call takes no pointers.
-        unsafe { libc::pthread_key_delete(key) };
-    }
+unsafe extern "C" fn on_thread_end(_: *mut c_void) {
+    leave();
 }
 
-/// Ends what the thread holds, and frees its record.
-unsafe extern "C" fn on_thread_end(_: *mut c_void) {
+/// Ends what this thread holds, and frees its record.
+pub(crate) fn leave() {
     let Some(me) = rouse() else { return };
     end(me);
     tls::set_registered(None);

@@ -1,6 +1,6 @@
 //! Before `main`, and before the constructors of all libraries: options, and what is cheapest while there is one thread.
 //!
-//! Nothing depends on it having run; without it everything is set up when first needed.
+//! An executable does not depend on it having run: everything is set up when first needed. A library takes no locks until then.
 
 use core::ffi::{c_char, c_int};
 
@@ -9,13 +9,32 @@ use crate::options::{self, Setting};
 use crate::protocol::lock::Lock;
 use crate::protocol::word::OFF;
 use crate::text::Line;
-use crate::{fork, process, statistics, sys, table};
+use crate::{fork, held, process, statistics, sys, table, tls};
 
 /// Listed among the functions that the loader calls first.
-#[cfg(panic = "abort")]
+#[cfg(all(panic = "abort", not(feature = "library")))]
 #[used]
 #[unsafe(link_section = ".preinit_array")]
 static START: unsafe extern "C" fn(c_int, *const *const c_char, *const *const c_char) = start;
+
+/// In a library: before all its other constructors, and after all its other destructors.
+#[cfg(all(panic = "abort", feature = "library"))]
+mod library {
+    use core::ffi::{c_char, c_int};
+
+    #[used]
+    #[unsafe(link_section = ".init_array.00000")]
+    static START: unsafe extern "C" fn(c_int, *const *const c_char, *const *const c_char) = start;
+
+    #[used]
+    #[unsafe(link_section = ".fini_array.00000")]
+    static STOP: extern "C" fn() = super::__atomfix_library_stop;
+
+    unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *const *const c_char) {
+        // SAFETY: the loader's promise to the functions that it calls.
+        unsafe { super::__atomfix_library_start(environment) }
+    }
+}
 
 /// Reads the options, registers for process-wide barriers, for thread ends and for forks.
 ///
@@ -23,8 +42,6 @@ static START: unsafe extern "C" fn(c_int, *const *const c_char, *const *const c_
 /// `environment` is the null-terminated array of zero-terminated strings that the process was started with.
 pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *const *const c_char) {
     sys::clock::prepare();
-    #[cfg(panic = "abort")]
-    crate::interpose::next::look_up_all();
     // SAFETY: the call has no preconditions.
     let secure = unsafe { libc::getauxval(libc::AT_SECURE) } != 0;
     // SAFETY: the loader's promise to the functions that it calls.
@@ -47,18 +64,16 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
 ///
 /// # Safety
 /// As [`start`], but `environment` may be null.
-#[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_library_start(environment: *const *const c_char) {
-    sys::linkage::enter_library();
     let none = [core::ptr::null()];
     // SAFETY: the caller's array, or an empty one.
     unsafe { start(0, none.as_ptr(), if environment.is_null() { none.as_ptr() } else { environment }) };
+    tls::open();
 }
 
-/// Its last destructor: after `dlclose`, a thread that ends must not call into it.
-#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+/// Its last destructor.
 pub extern "C" fn __atomfix_library_stop() {
-    process::delete_key();
+    held::unmap_permits();
 }
 
 fn apply(setting: Setting<'static>) {
@@ -76,7 +91,7 @@ fn apply(setting: Setting<'static>) {
                 warn(b"no lock is called '", name);
             }
         }
-        Setting::Unknown(b"sandbox=1") => sys::sandbox::confine(),
+        Setting::Unknown(b"sandbox=1") => held::confine(),
         Setting::Unknown(b"sandbox=0") => {}
         Setting::Unknown(b"flicker=1") => live::flicker(),
         Setting::Unknown(option) => match option.strip_prefix(b"max_overhead=").map(options::budget) {

@@ -61,16 +61,15 @@ fn programs_end_with_the_right_result_and_counters() {
         let called = symbols(&["--undefined-only"], &objects);
         let uncalled: Vec<String> = symbols(&["--defined-only", "--extern-only"], &[archive()])
             .into_iter()
-            .filter(|door| {
-                !door.ends_with(':') && !called.contains(door) && !door.starts_with("__atomfix_") && !UNCALLED.contains(&door.as_str())
-            })
+            .filter_map(|door| door.strip_prefix("__atomfix_instead_of_").map(str::to_owned))
+            .filter(|name| !called.contains(name) && !UNCALLED.iter().any(|start| name.starts_with(start)))
             .collect();
         assert!(uncalled.is_empty(), "no program calls {}", uncalled.join(", "));
     }
 }
 
-/// Functions that stand in front of ones which not every libc has that these tests run with.
-const UNCALLED: [&str; 4] = ["__isoc23_scanf", "__isoc23_fscanf", "__isoc23_vscanf", "__isoc23_vfscanf"];
+/// How the names of functions begin that not every machine has: those of newer versions of glibc, and those of libc++.
+const UNCALLED: [&str; 2] = ["__isoc23_", "_ZNSt3__1"];
 
 /// The symbols of these files.
 fn symbols(which: &[&str], files: &[PathBuf]) -> BTreeSet<String> {

@@ -17,7 +17,7 @@ use crate::protocol::lock::Lock;
 use crate::protocol::word::PRECAUTION;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::table;
-use crate::tls::Countdown;
+use crate::tls::{self, Countdown};
 
 /// The budget if neither the plan nor an option names one.
 const DEFAULT_BUDGET: u64 = 5 * PERCENT;
@@ -126,6 +126,9 @@ pub(crate) fn is_sampled() -> bool {
 /// Calls a hook and charges its time.
 #[inline(never)]
 pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
+    if tls::is_barred() {
+        return hook();
+    }
     let is_first = Countdown::Sample.was_never_set();
     let (before, began) = (now(), now());
     // Random, since a fixed period would always pick the same hook of a loop.
@@ -158,15 +161,19 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
 /// Before an interposed call that may wait: counts it, and leaves the clock to the `tick` after it.
 #[inline(always)]
 pub(crate) fn expect(call: Call) {
-    if Countdown::Resume.runs_out(call as u32) {
-        Countdown::Resume.set(0);
-    }
+    is_due(call);
+}
+
+/// Counts an interposed call, unless it is one that needs `tick`.
+#[inline(always)]
+pub(crate) fn is_due(call: Call) -> bool {
+    Countdown::resume_runs_out(call as u32)
 }
 
 /// In an interposed call: a paused precaution calls no hook, so it is resumed from here.
 #[inline(always)]
 pub(crate) fn tick(call: Call) {
-    if Countdown::Resume.runs_out(call as u32) {
+    if is_due(call) {
         resume();
     }
 }
@@ -174,6 +181,9 @@ pub(crate) fn tick(call: Call) {
 #[cold]
 #[inline(never)]
 fn resume() {
+    if tls::is_barred() {
+        return;
+    }
     if FLICKERS.load(Relaxed) {
         return precautions().for_each(|one| one.resume(now().0));
     }

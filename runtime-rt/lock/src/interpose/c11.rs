@@ -2,8 +2,8 @@
 
 use core::ffi::c_int;
 
+use super::define::{interpose, interpose_blocking};
 use super::joining;
-use super::next::{Next, interpose, interpose_blocking};
 use crate::hooks;
 use crate::process;
 use crate::protocol::graph::Blocked;
@@ -14,7 +14,6 @@ pub use super::mutex::{mtx_lock, mtx_timedlock};
 interpose! {
     /// Waits for a thread's end.
     fn thrd_join(thread: usize, result: usize) -> c_int,
-    Next::new(c"thrd_join"),
     // SAFETY: the caller's duty, passed on.
     |original| joining(thread, || unsafe { original(thread, result) })
 }
@@ -22,14 +21,12 @@ interpose! {
 interpose_blocking! {
     /// Sleeps.
     fn thrd_sleep(time: usize, left: usize) -> c_int,
-    Next::new(c"thrd_sleep"),
     Some(Blocked::Sleep)
 }
 
 interpose! {
     /// Ends this thread, as `pthread_exit` does.
     fn thrd_exit(result: c_int) -> (),
-    Next::new(c"thrd_exit"),
     |original| {
         if let Some(me) = process::rouse() {
             hooks::repair(me);

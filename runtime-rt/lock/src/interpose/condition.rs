@@ -5,20 +5,14 @@
 
 use core::ffi::c_int;
 
+use super::define::interpose;
 use super::mutex::{C11, Family, POSIX};
-use super::next::{Next, interpose};
 use super::{begin_blocking, end_blocking};
 use crate::process;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
 use crate::resume::Suspended;
 use crate::sys::mutex::Mutex;
-
-/// The version of the interface with today's condition variables; aarch64 never had another one than its first.
-#[cfg(target_arch = "x86_64")]
-const VERSION: &core::ffi::CStr = c"GLIBC_2.3.2";
-#[cfg(not(target_arch = "x86_64"))]
-const VERSION: &core::ffi::CStr = c"GLIBC_2.17";
 
 #[inline(never)]
 fn wait(family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
@@ -56,11 +50,10 @@ fn unless_failed(locked: c_int, waited: c_int) -> c_int {
 
 /// Defines a function that waits for a condition.
 macro_rules! interpose_wait {
-    ($family:ident: fn $name:ident($($argument:ident: $type:ty),*), $next:expr) => {
+    ($family:ident: fn $name:ident($($argument:ident: $type:ty),*)) => {
         interpose! {
             /// Waits for a condition.
             fn $name(condition: usize, address: usize $(, $argument: $type)*) -> c_int,
-            $next,
             |original| {
                 // SAFETY: the caller's mutex.
                 let mutex = unsafe { Mutex::at(address) };
@@ -71,8 +64,8 @@ macro_rules! interpose_wait {
     };
 }
 
-interpose_wait!(POSIX: fn pthread_cond_wait(), Next::versioned(c"pthread_cond_wait", VERSION));
-interpose_wait!(POSIX: fn pthread_cond_timedwait(until: usize), Next::versioned(c"pthread_cond_timedwait", VERSION));
-interpose_wait!(POSIX: fn pthread_cond_clockwait(clock: c_int, until: usize), Next::new(c"pthread_cond_clockwait"));
-interpose_wait!(C11: fn cnd_wait(), Next::new(c"cnd_wait"));
-interpose_wait!(C11: fn cnd_timedwait(until: usize), Next::new(c"cnd_timedwait"));
+interpose_wait!(POSIX: fn pthread_cond_wait());
+interpose_wait!(POSIX: fn pthread_cond_timedwait(until: usize));
+interpose_wait!(POSIX: fn pthread_cond_clockwait(clock: c_int, until: usize));
+interpose_wait!(C11: fn cnd_wait());
+interpose_wait!(C11: fn cnd_timedwait(until: usize));

@@ -4,7 +4,7 @@
 
 use core::ffi::{c_int, c_long, c_uint};
 
-use super::next::{Next, interpose_blocking};
+use super::define::interpose_blocking;
 use crate::protocol::graph::Blocked;
 
 /// Blocks unless the flags forbid it.
@@ -15,21 +15,18 @@ fn unless(flags: c_int, forbidding: c_int) -> Option<Blocked> {
 interpose_blocking! {
     /// Locks an open file, or unlocks it.
     fn flock(descriptor: c_int, operation: c_int) -> c_int,
-    Next::new(c"flock"),
     unless(operation, libc::LOCK_NB | libc::LOCK_UN)
 }
 
 interpose_blocking! {
     /// Locks a part of a file, or unlocks it.
     fn lockf(descriptor: c_int, operation: c_int, length: libc::off_t) -> c_int,
-    Next::new(c"lockf"),
     (operation == libc::F_LOCK).then_some(Blocked::Meet)
 }
 
 interpose_blocking! {
     /// As `lockf`, with the wide offsets of 32-bit machines.
     fn lockf64(descriptor: c_int, operation: c_int, length: libc::off_t) -> c_int,
-    Next::new(c"lockf64"),
     (operation == libc::F_LOCK).then_some(Blocked::Meet)
 }
 
@@ -41,28 +38,24 @@ fn locking(operation: c_int) -> Option<Blocked> {
 interpose_blocking! {
     /// Operates on a descriptor. The argument is passed on whether or not there is one, as libc does.
     fn fcntl(descriptor: c_int, operation: c_int, argument: usize) -> c_int,
-    Next::new(c"fcntl"),
     locking(operation)
 }
 
 interpose_blocking! {
     /// What builds with large files call for `fcntl`.
     fn fcntl64(descriptor: c_int, operation: c_int, argument: usize) -> c_int,
-    Next::new(c"fcntl64"),
     locking(operation)
 }
 
 interpose_blocking! {
     /// Receives a message of System V.
     fn msgrcv(queue: c_int, message: usize, size: usize, kind: c_long, flags: c_int) -> libc::ssize_t,
-    Next::new(c"msgrcv"),
     unless(flags, libc::IPC_NOWAIT)
 }
 
 interpose_blocking! {
     /// Sends a message of System V.
     fn msgsnd(queue: c_int, message: usize, size: usize, flags: c_int) -> c_int,
-    Next::new(c"msgsnd"),
     unless(flags, libc::IPC_NOWAIT)
 }
 
@@ -84,7 +77,6 @@ unsafe fn operating(operations: *const libc::sembuf, count: usize) -> Option<Blo
 interpose_blocking! {
     /// Operates on semaphores of System V.
     fn semop(set: c_int, operations: *const libc::sembuf, count: usize) -> c_int,
-    Next::new(c"semop"),
     // SAFETY: the caller's array.
     unsafe { operating(operations, count) }
 }
@@ -92,7 +84,6 @@ interpose_blocking! {
 interpose_blocking! {
     /// Operates on semaphores of System V, or gives up after a time.
     fn semtimedop(set: c_int, operations: *const libc::sembuf, count: usize, time: usize) -> c_int,
-    Next::new(c"semtimedop"),
     // SAFETY: the caller's array.
     unsafe { operating(operations, count) }
 }
@@ -100,27 +91,23 @@ interpose_blocking! {
 interpose_blocking! {
     /// Receives a message of POSIX.
     fn mq_receive(queue: c_int, message: usize, size: usize, priority: usize) -> libc::ssize_t,
-    Next::new(c"mq_receive"),
     Some(Blocked::Meet)
 }
 
 interpose_blocking! {
     /// Sends a message of POSIX.
     fn mq_send(queue: c_int, message: usize, size: usize, priority: c_uint) -> c_int,
-    Next::new(c"mq_send"),
     Some(Blocked::Meet)
 }
 
 interpose_blocking! {
     /// Receives a message of POSIX, or gives up at a time.
     fn mq_timedreceive(queue: c_int, message: usize, size: usize, priority: usize, until: usize) -> libc::ssize_t,
-    Next::new(c"mq_timedreceive"),
     Some(Blocked::Meet)
 }
 
 interpose_blocking! {
     /// Sends a message of POSIX, or gives up at a time.
     fn mq_timedsend(queue: c_int, message: usize, size: usize, priority: c_uint, until: usize) -> c_int,
-    Next::new(c"mq_timedsend"),
     Some(Blocked::Meet)
 }

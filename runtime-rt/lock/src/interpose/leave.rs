@@ -5,7 +5,7 @@
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose};
+use super::define::interpose;
 use crate::hooks;
 use crate::process;
 
@@ -23,12 +23,7 @@ unsafe fn target(buffer: *const usize) -> usize {
     let slot = unsafe { buffer.add(STACK_POINTER) };
     // SAFETY: as above.
     let mangled = unsafe { slot.read() };
-    let guard: usize;
-    // SAFETY: reads the pointer guard, which glibc keeps at this place of the thread's control block.
-    unsafe {
-        core::arch::asm!("mov {}, qword ptr fs:[0x30]", out(reg) guard, options(nostack, preserves_flags, readonly));
-    }
-    mangled.rotate_right(17) ^ guard
+    mangled.rotate_right(17) ^ crate::sys::clock::pointer_guard()
 }
 
 /// Unknown here: above everything.
@@ -56,11 +51,10 @@ unsafe fn before_jump(buffer: *const usize) {
 
 /// Defines a function that jumps.
 macro_rules! interpose_jump {
-    ($(#[$doc:meta])* $name:ident, $symbol:literal) => {
+    ($(#[$doc:meta])* $name:ident) => {
         interpose! {
             $(#[$doc])*
             fn $name(buffer: *const usize, value: c_int) -> (),
-            Next::new($symbol),
             |original| {
                 // SAFETY: the caller's buffer.
                 unsafe { before_jump(buffer) };
@@ -73,28 +67,27 @@ macro_rules! interpose_jump {
 
 interpose_jump! {
     /// Jumps to where `setjmp` returned.
-    longjmp, c"longjmp"
+    longjmp
 }
 
 interpose_jump! {
     /// Jumps to where `_setjmp` returned.
-    _longjmp, c"_longjmp"
+    _longjmp
 }
 
 interpose_jump! {
     /// Jumps to where `sigsetjmp` returned.
-    siglongjmp, c"siglongjmp"
+    siglongjmp
 }
 
 interpose_jump! {
     /// What fortified builds call for all of these.
-    __longjmp_chk, c"__longjmp_chk"
+    __longjmp_chk
 }
 
 interpose! {
     /// Ends this thread: its frames are gone, and what runs from here on (cleanups, destructors) may wait for others.
     fn pthread_exit(result: usize) -> (),
-    Next::new(c"pthread_exit"),
     |original| {
         if let Some(me) = process::rouse() {
             hooks::repair(me);

@@ -2,7 +2,7 @@
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose, interpose_blocking, original};
+use super::define::{interpose, interpose_blocking, original};
 use super::{begin_blocking, end_blocking, holds_something, keeping_errno};
 use crate::protocol::graph::Blocked;
 
@@ -12,18 +12,17 @@ use crate::protocol::graph::Blocked;
 /// `semaphore` is a semaphore.
 unsafe fn is_taken(semaphore: *mut libc::sem_t) -> bool {
     // SAFETY: it takes and returns nothing. The wait is a cancellation point even if it does not block; `sem_trywait` is none.
-    unsafe { original!(Next::new(c"pthread_testcancel")).call_plain::<()>() };
+    unsafe { original!(pthread_testcancel() -> ())() };
     // SAFETY: the caller's semaphore, and a call that does not wait.
-    keeping_errno(|| unsafe { original!(Next::new(c"sem_trywait")).call(semaphore.expose_provenance()) }) == 0
+    keeping_errno(|| unsafe { libc::sem_trywait(semaphore) }) == 0
 }
 
 /// Defines a function that takes one from a semaphore.
 macro_rules! interpose_semaphore {
-    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*), $symbol:literal $(, $clock:expr, $until:ident)?) => {
+    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*) $(, $clock:expr, $until:ident)?) => {
         interpose! {
             $(#[$doc])*
             fn $name(semaphore: *mut libc::sem_t $(, $argument: $type)*) -> c_int,
-            Next::new($symbol),
             |original| {
                 // SAFETY: the caller's deadline and semaphore.
                 if holds_something() $(&& unsafe { super::is_deadline($clock, $until) })? && unsafe { is_taken(semaphore) } {
@@ -41,23 +40,22 @@ macro_rules! interpose_semaphore {
 
 interpose_semaphore! {
     /// Takes one from a semaphore.
-    fn sem_wait(), c"sem_wait"
+    fn sem_wait()
 }
 
 interpose_semaphore! {
     /// Takes one from a semaphore, or gives up at a time.
-    fn sem_timedwait(until: usize), c"sem_timedwait", libc::CLOCK_REALTIME, until
+    fn sem_timedwait(until: usize), libc::CLOCK_REALTIME, until
 }
 
 interpose_semaphore! {
     /// Takes one from a semaphore, or gives up at a time on a clock.
-    fn sem_clockwait(clock: c_int, until: usize), c"sem_clockwait", clock, until
+    fn sem_clockwait(clock: c_int, until: usize), clock, until
 }
 
 interpose_blocking! {
     /// Waits until as many threads as the barrier asks for have come.
     fn pthread_barrier_wait(barrier: usize) -> c_int,
-    Next::new(c"pthread_barrier_wait"),
     Some(Blocked::Meet)
 }
 
@@ -76,11 +74,10 @@ unsafe fn is_running(control: *const core::sync::atomic::AtomicI32) -> bool {
 
 /// Defines a function that runs an initializer once.
 macro_rules! interpose_once {
-    ($(#[$doc:meta])* fn $name:ident() -> $result:ty, $symbol:literal) => {
+    ($(#[$doc:meta])* fn $name:ident() -> $result:ty) => {
         interpose! {
             $(#[$doc])*
             fn $name(control: *const core::sync::atomic::AtomicI32, initializer: usize) -> $result,
-            Next::new($symbol),
             |original| {
                 // SAFETY: the caller's control word.
                 let waits = unsafe { is_running(control) };
@@ -96,10 +93,10 @@ macro_rules! interpose_once {
 
 interpose_once! {
     /// Runs an initializer, unless that was done, or waits for the thread that runs it.
-    fn pthread_once() -> c_int, c"pthread_once"
+    fn pthread_once() -> c_int
 }
 
 interpose_once! {
     /// As `pthread_once`, of C11.
-    fn call_once() -> (), c"call_once"
+    fn call_once() -> ()
 }

@@ -1,12 +1,10 @@
-//! Functions of libc that this archive stands in for. Each does what its original does, by calling it; before one that may wait
+//! Stand-ins for functions of libc and the C++ libraries. Each does what its original does, by calling it; before one that may wait
 //! for another thread or for a peer, this thread's injected locks are given up.
 //!
-//! The symbols are in the executable, unversioned, which also catches the calls that libstdc++.so and other shared libraries make;
-//! they are weak, so that a program may have functions of its own with these names. Not caught: calls inside libc itself, system calls
-//! that the program makes without libc, statically linked libc.
-//! Signatures use `usize` for pointers that are only passed on.
+//! No symbol of libc is defined here. Relinking points the calls in the program's objects at the stand-ins, drops those that nothing calls,
+//! and interposes the few that shared libraries need (`capture::calls`). Signatures use `usize` for pointers that are only passed on.
 
-pub mod next;
+mod define;
 
 pub mod c11;
 pub mod condition;
@@ -21,7 +19,7 @@ pub mod sleep;
 pub mod stdio;
 pub mod stream;
 pub mod yielding;
-// Its stubs are assembly with the names of libc's functions, which tests must keep.
+// Its stubs refer to functions that not every libc has.
 #[cfg(panic = "abort")]
 pub mod variadic;
 
@@ -31,6 +29,11 @@ pub mod take;
 
 pub mod leave;
 
+#[cfg(panic = "abort")]
+pub mod cxx;
+
+#[cfg(not(panic = "abort"))]
+pub use crate::compat::next;
 pub use crate::owner;
 
 use crate::budget::live::{self, Call};
@@ -150,6 +153,12 @@ fn joining<T>(thread: usize, call: impl FnOnce() -> T) -> T {
 #[inline(never)]
 fn holds_something() -> bool {
     process::me().is_some_and(|me| me.thread.can_block_others())
+}
+
+/// Whether this thread has a hold or a pin, so that its calls of the program's locks matter to others.
+#[inline(always)]
+fn is_involved() -> bool {
+    process::me().is_some_and(|me| me.thread.is_involved())
 }
 
 /// Makes a call of libc without its trace in `errno`.

@@ -1,13 +1,17 @@
 //! POSIX and C11 mutexes. A thread keeps its injected locks while it waits for one, and shows the wait for cycle detection.
 //!
 //! A thread that gets a mutex which another thread has reserved unlocks it, waits, and repeats its call. That includes `trylock` and
-//! timed locks: a delay is a schedule of the original program, a failure might not be.
+//! timed locks: a delay is a schedule of the original program, a failure might not be. For the same reason no call fails because of
+//! such a passing owner.
+//!
+//! A thread without holds calls libc's lock directly if the mutex looks free. If it loses the race, its wait is not shown, and a cycle
+//! through it ends by the time limit.
 
 use core::ffi::c_int;
-use core::sync::atomic::Ordering;
 
-use super::next::{Next, interpose, original};
-use super::{begin_lock, end_lock};
+use super::define::{interpose, original};
+use super::take::await_owner;
+use super::{begin_lock, end_lock, is_involved};
 use crate::budget::live::{self, Call};
 use crate::process;
 use crate::protocol::entry::Entry;
@@ -16,37 +20,39 @@ use crate::scopes::reserve;
 use crate::scopes::wait::Wait;
 use crate::sys::mutex::Mutex;
 
+type Function = unsafe extern "C" fn(usize) -> c_int;
+
 /// libc's functions for one family of mutexes. Both return 0 for success.
 pub(super) struct Family {
-    lock: &'static Next,
-    try_lock: &'static Next,
-    unlock: &'static Next,
+    lock: Function,
+    try_lock: Function,
+    unlock: Function,
     busy: c_int,
-    /// What a condition wait returns when its time is up.
+    /// What a timed call returns when its time is up.
     pub(super) timed_out: c_int,
 }
 
 pub(super) static POSIX: Family = Family {
-    lock: original!(Next::new(c"pthread_mutex_lock")),
-    try_lock: original!(Next::new(c"pthread_mutex_trylock")),
-    unlock: original!(Next::new(c"pthread_mutex_unlock")),
+    lock: original!(pthread_mutex_lock(usize) -> c_int),
+    try_lock: original!(pthread_mutex_trylock(usize) -> c_int),
+    unlock: original!(pthread_mutex_unlock(usize) -> c_int),
     busy: libc::EBUSY,
     timed_out: libc::ETIMEDOUT,
 };
 
 /// With glibc's `thrd_busy` and `thrd_timedout`.
 pub(super) static C11: Family = Family {
-    lock: original!(Next::new(c"mtx_lock")),
-    try_lock: original!(Next::new(c"mtx_trylock")),
-    unlock: original!(Next::new(c"mtx_unlock")),
+    lock: original!(mtx_lock(usize) -> c_int),
+    try_lock: original!(mtx_trylock(usize) -> c_int),
+    unlock: original!(mtx_unlock(usize) -> c_int),
     busy: 1,
     timed_out: 4,
 };
 
 #[inline(always)]
-fn call(function: &Next, mutex: Mutex) -> c_int {
+fn call(function: Function, mutex: Mutex) -> c_int {
     // SAFETY: each function of a family takes a live mutex and nothing else.
-    unsafe { function.call(mutex.address()) }
+    unsafe { function(mutex.address()) }
 }
 
 impl Family {
@@ -68,17 +74,30 @@ impl Family {
         call(self.unlock, mutex)
     }
 
-    /// Finishes a locking call of the program that returned `result`; `again` repeats it.
+    /// The program's call of the lock function.
     #[inline(always)]
-    fn finish(&self, mutex: Mutex, result: c_int, again: impl Fn() -> c_int) -> c_int {
-        let is_plain = result != 0 || mutex.spare().load(Ordering::Relaxed) == 0 && reserve::pinned().is_none();
-        if is_plain { result } else { self.finish_hinted(mutex, again) }
+    fn lock_for_program(&self, mutex: Mutex) -> c_int {
+        if !mutex.seems_free() || is_involved() || live::is_due(Call::Lock) {
+            return Self::lock_carefully(mutex, self);
+        }
+        let result = call(self.lock, mutex);
+        if mutex.may_have_hint() { Self::finish_hinted(mutex, result, self) } else { result }
     }
 
-    /// The common cases need no stack frame.
+    /// The mutex comes first, here and below, so that it stays in its register.
     #[inline(never)]
-    fn finish_hinted(&self, mutex: Mutex, again: impl Fn() -> c_int) -> c_int {
-        let Some(me) = process::me().filter(|&me| reserve::is_clear(me, mutex)) else { return self.finish_tracked(mutex, again) };
+    extern "C" fn lock_carefully(mutex: Mutex, family: &Self) -> c_int {
+        live::tick(Call::Lock);
+        Self::finish_hinted(mutex, family.lock(mutex), family)
+    }
+
+    /// Finishes a call of the lock function. The common cases need no stack frame.
+    #[inline(never)]
+    extern "C" fn finish_hinted(mutex: Mutex, result: c_int, family: &Self) -> c_int {
+        if result != 0 {
+            return result;
+        }
+        let Some(me) = process::me().filter(|&me| reserve::is_clear(me, mutex)) else { return Self::finish_unclear(mutex, family) };
         if me.thread.scopes.state().is_pinned() {
             me.thread.scopes.locked(mutex.address());
         }
@@ -86,12 +105,33 @@ impl Family {
     }
 
     #[inline(never)]
-    fn finish_tracked(&self, mutex: Mutex, again: impl Fn() -> c_int) -> c_int {
-        let result = if reserve::of_another_thread(mutex).is_some() { self.await_reservations(mutex, &again) } else { 0 };
+    extern "C" fn finish_unclear(mutex: Mutex, family: &Self) -> c_int {
+        family.finish_tracked(mutex, &|| family.lock(mutex))
+    }
+
+    /// Finishes a locking call that succeeded; `again` repeats it.
+    #[inline(always)]
+    fn finish_tracked(&self, mutex: Mutex, again: &dyn Fn() -> c_int) -> c_int {
+        let result = if reserve::of_another_thread(mutex).is_some() { self.await_reservations(mutex, again) } else { 0 };
         if let (0, Some(me)) = (result, reserve::pinned()) {
             me.thread.scopes.locked(mutex.address());
         }
         result
+    }
+
+    /// The program's call of a function that returns `refusal` if the mutex stays locked.
+    #[inline(never)]
+    fn attempt(&self, mutex: Mutex, refusal: c_int, function: &dyn Fn() -> c_int) -> c_int {
+        let attempt = || loop {
+            let result = function();
+            if result != refusal || !outlasts_passing_owner(mutex) {
+                return result;
+            }
+        };
+        match attempt() {
+            0 => self.finish_tracked(mutex, &attempt),
+            error => error,
+        }
     }
 
     /// With the mutex held: returns 0 once it is held and not reserved by another thread, or the error of `lock`.
@@ -112,12 +152,23 @@ impl Family {
     }
 
     #[inline(never)]
-    fn unlock_pinned(&self, mutex: Mutex) -> c_int {
+    extern "C" fn unlock_pinned(mutex: Mutex, family: &Self) -> c_int {
         if let Some(me) = process::me() {
             reserve::before_unlock(me, mutex);
         }
-        self.unlock(mutex)
+        family.unlock(mutex)
     }
+}
+
+/// After a refusal: waits while the owner may yet stand back for a reservation. Returns whether the call is to be repeated.
+fn outlasts_passing_owner(mutex: Mutex) -> bool {
+    let is_passing = || reserve::may_stand_back(mutex);
+    mutex.may_have_hint()
+        && process::me_or_register().is_some_and(|me| {
+            mutex.owner() != me.thread.tid.load(core::sync::atomic::Ordering::Relaxed)
+                && is_passing()
+                && await_owner(me, mutex, &|| mutex.is_locked() && is_passing()).is_none()
+        })
 }
 
 #[cold]
@@ -136,9 +187,7 @@ macro_rules! interpose_family {
             /// Locks a mutex.
             fn $lock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex.
-                let mutex = unsafe { Mutex::at(mutex) };
-                live::tick(Call::Lock);
-                $family.finish(mutex, $family.lock(mutex), move || $family.lock(mutex))
+                $family.lock_for_program(unsafe { Mutex::at(mutex) })
             }
         }
         interpose! {
@@ -146,7 +195,7 @@ macro_rules! interpose_family {
             fn $try_lock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex.
                 let mutex = unsafe { Mutex::at(mutex) };
-                $family.finish(mutex, call($family.try_lock, mutex), move || call($family.try_lock, mutex))
+                $family.attempt(mutex, $family.busy, &|| call($family.try_lock, mutex))
             }
         }
         interpose! {
@@ -157,7 +206,7 @@ macro_rules! interpose_family {
                 if reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
                     $family.unlock(mutex)
                 } else {
-                    $family.unlock_pinned(mutex)
+                    Family::unlock_pinned(mutex, &$family)
                 }
             }
         }
@@ -169,25 +218,20 @@ interpose_family!(C11: mtx_lock, mtx_trylock, mtx_unlock);
 
 /// Defines a function that locks with a deadline. It is not tried first, which would hide an invalid clock.
 macro_rules! interpose_timed {
-    ($family:ident: fn $name:ident($($argument:ident: $type:ty),*), $symbol:literal) => {
+    ($family:ident: fn $name:ident($($argument:ident: $type:ty),*)) => {
         interpose! {
             /// Locks a mutex, or fails at a deadline.
             fn $name(address: usize, $($argument: $type),*) -> c_int,
-            Next::new($symbol),
             |original| {
                 // SAFETY: the caller's mutex.
                 let mutex = unsafe { Mutex::at(address) };
                 // SAFETY: the caller's arguments.
-                let lock = || contended(mutex, || unsafe { original(address, $($argument),*) });
-                match lock() {
-                    0 => $family.finish_tracked(mutex, lock),
-                    error => error,
-                }
+                $family.attempt(mutex, $family.timed_out, &|| contended(mutex, || unsafe { original(address, $($argument),*) }))
             }
         }
     };
 }
 
-interpose_timed!(POSIX: fn pthread_mutex_timedlock(until: usize), c"pthread_mutex_timedlock");
-interpose_timed!(POSIX: fn pthread_mutex_clocklock(clock: c_int, until: usize), c"pthread_mutex_clocklock");
-interpose_timed!(C11: fn mtx_timedlock(until: usize), c"mtx_timedlock");
+interpose_timed!(POSIX: fn pthread_mutex_timedlock(until: usize));
+interpose_timed!(POSIX: fn pthread_mutex_clocklock(clock: c_int, until: usize));
+interpose_timed!(C11: fn mtx_timedlock(until: usize));

@@ -4,8 +4,8 @@
 
 use core::ffi::{CStr, c_char, c_int};
 
+use super::define::interpose_blocking;
 use super::holds_something;
-use super::next::{Next, interpose_blocking};
 use crate::protocol::graph::Blocked;
 use crate::sys;
 
@@ -41,11 +41,10 @@ unsafe fn opening_stream(path: Path, mode: Path) -> Option<Blocked> {
 
 /// Defines functions that open.
 macro_rules! interpose_open {
-    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty, $symbol:literal, $opening:expr;)*) => {$(
+    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty, $opening:expr;)*) => {$(
         interpose_blocking! {
             /// As libc's, but gives up what is held before it waits for the other end of a pipe.
             fn $name($($argument: $type),*) -> $result,
-            Next::new($symbol),
             // SAFETY: the caller's strings.
             unsafe { $opening }
         }
@@ -55,19 +54,19 @@ macro_rules! interpose_open {
 const HERE: c_int = libc::AT_FDCWD;
 
 interpose_open! {
-    open(path: Path, flags: c_int, mode: libc::mode_t) -> c_int, c"open", opening(HERE, path, flags);
-    open64(path: Path, flags: c_int, mode: libc::mode_t) -> c_int, c"open64", opening(HERE, path, flags);
-    openat(folder: c_int, path: Path, flags: c_int, mode: libc::mode_t) -> c_int, c"openat", opening(folder, path, flags);
-    openat64(folder: c_int, path: Path, flags: c_int, mode: libc::mode_t) -> c_int, c"openat64", opening(folder, path, flags);
-    creat(path: Path, mode: libc::mode_t) -> c_int, c"creat", opening(HERE, path, libc::O_WRONLY);
-    creat64(path: Path, mode: libc::mode_t) -> c_int, c"creat64", opening(HERE, path, libc::O_WRONLY);
+    open(path: Path, flags: c_int, mode: libc::mode_t) -> c_int, opening(HERE, path, flags);
+    open64(path: Path, flags: c_int, mode: libc::mode_t) -> c_int, opening(HERE, path, flags);
+    openat(folder: c_int, path: Path, flags: c_int, mode: libc::mode_t) -> c_int, opening(folder, path, flags);
+    openat64(folder: c_int, path: Path, flags: c_int, mode: libc::mode_t) -> c_int, opening(folder, path, flags);
+    creat(path: Path, mode: libc::mode_t) -> c_int, opening(HERE, path, libc::O_WRONLY);
+    creat64(path: Path, mode: libc::mode_t) -> c_int, opening(HERE, path, libc::O_WRONLY);
     // What fortified builds call where there is no mode.
-    __open_2(path: Path, flags: c_int) -> c_int, c"__open_2", opening(HERE, path, flags);
-    __open64_2(path: Path, flags: c_int) -> c_int, c"__open64_2", opening(HERE, path, flags);
-    __openat_2(folder: c_int, path: Path, flags: c_int) -> c_int, c"__openat_2", opening(folder, path, flags);
-    __openat64_2(folder: c_int, path: Path, flags: c_int) -> c_int, c"__openat64_2", opening(folder, path, flags);
-    fopen(path: Path, mode: Path) -> usize, c"fopen", opening_stream(path, mode);
-    fopen64(path: Path, mode: Path) -> usize, c"fopen64", opening_stream(path, mode);
-    freopen(path: Path, mode: Path, stream: usize) -> usize, c"freopen", opening_stream(path, mode);
-    freopen64(path: Path, mode: Path, stream: usize) -> usize, c"freopen64", opening_stream(path, mode);
+    __open_2(path: Path, flags: c_int) -> c_int, opening(HERE, path, flags);
+    __open64_2(path: Path, flags: c_int) -> c_int, opening(HERE, path, flags);
+    __openat_2(folder: c_int, path: Path, flags: c_int) -> c_int, opening(folder, path, flags);
+    __openat64_2(folder: c_int, path: Path, flags: c_int) -> c_int, opening(folder, path, flags);
+    fopen(path: Path, mode: Path) -> usize, opening_stream(path, mode);
+    fopen64(path: Path, mode: Path) -> usize, opening_stream(path, mode);
+    freopen(path: Path, mode: Path, stream: usize) -> usize, opening_stream(path, mode);
+    freopen64(path: Path, mode: Path, stream: usize) -> usize, opening_stream(path, mode);
 }

@@ -1,20 +1,32 @@
 //! Reader-writer locks of the program. A thread keeps its injected locks while it waits for one (regions span critical sections), unless the
 //! owner waits, directly or not, for this very thread. While it waits it shows the lock, so that waiters can see further.
 //!
-//! An uncontended lock costs one call more: it is tried first.
+//! A thread with holds tries the lock first. One without only looks at it, as it does at a mutex.
 
 use core::ffi::c_int;
 
-use super::next::{Next, interpose, original};
-use super::{begin_lock, end_lock};
+use super::define::{interpose, original};
+use super::{begin_lock, end_lock, is_involved};
 use crate::budget::live::{self, Call};
 use crate::process;
 use crate::protocol::graph::{Blocked, TO_READ};
+use crate::sys;
 
 pub use super::mutex::{pthread_mutex_clocklock, pthread_mutex_lock, pthread_mutex_timedlock};
 
 fn to_read(lock: usize) -> Blocked {
     Blocked::Rwlock(lock | TO_READ)
+}
+
+/// Whether a call is unlikely to wait. glibc's first word counts readers from bit 3, and has bit 1 set for a writer.
+///
+/// # Safety
+/// `lock` is alive.
+#[inline(always)]
+unsafe fn seems_free(lock: usize, wanted: Blocked) -> bool {
+    // SAFETY: the caller's lock.
+    let word = unsafe { sys::mutex::peek(lock) };
+    if wanted == to_read(0) { word & 2 == 0 } else { word < 2 }
 }
 
 /// A lock that says itself who owns it.
@@ -26,6 +38,14 @@ fn owning(result: c_int, _: usize) -> c_int {
 /// A lock that only counts its readers. Who has one for reading must be known before it first takes an injected lock.
 #[inline(always)]
 fn reading(result: c_int, lock: usize) -> c_int {
+    match process::me() {
+        Some(me) if result == 0 && me.thread.begin_first_reading(lock) => 0,
+        _ => reading_among_others(result, lock),
+    }
+}
+
+#[inline(never)]
+extern "C" fn reading_among_others(result: c_int, lock: usize) -> c_int {
     if let (0, Some(me)) = (result, process::me_or_register()) {
         me.thread.begin_reading(lock);
     }
@@ -34,28 +54,34 @@ fn reading(result: c_int, lock: usize) -> c_int {
 
 /// Defines a function that takes a lock: tried first with `$try`, then waited for.
 macro_rules! interpose_lock {
-    ($(#[$doc:meta])* fn $name:ident($lock:ident: usize $(, $argument:ident: $type:ty)*), $symbol:literal, $try:literal, $blocked:path, $taken:ident $(, $clock:expr, $until:ident)?) => {
+    ($(#[$doc:meta])* fn $name:ident($lock:ident: usize $(, $argument:ident: $type:ty)*), $try:ident, $blocked:path, $taken:ident $(, $clock:expr, $until:ident)?) => {
         interpose! {
             $(#[$doc])*
             fn $name($lock: usize $(, $argument: $type)*) -> c_int,
-            Next::new($symbol),
             |original| {
-                live::tick(Call::Lock);
-                // SAFETY: the caller's deadline.
-                if false $(|| !unsafe { super::is_deadline($clock, $until) })? {
+                #[inline(never)]
+                unsafe extern "C" fn carefully($lock: usize $(, $argument: $type)*) -> c_int {
+                    live::tick(Call::Lock);
+                    // SAFETY: the caller's deadline.
+                    let may_try = true $(&& unsafe { super::is_deadline($clock, $until) })?;
+                    // SAFETY: the function takes the caller's lock and nothing else.
+                    let tried = if may_try { unsafe { original!($try(usize) -> c_int)($lock) } } else { libc::EBUSY };
+                    if tried != libc::EBUSY {
+                        return $taken(tried, $lock);
+                    }
+                    let blocking = begin_lock($blocked($lock));
                     // SAFETY: the caller's duty, passed on.
-                    return $taken(unsafe { original($lock $(, $argument)*) }, $lock);
+                    let result = unsafe { original!($name(usize $(, $type)*) -> c_int)($lock $(, $argument)*) };
+                    end_lock(blocking);
+                    $taken(result, $lock)
                 }
-                // SAFETY: the function takes the caller's lock and nothing else.
-                let tried = unsafe { original!(Next::new($try)).call($lock) };
-                if tried != libc::EBUSY {
-                    return $taken(tried, $lock);
+                // SAFETY: the caller's lock.
+                if !unsafe { seems_free($lock, $blocked(0)) } || is_involved() || live::is_due(Call::Lock) {
+                    // SAFETY: the caller's duty, passed on.
+                    return unsafe { carefully($lock $(, $argument)*) };
                 }
-                let blocking = begin_lock($blocked($lock));
-                // SAFETY: the caller's duty, passed on.
-                let result = unsafe { original($lock $(, $argument)*) };
-                end_lock(blocking);
-                $taken(result, $lock)
+                // SAFETY: as above.
+                $taken(unsafe { original($lock $(, $argument)*) }, $lock)
             }
         }
     };
@@ -63,42 +89,41 @@ macro_rules! interpose_lock {
 
 interpose_lock! {
     /// Takes a reader-writer lock for reading.
-    fn pthread_rwlock_rdlock(lock: usize), c"pthread_rwlock_rdlock", c"pthread_rwlock_tryrdlock", to_read, reading
+    fn pthread_rwlock_rdlock(lock: usize), pthread_rwlock_tryrdlock, to_read, reading
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for writing.
-    fn pthread_rwlock_wrlock(lock: usize), c"pthread_rwlock_wrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning
+    fn pthread_rwlock_wrlock(lock: usize), pthread_rwlock_trywrlock, Blocked::Rwlock, owning
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for reading, or gives up at a time.
     fn pthread_rwlock_timedrdlock(lock: usize, until: usize),
-    c"pthread_rwlock_timedrdlock", c"pthread_rwlock_tryrdlock", to_read, reading, libc::CLOCK_REALTIME, until
+    pthread_rwlock_tryrdlock, to_read, reading, libc::CLOCK_REALTIME, until
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for writing, or gives up at a time.
     fn pthread_rwlock_timedwrlock(lock: usize, until: usize),
-    c"pthread_rwlock_timedwrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning, libc::CLOCK_REALTIME, until
+    pthread_rwlock_trywrlock, Blocked::Rwlock, owning, libc::CLOCK_REALTIME, until
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for reading, or gives up at a time on a clock.
     fn pthread_rwlock_clockrdlock(lock: usize, clock: c_int, until: usize),
-    c"pthread_rwlock_clockrdlock", c"pthread_rwlock_tryrdlock", to_read, reading, clock, until
+    pthread_rwlock_tryrdlock, to_read, reading, clock, until
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for writing, or gives up at a time on a clock.
     fn pthread_rwlock_clockwrlock(lock: usize, clock: c_int, until: usize),
-    c"pthread_rwlock_clockwrlock", c"pthread_rwlock_trywrlock", Blocked::Rwlock, owning, clock, until
+    pthread_rwlock_trywrlock, Blocked::Rwlock, owning, clock, until
 }
 
 interpose! {
     /// Takes a reader-writer lock for reading, if that is possible at once.
     fn pthread_rwlock_tryrdlock(lock: usize) -> c_int,
-    Next::new(c"pthread_rwlock_tryrdlock"),
     |original| {
         // SAFETY: the caller's duty, passed on.
         let result = unsafe { original(lock) };
@@ -109,7 +134,6 @@ interpose! {
 interpose! {
     /// Gives a reader-writer lock back.
     fn pthread_rwlock_unlock(lock: usize) -> c_int,
-    Next::new(c"pthread_rwlock_unlock"),
     |original| {
         if let Some(me) = process::me() {
             me.thread.end_reading(lock);

@@ -5,7 +5,7 @@
 
 use core::ffi::{c_int, c_long};
 
-use super::next::{Next, interpose};
+use super::define::interpose;
 use super::{begin_blocking, end_blocking};
 use crate::protocol::graph::Blocked;
 
@@ -47,14 +47,12 @@ unsafe fn waits(number: c_long, word: *const u32, operation: usize, value: usize
 interpose! {
     /// Makes a system call.
     fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long,
-    Next::new(c"syscall"),
     |original| {
-        super::seccomp::before_call(number, a, c);
         // SAFETY: the caller's arguments.
         let waiting = unsafe { waits(number, core::ptr::with_exposed_provenance(a), b, c) };
         let blocking = begin_blocking(waiting.then_some(Blocked::Meet).or_else(|| blocked(number)));
         // SAFETY: the caller's duty, passed on.
-        let result = unsafe { original(number, a, b, c, d, e, f) };
+        let result = super::seccomp::watching(number, [a, b, c], || unsafe { original(number, a, b, c, d, e, f) });
         end_blocking(blocking);
         result
     }

@@ -8,7 +8,7 @@
 
 use core::ffi::{c_int, c_short};
 
-use super::next::{Next, interpose, original};
+use super::define::interpose;
 use super::stream::{INPUT, OUTPUT, Waits, waits};
 use super::{Forecast, holds_something, keeping_errno};
 use crate::protocol::lock::Me;
@@ -64,7 +64,7 @@ unsafe fn forecast(stream: Stream, event: c_short) -> Waits {
     }
     keeping_errno(|| {
         // SAFETY: the caller's stream.
-        let descriptor = unsafe { original!(Next::new(c"fileno")).call(stream.expose_provenance()) };
+        let descriptor = unsafe { libc::fileno(stream) };
         if descriptor >= 0 { waits(descriptor, event) } else { Waits::Never }
     })
 }
@@ -118,11 +118,10 @@ pub(super) enum Standard {
 
 /// Defines functions that read from, or write to, a stream: `$before` is what is asked first.
 macro_rules! interpose_stdio {
-    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty, $symbol:literal, $before:expr;)*) => {$(
+    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty, $before:expr;)*) => {$(
         interpose! {
             /// As libc's, but gives up what is held before it waits for a peer.
             fn $name($($argument: $type),*) -> $result,
-            Next::new($symbol),
             |original| {
                 // SAFETY: the caller's stream.
                 let blocking = unsafe { $before };
@@ -148,39 +147,39 @@ fn bytes(size: usize, count: usize) -> Wanted {
 }
 
 interpose_stdio! {
-    fgetc(stream: Stream) -> c_int, c"fgetc", before_input(stream, BYTE);
-    getc(stream: Stream) -> c_int, c"getc", before_input(stream, BYTE);
-    getc_unlocked(stream: Stream) -> c_int, c"getc_unlocked", before_input(stream, BYTE);
-    getchar() -> c_int, c"getchar", before_input(standard(Standard::Input), BYTE);
-    getchar_unlocked() -> c_int, c"getchar_unlocked", before_input(standard(Standard::Input), BYTE);
+    fgetc(stream: Stream) -> c_int, before_input(stream, BYTE);
+    getc(stream: Stream) -> c_int, before_input(stream, BYTE);
+    getc_unlocked(stream: Stream) -> c_int, before_input(stream, BYTE);
+    getchar() -> c_int, before_input(standard(Standard::Input), BYTE);
+    getchar_unlocked() -> c_int, before_input(standard(Standard::Input), BYTE);
     // What the headers' macros call when the buffer is empty.
-    __uflow(stream: Stream) -> c_int, c"__uflow", before_input(stream, BYTE);
-    fgets(line: usize, size: c_int, stream: Stream) -> usize, c"fgets", before_input(stream, LINE);
-    __fgets_chk(line: usize, room: usize, size: c_int, stream: Stream) -> usize, c"__fgets_chk", before_input(stream, LINE);
-    fgets_unlocked(line: usize, size: c_int, stream: Stream) -> usize, c"fgets_unlocked", before_input(stream, LINE);
-    getline(line: usize, size: usize, stream: Stream) -> libc::ssize_t, c"getline", before_input(stream, LINE);
-    getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, c"getdelim", before_input(stream, up_to(delimiter));
-    __getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, c"__getdelim", before_input(stream, up_to(delimiter));
-    fread(data: usize, size: usize, count: usize, stream: Stream) -> usize, c"fread", before_input(stream, bytes(size, count));
-    fread_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, c"fread_unlocked", before_input(stream, bytes(size, count));
-    __fread_chk(data: usize, room: usize, size: usize, count: usize, stream: Stream) -> usize, c"__fread_chk", before_input(stream, bytes(size, count));
+    __uflow(stream: Stream) -> c_int, before_input(stream, BYTE);
+    fgets(line: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
+    __fgets_chk(line: usize, room: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
+    fgets_unlocked(line: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
+    getline(line: usize, size: usize, stream: Stream) -> libc::ssize_t, before_input(stream, LINE);
+    getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, before_input(stream, up_to(delimiter));
+    __getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, before_input(stream, up_to(delimiter));
+    fread(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
+    fread_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
+    __fread_chk(data: usize, room: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
 
-    __fgets_unlocked_chk(line: usize, room: usize, size: c_int, stream: Stream) -> usize, c"__fgets_unlocked_chk", before_input(stream, LINE);
-    __fread_unlocked_chk(data: usize, room: usize, size: usize, count: usize, stream: Stream) -> usize, c"__fread_unlocked_chk", before_input(stream, bytes(size, count));
+    __fgets_unlocked_chk(line: usize, room: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
+    __fread_unlocked_chk(data: usize, room: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
 
-    fputc(byte: c_int, stream: Stream) -> c_int, c"fputc", before_output(stream);
-    putc(byte: c_int, stream: Stream) -> c_int, c"putc", before_output(stream);
-    putchar(byte: c_int) -> c_int, c"putchar", before_output(standard(Standard::Output));
-    fputc_unlocked(byte: c_int, stream: Stream) -> c_int, c"fputc_unlocked", before_output(stream);
-    putc_unlocked(byte: c_int, stream: Stream) -> c_int, c"putc_unlocked", before_output(stream);
-    putchar_unlocked(byte: c_int) -> c_int, c"putchar_unlocked", before_output(standard(Standard::Output));
-    fputs(text: usize, stream: Stream) -> c_int, c"fputs", before_output(stream);
-    puts(text: usize) -> c_int, c"puts", before_output(standard(Standard::Output));
-    fwrite(data: usize, size: usize, count: usize, stream: Stream) -> usize, c"fwrite", before_output(stream);
-    fputs_unlocked(text: usize, stream: Stream) -> c_int, c"fputs_unlocked", before_output(stream);
-    fwrite_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, c"fwrite_unlocked", before_output(stream);
+    fputc(byte: c_int, stream: Stream) -> c_int, before_output(stream);
+    putc(byte: c_int, stream: Stream) -> c_int, before_output(stream);
+    putchar(byte: c_int) -> c_int, before_output(standard(Standard::Output));
+    fputc_unlocked(byte: c_int, stream: Stream) -> c_int, before_output(stream);
+    putc_unlocked(byte: c_int, stream: Stream) -> c_int, before_output(stream);
+    putchar_unlocked(byte: c_int) -> c_int, before_output(standard(Standard::Output));
+    fputs(text: usize, stream: Stream) -> c_int, before_output(stream);
+    puts(text: usize) -> c_int, before_output(standard(Standard::Output));
+    fwrite(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_output(stream);
+    fputs_unlocked(text: usize, stream: Stream) -> c_int, before_output(stream);
+    fwrite_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_output(stream);
     // What the headers' macros call when the buffer is full.
-    __overflow(stream: Stream, byte: c_int) -> c_int, c"__overflow", before_output(stream);
-    fflush(stream: Stream) -> c_int, c"fflush", before_output(stream);
-    fclose(stream: Stream) -> c_int, c"fclose", before_output(stream);
+    __overflow(stream: Stream, byte: c_int) -> c_int, before_output(stream);
+    fflush(stream: Stream) -> c_int, before_output(stream);
+    fclose(stream: Stream) -> c_int, before_output(stream);
 }

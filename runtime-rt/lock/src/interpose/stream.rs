@@ -6,7 +6,7 @@
 
 use core::ffi::{c_int, c_short, c_uint};
 
-use super::next::{Next, interpose_blocking};
+use super::define::interpose_blocking;
 use super::{Forecast, begin_blocking, holds_something, show_blocking};
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
@@ -97,181 +97,155 @@ pub(super) fn waits(descriptor: c_int, event: c_short) -> Waits {
 interpose_blocking! {
     /// Reads.
     fn read(descriptor: c_int, buffer: usize, size: usize) -> Size,
-    Next::new(c"read"),
     peer(descriptor, INPUT, 0)
 }
 
 interpose_blocking! {
     /// Takes the count of a descriptor of events.
     fn eventfd_read(descriptor: c_int, count: usize) -> c_int,
-    Next::new(c"eventfd_read"),
     peer(descriptor, INPUT, 0)
 }
 
 interpose_blocking! {
     /// Adds to the count of a descriptor of events, which waits if that is too much for it.
     fn eventfd_write(descriptor: c_int, count: u64) -> c_int,
-    Next::new(c"eventfd_write"),
     peer(descriptor, OUTPUT, 0)
 }
 
 interpose_blocking! {
     /// Reads into several buffers.
     fn readv(descriptor: c_int, buffers: usize, count: c_int) -> Size,
-    Next::new(c"readv"),
     peer(descriptor, INPUT, 0)
 }
 
 interpose_blocking! {
     /// Writes.
     fn write(descriptor: c_int, buffer: usize, size: usize) -> Size,
-    Next::new(c"write"),
     writing(descriptor, size, 0)
 }
 
 interpose_blocking! {
     /// Writes from several buffers.
     fn writev(descriptor: c_int, buffers: usize, count: c_int) -> Size,
-    Next::new(c"writev"),
     peer(descriptor, OUTPUT, 0)
 }
 
 interpose_blocking! {
     /// Receives.
     fn recv(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size,
-    Next::new(c"recv"),
     peer(descriptor, INPUT, flags)
 }
 
 interpose_blocking! {
     /// Receives, with the sender's address.
     fn recvfrom(descriptor: c_int, buffer: usize, size: usize, flags: c_int, address: usize, length: usize) -> Size,
-    Next::new(c"recvfrom"),
     peer(descriptor, INPUT, flags)
 }
 
 interpose_blocking! {
     /// Receives a message.
     fn recvmsg(descriptor: c_int, message: usize, flags: c_int) -> Size,
-    Next::new(c"recvmsg"),
     peer(descriptor, INPUT, flags)
 }
 
 interpose_blocking! {
     /// Sends.
     fn send(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size,
-    Next::new(c"send"),
     writing(descriptor, size, flags)
 }
 
 interpose_blocking! {
     /// Sends to an address.
     fn sendto(descriptor: c_int, buffer: usize, size: usize, flags: c_int, address: usize, length: c_uint) -> Size,
-    Next::new(c"sendto"),
     writing(descriptor, size, flags)
 }
 
 interpose_blocking! {
     /// Sends a message.
     fn sendmsg(descriptor: c_int, message: usize, flags: c_int) -> Size,
-    Next::new(c"sendmsg"),
     peer(descriptor, OUTPUT, flags)
 }
 
 interpose_blocking! {
     /// Takes a connection.
     fn accept(descriptor: c_int, address: usize, length: usize) -> c_int,
-    Next::new(c"accept"),
     peer(descriptor, INPUT, 0)
 }
 
 interpose_blocking! {
     /// Takes a connection, with flags.
     fn accept4(descriptor: c_int, address: usize, length: usize, flags: c_int) -> c_int,
-    Next::new(c"accept4"),
     peer(descriptor, INPUT, 0)
 }
 
 interpose_blocking! {
     /// Connects. Whether that waits cannot be known before, unless the descriptor never does.
     fn connect(descriptor: c_int, address: usize, length: c_uint) -> c_int,
-    Next::new(c"connect"),
     connecting(descriptor)
 }
 
 interpose_blocking! {
     /// What fortified builds call for `read`.
     fn __read_chk(descriptor: c_int, buffer: usize, size: usize, room: usize) -> Size,
-    Next::new(c"__read_chk"),
     peer(descriptor, INPUT, 0)
 }
 
 interpose_blocking! {
     /// What fortified builds call for `recv`.
     fn __recv_chk(descriptor: c_int, buffer: usize, size: usize, room: usize, flags: c_int) -> Size,
-    Next::new(c"__recv_chk"),
     peer(descriptor, INPUT, flags)
 }
 
 interpose_blocking! {
     /// What fortified builds call for `recvfrom`.
     fn __recvfrom_chk(descriptor: c_int, buffer: usize, size: usize, room: usize, flags: c_int, address: usize, length: usize) -> Size,
-    Next::new(c"__recvfrom_chk"),
     peer(descriptor, INPUT, flags)
 }
 
 interpose_blocking! {
     /// Receives several messages.
     fn recvmmsg(descriptor: c_int, messages: usize, count: c_uint, flags: c_int, timeout: usize) -> c_int,
-    Next::new(c"recvmmsg"),
     peer(descriptor, INPUT, flags)
 }
 
 interpose_blocking! {
     /// Sends several messages.
     fn sendmmsg(descriptor: c_int, messages: usize, count: c_uint, flags: c_int) -> c_int,
-    Next::new(c"sendmmsg"),
     peer(descriptor, OUTPUT, flags)
 }
 
 interpose_blocking! {
     /// Copies from a file.
     fn sendfile(to: c_int, from: c_int, offset: usize, count: usize) -> Size,
-    Next::new(c"sendfile"),
     peer(to, OUTPUT, 0)
 }
 
 interpose_blocking! {
     /// What builds with large files call for `sendfile`.
     fn sendfile64(to: c_int, from: c_int, offset: usize, count: usize) -> Size,
-    Next::new(c"sendfile64"),
     peer(to, OUTPUT, 0)
 }
 
 interpose_blocking! {
     /// Copies from pipe to pipe.
     fn tee(from: c_int, to: c_int, size: usize, flags: c_uint) -> Size,
-    Next::new(c"tee"),
     peer(from, INPUT, 0).max(peer(to, OUTPUT, 0))
 }
 
 interpose_blocking! {
     /// Moves memory into a pipe, or a pipe's content into memory.
     fn vmsplice(descriptor: c_int, pieces: usize, count: usize, flags: c_uint) -> Size,
-    Next::new(c"vmsplice"),
     peer(descriptor, OUTPUT, 0)
 }
 
 interpose_blocking! {
     /// Waits until a terminal has sent what was written.
     fn tcdrain(descriptor: c_int) -> c_int,
-    Next::new(c"tcdrain"),
     Some(Blocked::Stream)
 }
 
 interpose_blocking! {
     /// Moves between a pipe and something else.
     fn splice(from: c_int, from_offset: usize, to: c_int, to_offset: usize, size: usize, flags: c_uint) -> Size,
-    Next::new(c"splice"),
     peer(from, INPUT, 0).max(peer(to, OUTPUT, 0))
 }

@@ -9,7 +9,7 @@ use core::sync::atomic::Ordering;
 
 use super::{begin_lock, end_lock};
 use crate::block::MOMENT;
-use crate::held::{self, HEAD_START, OBJECTS};
+use crate::held::{self, HEAD_START};
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::Bits;
@@ -70,7 +70,11 @@ fn attempt(me: Me, lock: &'static Lock, mutex: Mutex, wait: &mut Wait) -> Result
     if earlier.is_some() {
         let _ = mutex.spare().compare_exchange(own, replaced, Ordering::SeqCst, Ordering::Relaxed);
     } else {
-        cause = if mutex.is_locked() { await_unlock(me, mutex) } else { None };
+        cause = if mutex.is_locked() { await_owner(me, mutex, &|| mutex.is_locked()) } else { None };
+        if cause.is_some() {
+            // Left there, it would delay every `trylock` for as long as this owner stays.
+            let _ = mutex.spare().compare_exchange(own, 0, Ordering::SeqCst, Ordering::Relaxed);
+        }
         let is_intact =
             mutex.spare().load(Ordering::Acquire) == own && mutex.stamp().is_none_or(|stamp| stamp.load(Ordering::Relaxed) == NEVER_STALE);
         if cause.is_none() && is_intact {
@@ -78,23 +82,23 @@ fn attempt(me: Me, lock: &'static Lock, mutex: Mutex, wait: &mut Wait) -> Result
         }
     }
     scopes.commit(scopes.state().without(index));
-    OBJECTS.release(me, index);
+    held::release(me, index);
     earlier.into_iter().for_each(|blocker| wait.until_released(me, blocker, wanted));
     Err(cause)
 }
 
-/// Waits for the present holder; later ones stand back for the hint. A holder cannot be made to unlock, so the wait ends where a hold would
-/// be revoked.
+/// Waits for as long as the mutex's owner is in the way. An owner cannot be made to unlock, so the wait ends, with the cause, where a hold
+/// would be revoked.
 #[cold]
 #[inline(never)]
-fn await_unlock(me: Me, mutex: Mutex) -> Option<Cause> {
-    if spin(&|| !mutex.is_locked()) {
+pub(super) fn await_owner(me: Me, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool) -> Option<Cause> {
+    if spin(&|| !is_in_the_way()) {
         return None;
     }
     let (shown, began) = (begin_lock(Blocked::Mutex(mutex.address())), now());
     let (mut watched, mut cpu, mut since, mut inspections) = (0, Nanoseconds(0), began, 0);
     let (mut was_cycle, mut cause) = (false, None);
-    while cause.is_none() && mutex.is_locked() {
+    while cause.is_none() && is_in_the_way() {
         let owner = mutex.owner();
         if owner != watched {
             (watched, cpu, since, inspections, was_cycle) = (owner, cpu_of(owner).unwrap_or(Nanoseconds(0)), now(), 0, false);
@@ -110,5 +114,5 @@ fn await_unlock(me: Me, mutex: Mutex) -> Option<Cause> {
         sys::futex::nap(Nanoseconds(now().since(began).0 / 4).clamp(HEAD_START, MOMENT));
     }
     end_lock(shown);
-    cause.filter(|_| mutex.is_locked())
+    cause.filter(|_| is_in_the_way())
 }

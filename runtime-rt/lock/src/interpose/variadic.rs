@@ -4,7 +4,7 @@
 
 use core::sync::atomic::{Ordering, compiler_fence};
 
-use super::next::{Next, original};
+use super::define::original;
 use super::stdio::{Standard, Wanted, before_input, before_output, standard};
 use super::stream::{self, peer};
 use super::{Forecast, end_blocking};
@@ -22,7 +22,7 @@ enum From {
 
 /// A function with any number of arguments.
 struct Variadic {
-    next: &'static Next,
+    original: unsafe extern "C" fn(),
     stream: From,
     reads: Option<Wanted>,
 }
@@ -44,7 +44,7 @@ unsafe extern "C" fn before(function: &'static Variadic, first: *mut libc::FILE)
     };
     compiler_fence(Ordering::SeqCst);
     end_blocking(blocking);
-    function.next.address()
+    function.original as usize
 }
 
 // Keeps the registers of a variadic call, asks `before` about the function in r11, and goes on to the original.
@@ -113,18 +113,20 @@ core::arch::global_asm!(
     before = sym before,
 );
 
-/// Defines stubs, weak like all functions that stand in front of libc's.
+/// Defines stubs.
 macro_rules! variadic {
-    ($($name:ident, $symbol:literal, $stream:expr, $reads:expr;)*) => {$(
+    ($($name:ident, $stream:expr, $reads:expr;)*) => {$(
         mod $name {
             use super::*;
 
-            static FUNCTION: Variadic = Variadic { next: original!(Next::new($symbol)), stream: $stream, reads: $reads };
+            static FUNCTION: Variadic = Variadic { original: original!($name() -> ()), stream: $stream, reads: $reads };
             core::arch::global_asm!(
-                concat!(".pushsection .text.", stringify!($name), ",\"ax\",@progbits"),
-                concat!(".weak ", stringify!($name)),
-                concat!(".type ", stringify!($name), ", @function"),
-                concat!(stringify!($name), ":"),
+                concat!(".pushsection .text.__atomfix_instead_of_", stringify!($name), ",\"ax\",@progbits"),
+                concat!(".globl __atomfix_instead_of_", stringify!($name)),
+                concat!(".type __atomfix_instead_of_", stringify!($name), ", @function"),
+                concat!("__atomfix_instead_of_", stringify!($name), ":"),
+                #[cfg(target_arch = "x86_64")]
+                "endbr64",
                 #[cfg(target_arch = "x86_64")]
                 "lea r11, [rip + {function}]",
                 #[cfg(target_arch = "x86_64")]
@@ -135,7 +137,7 @@ macro_rules! variadic {
                 "add x16, x16, :lo12:{function}",
                 #[cfg(target_arch = "aarch64")]
                 "b __atomfix_before_variadic",
-                concat!(".size ", stringify!($name), ", . - ", stringify!($name)),
+                concat!(".size __atomfix_instead_of_", stringify!($name), ", . - __atomfix_instead_of_", stringify!($name)),
                 ".popsection",
                 function = sym FUNCTION,
             );
@@ -148,30 +150,30 @@ const INPUT: From = From::Standard(Standard::Input);
 const OUTPUT: From = From::Standard(Standard::Output);
 
 variadic! {
-    scanf, c"scanf", INPUT, LINE;
-    fscanf, c"fscanf", From::First, LINE;
-    vscanf, c"vscanf", INPUT, LINE;
-    vfscanf, c"vfscanf", From::First, LINE;
-    __isoc99_scanf, c"__isoc99_scanf", INPUT, LINE;
-    __isoc99_fscanf, c"__isoc99_fscanf", From::First, LINE;
-    __isoc99_vscanf, c"__isoc99_vscanf", INPUT, LINE;
-    __isoc99_vfscanf, c"__isoc99_vfscanf", From::First, LINE;
+    scanf, INPUT, LINE;
+    fscanf, From::First, LINE;
+    vscanf, INPUT, LINE;
+    vfscanf, From::First, LINE;
+    __isoc99_scanf, INPUT, LINE;
+    __isoc99_fscanf, From::First, LINE;
+    __isoc99_vscanf, INPUT, LINE;
+    __isoc99_vfscanf, From::First, LINE;
 
-    __isoc23_scanf, c"__isoc23_scanf", INPUT, LINE;
-    __isoc23_fscanf, c"__isoc23_fscanf", From::First, LINE;
-    __isoc23_vscanf, c"__isoc23_vscanf", INPUT, LINE;
-    __isoc23_vfscanf, c"__isoc23_vfscanf", From::First, LINE;
+    __isoc23_scanf, INPUT, LINE;
+    __isoc23_fscanf, From::First, LINE;
+    __isoc23_vscanf, INPUT, LINE;
+    __isoc23_vfscanf, From::First, LINE;
 
-    printf, c"printf", OUTPUT, None;
-    fprintf, c"fprintf", From::First, None;
-    vprintf, c"vprintf", OUTPUT, None;
-    vfprintf, c"vfprintf", From::First, None;
-    __printf_chk, c"__printf_chk", OUTPUT, None;
-    __fprintf_chk, c"__fprintf_chk", From::First, None;
-    __vprintf_chk, c"__vprintf_chk", OUTPUT, None;
-    __vfprintf_chk, c"__vfprintf_chk", From::First, None;
-    dprintf, c"dprintf", From::Descriptor, None;
-    vdprintf, c"vdprintf", From::Descriptor, None;
-    __dprintf_chk, c"__dprintf_chk", From::Descriptor, None;
-    __vdprintf_chk, c"__vdprintf_chk", From::Descriptor, None;
+    printf, OUTPUT, None;
+    fprintf, From::First, None;
+    vprintf, OUTPUT, None;
+    vfprintf, From::First, None;
+    __printf_chk, OUTPUT, None;
+    __fprintf_chk, From::First, None;
+    __vprintf_chk, OUTPUT, None;
+    __vfprintf_chk, From::First, None;
+    dprintf, From::Descriptor, None;
+    vdprintf, From::Descriptor, None;
+    __dprintf_chk, From::Descriptor, None;
+    __vdprintf_chk, From::Descriptor, None;
 }

@@ -5,7 +5,7 @@
 use core::ffi::c_int;
 use core::sync::atomic::Ordering;
 
-use super::next::{Next, interpose};
+use super::define::interpose;
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::wait::waiters;
 use crate::{hooks, process};
@@ -39,7 +39,6 @@ fn before_yield() {
 interpose! {
     /// Yields the processor.
     fn sched_yield() -> c_int,
-    Next::new(c"sched_yield"),
     |original| {
         before_yield();
         // SAFETY: the call has no preconditions.
@@ -50,7 +49,6 @@ interpose! {
 interpose! {
     /// As `sched_yield`, of C11.
     fn thrd_yield() -> (),
-    Next::new(c"thrd_yield"),
     |original| {
         before_yield();
         // SAFETY: the call has no preconditions.

@@ -1,6 +1,8 @@
 //! The locks as data: state word, held sets, waiting, the wait-for graph. No system calls, so that threads can be data in tests.
 
 pub mod atomic;
+#[cfg(not(feature = "loom"))]
+pub(crate) mod watch;
 pub mod word;
 
 pub mod entry;

@@ -77,6 +77,13 @@ impl State {
         self.0 & PINNED != 0
     }
 
+    /// Not zero if there is an entry or a pin.
+    #[inline(always)]
+    #[cfg(not(feature = "loom"))]
+    pub(super) fn entries_and_pin(self) -> u32 {
+        self.0 & (USED | PINNED)
+    }
+
     /// The same without a pin.
     #[inline(always)]
     #[must_use]

@@ -14,6 +14,8 @@ use super::cycle::Stall;
 use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, QUICK, Share, Slot, Ticket, View, bit};
 use super::lock::Lock;
 use super::scope::Scopes;
+#[cfg(not(feature = "loom"))]
+use super::watch::{WATCHES, Watch};
 use super::word::Word;
 
 /// How many holds a thread can have at once; more are left out.
@@ -59,6 +61,9 @@ pub struct Thread {
     pub yields: AtomicU64,
     /// Its object locks and reservations.
     pub scopes: Scopes,
+    /// Written by the threads that wait for it.
+    #[cfg(not(feature = "loom"))]
+    pub(crate) watches: [Watch; WATCHES],
 }
 
 const _: () = assert!(cfg!(feature = "loom") || core::mem::offset_of!(Thread, holds) + size_of::<Hold>() == 64);
@@ -84,6 +89,8 @@ impl Thread {
                 stall: Stall::new(),
                 yields: AtomicU64::new(0),
                 scopes: Scopes::new(),
+                #[cfg(not(feature = "loom"))]
+                watches: [const { Watch::new() }; WATCHES],
             }
         }
     }
@@ -100,6 +107,13 @@ impl Thread {
     #[must_use]
     pub fn can_block_others(&self) -> bool {
         !self.holds_nothing() || self.scopes.state().used().next().is_some()
+    }
+
+    /// Own thread: the same, or it has a pin.
+    #[inline(always)]
+    #[cfg(not(feature = "loom"))]
+    pub(crate) fn is_involved(&self) -> bool {
+        self.used.load(Ordering::Relaxed) | self.scopes.state().entries_and_pin() != 0
     }
 
     /// Gives the record to a thread: its index, by which words name it.
@@ -395,8 +409,23 @@ impl Thread {
         }
     }
 
+    /// The same in the common case that it has no other. Returns whether it was that.
+    #[inline(always)]
+    #[cfg(not(feature = "loom"))]
+    pub(crate) fn begin_first_reading(&self, lock: usize) -> bool {
+        let is_first = self.reading[0].load(Ordering::Relaxed) == 0;
+        if is_first {
+            self.reading[0].store(lock, Ordering::Relaxed);
+        }
+        is_first
+    }
+
     /// Own thread: it gave one back.
+    #[inline(always)]
     pub fn end_reading(&self, lock: usize) {
+        if self.reading[0].load(Ordering::Relaxed) == lock {
+            return self.reading[0].store(0, Ordering::Relaxed);
+        }
         if let Some(place) = self.reading.iter().find(|place| place.load(Ordering::Relaxed) == lock) {
             place.store(0, Ordering::Relaxed);
         }

@@ -4,7 +4,7 @@
 //! cases are `extern "C"` so that they are reached by a jump.
 
 use super::wait;
-use crate::held::{self, OBJECTS};
+use crate::held::{self, Permits};
 use crate::hooks::dead_frames;
 use crate::process;
 use crate::protocol::atomic::Ordering;
@@ -118,15 +118,31 @@ fn lock_evicting(lock: &'static Lock, wanted: Entry, state: State, thread: &'sta
 
 #[inline(always)]
 fn enter(me: Me, index: Index, wanted: Entry, after: State) {
-    if OBJECTS.enter(me, index, wanted) { me.thread.scopes.commit(after) } else { enter_unbiased(me.thread, index, wanted, after) }
+    let Some(permits) = held::permits() else { return enter_first(me.thread, index, wanted, after) };
+    if held::objects(permits).enter(me, index, wanted) {
+        me.thread.scopes.commit(after);
+    } else {
+        enter_unbiased(me.thread, index, wanted, after, permits);
+    }
 }
 
 #[inline(never)]
-fn enter_unbiased(thread: &'static Thread, index: Index, wanted: Entry, after: State) {
+fn enter_unbiased(thread: &'static Thread, index: Index, wanted: Entry, after: State, permits: &'static Permits) {
     let me = process::of(thread);
-    if !OBJECTS.confirm(me, index, wanted) {
-        wait::take(me, index, wanted);
+    if !held::objects(permits).confirm(me, index, wanted) {
+        wait::take(me, permits, index, wanted);
     }
+    thread.scopes.commit(after);
+}
+
+#[cold]
+#[inline(never)]
+fn enter_first(thread: &'static Thread, index: Index, wanted: Entry, after: State) {
+    let Some(permits) = held::map_permits() else {
+        thread.scopes.lock_of(index).count(Cause::Full);
+        return thread.scopes.commit(after.without(index));
+    };
+    wait::take(process::of(thread), permits, index, wanted);
     thread.scopes.commit(after);
 }
 
@@ -144,7 +160,7 @@ pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, 
     if scopes.scope(0).mode_of(lock).is_some() && scopes.scope(0).origin() == (Origin { label, frame: Frame(frame) }) {
         // A signal handler in between may reuse the entry, which only releases it sooner.
         scopes.commit(State::IDLE);
-        OBJECTS.release(me, FIRST);
+        held::release(me, FIRST);
     }
 }
 

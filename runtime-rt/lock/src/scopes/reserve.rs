@@ -41,7 +41,15 @@ pub(crate) fn of_another_thread(mutex: Mutex) -> Option<Blocker> {
 /// The thread that a hint names, if this runtime wrote it.
 #[inline(always)]
 pub(crate) fn named_by(hint: u16) -> Option<Slot> {
-    Some(hint ^ author()).filter(|&hint| hint < OF_LIBRARY)?.checked_sub(1).map(Slot)
+    Some(hint ^ author()).filter(|&hint| hint < OF_LIBRARY)?.checked_sub(1).map(Slot).filter(|slot| u32::from(slot.0) < DOMAIN.end())
+}
+
+/// Whether the owner of a mutex, if it has one, may be about to unlock it again for a reservation. An owner that stays has cleared the hint,
+/// or is the thread that it names.
+pub(crate) fn may_stand_back(mutex: Mutex) -> bool {
+    let owner = mutex.owner();
+    named_by(mutex.spare().load(Ordering::Acquire))
+        .is_some_and(|slot| owner == 0 || owner != DOMAIN.thread(slot).tid.load(Ordering::Relaxed))
 }
 
 /// The hint that names this thread.

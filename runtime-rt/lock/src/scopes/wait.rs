@@ -6,10 +6,10 @@ use core::sync::atomic::{AtomicU32, Ordering};
 
 use crate::block::MOMENT;
 use crate::budget::live;
-use crate::held::{HEAD_START, OBJECTS};
+use crate::held::{self, HEAD_START, Permits};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
-use crate::protocol::keyed::objects::{Outcome, blockers};
+use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::Me;
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
@@ -32,11 +32,11 @@ pub(crate) struct Wait {
 
 /// Takes an object lock into a vacant entry.
 #[inline(never)]
-pub(super) fn take(me: Me, index: Index, wanted: Entry) {
-    let mut wait = Wait::default();
+pub(super) fn take(me: Me, permits: &'static Permits, index: Index, wanted: Entry) {
+    let (objects, mut wait) = (held::objects(permits), Wait::default());
     loop {
-        defer(me, wanted, &wait);
-        match OBJECTS.attempt(me, index, wanted) {
+        defer(me, objects, wanted, &wait);
+        match objects.attempt(me, index, wanted) {
             Outcome::Taken => return,
             Outcome::Raced => {}
             Outcome::Blocked(blocker) if me.thread.scopes.is_of_precaution(index) => {
@@ -48,10 +48,10 @@ pub(super) fn take(me: Me, index: Index, wanted: Entry) {
 }
 
 /// Gives another thread that has closed the permit some time to take it.
-fn defer(me: Me, wanted: Entry, wait: &Wait) {
-    let permit = OBJECTS.permit(wanted);
+fn defer(me: Me, objects: Objects, wanted: Entry, wait: &Wait) {
+    let permit = objects.permit(wanted);
     let Some(closer) = permit.closer().filter(|&closer| closer != me.slot()) else { return };
-    let has_changed = || OBJECTS.permit(wanted) != permit;
+    let has_changed = || objects.permit(wanted) != permit;
     if spin(&has_changed) || wait.parked.is_some() || !wanted.is_shared() {
         return;
     }

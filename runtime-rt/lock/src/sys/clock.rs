@@ -3,13 +3,14 @@
 //! glibc answers for the wall without entering the kernel. Its function is looked up by version, since the program may simulate time
 //! with a `clock_gettime` of its own. The time of a thread, which may be gone, is asked of the kernel itself: libc would set `errno`.
 
-use core::ffi::{c_int, c_void};
-use core::sync::atomic::{AtomicPtr, Ordering};
+use core::ffi::c_int;
+use core::sync::atomic::{AtomicUsize, Ordering};
 
 use super::sandbox::optional;
 
-/// glibc's `clock_gettime`; null until `prepare`.
-static GET_TIME: AtomicPtr<c_void> = AtomicPtr::new(core::ptr::null_mut());
+/// glibc's `clock_gettime`; 0 until `prepare`. It is writable, so it is mangled as glibc mangles its own pointers to functions.
+static GET_TIME: AtomicUsize = AtomicUsize::new(0);
+const ROTATION: u32 = 17;
 
 /// A length of time, or a point in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,7 +44,27 @@ impl Nanoseconds {
 /// Finds glibc's clock.
 pub(crate) fn prepare() {
     // SAFETY: both names are zero-terminated.
-    GET_TIME.store(unsafe { libc::dlvsym(libc::RTLD_NEXT, c"clock_gettime".as_ptr(), c"GLIBC_2.17".as_ptr()) }, Ordering::Relaxed);
+    let found = unsafe { libc::dlvsym(libc::RTLD_NEXT, c"clock_gettime".as_ptr(), c"GLIBC_2.17".as_ptr()) }.expose_provenance();
+    if found != 0 {
+        GET_TIME.store((found ^ pointer_guard()).rotate_left(ROTATION), Ordering::Relaxed);
+    }
+}
+
+/// The secret with which glibc mangles pointers.
+#[cfg(target_arch = "x86_64")]
+pub(crate) fn pointer_guard() -> usize {
+    let guard: usize;
+    // SAFETY: glibc keeps it at this place of the thread's control block.
+    unsafe {
+        core::arch::asm!("mov {}, qword ptr fs:[0x30]", out(reg) guard, options(nostack, preserves_flags, readonly));
+    }
+    guard
+}
+
+/// Unknown here.
+#[cfg(not(target_arch = "x86_64"))]
+fn pointer_guard() -> usize {
+    0
 }
 
 /// Now, on a clock that never goes back.
@@ -51,9 +72,14 @@ pub(crate) fn prepare() {
 #[inline(never)]
 pub fn now() -> Nanoseconds {
     type GetTime = unsafe extern "C" fn(c_int, *mut libc::timespec) -> c_int;
-    // SAFETY: null, or the function of this type that `prepare` found.
-    let get_time = unsafe { core::mem::transmute::<*mut c_void, Option<GetTime>>(GET_TIME.load(Ordering::Relaxed)) };
-    let get_time = get_time.unwrap_or(libc::clock_gettime);
+    let get_time = match GET_TIME.load(Ordering::Relaxed) {
+        0 => libc::clock_gettime,
+        mangled => {
+            let address = core::ptr::with_exposed_provenance(mangled.rotate_right(ROTATION) ^ pointer_guard());
+            // SAFETY: the function of this type that `prepare` found.
+            unsafe { core::mem::transmute::<*const (), GetTime>(address) }
+        }
+    };
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: the call writes the live `time` only.
     let failed = unsafe { get_time(libc::CLOCK_MONOTONIC, &raw mut time) } != 0;

@@ -1,17 +1,32 @@
-//! Whether this copy of the runtime is part of an executable or of a shared library.
-//!
-//! A library has a private copy, whose functions with libc's names are hidden: it sees the library's own calls only.
+//! What this copy of the runtime is linked into, which decides whose calls it sees.
 
-use core::sync::atomic::{AtomicBool, Ordering};
-
-static IN_LIBRARY: AtomicBool = AtomicBool::new(false);
-
-/// Says so, before anything else runs.
-pub(crate) fn enter_library() {
-    IN_LIBRARY.store(true, Ordering::Relaxed);
+/// Whether it is part of a shared library, and so sees that library's calls only.
+#[inline(always)]
+pub(crate) const fn is_library() -> bool {
+    cfg!(feature = "library")
 }
 
-#[inline(always)]
-pub(crate) fn is_library() -> bool {
-    IN_LIBRARY.load(Ordering::Relaxed)
+// What stands in for the flag that relinking defines for a program with libraries.
+#[cfg(panic = "abort")]
+core::arch::global_asm!(
+    ".pushsection .rodata.atomfix_calls_libraries,\"a\"",
+    ".weak __atomfix_calls_libraries",
+    "__atomfix_calls_libraries:",
+    ".byte 0",
+    ".popsection",
+);
+
+/// Whether it is part of a program that calls shared libraries beyond those of the language, which may wait unseen.
+#[cfg(panic = "abort")]
+pub(crate) fn calls_libraries() -> bool {
+    unsafe extern "C" {
+        safe static __atomfix_calls_libraries: bool;
+    }
+    __atomfix_calls_libraries
+}
+
+/// No program, no libraries.
+#[cfg(not(panic = "abort"))]
+pub(crate) fn calls_libraries() -> bool {
+    false
 }

@@ -1,4 +1,6 @@
-//! Reading memory that may be gone by now.
+//! Mapping the tables that few programs need, and reading memory that may be gone by now.
+
+use core::sync::atomic::{AtomicPtr, Ordering};
 
 use super::call::call;
 
@@ -12,4 +14,30 @@ pub fn read(address: usize) -> Option<u32> {
     // SAFETY: the kernel writes the live `word` only, and checks the other address itself.
     let copied = unsafe { call(libc::SYS_process_vm_readv, arguments) };
     (copied == size_of::<u32>().cast_signed()).then_some(word)
+}
+
+/// Makes a null pointer point to zeroed memory for a `T`. Returns whether it points to something now.
+pub(crate) fn provide<T>(place: &AtomicPtr<T>) -> bool {
+    if !place.load(Ordering::Acquire).is_null() {
+        return true;
+    }
+    let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+    let arguments = [0, size_of::<T>(), protection.cast_unsigned() as usize, flags.cast_unsigned() as usize, usize::MAX, 0];
+    // SAFETY: the kernel chooses an address that nothing uses.
+    let Ok(address) = usize::try_from(unsafe { call(libc::SYS_mmap, arguments) }) else { return false };
+    let fresh = core::ptr::with_exposed_provenance_mut(address);
+    if place.compare_exchange(core::ptr::null_mut(), fresh, Ordering::SeqCst, Ordering::Acquire).is_err() {
+        // SAFETY: no other thread has seen it.
+        unsafe { unmap(fresh) };
+    }
+    true
+}
+
+/// Unmaps what `provide` mapped.
+///
+/// # Safety
+/// No thread uses it any more.
+pub(crate) unsafe fn unmap<T>(memory: *mut T) {
+    // SAFETY: the caller's duty.
+    let _ = unsafe { call(libc::SYS_munmap, [memory.addr(), size_of::<T>(), 0, 0, 0, 0]) };
 }

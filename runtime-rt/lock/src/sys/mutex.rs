@@ -13,16 +13,34 @@ const SPECIAL: u32 = 16 | 32 | PROTECTED;
 const PROTECTED: u32 = 64;
 /// All its bits. A destroyed mutex has others.
 const KINDS: u32 = 0x3f3;
-/// `__elision` on x86-64, the upper half of `__spins` elsewhere. Both only tune how glibc waits, so any value is safe, and default
-/// mutexes use neither.
-const SPARE: usize = 22;
+/// `__spins`, which only adaptive mutexes use, and `__elision`, which all but those may use.
+const SPINS: usize = 20;
+const ELISION: usize = 22;
+/// The bits of the kind that make a mutex adaptive.
+const ADAPTIVE: u32 = 3;
 
 /// `__list`, which only robust mutexes use.
 const LIST: usize = 24;
 
-/// A live mutex. The program makes one by passing it to an interposed function, or by accessing the object that has it.
+/// A live mutex. The program makes one by passing it to a stand-in, or by accessing the object that has it.
 #[derive(Clone, Copy, Debug)]
+#[repr(transparent)]
 pub(crate) struct Mutex(usize);
+
+/// The first word of a lock that this thread is about to write. A load alone would fetch the cache line twice: to share, and then to own.
+///
+/// # Safety
+/// A lock lives at `address`.
+#[inline(always)]
+pub(crate) unsafe fn peek(address: usize) -> u32 {
+    #[cfg(target_arch = "x86_64")]
+    // SAFETY: a prefetch has no effect on the program, and never faults.
+    unsafe {
+        core::arch::asm!("prefetchw [{}]", in(reg) address, options(nostack, preserves_flags, readonly));
+    }
+    // SAFETY: an aligned field of the caller's lock.
+    unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(address) }.load(Ordering::Relaxed)
+}
 
 impl Mutex {
     /// # Safety
@@ -46,6 +64,19 @@ impl Mutex {
     /// False if it is destroyed, and for most memory that was never initialized.
     pub(crate) fn is_valid(self) -> bool {
         self.field(KIND) & !KINDS == 0 && (!self.can_be_tried() || self.field(WORD) <= 2)
+    }
+
+    /// Whether a lock call is unlikely to wait.
+    #[inline(always)]
+    pub(crate) fn seems_free(self) -> bool {
+        // SAFETY: the live mutex.
+        unsafe { peek(self.0) == 0 }
+    }
+
+    /// False if `spare` is zero, in most cases. It is one load.
+    #[inline(always)]
+    pub(crate) fn may_have_hint(self) -> bool {
+        self.field(SPINS) != 0
     }
 
     /// Whether some thread has it locked.
@@ -77,10 +108,11 @@ impl Mutex {
         self.can_be_tried().then(|| unsafe { &*core::ptr::with_exposed_provenance(self.0 + LIST) })
     }
 
-    /// Sixteen bits that are zero after initialization and that the holder may write.
+    /// Sixteen bits that are zero after initialization and that glibc leaves alone in a mutex of this kind.
     #[inline(always)]
     pub(crate) fn spare(&self) -> &AtomicU16 {
+        let spare = if self.field(KIND) & ADAPTIVE == ADAPTIVE { ELISION } else { SPINS };
         // SAFETY: an aligned field of the live mutex.
-        unsafe { &*core::ptr::with_exposed_provenance(self.0 + SPARE) }
+        unsafe { &*core::ptr::with_exposed_provenance(self.0 + spare) }
     }
 }

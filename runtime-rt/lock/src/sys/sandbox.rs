@@ -1,6 +1,7 @@
 //! Whether a seccomp filter may punish system calls that the original program never makes.
 //!
-//! Once confined, the runtime makes only `futex` calls and reads the monotonic clock. Every other call goes through `optional`, and
+//! Once confined, the runtime makes only `futex` calls, reads the monotonic clock, and maps records for more threads.
+//! Every other call goes through `optional`, and
 //! its caller copes with an error.
 
 use core::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};

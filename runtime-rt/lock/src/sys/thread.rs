@@ -1,6 +1,7 @@
 //! Who this thread is, and whether another one still is.
 
 use super::call::call;
+use super::sandbox::optional;
 
 /// This thread's number in the kernel. glibc knows it without a system call, and encodes it in the id of the thread's clock.
 #[must_use]
@@ -25,6 +26,26 @@ pub fn pid() -> u32 {
 #[must_use]
 pub fn lives(tid: u32) -> bool {
     super::clock::thread_clock(tid).err() != Some(-(libc::EINVAL as isize))
+}
+
+/// Whether the thread of this number is in a wait that a signal can interrupt: not descheduled, stopped, or waiting for a disk. No if
+/// `/proc` does not say.
+#[cold]
+pub(crate) fn sleeps(tid: u32) -> bool {
+    // The number takes the place of the last slashes.
+    let mut path = *b"/proc/self/task////////////stat\0";
+    let digits = core::iter::successors(Some(tid), |rest| Some(rest / 10).filter(|&rest| rest != 0));
+    path[16..26].iter_mut().rev().zip(digits).for_each(|(place, rest)| *place = b'0' + (rest % 10) as u8);
+    // SAFETY: the kernel reads the zero-terminated path, which is absolute.
+    let file = unsafe { optional(libc::SYS_openat, [0, path.as_ptr().addr(), libc::O_CLOEXEC as usize, 0, 0, 0]) };
+    let Ok(file) = usize::try_from(file) else { return false };
+    // "NUMBER (NAME) STATE", with a name of at most 15 bytes, and then numbers.
+    let mut text = [0_u8; 32];
+    // SAFETY: the kernel writes the live `text` only.
+    let _ = unsafe { optional(libc::SYS_read, [file, text.as_mut_ptr().addr(), text.len(), 0, 0, 0]) };
+    // SAFETY: the descriptor is this function's own.
+    let _ = unsafe { optional(libc::SYS_close, [file, 0, 0, 0, 0, 0]) };
+    text.iter().rposition(|&byte| byte == b')').and_then(|end| text.get(end + 2)) == Some(&b'S')
 }
 
 /// Whether the process has never had a second thread.

@@ -187,7 +187,9 @@ fn compile(program: &Program, place: &Place) -> Result<PathBuf, String> {
     }
     run(command.args(&program.compiler[1..]).arg(&program.source).arg("-o").arg(&object))?;
     let mut link = Command::new(program.compiler[0]);
-    link.arg("-pthread").args(&program.flags).arg("-o").arg(&out).arg(&object).arg(&table).arg(&place.archive);
+    let folder = place.scratch.join(format!("{}.link", program.name));
+    let files = capture::with_lock_runtime(&[object, table], &place.archive, &folder).map_err(|error| error.to_string())?;
+    link.arg("-pthread").args(&program.flags).arg("-o").arg(&out).args(files);
     run(&mut link)?;
     Ok(out)
 }

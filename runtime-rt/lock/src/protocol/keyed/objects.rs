@@ -131,16 +131,22 @@ impl Objects {
     /// Ends a hold or a reservation of this thread.
     #[inline(always)]
     pub fn release(&self, me: Me, index: Index) {
-        let cell = me.thread.scopes.cell(index);
-        let entry = Entry(cell.load(Ordering::Relaxed));
-        cell.store(0, Ordering::Release);
-        if entry.is_awaited() {
-            (self.wake)(cell, entry);
-        }
+        release(me, index, self.wake);
     }
 
     fn swap(&self, wanted: Entry, from: Permit, to: Permit) -> bool {
         self.permits[wanted.key()].compare_exchange(from.0, to.0, Ordering::SeqCst, Ordering::Relaxed).is_ok()
+    }
+}
+
+/// As `Objects::release`, which needs no permit.
+#[inline(always)]
+pub(crate) fn release(me: Me, index: Index, wake: fn(&AtomicU32, Entry)) {
+    let cell = me.thread.scopes.cell(index);
+    let entry = Entry(cell.load(Ordering::Relaxed));
+    cell.store(0, Ordering::Release);
+    if entry.is_awaited() {
+        wake(cell, entry);
     }
 }
 

@@ -1,0 +1,14 @@
+//! Leads a program's calls of libc and the C++ library to the lock runtime, and leaves its symbols and function addresses alone.
+//!
+//! `redirect` points the relocations of calls at the runtime's stand-ins. That happens after the compiler has chosen its library calls, and also
+//! works for objects without bitcode. `interpose` defines the few names that shared libraries must reach, and `prune` drops what is then unused
+//! of the runtime. `elf` edits the objects, and `link` does all of this for one link.
+
+mod elf;
+mod interpose;
+mod link;
+mod prune;
+mod redirect;
+
+pub use link::with_lock_runtime;
+pub(super) use link::{SANITIZER, lead};

@@ -134,10 +134,10 @@ fn survey<'i>(inputs: &'i [PathBuf], names: &mut BTreeSet<String>) -> Result<Sur
     Ok(survey)
 }
 
-/// Names of the C++ library mean the same, whichever file has them.
+/// Leaves a name to the file that defines or wraps it. Those of the C++ library mean the same, whichever file has them.
 fn yield_name(names: &mut BTreeSet<String>, name: &str) {
     if !name.starts_with("_Z") && !name.starts_with("__cxa_") {
-        names.remove(name);
+        names.remove(name.strip_prefix("__wrap_").unwrap_or(name));
     }
 }
 

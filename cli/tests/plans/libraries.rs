@@ -1,5 +1,5 @@
 //! Libraries that a hardened program opens while it runs: their waits are seen, although nothing that was linked makes such calls and
-//! the user asked for no exports, or hides or versions what there is.
+//! the user asked for no exports, or hides or versions what there is. So are the waits in prebuilt libraries that it links.
 
 use std::fs;
 use std::process::Command;
@@ -84,4 +84,29 @@ fn so_it_does_when_the_user_hides_symbols() {
 fn so_it_does_when_the_user_gives_symbols_versions() {
     check(&["-Wl,--version-script,named.map"]);
     check(&["-fuse-ld=lld", "-Wl,--version-script=named.map"]);
+}
+
+#[test]
+fn a_linked_library_without_bitcode_waits_without_the_callers_locks() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    fs::write(folder.path().join("library.c"), LIBRARY).expect("a writable folder");
+    let build = "clang-22 -O2 -fPIC -fno-plt -c library.c && ar rcs library.a library.o && clang-22 -shared library.o -o library.so";
+    assert_eq!(run(folder.path(), "sh", &["-c", build], &[]).0, 0);
+    let opens = |line: &&str| line.contains("dlopen") || line.contains("dlsym") || line.contains("!library");
+    let body: Vec<&str> = BODY.lines().filter(|line| !opens(line)).collect();
+    let source = format!(
+        "{HEAD}{}",
+        body.join("\n").replace("static void (*let_go)(void), (*wait_there)(void)", "void let_go(void), wait_there(void)")
+    );
+    for (library, interposed) in [("library.a", &[][..]), ("./library.so", &["sem_wait"])] {
+        let door = compile(folder.path(), &source, &[library, "-no-pie", "-Wl,--gc-sections"]);
+        let hardened = folder.path().join("app.hard");
+        door.harden(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
+        let (code, _, log) = run(folder.path(), "./app.hard", &[], &[("ATOMFIX_OPTIONS", "stats=1")]);
+        assert_eq!((code, counters(&log).into_iter().collect::<Vec<_>>()), (0, vec![("meet".to_owned(), 1)]), "{library}: {log}");
+        let content = fs::read(&hardened).expect("a program");
+        let file = object::File::parse(&*content).expect("an executable");
+        let functions = file.dynamic_symbols().filter(|symbol| symbol.is_definition() && symbol.kind() == object::SymbolKind::Text);
+        assert_eq!(functions.filter_map(|symbol| symbol.name().ok()).collect::<Vec<_>>(), interposed);
+    }
 }

@@ -136,7 +136,10 @@ impl<'a> Verifier<'a> {
                         None if self.is_thorough(&version.explored, target.first) => {
                             return Ok(Some(Step { candidate, version, progress: Progress::Gone }));
                         }
-                        None => "was explored too briefly to tell; run `atomfix fix` with a longer --timeout".to_owned(),
+                        None => {
+                            extents.extend(candidate.extent);
+                            "was explored too briefly to tell; run `atomfix fix` with a longer --timeout".to_owned()
+                        }
                         Some((kind, _)) if is_stuck(kind) && self.known(target)?.iter().all(|known| known.0 != kind) => {
                             format!("leads to a failure of the kind {kind}")
                         }
@@ -248,7 +251,20 @@ impl<'a> Verifier<'a> {
         (self.observer)(Event::Patching(&candidate.title));
         let mut overlay = from.overlay.clone();
         overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
-        self.explored(overlay, self.time(target))
+        let mut built = self.explored(overlay, self.time(target))?;
+        // The next candidate is a worse one and would need as long, so this one gets the time that is left.
+        if let Ok(version) = &mut built
+            && version.explored.found.failures.is_empty()
+            && !self.is_thorough(&version.explored, target.first)
+        {
+            let Explored { time, executions, .. } = version.explored;
+            let factor = u32::try_from(target.first.saturating_mul(EFFORT.into()) / executions.max(1)).unwrap_or(u32::MAX);
+            let longer = time.saturating_mul(factor.saturating_add(2)).min(self.deadline.saturating_duration_since(Instant::now()));
+            if longer > time && !self.is_over() {
+                version.explored = version.probe.search(self.goal, End::FirstFailure, longer)?;
+            }
+        }
+        Ok(built)
     }
 
     /// The version with fewer edits, if it shows no failure that `full` does not. `first` is the latest execution that found one of the

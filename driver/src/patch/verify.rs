@@ -179,7 +179,14 @@ impl<'a> Verifier<'a> {
         best: &mut Option<Step<'a>>,
         reasons: &mut Vec<String>,
     ) -> Result<bool, Failure> {
-        let (known, whole) = (self.known(target)?, self.whole(&version, self.time(target))?);
+        let known = self.known(target)?;
+        let whole = match self.whole(&version, self.time(target)) {
+            Ok(whole) => whole,
+            Err(failure) => {
+                reasons.insert(0, format!("\"{}\" {}", candidate.title, unexplored(&failure)));
+                return Ok(false);
+            }
+        };
         let (is_thorough, left) = (self.is_thorough(whole, target.first), self.classes(&version)?);
         let progress = match (left.is_subset(&known), left.contains(&target.class)) {
             (true, false) if let Some(why) = self.harm(&version, target.base)? => {
@@ -209,7 +216,11 @@ impl<'a> Verifier<'a> {
         let (code, original) = (Code::new(&program, &sources, readable), self.workspace.sources(&Overlay::new())?);
         // Replaying a cut execution would take as long again.
         for found in explored.found.failures.iter().filter(|found| found.kind != FailureKind::StepLimit) {
-            let ((trace, critical), mut observed) = (probe.failing(found, explored.habits)?, Observed::default());
+            let (trace, critical) = match probe.failing(found, explored.habits) {
+                Ok(failing) => failing,
+                Err(failure) => return Ok(Some(unexplored(&failure))),
+            };
+            let mut observed = Observed::default();
             observed.add_failing(&code, &trace, critical);
             if let Some(function) = observed.blamed_edit(&code, &original, found.kind, found.thread) {
                 return Ok(Some(format!("fails ({}) at or under the lock that it adds to {function}", found.kind)));
@@ -261,7 +272,10 @@ impl<'a> Verifier<'a> {
             let factor = u32::try_from(target.first.saturating_mul(EFFORT.into()) / executions.max(1)).unwrap_or(u32::MAX);
             let longer = time.saturating_mul(factor.saturating_add(2)).min(self.deadline.saturating_duration_since(Instant::now()));
             if longer > time && !self.is_over() {
-                version.explored = version.probe.search(self.goal, End::FirstFailure, longer)?;
+                match version.probe.search(self.goal, End::FirstFailure, longer) {
+                    Ok(explored) => version.explored = explored,
+                    Err(failure) => return Ok(Err(unexplored(&failure))),
+                }
             }
         }
         Ok(built)
@@ -287,7 +301,7 @@ impl<'a> Verifier<'a> {
         });
         Ok(probe.and_then(|probe| {
             let explored = probe.search(self.goal, End::FirstFailure, time);
-            Ok(Version::new(probe, overlay, explored.map_err(|failure| format!("cannot be explored: {}", failure.what))?))
+            Ok(Version::new(probe, overlay, explored.map_err(|failure| unexplored(&failure))?))
         }))
     }
 
@@ -316,6 +330,11 @@ impl<'a> Verifier<'a> {
         };
         Ok(failures.map(|found| (found.kind, name(found))).collect())
     }
+}
+
+/// An error in the search of one candidate rejects it, and costs no other its turn.
+fn unexplored(failure: &Failure) -> String {
+    format!("cannot be explored: {}", failure.what)
 }
 
 fn is_stuck(kind: FailureKind) -> bool {

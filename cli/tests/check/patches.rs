@@ -196,6 +196,32 @@ int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  update();
   pthread_create(&t, 0, maybe, 0);\n  late = 1;\n  pthread_join(t, 0);\n  meet();\n}\n";
 
 #[test]
+fn a_section_may_cover_the_initialization_of_a_local_static() {
+    let source = "#include <cassert>
+#include <mutex>
+#include <thread>
+class Table {
+public:
+    static Table &instance() { static Table table; return table; }
+    bool has() { std::lock_guard<std::mutex> lock(mutex); return entries > first; }
+    void add() { std::lock_guard<std::mutex> lock(mutex); assert(entries++ == first); }
+private:
+    Table() { first = entries = rand(); }
+    std::mutex mutex;
+    int first, entries;
+};
+static void ensure() {
+    if (!Table::instance().has())
+        Table::instance().add();
+}
+int main() { std::thread other(ensure); ensure(); other.join(); }
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", source, &[]);
+    sandbox.shell("atomfix fix ./app --patch app.patch --timeout 1200").has(0, &["verified patches for 1 of 1 bug", "ensure"]);
+}
+
+#[test]
 fn a_new_hang_is_not_taken_for_an_old_one() {
     let sandbox = compiled(HANGS_ALREADY);
     let said = sandbox.shell("atomfix check ./app >/dev/null || :; atomfix report ./app -o app.diff");

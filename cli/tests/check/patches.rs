@@ -136,6 +136,7 @@ mechanisms! {
     guards_without_a_name_are_all_named: "unnamed_guard.cpp",
     methods_that_the_test_never_ran_get_the_guard_or_are_named: "siblings.cpp",
     of_two_mutexes_that_of_the_data_is_held_over_all_its_uses: "two_mutexes.cpp",
+    no_guard_goes_into_a_virtual_function_that_unused_code_calls_under_the_mutex: "virtual_under_lock.cpp",
     the_lock_goes_into_the_wrapper_as_elsewhere: "wrapper_layer.c",
     a_gap_between_a_test_and_its_wait_is_closed: "gap_before_wait.c",
     a_weak_pointer_is_locked_once: "weak_pointer.cpp",

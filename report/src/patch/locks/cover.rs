@@ -13,7 +13,7 @@ use super::setup::Setup;
 use super::siblings::siblings;
 use super::waiters::Waiters;
 use super::waits::waited;
-use super::{habits, section, split};
+use super::{callers, habits, section, split};
 use crate::patch::draft::{Case, Draft, MOST_NAMED, function_of, listed};
 use crate::patch::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
 use crate::patch::evidence::suspect::{Region, Suspect};
@@ -120,17 +120,12 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
 }
 
 /// The functions that are called under a mutex: in the source, or in an execution.
-fn inside(case: &Case<'_>, mutex: &Mutex<'_>) -> BTreeSet<usize> {
-    let mut found = BTreeSet::new();
+fn inside<'a>(case: &Case<'a>, mutex: &Mutex<'a>) -> BTreeSet<usize> {
+    let mut found = callers::called_under(case.code, mutex);
     for access in &case.observed.accesses {
         for taken in access.held.iter().map(|&n| &case.observed.acquisitions[n]).filter(|taken| Some(taken.mutex) == mutex.observed) {
             found.extend(access.stack.iter().skip(holding_frame(&taken.stack, &access.stack) + 1).map(|&(f, _)| f));
         }
-    }
-    for lock in mutex.acquisitions(case.code) {
-        let is_held = |item: &Item<'_>| idiom::operation(*item) != Some(Operation::Unlock);
-        let section = lock.following().into_iter().take_while(is_held).flat_map(|item| case.code.points(item.into()));
-        found.extend(case.code.reached(&section.collect::<Vec<_>>()));
     }
     found
 }
@@ -229,11 +224,18 @@ impl<'a> Cover<'_, 'a> {
                 Ok(run) if frame.head == frame.tail && self.polls(run, frame.head) => {
                     return Err("a loop waits for the variable to change");
                 }
+                Ok(run) if need.frames.get(n + 1).is_some_and(|&caller| self.belongs_in(caller, run)) => {
+                    reasons.push("the guard belongs in its caller");
+                }
                 Ok(run) => return Ok((run, n)),
                 Err(why) => reasons.push(why),
             }
         }
         Err(reasons[0])
+    }
+
+    fn belongs_in(&self, caller: Region, run: Run<'a>) -> bool {
+        self.statements(caller).is_ok_and(|outer| callers::belongs_in_public_caller(self.code, self.mutex, run, outer))
     }
 
     fn statements(&self, frame: Region) -> Result<Run<'a>, &'static str> {

@@ -14,17 +14,19 @@ pub(crate) fn peers<'a>(sources: &'a Sources, function: Item<'a>) -> Vec<Item<'a
 
 /// The calls `f(..)` and `this->f(..)` in a function, each as its name with the peers that have it.
 pub(super) fn own_calls<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<(Item<'a>, Vec<Item<'a>>)> {
-    let name = |call: Item<'a>| {
-        let called = call.field("function").filter(|_| call.is("call_expression"))?;
-        match called.field("argument") {
-            Some(object) => called.field("field").filter(|_| object.is("this")),
-            None => Some(called.unqualified()).filter(|_| !called.text().starts_with("std::")),
-        }
-    };
     let named =
         |name: Item<'a>| peers.iter().copied().filter(|peer| peer.function_name().is_some_and(|own| own.text() == name.text())).collect();
-    let calls = function.descendants().into_iter().filter_map(name).map(|name| (name, named(name)));
+    let calls = function.descendants().into_iter().filter_map(called_name).map(|name| (name, named(name)));
     calls.filter(|(_, callees): &(_, Vec<Item<'a>>)| !callees.is_empty()).collect()
+}
+
+/// The `f` of a call `f(..)` or `this->f(..)`.
+pub(super) fn called_name(call: Item<'_>) -> Option<Item<'_>> {
+    let called = call.field("function").filter(|_| call.is("call_expression"))?;
+    match called.field("argument") {
+        Some(object) => called.field("field").filter(|_| object.is("this")),
+        None => Some(called.unqualified()).filter(|_| !called.text().starts_with("std::")),
+    }
 }
 
 /// The peers that a function may call, directly or not.

@@ -8,6 +8,8 @@ pub(crate) mod mutex;
 
 pub(crate) mod methods;
 
+mod callers;
+
 mod setup;
 
 mod conditional;

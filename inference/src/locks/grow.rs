@@ -88,7 +88,7 @@ impl<'c> Locks<'c> {
         candidate.sites().filter(|site| !by_mutex || candidate.firsts.contains(site)).for_each(|site| more.add_access(context, site));
         if let Ok(region) = &candidate.region {
             more.regions.push(region.clone());
-            more.add_region(context, region, |point| by_mutex || candidate.is_written_at(context, point));
+            more.add_region(context, region, |point| by_mutex || rivals == Rivals::All || candidate.is_written_at(context, point));
         }
         let price = Price::of(context, &known.iter().map(|&lock| &self.groups[lock]).collect::<Vec<_>>(), &more);
         Offer { known, more, price }

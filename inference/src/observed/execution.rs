@@ -77,7 +77,10 @@ impl Execution {
         let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
         let mut execution =
             Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
-        let work = execution.count(code, &passing);
+        let entries: BTreeMap<SiteKey, Point> =
+            code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
+        let work = execution.count(code, &entries, &passing);
+        observations.runs.values().filter(|run| run.outcome == Outcome::Failed).for_each(|run| execution.add_calls(code, &entries, run));
         totals.sites.keys().for_each(|site| execution.at_mut(site.point).ran = true);
         execution.spread_over_blocks(code);
         execution.time_nodes(code, &passing, &work);
@@ -100,9 +103,7 @@ impl Execution {
     }
 
     /// Sets what the recorder counted. Returns the accesses that each execution of a library call makes.
-    fn count(&mut self, code: &Code<'_>, passing: &[&Observed]) -> BTreeMap<Point, f64> {
-        let entries: BTreeMap<SiteKey, Point> =
-            code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
+    fn count(&mut self, code: &Code<'_>, entries: &BTreeMap<SiteKey, Point>, passing: &[&Observed]) -> BTreeMap<Point, f64> {
         let point = |key: &SiteKey| entries.get(key).copied().or_else(|| code.point(*key));
         let mut sums: BTreeMap<Point, Sum> = BTreeMap::new();
         for run in passing {
@@ -137,6 +138,16 @@ impl Execution {
             }
         }
         work
+    }
+
+    /// A failing run adds no counts. But its pairs are kept, so the calls that lead to their accesses must be known.
+    fn add_calls(&mut self, code: &Code<'_>, entries: &BTreeMap<SiteKey, Point>, failed: &Observed) {
+        for (call, &(callee, _)) in failed.calls.keys().filter_map(|(call, entry)| code.point(*call).zip(entries.get(entry))) {
+            if !self.at(call).callees.contains_key(&callee) {
+                self.at_mut(call).callees.insert(callee, 0.0);
+                self.callers[callee.index()].push(call);
+            }
+        }
     }
 
     /// All nodes of a basic block run equally often. A function without hooks has run if a call of it has.

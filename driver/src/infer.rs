@@ -146,7 +146,7 @@ pub(crate) struct Inputs {
     max_overhead: f64,
     /// The exclusions of the other profiled programs that lie in this one's code.
     borrowed: Vec<Stored>,
-    /// The frontiers of the pairs that `check` has implicated.
+    /// The frontiers of the pairs that forced interleavings have implicated.
     implicated: BTreeSet<[SiteKey; 2]>,
     given: Options,
     settings: Settings,
@@ -177,7 +177,7 @@ impl Inputs {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }
         let (constraints, mut borrowed, mut implicated) = (project.constraints()?, Vec::new(), project.implicated());
-        for other in profiles::owners(&options.profiles) {
+        for other in profiles::owners(project, &options.profiles) {
             let sites = program.sites();
             let is_here = |all: &[SiteKey]| all.iter().all(|site| sites.contains_key(site));
             // An order holds for one program's threads only.

@@ -40,6 +40,8 @@ mod plan;
 
 pub mod decide;
 
+pub mod pauses;
+
 // The engine behind `--paper`.
 mod paper;
 

@@ -1,6 +1,6 @@
 //! Runs instrumented programs and learns from those runs that pass.
 //!
-//! In order: `perturb` gives each run its seed, `adapt` its delays, `wanted` the orders to bring about, `run` runs a program and judges it, `collect` and `observe` read the recordings that its
+//! In order: `perturb` gives each run its seed, `adapt` its delays, `wanted` and `pauses` the orders to bring about, `run` runs a program and judges it, `collect` and `observe` read the recordings that its
 //! processes left (`model::recording`), `symbols` names the locks in them, `swap` puts the instrumented program in the place of
 //! the original while a test suite runs.
 //!
@@ -14,6 +14,7 @@ mod difference;
 pub mod error;
 pub mod guardian;
 pub mod observe;
+pub mod pauses;
 pub mod perturb;
 pub mod run;
 pub mod signals;

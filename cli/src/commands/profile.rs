@@ -89,7 +89,11 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         correlation: arguments.correlation.thresholds(),
         interrupt: interruption::catch()?,
     };
-    let profiled = progress::shown(|observer| driver::profile(&options, observer)).map_err(interruption::explain)?;
+    let (profiled, forced) = progress::shown(|observer| match arguments.no_experiments {
+        true => driver::profile(&options, observer).map(|profiled| (profiled, None)),
+        false => driver::profile::profile_and_force(&options, observer),
+    })
+    .map_err(interruption::explain)?;
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
     let experiments = match arguments.no_experiments {
         true => Ok(None),
@@ -102,8 +106,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         eprintln!("atomfix: warning: no experiments were made: {}", failure.what);
         None
     });
-    arguments.json.write(|| render::json::profiled(&options, &profiled, experiments.as_ref()))?;
-    render::profile::show(&options, &profiled, experiments.as_ref(), detail);
+    arguments.json.write(|| render::json::profiled(&options, &profiled, experiments.as_ref(), forced.as_ref()))?;
+    render::profile::show(&options, &profiled, experiments.as_ref(), forced.as_ref(), detail);
     profiled.stored?;
     Ok(Exit::Clean.into())
 }

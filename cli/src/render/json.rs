@@ -10,8 +10,17 @@ use model::program::Uncovered;
 use model::repair::{Lock, Pair};
 use serde_json::{Value, json};
 
-pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, experiments: Option<&Experiments>) -> Value {
+pub(crate) fn profiled(
+    options: &profile::Options,
+    profiled: &Profiled,
+    experiments: Option<&Experiments>,
+    forced: Option<&profile::Forced>,
+) -> Value {
     let tally = &profiled.tally;
+    let forced = forced.map(|done| {
+        let implicated: Vec<&String> = done.implicated.iter().map(|(pair, _)| pair).collect();
+        json!({ "runs": done.runs, "places": done.places, "interleaved": done.interleaved, "implicated": implicated, "left": done.left })
+    });
     json!({
         "program": options.program.to_string_lossy(),
         "profile": profiled.stored.is_ok().then(|| profiled.path.to_string_lossy()),
@@ -22,6 +31,7 @@ pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, experime
         "conflicting_accesses": tally.conflicting.len(),
         "converged": tally.has_converged(),
         "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left })),
+        "forced": forced,
         "libraries": profiled.libraries.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
         "not_covered": uncovered(&profiled.program.uncovered),
     })

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use driver::fix::Experiments;
-use driver::profile::{Options, Profiled, Steps, Tally};
+use driver::profile::{Forced, Options, Profiled, Steps, Tally};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
 use model::ids::{FunctionId, NodeId, SiteKey};
@@ -22,7 +22,7 @@ use super::paths::relative;
 const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
 
 /// Prints how the runs ended and what was learned.
-pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&Experiments>, detail: Detail) {
+pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&Experiments>, forced: Option<&Forced>, detail: Detail) {
     let Profiled { tally, program, .. } = profiled;
     println!("seed {}: {}", profiled.seed.0, tally.outcome());
     if profiled.statuses == Statuses::Undefined {
@@ -45,10 +45,7 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&
         println!("recorded library: {}", relative(&pasted(library)));
     }
     experiments.into_iter().for_each(|experiments| show_experiments(options, experiments));
-    if options.swap && !options.paper && !tally.conflicting.is_empty() {
-        println!("experiments: none under a command, so a bug without a data race may get only a precaution, which pauses under load");
-        println!("  help: force interleavings with `atomfix check {} --strategy assetfuzzer --swap -- COMMAND`", pasted(&options.program));
-    }
+    forced.into_iter().for_each(show_forced);
     let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("harden {} -o OUT", pasted(&options.program)) };
     println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
 }
@@ -70,6 +67,23 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
     for failure in &experiments.left {
         println!("  not repaired: {failure}; try `atomfix fix {} -o OUT`", pasted(&options.program));
     }
+}
+
+fn show_forced(forced: &Forced) {
+    if forced.places == 0 {
+        println!(
+            "experiments: none, since the command is too long; a bug without a data race may get only a precaution, which pauses under load"
+        );
+        println!("  help: also profile a part of the tests that takes under 30 s");
+        return;
+    }
+    let verdict = if forced.implicated.is_empty() { "no pair fails the command" } else { "a forced interleaving fails the command" };
+    let (places, runs) = (counted(forced.places, "place"), counted(forced.runs, "run"));
+    println!("experiments: {verdict} (threads were interleaved at {} of {places}, in {runs})", forced.interleaved);
+    for (pair, ending) in &forced.implicated {
+        println!("  repair: {pair}, against a failure ({ending})");
+    }
+    forced.left.iter().for_each(|failure| println!("  not repaired: {failure}"));
 }
 
 /// Whether the workload made threads meet, and whether more runs of it would teach more.

@@ -41,6 +41,7 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Measuring => spinner.set_message("timing both builds"),
         Event::Building => spinner.set_message("building"),
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),
+        Event::Forcing { run } => spinner.set_message(format!("forcing interleavings, run {run}")),
         Event::Testing { ended, tests } => spinner.set_message(format!("{ended} of {} done", counted(tests, "test"))),
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
         _ => {}

@@ -136,3 +136,50 @@ int main() { std::thread one(work), other(work); one.join(); other.join(); asser
     let said = sandbox.shell("atomfix profile ./app --no-experiments && atomfix infer ./app").has(0, &["20 runs passed"]);
     assert!(!said.out.contains("data race") && !said.out.contains("always on"), "{}", said.out);
 }
+
+/// A server whose counter is updated in two critical sections, and a test of it that ends with `check`.
+fn served(check: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", include_str!("predicted/server.c"), &[]);
+    let clients = "for i in 1 2 3 4; do printf x >&3; sleep 0.01; printf x >&4; sleep 0.01; done 3>a 4>b";
+    sandbox.write("test.sh", format!("rm -f a b; mkfifo a b; ./app >count & {clients}; wait; echo tested; {check}"));
+    sandbox
+}
+
+#[test]
+fn under_a_command_a_pair_whose_interleaving_fails_it_becomes_a_repair() {
+    for target in ["./app --swap", "--project ."] {
+        let sandbox = served("test $(cat count) = 8");
+        let said =
+            sandbox.shell(&format!("cp app before; atomfix profile {target} -- sh test.sh; cmp app before; atomfix harden ./app -o hard"));
+        said.has(
+            0,
+            &["repair: from app.c:12 (increment) to app.c:15 (increment), against a failure (exit status 1)", "1 repair, always on"],
+        );
+    }
+}
+
+#[test]
+fn under_a_command_no_pair_is_blamed_for_what_the_test_overlooks_or_does_by_itself() {
+    for (check, expected) in
+        [("true", "no pair fails the command (threads were interleaved at 1 of"), ("mkdir once", "also fails without pauses")]
+    {
+        let said = served(check).shell("atomfix profile ./app --swap -- sh test.sh; atomfix harden ./app -o hard");
+        let said = said.has(0, &[expected, "1 precaution"]);
+        assert!(!said.out.contains("always on") && said.out.matches("tested").count() == 1, "{}", said.out);
+    }
+}
+
+#[test]
+fn a_pair_whose_calls_only_a_failing_run_made_gets_an_exclusive_lock() {
+    let source = "#include <pthread.h>\nstatic int n, seen;\nstatic void set(void) { n = 1; }\nstatic int get(void) { return n; }
+static void *work(void *rare) {\n  if (rare) {\n    set();\n    if (get() == 2) seen = 1;\n  }\n  return rare;\n}
+static void *other(void *p) { n = 1; return p; }
+int main(int count, char **v) {\n  pthread_t t, u;\n  pthread_create(&t, 0, other, 0);\n  pthread_create(&u, 0, work, v[1]);
+  pthread_join(t, 0);\n  pthread_join(u, 0);\n  return count - 1;\n}\n";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    let script =
+        "atomfix profile ./app --runs 2 --swap -- sh -c 'if mkdir once; then ./app; else ./app rare; fi'; atomfix harden ./app -v -o hard";
+    sandbox.shell(script).has(0, &["1 run passed, 1 failed", "app.c:7 .. app.c:8 (work)"]);
+}

@@ -31,6 +31,15 @@ fn nothing_of_a_failing_suite_is_merged() {
 }
 
 #[test]
+fn a_suite_that_fails_at_first_is_repeated_unless_the_runs_are_given() {
+    let (sandbox, suite) = (Sandbox::new(), "./app; ! mkdir once");
+    sandbox.atomfix(&["profile", "./app", "--swap", "--runs", "1", "--", "sh", "-c", suite]).refused("no run passed");
+    sandbox.shell("rmdir once").good();
+    let said = sandbox.atomfix(&["profile", "./app", "--swap", "--", "sh", "-c", suite]).good();
+    assert!(said.out.contains("1 run passed, 1 failed"), "{}", said.out);
+}
+
+#[test]
 fn the_suite_passes_its_output_on() {
     let sandbox = Sandbox::new();
     let said = sandbox.atomfix(&["profile", "./app", "--swap", "--", "sh", "-c", "./app; echo said >&2"]).good();

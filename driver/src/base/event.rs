@@ -28,6 +28,11 @@ pub enum Event<'a> {
         /// Runs that failed so far.
         failed: u32,
     },
+    /// A command is about to run once more, with threads paused within their pairs.
+    Forcing {
+        /// Counted from 1.
+        run: u32,
+    },
     /// `fix` is about to explore with one more constraint.
     Trying {
         /// What it enforces.

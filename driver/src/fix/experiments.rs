@@ -18,16 +18,11 @@ use crate::base::input::scratch;
 use crate::build::gated::Subject;
 use crate::check::exploration::is_failure;
 use crate::infer;
-use crate::profile::{Options, Profiled, run_plain};
+use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
 
-/// With fewer profiled runs, nothing more is run.
-const LEAST_RUNS: u32 = 3;
-/// The time of one exploration for each profiled run, and at most.
+/// The time of one exploration for each profiled run.
 const TIME_PER_RUN: Duration = Duration::from_millis(100);
-const LONGEST_ROUND: Duration = Duration::from_secs(30);
-/// The search for repairs may take as long as so many explorations, each with its build.
-const ROUNDS: u32 = 10;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The result of [`experiment`].
@@ -48,7 +43,7 @@ pub struct Experiments {
 
 /// Explores the profiled test for about as long as it was profiled, and stores a constraint for each atomicity violation that makes it fail.
 ///
-/// `None` where that cannot work: a command runs the program, there were fewer than three runs, or threads shared nothing.
+/// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or threads shared nothing.
 /// `stop` is polled; `true` ends the experiments and keeps what they have shown.
 pub fn experiment(
     options: &Options,

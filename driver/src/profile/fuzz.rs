@@ -5,16 +5,13 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use model::observation::{Observations, Outcome};
 use model::prediction::trap::Trap;
 use predictor::traps;
-use profiler::collect;
-use profiler::observe::observe;
-use profiler::perturb::{Seed, Watching, record_setting};
+use profiler::perturb::Seed;
 use profiler::run::Ending;
 
 use super::options::{Fuzzing, Options};
-use super::runs::{Task, frees, run_once};
+use super::runs::{Task, run_steered};
 use super::tally::Tally;
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -49,7 +46,7 @@ pub(super) fn run_all(task: &Task<'_>, limits: Fuzzing, started: Instant, tally:
         let (passed, failed) = (tally.passed, tally.failed.values().sum());
         (task.observer)(Event::Profiling { runs: passed + failed + 1, passed, failed });
         let batch = traps::take_batch(&mut candidates);
-        let (ending, observations) = run(&task, &batch)?;
+        let (ending, observations) = run_steered(&task, Seed(0), &batch.iter().map(|trap| format!(":trap={trap}")).collect::<String>())?;
         let seen = traps::observed(&observations);
         let sprung: Vec<Trap> = batch.iter().copied().filter(|trap| seen.contains(trap)).collect();
         fuzzed.created.extend(&sprung);
@@ -60,14 +57,4 @@ pub(super) fn run_all(task: &Task<'_>, limits: Fuzzing, started: Instant, tally:
         }
     }
     Ok(Fuzzed { left: candidates.len(), ..fuzzed })
-}
-
-fn run(task: &Task<'_>, traps: &[Trap]) -> Result<(Ending, Observations), Failure> {
-    let mut setting = record_setting(task.recordings, Seed(0), Watching::Nothing, &[]);
-    setting.push(":operations=1:delay=0");
-    traps.iter().for_each(|trap| setting.push(format!(":trap={trap}")));
-    let (ending, mut own) = (run_once(task, setting)?.finished.ending, Tally::default());
-    let ending = own.observe(observe(task.recordings, task.symbols, &frees(task.known.0), Outcome::Failed)?, ending);
-    collect::discard(task.recordings)?;
-    Ok((ending, own.observations))
 }

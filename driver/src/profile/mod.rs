@@ -4,7 +4,9 @@
 //! recording build in the program's place, and the command's exit status judges all processes that it ran.
 
 mod correlation;
+mod force;
 mod fuzz;
+mod narrow;
 mod options;
 mod results;
 mod runs;
@@ -13,9 +15,11 @@ mod tally;
 mod target;
 
 pub use correlation::Steps;
+pub use force::Forced;
 pub use fuzz::Fuzzed;
 pub use options::{Fuzzing, Options};
+pub(crate) use options::{LEAST_RUNS, LONGEST_ROUND, ROUNDS};
 pub use results::{pause, write_results};
 pub(crate) use runs::{run_plain, statuses};
-pub use stage::{Profiled, profile};
+pub use stage::{Profiled, profile, profile_and_force};
 pub use tally::Tally;

@@ -7,6 +7,13 @@ use std::time::Duration;
 use inference::Thresholds;
 use profiler::signals::Interrupt;
 
+/// Where fewer runs are asked for, no experiments follow.
+pub(crate) const LEAST_RUNS: u32 = 3;
+/// The most time for experiments while none fails.
+pub(crate) const LONGEST_ROUND: Duration = Duration::from_secs(30);
+/// The search for repairs may take so many times as long.
+pub(crate) const ROUNDS: u32 = 10;
+
 /// The options of [`profile`](super::profile).
 #[derive(Clone, Debug, Default)]
 pub struct Options {
@@ -18,7 +25,7 @@ pub struct Options {
     pub duration: Option<Duration>,
     /// Its arguments; with `swap`, `tree` or a library, a command and its arguments.
     pub arguments: Vec<OsString>,
-    /// The number of runs; by default 20, 1 with `swap` or `duration`, and 3 for a tree or library.
+    /// The number of runs; by default 20, 1 with `duration`, 1 with `swap` (more while none passes), and 3 for a tree or library.
     pub runs: Option<u32>,
     /// The seed of the injected delays; by default a random one.
     pub seed: Option<u64>,

@@ -21,15 +21,18 @@ const NOTE: &str = "real threads leave no schedule to replay";
 /// Where a directed run paused a thread, in words.
 #[must_use]
 pub fn pause(program: &Program, trap: &Trap) -> String {
-    let [first, second, remote] = [trap.first, trap.second, trap.remote].map(|site| place(program, site));
+    let [first, second, remote] = places(program, [trap.first, trap.second, trap.remote]);
     format!("a thread was paused between {first} and {second} for another at {remote}")
 }
 
-fn place(program: &Program, site: SiteKey) -> String {
+/// The source positions of sites as the recorder names them.
+pub(super) fn places<const N: usize>(program: &Program, keys: [SiteKey; N]) -> [String; N] {
     let sites = program.sites();
-    // The key of an effect of a call turns back into that of the call.
-    let found = Effect::ALL.iter().find_map(|effect| sites.get(&effect.of(site)));
-    found.map_or_else(|| "?".to_owned(), |&(function, node)| program.function(function).place_of(node))
+    keys.map(|site| {
+        // The key of an effect of a call turns back into that of the call.
+        let found = Effect::ALL.iter().find_map(|effect| sites.get(&effect.of(site)));
+        found.map_or_else(|| "?".to_owned(), |&(function, node)| program.function(function).place_of(node))
+    })
 }
 
 /// Writes the result of a profile with directed runs, which took `time`, to the files that are named. A run counts as a schedule.
@@ -40,6 +43,9 @@ pub fn write_results(
     json: Option<&Path>,
     junit: Option<&Path>,
 ) -> Result<(), Failure> {
+    if json.is_none() && junit.is_none() {
+        return Ok(());
+    }
     let (program, seconds) = (options.program.display().to_string(), time.as_secs_f64());
     let (schedules, failures) = (u64::from(profiled.tally.passed + profiled.tally.failed.values().sum::<u32>()), findings(profiled));
     let reported = |finding: &Finding| {
@@ -83,7 +89,7 @@ fn findings(Profiled { tally, fuzzed, program, .. }: &Profiled) -> Vec<Finding> 
             Ending::Passed | Ending::Status(_) | Ending::Interrupted => FailureKind::ExitStatus,
         },
         message: format!("the command failed ({ending})"),
-        location: traps.first().map_or_else(|| "?".to_owned(), |trap| place(program, trap.first)),
+        location: traps.first().map_or_else(|| "?".to_owned(), |trap| places(program, [trap.first]).concat()),
         count: count as u64,
         details: traps.iter().map(|trap| pause(program, trap)).collect(),
         replay: String::new(),

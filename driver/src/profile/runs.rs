@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use inference::correlate::Subject;
 use model::abi::ENV_RECORD;
@@ -22,12 +22,15 @@ use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
 
 use super::correlation::{self, Steps};
-use super::options::Options;
+use super::options::{LONGEST_ROUND, Options};
 use super::tally::Tally;
 use super::target::{Shape, Target};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::stdin;
+
+/// A command that has failed so often is given up.
+const MOST_FAILING: u32 = 10;
 
 /// Everything that a run needs.
 pub(super) struct Task<'a> {
@@ -44,6 +47,8 @@ pub(super) struct Task<'a> {
     pub(super) observer: Observer<'a>,
     /// What is known before the first run.
     pub(super) known: (&'a Program, &'a Observations),
+    /// Whether a command's output is dropped, as a program's is.
+    pub(super) is_quiet: bool,
 }
 
 impl Task<'_> {
@@ -55,6 +60,13 @@ impl Task<'_> {
             Shape::Tree | Shape::Library => 3,
         });
         if self.options.paper { Steps::of(runs, self.known.1.paper.runs.len()) } else { Steps { counting: runs, watching: 0 } }
+    }
+
+    /// Whether a command gets one more run than its default. The recorder widens races, so a test with a bug often fails, and failing runs
+    /// implicate pairs only beside a passing one.
+    fn needs_a_pass(&self, tally: &Tally, runs: u32, started: Instant) -> bool {
+        let is_default = self.target.shape == Shape::Swapped && self.options.runs.is_none() && self.options.duration.is_none();
+        is_default && tally.passed == 0 && !tally.conflicting.is_empty() && runs < MOST_FAILING && started.elapsed() < LONGEST_ROUND
     }
 
     /// All that is known so far.
@@ -82,10 +94,12 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     let mut watching = Watching::Nothing;
     let mut search = Search::default();
     let subject = (steps.watching > 0).then(|| Subject::of(task.known.0));
-    for number in 0..runs {
-        if task.options.interrupt.requested() {
+    let started = Instant::now();
+    for number in 0.. {
+        if task.options.interrupt.requested() || (number >= runs && !task.needs_a_pass(&tally, number, started)) {
             break;
         }
+        let runs = runs.max(number + 1);
         (task.observer)(Event::Profiling { runs, passed: tally.passed, failed: number - tally.passed });
         // More is known after each run, so the sets are chosen anew, and the orders that were not seen. Every other run is left alone.
         let subject = subject.as_ref().filter(|_| number >= steps.counting);
@@ -131,7 +145,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
 }
 
 /// The sites at which the program's own code deallocates.
-pub(super) fn frees(program: &Program) -> BTreeSet<SiteKey> {
+fn frees(program: &Program) -> BTreeSet<SiteKey> {
     let nodes = program.functions.iter().flat_map(|function| &function.nodes);
     let frees = nodes.filter(|node| matches!(&node.kind, NodeKind::Call(call) if call.gives_back()));
     frees.filter_map(|node| Some(Effect::Free.of(node.site?))).collect()
@@ -164,7 +178,17 @@ fn execution<'a>(options: &'a Options, shape: Shape, statuses: Statuses, scratch
     }
 }
 
-pub(super) fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
+/// A run without delays, which the options in `steering` direct. Returns how it counts, and what it recorded, as a failing run's.
+pub(super) fn run_steered(task: &Task<'_>, seed: Seed, steering: &str) -> Result<(Ending, Observations), Failure> {
+    let mut setting = record_setting(task.recordings, seed, Watching::Nothing, &[]);
+    setting.push(format!(":operations=1:delay=0{steering}"));
+    let (ending, mut own) = (run_once(task, setting)?.finished.ending, Tally::default());
+    let ending = own.observe(observe(task.recordings, task.symbols, &frees(task.known.0), Outcome::Failed)?, ending);
+    collect::discard(task.recordings)?;
+    Ok((ending, own.observations))
+}
+
+fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
     let mut environment = vec![(ENV_RECORD, setting.clone())];
     if let Some(recorder) = &task.preload {
         let libraries = [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()];
@@ -177,6 +201,7 @@ pub(super) fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Fail
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
         return Ok(execute_timed(&execution, input, stop)?);
     };
-    (execution.program, execution.arguments, execution.output) = (Path::new(command), arguments, Output::Pass);
+    (execution.program, execution.arguments) = (Path::new(command), arguments);
+    execution.output = if task.is_quiet { Output::Keep { folder: task.scratch, expected: None } } else { Output::Pass };
     Ok(task.target.swapped(task.builds, &setting, task.observer, || execute_timed(&execution, input, stop))??)
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use model::observation::Observations;
 use model::pass::Hooks;
@@ -13,6 +13,7 @@ use profiler::run::Statuses;
 use profiler::symbols::Symbols;
 
 use super::correlation::Steps;
+use super::force::{Forced, force};
 use super::fuzz::{self, Fuzzed};
 use super::options::Options;
 use super::runs::{Task, run_all};
@@ -53,6 +54,30 @@ pub struct Profiled {
 
 /// Runs a program with injected delays and adds the passing runs to its profile.
 pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Failure> {
+    profile_then(options, observer, |_, _, _| ()).map(|(profiled, _)| profiled)
+}
+
+/// The same, and if a command runs the program, then pauses its threads in further runs. Pairs whose interleaving fails it become repairs.
+///
+/// The profile is stored first, so a failure of these experiments is a warning.
+pub fn profile_and_force(options: &Options, observer: Observer<'_>) -> Result<(Profiled, Option<Forced>), Failure> {
+    let (mut profiled, forced) = profile_then(options, observer, force)?;
+    let forced = forced.unwrap_or(Ok(None)).unwrap_or_else(|failure| {
+        observer(Event::Warning(&format!("the experiments ended early: {}", failure.what)));
+        None
+    });
+    if let Some(processes) = forced.as_ref().and_then(|forced| forced.stored) {
+        profiled.stored = Ok(processes);
+    }
+    Ok((profiled, forced))
+}
+
+/// `then` follows if the profile was stored, and gets the time of a run.
+fn profile_then<T>(
+    options: &Options,
+    observer: Observer<'_>,
+    then: impl FnOnce(&Task<'_>, &Tally, Duration) -> T,
+) -> Result<(Profiled, Option<T>), Failure> {
     observer(Event::Reading);
     let target = Target::open(options, observer)?;
     let Target { project, linked, shape } = &target;
@@ -82,10 +107,12 @@ pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Fa
         scratch: &scratch,
         observer,
         known: (&program, &profile),
+        is_quiet: false,
     };
     let (steps, statuses) = (task.steps(), task.statuses());
     let started = Instant::now();
     let mut tally = run_all(&task, seed, steps)?;
+    let time = started.elapsed() / (tally.passed + tally.failed.values().sum::<u32>()).max(1);
     let fuzzed = options.fuzzing.map(|limits| fuzz::run_all(&task, limits, started, &mut tally)).transpose()?.unwrap_or_default();
     if options.interrupt.requested() && tally.observations.passing().next().is_none() {
         return Err(Failure::usage("interrupted; nothing was merged into the profile", ""));
@@ -95,8 +122,9 @@ pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Fa
     }
     tally.observations.functions = profiles::sharing(&tally.observations, &program, &tally.conflicting);
     let stored = store(&target, &tally, observer);
+    let more = stored.is_ok().then(|| then(&task, &tally, time));
     let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
-    Ok(Profiled { seed, statuses, steps, tally, fuzzed, program, libraries, path: project.profile_path(), stored })
+    Ok((Profiled { seed, statuses, steps, tally, fuzzed, program, libraries, path: project.profile_path(), stored }, more))
 }
 
 /// `make check` builds its tests as it goes.
@@ -132,7 +160,7 @@ fn all_failed(project: &Project, tally: &Tally) -> Failure {
             "the program passes without the recorder, which slows it down even when it injects no delays: relax its own time limits, raise --timeout, or give more --runs"
         }
         None if tally.failed.values().sum::<u32>() == 1 => {
-            "the injected delays may have exposed a bug: give more --runs; otherwise profile with arguments for which the program passes"
+            "the recorder may have exposed a bug: give more --runs; otherwise profile with arguments for which the program passes"
         }
         None => "profile with arguments for which the program passes; a longer --timeout may help, or --duration for a server",
     };

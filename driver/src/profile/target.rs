@@ -1,8 +1,10 @@
 //! What is profiled: a program with its libraries, one library in any host, or everything in a build tree.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::PathBuf;
 
+use model::ids::SiteKey;
 use model::observation::Observations;
 use profiler::guardian::Guardian;
 use profiler::swap::{self, Recovery};
@@ -106,6 +108,27 @@ impl Target {
             }
         }
         result
+    }
+
+    /// The frontiers that failures have implicated.
+    pub(super) fn implicated(&self) -> BTreeSet<[SiteKey; 2]> {
+        let libraries = self.linked.iter().filter(|linked| linked.is_library()).flat_map(|linked| Project::of(&linked.path).implicated());
+        libraries.chain(self.project.implicated()).collect()
+    }
+
+    /// Stores more of them, each beside the profile of its code.
+    pub(super) fn implicate(&self, frontiers: &BTreeSet<[SiteKey; 2]>, observer: Observer<'_>) -> Result<(), Failure> {
+        if self.is_in_place() || self.linked.len() == 1 {
+            return self.project.implicate(frontiers.clone());
+        }
+        for linked in &self.linked {
+            let sites = extracted(&self.project, std::slice::from_ref(linked), observer)?.sites();
+            let own: BTreeSet<[SiteKey; 2]> = frontiers.iter().copied().filter(|[head, _]| sites.contains_key(head)).collect();
+            if !own.is_empty() {
+                if linked.is_library() { Project::of(&linked.path) } else { self.project.clone() }.implicate(own)?;
+            }
+        }
+        Ok(())
     }
 
     /// Adds runs to the stored profiles: a program and each of its libraries get their own parts. Returns the largest number of processes.

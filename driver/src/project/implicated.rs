@@ -1,4 +1,4 @@
-//! `implicated/`: the pairs whose predicted interleaving made `check` fail. Inference enforces them whatever they cost.
+//! `implicated/`: the pairs whose predicted interleaving made `check` fail, or the command of `profile`. Inference enforces them whatever they cost.
 //!
 //! Each is an empty file named by the sites of its frontier, `HEAD-TAIL`, so that the jobs of a cluster can add theirs at the same time.
 

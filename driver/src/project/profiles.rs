@@ -27,9 +27,13 @@ impl Project {
         self.profile_path().exists() || self.tree_profile().is_some()
     }
 
-    /// What `profile --project` recorded for the nearest folder around the program.
+    /// The nearest folder around the program that `profile --project` has recorded.
+    fn tree(&self) -> Option<Self> {
+        self.program.canonicalize().ok()?.ancestors().skip(1).map(Self::of_tree).find(|tree| tree.profile_path().is_file())
+    }
+
     fn tree_profile(&self) -> Option<PathBuf> {
-        self.program.canonicalize().ok()?.ancestors().skip(1).map(|tree| Self::of_tree(tree).profile_path()).find(|path| path.is_file())
+        self.tree().map(|tree| tree.profile_path())
     }
 
     fn no_profile(&self) -> Failure {
@@ -90,8 +94,11 @@ impl Project {
     }
 }
 
-/// The projects whose profiles a user names.
-pub(crate) fn owners(named: &[PathBuf]) -> Vec<Project> {
+/// The other projects whose profiles count for one: those that a user names, or else its build tree.
+pub(crate) fn owners(project: &Project, named: &[PathBuf]) -> Vec<Project> {
+    if named.is_empty() {
+        return project.tree().into_iter().collect();
+    }
     let folders = named.iter().filter_map(|place| Some(profile_in(place).ok()?.parent()?.to_owned()));
     folders.map(|folder| Project { program: folder.with_extension(""), folder }).collect()
 }

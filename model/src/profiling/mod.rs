@@ -5,6 +5,7 @@ pub mod counters;
 pub mod delays;
 #[cfg(feature = "serde")]
 pub mod observation;
+pub mod pauses;
 pub mod profile;
 pub mod recording;
 pub mod wanted;

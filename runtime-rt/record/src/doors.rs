@@ -16,13 +16,14 @@ use model::operation::{Effect, KIND_IN_LIBRARY, KIND_ORDERS, LENGTH_PASSED, LENG
 use model::pair::Rw;
 
 use crate::control::pace::{Clock, Pace};
+use crate::control::pauses::First;
 use crate::events::recorder::Recorder;
 use crate::events::thread::Thread;
 use crate::interpose::{block_size, give_all_back};
 use crate::memory::change::{self, Before, LONGEST};
 use crate::memory::frame::StackAddress;
-use crate::memory::shadow::{Address, Public};
-use crate::process::{Local, ORDERS, PACE, current, exiting, pass_traps, with, with_at};
+use crate::memory::shadow::Address;
+use crate::process::{Local, ORDERS, PACE, PAUSES, current, exiting, pass_place, pass_traps, with, with_at};
 use crate::sys;
 
 global_asm!(
@@ -119,7 +120,8 @@ type Met<'a> = &'a AtomicU32;
 
 extern "C" fn enter(frame: usize, function: u64, met: Met<'_>, stack: usize) {
     let stack = StackAddress(stack);
-    recording(function, met, stack, |recorder, thread, _| recorder.enter(thread, StackAddress(frame), FunctionKey(function), stack));
+    let Some((recorder, local)) = awake(function, met) else { return };
+    with_at(recorder, local, stack, |thread| recorder.enter(thread, StackAddress(frame), FunctionKey(function), stack));
 }
 
 extern "C" fn counted_enter(frame: usize, function: u64, met: Met<'_>, stack: usize) {
@@ -180,14 +182,6 @@ fn awake(key: u64, met: Met<'_>) -> Option<(&'static Recorder, &'static Local)> 
     Some((recorder, local))
 }
 
-/// Does something unless recording pauses and this key is nothing new.
-#[inline]
-fn recording(key: u64, met: Met<'_>, stack: StackAddress, act: impl FnOnce(&'static Recorder, &mut Thread, &'static Public)) {
-    if let Some((recorder, local)) = awake(key, met) {
-        with_at(recorder, local, stack, |thread| act(recorder, thread, &local.public));
-    }
-}
-
 extern "C" fn leave(frame: usize, stack: usize) {
     let stack = StackAddress(stack);
     let Some((recorder, local)) = current() else { return };
@@ -198,7 +192,9 @@ extern "C" fn leave(frame: usize, stack: usize) {
 
 extern "C" fn call(frame: usize, site: u64, met: Met<'_>, stack: usize) {
     let stack = StackAddress(stack);
-    recording(site, met, stack, |recorder, thread, _| recorder.call(thread, StackAddress(frame), SiteKey(site), stack));
+    let Some((recorder, local)) = awake(site, met) else { return };
+    pass_place(SiteKey(site));
+    with_at(recorder, local, stack, |thread| recorder.call(thread, StackAddress(frame), SiteKey(site), stack));
 }
 
 extern "C" fn caller(frame: usize, site: u64, met: Met<'_>, stack: usize) {
@@ -256,6 +252,7 @@ fn record_access(address: usize, size: u32, kind: u32, site: u64, met: Met<'_>, 
         let begun = recorder.begin(thread, &local.public, access, rw(kind), site, stack);
         if recorder.by_operation && begun.is_some() {
             follow(recorder, thread, access.0, kind);
+            remember(thread, site, access.0, kind);
         }
         let compares = access.1 <= LONGEST && (thread.pending_store.is_some() || (rw(kind).writes() && thread.pending_instance.is_some()));
         thread.before = if compares { Before::look(access.0, access.1) } else { Before::default() };
@@ -270,12 +267,25 @@ fn record_access(address: usize, size: u32, kind: u32, site: u64, met: Met<'_>, 
 
 /// Before an access, which counts as this effect of a call if it has one.
 #[inline]
-fn trap(site: SiteKey, kind: u32, effect: Option<Effect>, bytes: impl FnOnce() -> core::ops::Range<usize>) {
+fn trap(site: SiteKey, kind: u32, effect: Option<Effect>, bytes: impl Fn() -> core::ops::Range<usize>) {
     pass_traps(|traps, armed, locks| {
         if let Some(site) = with(|recorder, thread, _| attributed(recorder, thread, site, kind)).flatten() {
             traps.access(armed, locks, effect.map_or(site, |effect| effect.of(site)), &bytes());
         }
     });
+    if let Some(pauses) = PAUSES.get() {
+        pass_place(site);
+        pauses.interleave(&bytes(), rw(kind));
+    }
+}
+
+/// After an access was recorded: a pause may follow it.
+#[inline]
+fn remember(thread: &mut Thread, site: SiteKey, address: Address, kind: u32) {
+    if let Some(pauses) = PAUSES.get() {
+        let first = First { address: address.0, writes: rw(kind).writes(), is_contended: thread.migrated };
+        pauses.remember(&mut thread.firsts, site, first);
+    }
 }
 
 /// Follows spin loops and the order that atomics make.
@@ -352,6 +362,7 @@ extern "C" fn range(address: *const u8, length: u64, kind: u32, site: u64, met: 
         if let Some(range) = range {
             thread.activity.progresses();
             recorder.range(thread, public, range, rw(kind), site(effect(kind)));
+            remember(thread, site(effect(kind)), range.0, kind);
         }
     });
 }

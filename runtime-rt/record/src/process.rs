@@ -9,6 +9,7 @@ use core::sync::atomic::{AtomicU32, Ordering};
 use model::ids::SiteKey;
 
 use crate::control::pace::Pace;
+use crate::control::pauses::Pauses;
 use crate::control::perturb::{Delay, Perturbation};
 use crate::control::settings::{PATH, SETTINGS, Settings, settings};
 use crate::control::trap::{Armed, Traps};
@@ -46,6 +47,9 @@ pub(crate) static ORDERS: Once<Orders> = Once::new();
 
 /// Its traps, if there are any.
 pub(crate) static TRAPS: Once<Traps> = Once::new();
+
+/// Its places for pauses, if there are any.
+pub(crate) static PAUSES: Once<Pauses> = Once::new();
 
 /// The process's recorder, once it has begun.
 static RECORDER: Once<Recorder> = Once::new();
@@ -142,6 +146,16 @@ pub(crate) fn pass_traps(pass: impl FnOnce(&Traps, &mut Armed, usize)) {
     {
         pass(traps, &mut armed, locks);
         with(|_, thread, _| thread.armed = armed);
+    }
+}
+
+/// Before a node: pauses this thread if it is within a pair that is to be interleaved there.
+#[inline]
+pub(crate) fn pass_place(site: SiteKey) {
+    if let Some(pauses) = PAUSES.get()
+        && let Some(arrival) = with(|_, thread, _| pauses.arrive(&mut thread.firsts, site)).flatten()
+    {
+        pauses.pause(arrival, &PACE);
     }
 }
 
@@ -248,6 +262,7 @@ fn make() -> Option<&'static Recorder> {
         TRAPS.set(Some(&settings.traps));
         PACE.never_pause();
     }
+    PAUSES.set(pauses(settings));
     let (executable, slide) = executable()?;
     let (path, identity) = new_recording(settings, slide);
     let mapping = Mapping::create(CStr::from_bytes_until_nul(&path).ok()?, identity)?;
@@ -275,10 +290,17 @@ fn new_recording(settings: &Settings, slide: usize) -> ([u8; PATH + 64], Identit
 
 /// The watch list, `FOLDER.sets`, if it is to be watched.
 fn watch(settings: &Settings) -> Option<Watch> {
-    let mut path = [0; PATH + 8];
-    let name = settings.folder[..settings.folder_length].iter().copied().chain(*b".sets");
-    path.iter_mut().zip(name).for_each(|(to, from)| *to = from);
-    CStr::from_bytes_until_nul(&path).ok().filter(|_| settings.sets).and_then(sys::file).and_then(Watch::new)
+    CStr::from_bytes_until_nul(&settings.beside(".sets")).ok().filter(|_| settings.sets).and_then(sys::file).and_then(Watch::new)
+}
+
+fn pauses(settings: &Settings) -> Option<&'static Pauses> {
+    let path = settings.beside(model::pauses::SUFFIX);
+    let pauses = CStr::from_bytes_until_nul(&path).ok().filter(|_| settings.pauses).and_then(sys::shared_words).and_then(Pauses::new)?;
+    let place = sys::pages(size_of::<Pauses>())?.cast::<Pauses>();
+    // SAFETY: fresh pages of that size.
+    unsafe { place.write(pauses) };
+    // SAFETY: just written, never unmapped.
+    Some(unsafe { place.as_ref() })
 }
 
 /// Where the executable's segments are, and how far it was moved: from its program headers.
@@ -381,6 +403,7 @@ extern "C" fn forked() {
     };
     local.public.inside.store(1, Ordering::Relaxed);
     ORDERS.get().into_iter().for_each(Orders::after_fork);
+    PAUSES.get().into_iter().for_each(|pauses| pauses.end(&PACE));
     let begun = local.act(|thread| {
         (thread.pending, thread.pending_instance, thread.pending_store) = (None, None, None);
         recorder.after_fork(thread, || {

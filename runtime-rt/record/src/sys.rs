@@ -75,7 +75,21 @@ pub(crate) fn leak<T: Zeroed>(count: usize) -> Option<&'static [T]> {
 
 /// The content of a file, mapped for reading; `None` for one that is not there or empty.
 pub(crate) fn file(path: &core::ffi::CStr) -> Option<&'static [u8]> {
-    let flags = bits(libc::O_RDONLY | libc::O_CLOEXEC);
+    let (start, length) = map(path, [libc::O_RDONLY, libc::PROT_READ, libc::MAP_PRIVATE])?;
+    // SAFETY: mapped for reading, that long, never unmapped; the file is not changed once it is written.
+    Some(unsafe { core::slice::from_raw_parts(core::ptr::with_exposed_provenance(start), length) })
+}
+
+/// The words of a file, shared with the other processes that map it.
+pub(crate) fn shared_words(path: &core::ffi::CStr) -> Option<&'static [AtomicU64]> {
+    let (start, length) = map(path, [libc::O_RDWR, libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED])?;
+    // SAFETY: page-aligned, that long, never unmapped; all who map the file change it by atomic instructions only.
+    Some(unsafe { core::slice::from_raw_parts(core::ptr::with_exposed_provenance(start), length / size_of::<u64>()) })
+}
+
+/// The address and length of a new mapping of a whole file.
+fn map(path: &core::ffi::CStr, [access, protection, sharing]: [libc::c_int; 3]) -> Option<(usize, usize)> {
+    let flags = bits(access | libc::O_CLOEXEC);
     // SAFETY: `path` is a C string.
     let file = unsafe { call(libc::SYS_open, [path.as_ptr().expose_provenance(), flags, 0, 0, 0, 0]) };
     let file = usize::try_from(file).ok()?;
@@ -83,16 +97,13 @@ pub(crate) fn file(path: &core::ffi::CStr) -> Option<&'static [u8]> {
     let length = unsafe { call(libc::SYS_lseek, [file, 0, bits(libc::SEEK_END), 0, 0, 0]) };
     let length = usize::try_from(length).ok().filter(|&length| length > 0);
     let mapped = length.map(|length| {
-        let arguments = [0, length, bits(libc::PROT_READ), bits(libc::MAP_PRIVATE), file, 0];
+        let arguments = [0, length, bits(protection), bits(sharing), file, 0];
         // SAFETY: a new mapping of our own descriptor.
         (unsafe { call(libc::SYS_mmap, arguments) }, length)
     });
     // SAFETY: our own descriptor; the mapping keeps the file.
     unsafe { call(libc::SYS_close, [file, 0, 0, 0, 0, 0]) };
-    let (start, length) = mapped.filter(|(start, _)| *start > 0)?;
-    let start = core::ptr::with_exposed_provenance::<u8>(start.cast_unsigned());
-    // SAFETY: mapped for reading, that long, never unmapped; the file is not changed once it is written.
-    Some(unsafe { core::slice::from_raw_parts(start, length) })
+    mapped.filter(|(start, _)| *start > 0).map(|(start, length)| (start.cast_unsigned(), length))
 }
 
 /// Zeroes an array that `leak` made.
@@ -135,8 +146,16 @@ impl<T> Once<T> {
 
 /// Nanoseconds that the processors have spent on this process.
 pub(crate) fn processor_time() -> u64 {
-    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-    let clock = bits(libc::CLOCK_PROCESS_CPUTIME_ID);
+    time(libc::CLOCK_PROCESS_CPUTIME_ID)
+}
+
+/// Nanoseconds on a clock that all processes share.
+pub(crate) fn monotonic_time() -> u64 {
+    time(libc::CLOCK_MONOTONIC)
+}
+
+fn time(clock: libc::clockid_t) -> u64 {
+    let (mut time, clock) = (libc::timespec { tv_sec: 0, tv_nsec: 0 }, bits(clock));
     // SAFETY: fills in a time that outlives the call.
     unsafe { call(libc::SYS_clock_gettime, [clock, (&raw mut time).expose_provenance(), 0, 0, 0, 0]) };
     time.tv_sec.cast_unsigned() * 1_000_000_000 + time.tv_nsec.cast_unsigned()

@@ -1,6 +1,7 @@
 //! How a run is steered: sampling, delays, and interleavings to force.
 
 pub(crate) mod pace;
+pub(crate) mod pauses;
 pub(crate) mod perturb;
 pub(crate) mod settings;
 pub(crate) mod trap;

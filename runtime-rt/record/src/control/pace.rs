@@ -146,6 +146,11 @@ impl Pace {
         self.is_continuous.store(true, Ordering::Relaxed);
     }
 
+    /// Undoes that.
+    pub(crate) fn allow_pauses(&self) {
+        self.is_continuous.store(false, Ordering::Relaxed);
+    }
+
     /// Something new was met.
     pub(crate) fn news(&self) {
         self.news.fetch_add(1, Ordering::Relaxed);

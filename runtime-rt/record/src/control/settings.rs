@@ -22,11 +22,23 @@ pub(crate) struct Settings {
     pub(crate) operations: bool,
     /// Whether the watch list beside the folder is to be watched.
     pub(crate) sets: bool,
+    /// Whether the table of pauses beside the folder applies.
+    pub(crate) pauses: bool,
     pub(crate) orders: Orders,
     pub(crate) traps: Traps,
 }
 
 pub(crate) const PATH: usize = 4096;
+
+impl Settings {
+    /// The path of a file beside the folder, as a C string. The suffix has fewer than 16 bytes.
+    pub(crate) fn beside(&self, suffix: &str) -> [u8; PATH + 16] {
+        let mut path = [0; PATH + 16];
+        let name = self.folder[..self.folder_length].iter().copied().chain(suffix.bytes());
+        path.iter_mut().zip(name).for_each(|(to, from)| *to = from);
+        path
+    }
+}
 
 /// Those of the process, as they were when it began: programs may change their environment, and fork.
 pub(crate) static SETTINGS: Once<Settings> = Once::new();
@@ -74,6 +86,7 @@ fn parse(text: &[u8]) -> Option<Settings> {
         delay: Delays::Full,
         operations: false,
         sets: false,
+        pauses: false,
         orders: Orders::default(),
         traps: Traps::default(),
     };
@@ -89,6 +102,8 @@ fn parse(text: &[u8]) -> Option<Settings> {
             settings.operations = operations != 0;
         } else if let Some(sets) = option.strip_prefix(b"sets=").and_then(number) {
             settings.sets = sets != 0;
+        } else if let Some(pauses) = option.strip_prefix(b"pauses=").and_then(number) {
+            settings.pauses = pauses != 0;
         } else if let Some(order) = option.strip_prefix(b"wanted=").and_then(Wanted::parse) {
             settings.orders.add(order);
         } else if let Some(trap) = option.strip_prefix(b"trap=").and_then(Trap::parse) {

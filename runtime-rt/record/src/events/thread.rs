@@ -8,6 +8,7 @@ use model::pair::Atomicity;
 use model::recording::{DROPS, Drop};
 
 use crate::control::pace::{Quiet, Window};
+use crate::control::pauses::Firsts;
 use crate::control::perturb::Perturbation;
 use crate::control::trap::Armed;
 use crate::events::activity::Activity;
@@ -168,9 +169,9 @@ pub(crate) struct Thread {
     /// The lock that it made last.
     pub(crate) making: Option<Making>,
     pub(crate) holds: Holds,
-    pub(crate) armed: Armed,
     /// The same, as one number.
     pub(crate) held_set: HeldSet,
+    pub(crate) armed: Armed,
     /// The sets that its holds make, for reads and for writes.
     pub(crate) held: [SetIndex; 2],
     /// Whether `held_set` and `held` are out of date.
@@ -202,6 +203,7 @@ pub(crate) struct Thread {
     joints: [JointEntry; JOINTS],
     pages: [PageEntry; PAGES],
     pub(crate) frames: Frames,
+    pub(crate) firsts: Firsts,
 }
 
 // SAFETY: integers, `false`, `Atomicity::None`, `Holding::Exclusive`, and options that are `None` when zeroed.

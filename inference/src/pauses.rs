@@ -1,0 +1,117 @@
+//! Where to pause a real thread so that another can interleave a pair, and which pairs a failure after such a pause implicates.
+//!
+//! Without a data race, the other thread needs a mutex, so the pause comes before a node of the region that locks. Otherwise it comes
+//! before the tail. A pause is in the frontier's own function, so it tells apart the callers of one accessor.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::SiteKey;
+use model::observation::{Observations, Victim};
+use model::program::{NodeKind, Program};
+use model::repair::Risk;
+
+use crate::context::Context;
+use crate::decide::analyzed;
+use crate::observed::code::{Point, Site};
+use crate::observed::totals::Frontier;
+use crate::options::Options;
+use crate::pairs::candidate::{Candidate, Region, Unit};
+use crate::pairs::{self, loops::Loops};
+use crate::policy::MOST_IMPLICATED;
+
+/// A place for pauses.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Place {
+    /// The node before which a thread pauses.
+    pub site: SiteKey,
+    /// The first accesses of its pairs, as the recorder names them.
+    pub firsts: BTreeSet<SiteKey>,
+    /// The pairs whose regions it lies in, the shortest first.
+    pairs: Vec<Pair>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Pair {
+    frontier: [SiteKey; 2],
+    is_harmful_race: bool,
+}
+
+/// The places within all pairs that another thread was seen to conflict with, and that no failure implicates yet.
+#[must_use]
+pub fn places(program: &Program, observations: &Observations, options: &Options) -> Vec<Place> {
+    let (program, points_to) = analyzed(program);
+    let context = Context::of(&program, &points_to, observations, options);
+    let candidates = pairs::candidates(&context, &Loops::of(&context));
+    let can_be_forced = |one: &&Candidate| one.unit != Unit::Call && one.risk != Risk::UnrunWrite;
+    let mut regions: Vec<(&Candidate, &Region)> =
+        candidates.iter().filter(can_be_forced).filter_map(|one| Some((one, one.region.as_ref().ok()?))).collect();
+    regions.sort_by_key(|(_, region)| region.interior.len());
+
+    let mut firsts: BTreeMap<Point, BTreeSet<SiteKey>> = BTreeMap::new();
+    for (candidate, region) in regions.iter().filter(|(one, _)| !is_demonstrated(&context, one)) {
+        for point in within(&context, candidate, region) {
+            firsts.entry(point).or_default().extend(candidate.firsts.iter().filter_map(|&first| recorded(&context, first)));
+        }
+    }
+    let mut pairs: BTreeMap<Point, Vec<Pair>> = BTreeMap::new();
+    for (candidate, region) in regions {
+        let Some(frontier) = frontier(&context, candidate) else { continue };
+        let pair = Pair { frontier, is_harmful_race: candidate.is_harmful_race(&context) };
+        after_head(region).filter(|point| firsts.contains_key(point)).for_each(|point| pairs.entry(point).or_default().push(pair));
+    }
+    let place = |(point, firsts)| Some(Place { site: context.code.node(point).site?, firsts, pairs: pairs.remove(&point)? });
+    firsts.into_iter().filter_map(place).collect()
+}
+
+impl Place {
+    /// The frontiers of the pairs to repair, given runs that failed with pauses here alone.
+    ///
+    /// A pause opens all regions around it. Those that were interleaved in the most failing runs are taken, harmful data races first;
+    /// of those with one head, the shortest, since the rest of a longer one has places of its own.
+    #[must_use]
+    pub fn implicated(&self, failed: &[Observations]) -> Vec<[SiteKey; 2]> {
+        let interleaves = |run: &Observations, frontier: [SiteKey; 2]| {
+            let mut victims = run.runs.values().flat_map(|process| process.interleavings.keys());
+            victims.any(|(victim, _)| matches!(victim, Victim::Pair(pair) if [pair.head, pair.tail] == frontier))
+        };
+        let rank = |pair: &Pair| {
+            let runs = failed.iter().filter(|run| interleaves(run, pair.frontier)).count();
+            (runs, runs > 0 && pair.is_harmful_race)
+        };
+        let (best, mut seen) = (self.pairs.iter().map(rank).max(), BTreeSet::new());
+        let chosen = self.pairs.iter().filter(|pair| Some(rank(pair)) == best).map(|pair| pair.frontier);
+        chosen.filter(|[head, _]| seen.insert(*head)).take(MOST_IMPLICATED).collect()
+    }
+
+    /// Whether it lies within one of these frontiers, so that their repair covers it.
+    #[must_use]
+    pub fn is_within(&self, frontiers: &BTreeSet<[SiteKey; 2]>) -> bool {
+        self.pairs.iter().any(|pair| frontiers.contains(&pair.frontier))
+    }
+}
+
+fn is_demonstrated(context: &Context<'_>, candidate: &Candidate) -> bool {
+    candidate.risk == Risk::Required || frontier(context, candidate).is_some_and(|sites| context.options.implicated.contains(&sites))
+}
+
+fn frontier(context: &Context<'_>, candidate: &Candidate) -> Option<[SiteKey; 2]> {
+    Some([context.code.node(candidate.head()).site?, context.code.node(candidate.tail()).site?])
+}
+
+fn after_head(region: &Region) -> impl Iterator<Item = Point> + '_ {
+    let Frontier { function, tail, .. } = region.frontier;
+    region.interior.iter().chain([tail]).map(move |node| (function, node))
+}
+
+/// The nodes of a region before which a thread pauses.
+fn within(context: &Context<'_>, candidate: &Candidate, region: &Region) -> Vec<Point> {
+    let locking: Vec<Point> = after_head(region).filter(|&point| context.execution.at(point).sections > 0.0).collect();
+    let races = candidate.sites().any(|site| context.shared.conflicts(site).races);
+    if locking.is_empty() || races { vec![candidate.tail()] } else { locking }
+}
+
+fn recorded(context: &Context<'_>, site: Site) -> Option<SiteKey> {
+    let node = context.code.node(site.point);
+    node.site.map(|key| if matches!(node.kind, NodeKind::Access(_)) { key } else { site.effect.of(key) })
+}

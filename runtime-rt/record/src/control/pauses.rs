@@ -1,0 +1,184 @@
+//! Forces interleavings of many pairs in one run (`model::pauses`).
+//!
+//! A thread that has made a pair's first access pauses at a place within the pair, until another thread makes a conflicting access to the
+//! same memory. One thread of a process pauses at a time, so the others can get there. Pauses take at most half of the time after the
+//! first second, and get rarer at each place, so that they reach the late phases of a test. Accessors mostly work on private memory, so a
+//! first access that follows no conflicting one gets only a few pauses, from spare time.
+
+use core::ops::Range;
+use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use core::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+
+use model::ids::SiteKey;
+use model::pair::Rw;
+use model::pauses::{HEADER, MOST_PLACES, PLACE, TRIGGER};
+
+use super::pace::Pace;
+use crate::sys;
+
+/// A paused thread waits in steps of so many nanoseconds.
+const STEP: u32 = 200_000;
+/// The most nanoseconds of the pauses at a place, in turn. The longest outlasts a client's round trip on a busy machine.
+const PATIENCE: [u64; 3] = [50_000_000, 3_000_000, 12_000_000];
+/// Nanoseconds after the conflicting access, in which its thread finishes its unit of work.
+const GRACE: u32 = 2_000_000;
+/// Nanoseconds that a run may pause at once.
+const BURST: u64 = 1_000_000_000;
+/// The next pause at a place is due when its arrivals have grown by this part: after an interleaving, and after none.
+const GROWTH: [u64; 2] = [8, 2];
+
+const FREE: usize = 0;
+const BUSY: usize = usize::MAX;
+
+/// A pair's first access. Zeroed, it is none.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct First {
+    pub(crate) address: usize,
+    pub(crate) writes: bool,
+    /// Whether it follows a conflicting access by another thread.
+    pub(crate) is_contended: bool,
+}
+
+/// For each place, the latest first access of one thread.
+#[derive(Debug)]
+pub(crate) struct Firsts([First; MOST_PLACES]);
+
+/// A place at which a thread has arrived after a first access.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    number: usize,
+    first: First,
+}
+
+/// The places of a run, and the pause of this process.
+#[derive(Debug)]
+pub(crate) struct Pauses {
+    not_before: &'static AtomicU64,
+    places: &'static [[AtomicU64; PLACE]],
+    triggers: &'static [[AtomicU64; TRIGGER]],
+    /// `FREE`; the address for which a thread is paused; or `BUSY`, before and after that.
+    paused: AtomicUsize,
+    /// The number of that thread's place.
+    place: AtomicUsize,
+    /// Whether that thread has written there, so that a read conflicts too.
+    has_written: AtomicBool,
+}
+
+impl Pauses {
+    /// `None` for words that are no table.
+    pub(crate) fn new(words: &'static [AtomicU64]) -> Option<Self> {
+        let ([count, not_before], rest) = words.split_first_chunk::<HEADER>()?;
+        let count = usize::try_from(count.load(Relaxed)).ok().filter(|&count| count <= MOST_PLACES)?;
+        let (places, triggers) = rest.split_at_checked(count * PLACE)?;
+        let (paused, place, has_written) = (AtomicUsize::new(FREE), AtomicUsize::new(0), AtomicBool::new(false));
+        Some(Self { not_before, places: places.as_chunks().0, triggers: triggers.as_chunks().0, paused, place, has_written })
+    }
+
+    /// Before a node. Whether the thread may pause there.
+    pub(crate) fn arrive(&self, firsts: &mut Firsts, site: SiteKey) -> Option<Arrival> {
+        let number = self.places.binary_search_by_key(&site.0, |[own, ..]| own.load(Relaxed)).ok()?;
+        let first = core::mem::take(firsts.0.get_mut(number)?);
+        (first.address != FREE).then_some(Arrival { number, first })
+    }
+
+    /// Before an access. Ends a pause that waits for it.
+    pub(crate) fn interleave(&self, bytes: &Range<usize>, rw: Rw) {
+        let paused = self.paused.load(Acquire);
+        // The access may end the process, so it is counted here.
+        if paused != FREE
+            && bytes.contains(&paused)
+            && (rw.writes() || self.has_written.load(Relaxed))
+            && let Some([_, interleaved, ..]) = self.places.get(self.place.load(Relaxed))
+            && self.paused.compare_exchange(paused, BUSY, Relaxed, Relaxed).is_ok()
+        {
+            interleaved.fetch_add(1, Relaxed);
+        }
+    }
+
+    /// After an access, which may be the first of some pairs.
+    pub(crate) fn remember(&self, firsts: &mut Firsts, site: SiteKey, access: First) {
+        let later = self.triggers.iter().skip(self.triggers.partition_point(|[own, _]| own.load(Relaxed) < site.0));
+        for [_, number] in later.take_while(|[own, _]| own.load(Relaxed) == site.0) {
+            let first = usize::try_from(number.load(Relaxed)).ok().and_then(|number| firsts.0.get_mut(number));
+            if let Some(first) = first.filter(|first| access.is_contended || !first.is_contended) {
+                *first = access;
+            }
+        }
+    }
+
+    /// Pauses if that is due. Not within the recorder, where others would wait for this thread.
+    pub(crate) fn pause(&self, Arrival { number, first }: Arrival, pace: &Pace) {
+        let Some([_, _, in_vain, arrivals, due]) = self.places.get(number) else { return };
+        let tries = in_vain.load(Relaxed);
+        let is_hopeless = !first.is_contended && tries >= PATIENCE.len() as u64;
+        if is_hopeless || arrivals.fetch_add(1, Relaxed) < due.load(Relaxed) || self.paused.load(Relaxed) != FREE {
+            return;
+        }
+        let start = sys::monotonic_time();
+        let reserve = if first.is_contended { 0 } else { BURST };
+        if start < self.not_before.load(Relaxed) + reserve || self.paused.compare_exchange(FREE, BUSY, Acquire, Relaxed).is_err() {
+            return;
+        }
+        pace.never_pause();
+        self.place.store(number, Relaxed);
+        self.has_written.store(first.writes, Relaxed);
+        self.paused.store(first.address, Release);
+        let end = start + PATIENCE[(tries % PATIENCE.len() as u64) as usize];
+        while self.paused.load(Relaxed) != BUSY && sys::monotonic_time() < end {
+            sys::sleep(STEP);
+        }
+        let is_interleaved = self.paused.swap(BUSY, Relaxed) == BUSY;
+        if is_interleaved {
+            sys::sleep(GRACE);
+        } else {
+            in_vain.fetch_add(1, Relaxed);
+        }
+        let arrived = arrivals.load(Relaxed);
+        due.store(arrived + arrived / GROWTH[usize::from(!is_interleaved)], Relaxed);
+        let charged = |old: u64| Some(old.max(start.saturating_sub(2 * BURST)) + 2 * (sys::monotonic_time() - start));
+        let _ = self.not_before.fetch_update(Relaxed, Relaxed, charged);
+        self.end(pace);
+    }
+
+    /// Ends the pause of this process. A forked child lacks the paused thread.
+    pub(crate) fn end(&self, pace: &Pace) {
+        pace.allow_pauses();
+        self.paused.store(FREE, Release);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FIRST: SiteKey = SiteKey(7);
+    const WITHIN: SiteKey = SiteKey(9);
+
+    fn table() -> Pauses {
+        let words: std::vec::Vec<AtomicU64> = [1, 0, WITHIN.0, 0, 0, 0, 0, FIRST.0, 0].map(AtomicU64::new).into();
+        Pauses::new(words.leak()).expect("a table")
+    }
+
+    #[test]
+    fn a_thread_arrives_once_with_its_latest_contended_access() {
+        let (pauses, mut firsts) = (table(), Firsts([First::default(); MOST_PLACES]));
+        assert!(pauses.arrive(&mut firsts, WITHIN).is_none());
+        for (address, is_contended) in [(32, true), (64, true), (96, false)] {
+            pauses.remember(&mut firsts, FIRST, First { address, writes: false, is_contended });
+        }
+        assert!(pauses.arrive(&mut firsts, FIRST).is_none());
+        assert_eq!(pauses.arrive(&mut firsts, WITHIN).map(|arrival| arrival.first.address), Some(64));
+        assert!(pauses.arrive(&mut firsts, WITHIN).is_none());
+    }
+
+    #[test]
+    fn only_a_conflicting_access_to_the_same_memory_ends_a_pause() {
+        let pauses = table();
+        pauses.paused.store(64, Relaxed);
+        for (bytes, rw, expected) in [(64..68, Rw::Read, 64), (68..72, Rw::Write, 64), (60..68, Rw::Write, BUSY)] {
+            pauses.interleave(&bytes, rw);
+            assert_eq!(pauses.paused.load(Relaxed), expected);
+        }
+        assert_eq!(pauses.places[0][1].load(Relaxed), 1);
+    }
+}

@@ -24,6 +24,8 @@ mod select;
 
 pub mod guided;
 
+pub mod memory;
+
 mod analysis;
 
 mod protocol;

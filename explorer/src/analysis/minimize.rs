@@ -97,6 +97,21 @@ fn candidates<'a>(blocks: &'a [Block<'a>], steps: &'a [Traced]) -> impl Iterator
     without_end.chain(going_on).chain(coming_first).chain(left_out).chain(shorter)
 }
 
+/// Takes back each choice within a step that the failure does not need, with at most `budget` replays.
+pub fn fewest_choices(mut steps: Vec<Traced>, budget: u32, mut replay: impl FnMut(&[Expected]) -> Option<Vec<Traced>>) -> Vec<Traced> {
+    let chooses = |traced: &Traced| traced.step.picks.iter().any(|&pick| pick != 0);
+    let count = |steps: &[Traced]| steps.iter().filter(|traced| chooses(traced)).count();
+    let mut from = 0;
+    for _ in 0..budget {
+        let Some(at) = (from..steps.len()).find(|&at| chooses(&steps[at])) else { break };
+        let mut candidate: Vec<Expected> = steps.iter().map(|traced| traced.step.clone()).collect();
+        candidate[at].picks.clear();
+        steps = replay(&candidate).filter(|simpler| count(simpler) < count(&steps)).unwrap_or(steps);
+        from = at + 1;
+    }
+    steps
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,3 +4,4 @@ pub mod expectations;
 pub mod minimize;
 pub mod races;
 pub mod violation;
+mod weak_orders;

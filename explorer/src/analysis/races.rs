@@ -1,19 +1,27 @@
 //! Data races by vector clocks: two accesses to common memory, one of them writing and one not atomic, that no chain of
 //! synchronization orders.
 //!
-//! Orders come from creation and joins, and from whatever releases and acquires one object: locks of all kinds (injected
-//! ones too), conditions, semaphores, barriers, `once`, futexes, atomic accesses. Every atomic access counts as acquiring
-//! and releasing, whatever its memory order, and readers of a lock order each other: a race that only hides behind these is
-//! not reported here, but in another schedule. What is reported is a race in the sense of C11.
+//! Orders come from creation and joins; from whatever releases and acquires one object: locks of all kinds (injected ones too),
+//! conditions, semaphores, barriers, `once`, futexes; and from atomic operations and fences, by their memory orders. An atomic access
+//! whose order is not told counts as acquiring and releasing, and readers of a lock order each other: a race that only hides behind these is
+//! not reported here, but in another schedule. What is reported is a race in the sense of C++20.
 //!
 //! Memory that is allocated anew has no past.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use model::event::{Comparison, Event, EventKind, Range};
+use model::event::{Event, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
+
+pub use super::weak_orders::TooWeak;
+use super::weak_orders::{Clocks, too_weak};
+use crate::memory::happens_before::links;
+use crate::memory::{Clock, Link};
+
+/// A race that comes after more links is not explained.
+const MOST_LINKS: usize = 1 << 20;
 
 /// An access, as a race names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,18 +48,15 @@ pub struct Race {
 /// The clocks of one execution.
 #[derive(Debug, Default)]
 pub struct Races {
-    threads: Vec<Clock>,
-    /// By the address of their storage.
-    objects: BTreeMap<u64, Clock>,
+    clocks: Clocks,
+    links: Vec<(ThreadId, Link)>,
+    /// Each race with the time of its first access, and the number of links before its second.
+    found: Vec<(Race, u32, usize)>,
     /// By eight bytes of memory: the last accesses of each thread.
     memory: BTreeMap<u64, Vec<Past>>,
-    /// The thread and address of an atomic write whose step was performed, and whose access is yet to be noted.
-    releasing: Option<(ThreadId, u64)>,
+    /// The thread of an atomic write whose step was performed, and whose access is yet to be noted.
+    releasing: Option<ThreadId>,
 }
-
-/// How much of each thread comes before.
-#[derive(Clone, Debug, Default)]
-struct Clock(Vec<u32>);
 
 #[derive(Clone, Copy, Debug)]
 struct Past {
@@ -62,110 +67,45 @@ struct Past {
     bytes: u8,
 }
 
-impl Clock {
-    fn get(&self, thread: ThreadId) -> u32 {
-        self.0.get(thread.index()).copied().unwrap_or(0)
-    }
-
-    fn tick(&mut self, thread: ThreadId) {
-        if self.0.len() <= thread.index() {
-            self.0.resize(thread.index() + 1, 0);
-        }
-        self.0[thread.index()] += 1;
-    }
-
-    fn join(&mut self, other: &Self) {
-        if self.0.len() < other.0.len() {
-            self.0.resize(other.0.len(), 0);
-        }
-        for (mine, theirs) in self.0.iter_mut().zip(&other.0) {
-            *mine = (*mine).max(*theirs);
-        }
-    }
-}
-
 impl Races {
     /// An execution begins.
     pub fn begin(&mut self) {
         *self = Self::default();
     }
 
-    fn clock(&mut self, thread: ThreadId) -> &mut Clock {
-        while self.threads.len() <= thread.index() {
-            let mut clock = Clock::default();
-            clock.tick(ThreadId::new(self.threads.len()));
-            self.threads.push(clock);
-        }
-        &mut self.threads[thread.index()]
-    }
-
     /// A step was performed.
     pub fn perform(&mut self, thread: ThreadId, event: &Event) {
-        use EventKind as K;
-        let object = event.range.map(|range| range.address);
-        self.releasing = None;
-        match event.kind {
-            K::Create { child } => {
-                let creator = self.clock(thread).clone();
-                self.clock(child).join(&creator);
-                self.clock(thread).tick(thread);
-            }
-            K::Join { child } => {
-                let ended = self.clock(child).clone();
-                self.clock(thread).join(&ended);
-            }
-            K::WaitRelease { mutex } => self.release(thread, mutex.address),
-            K::Interrupted { by } => self.acquire(thread, Some(by.address)),
-            K::Lock
-            | K::TryLock
-            | K::TimedLock
-            | K::ReadLock
-            | K::TryReadLock
-            | K::WaitReacquire
-            | K::Acquire { .. }
-            | K::SemWait
-            | K::SemTryWait
-            | K::BarrierLeave
-            | K::OnceEnter
-            | K::FutexReturn
-            | K::Access { atomic: true, rw: Rw::Read }
-            | K::CompareAndSwap { finds: Comparison::Unequal, .. } => self.acquire(thread, object),
-            K::Unlock
-            | K::SemPost
-            | K::BarrierArrive
-            | K::OnceLeave
-            | K::FutexWake
-            | K::Signal
-            | K::Broadcast
-            | K::Release
-            | K::Degrade => {
-                object.into_iter().for_each(|object| self.release(thread, object));
-            }
-            K::Access { atomic: true, .. } | K::CompareAndSwap { finds: Comparison::Equal, .. } => {
-                self.acquire(thread, object);
-                object.into_iter().for_each(|object| self.release(thread, object));
-                self.releasing = object.map(|object| (thread, object));
-            }
-            _ => {}
-        }
+        links(event).into_iter().flatten().for_each(|link| self.add(thread, link));
+        self.releasing = event.kind.access().is_some_and(|(rw, atomic)| atomic && rw.writes()).then_some(thread);
+    }
+
+    /// The memory model has performed an operation with these links.
+    pub fn follow(&mut self, thread: ThreadId, links: &[Link]) {
+        links.iter().for_each(|&link| self.add(thread, link));
+        self.releasing = matches!(links.last(), Some(Link::Store(..))).then_some(thread);
     }
 
     /// Within the last step, the thread also gave up or weakened the injected lock at this address.
     pub fn released(&mut self, thread: ThreadId, lock: u64) {
-        self.release(thread, lock);
+        self.add(thread, Link::Release(lock));
     }
 
-    fn acquire(&mut self, thread: ThreadId, object: Option<u64>) {
-        self.clock(thread);
-        if let Some(clock) = object.and_then(|object| self.objects.get(&object)) {
-            self.threads[thread.index()].join(clock);
-        }
+    fn add(&mut self, thread: ThreadId, link: Link) {
+        self.clocks.follow(thread, link);
+        self.links.extend((self.links.len() < MOST_LINKS).then_some((thread, link)));
     }
 
-    fn release(&mut self, thread: ThreadId, object: u64) {
-        let own = self.clock(thread).clone();
-        self.objects.entry(object).or_default().join(&own);
-        self.clock(thread).tick(thread);
+    /// The atomic operations whose orders are too weak to exclude a race of this execution. Empty if no stronger orders would.
+    #[must_use]
+    pub fn too_weak(&self, race: &Race) -> Vec<TooWeak> {
+        let found = self.found.iter().find(|(known, _, links)| known == race && *links < MOST_LINKS);
+        found.map(|&(_, time, links)| too_weak(&self.links[..links], (race.first.thread, time), race.second.thread)).unwrap_or_default()
+    }
+
+    fn race(&mut self, first: Past, second: Party) -> Race {
+        let race = Race { first: first.party, second };
+        self.found.push((race, first.time, self.links.len()));
+        race
     }
 
     /// Memory was allocated.
@@ -179,23 +119,23 @@ impl Races {
 
     /// A block is given back, which is a write to all of it: with which earlier access that races. What comes later uses freed memory.
     pub fn gives_back(&mut self, party: Party, block: Range) -> Option<Race> {
-        let clock = self.clock(party.thread).clone();
-        let (first, last) = granules(block);
-        self.memory.range(first..=last).find_map(|(&granule, past)| clash(past, covered(block, granule), party, &clock))
+        let (clock, (first, last)) = (self.clocks.now(party.thread), granules(block));
+        let first = self.memory.range(first..=last).find_map(|(&granule, past)| clash(past, covered(block, granule), party, clock))?;
+        Some(self.race(first, party))
     }
 
     /// Notes an access, and says with which earlier one it races.
     pub fn access(&mut self, party: Party, range: Range) -> Option<Race> {
-        let clock = self.clock(party.thread).clone();
+        let clock = self.clocks.now(party.thread);
         // An atomic write happens before whatever acquires from it, though its thread's clock has moved on.
-        let is_release = self.releasing.take() == Some((party.thread, range.address)) && party.atomic;
+        let is_release = self.releasing.take() == Some(party.thread) && party.atomic;
         let time = clock.get(party.thread) - u32::from(is_release);
         let (first, last) = granules(range);
         let mut race = None;
         for granule in first..=last {
             let bytes = covered(range, granule);
             let past = self.memory.entry(granule).or_default();
-            race = race.or_else(|| clash(past, bytes, party, &clock));
+            race = race.or_else(|| clash(past, bytes, party, clock));
             let replaced = |past: &Past| {
                 let same =
                     past.party.thread == party.thread && past.party.atomic == party.atomic && past.party.rw.writes() == party.rw.writes();
@@ -204,19 +144,19 @@ impl Races {
             past.retain(|past| !replaced(past));
             past.push(Past { party, time, bytes });
         }
-        race
+        race.map(|first| self.race(first, party))
     }
 }
 
 /// The first earlier access to some of these bytes that no order puts before this one.
-fn clash(past: &[Past], bytes: u8, party: Party, clock: &Clock) -> Option<Race> {
+fn clash(past: &[Past], bytes: u8, party: Party, clock: &Clock) -> Option<Past> {
     let clashes = |past: &&Past| {
         let conflict = past.party.rw.writes() || party.rw.writes();
         let plain = !past.party.atomic || !party.atomic;
         let ordered = past.party.thread == party.thread || clock.get(past.party.thread) >= past.time;
         past.bytes & bytes != 0 && conflict && plain && !ordered
     };
-    past.iter().find(clashes).map(|past| Race { first: past.party, second: party })
+    past.iter().find(clashes).copied()
 }
 
 fn granules(range: Range) -> (u64, u64) {
@@ -232,6 +172,8 @@ fn covered(range: Range, granule: u64) -> u8 {
 
 #[cfg(test)]
 mod tests {
+    use model::event::EventKind;
+
     use super::*;
 
     /// `1w` thread 1 writes x, `2r` reads it, `1a` updates it atomically; `1+m` takes m, `1-m` releases it; `0c1` creates, `0j1` joins;

@@ -353,6 +353,20 @@ pub const HIDDEN: &[(u64, &str)] = &[
 /// A bit of `Setup::habits`: a sleep or a timeout ends only when its time has come, and each step takes a microsecond.
 pub const TIMELY: u64 = 1 << 5;
 
+/// A bit of `Setup::habits`: atomic operations follow the C11 memory model, and a choice of store is a pick of their step.
+pub const C11: u64 = 1 << 8;
+/// With it: also choices that another interleaving covers are offered, since a bound on preemptions may exclude that one.
+pub const EVERY_STORE: u64 = 1 << 9;
+/// A bit of `Setup::habits` that is not reported back: the search ends if one of its first executions sets [`WEAK_ORDERS`].
+pub const UNTIL_WEAK: u64 = 1 << 10;
+
+/// A further bit of `Word::Notes`: the user's code has used an order weaker than `seq_cst` beside other threads.
+pub const WEAK_ORDERS: u64 = 1 << 40;
+/// A further bit: the search has ended for [`UNTIL_WEAK`].
+pub const ENDED_AT_WEAK: u64 = 1 << 41;
+/// A further bit, under [`C11`]: something was named that the model cannot follow, so the search is incomplete.
+pub const UNFOLLOWED: u64 = 1 << 42;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -106,11 +106,22 @@ fn absent(from: &CheckResult, words: [&'static str; 2]) -> &'static str {
     words[usize::from(!from.complete)]
 }
 
+/// What begins the note of a result whose search was in the C11 memory model.
+pub const C11_NOTE: &str = "memory model c11: ";
+
+/// Whether a search was in the C11 memory model.
+#[must_use]
+pub fn is_c11(result: &CheckResult) -> bool {
+    result.notes.iter().any(|note| note.starts_with(C11_NOTE))
+}
+
 /// What a result covers, in words that claim nothing about unmodeled operations.
 #[must_use]
 pub fn coverage(result: &CheckResult) -> String {
+    let all = if is_c11(result) { "all C11 executions".into() } else { Coverage::All.to_string() };
     match result.coverage {
-        Coverage::All if !result.complete => format!("{} of the modeled operations only", result.coverage),
+        Coverage::All if !result.complete => format!("{all} of the modeled operations only"),
+        Coverage::All => all,
         Coverage::Sampled(_) => "a random sample".into(),
         Coverage::Partial(_) => "part of the search space".into(),
         coverage => coverage.to_string(),

@@ -11,6 +11,7 @@
 //!
 //! Wide programs do not fit: with more than [`COLUMNS`] threads, threads share columns, and each step names its own.
 
+use std::collections::BTreeMap;
 use std::format;
 use std::string::String;
 use std::vec::Vec;
@@ -38,6 +39,12 @@ pub trait Words {
 /// Draws a schedule.
 #[must_use]
 pub fn timeline(schedule: &Schedule, words: &impl Words) -> String {
+    annotated(schedule, words, &BTreeMap::new())
+}
+
+/// The same, with a line of text under the steps of these numbers.
+#[must_use]
+pub fn annotated(schedule: &Schedule, words: &impl Words, notes: &BTreeMap<u64, String>) -> String {
     let mut threads: Vec<ThreadId> = schedule.runs.iter().map(|run| run.step.thread).collect();
     threads.sort_unstable();
     threads.dedup();
@@ -72,6 +79,7 @@ pub fn timeline(schedule: &Schedule, words: &impl Words) -> String {
     row("step", &headings);
     for (at, number, text) in &cells {
         row(&format!("{number}"), &[(*at, text)]);
+        notes.get(number).into_iter().for_each(|note| row("", &[(*at, &format!("^ {note}"))]));
     }
     if let Some(failure) = &schedule.failure {
         row("", &[(0, &format!("failed: {} at {}: {}", failure.kind, failure.location, failure.message))]);

@@ -139,8 +139,17 @@ pub struct Requested(Watched, File);
 impl Requested {
     /// Starts a program under the engine.
     pub fn start(program: &Program, setup: &Setup, request: &Request, limits: Limits) -> io::Result<Self> {
+        Self::asking(program, setup, &request.encode(), limits)
+    }
+
+    /// Starts a program some of whose atomic operations get stronger orders.
+    pub fn overriding(program: &Program, setup: &Setup, overrides: &model::memory::Overrides, limits: Limits) -> io::Result<Self> {
+        Self::asking(program, setup, &overrides.encode(), limits)
+    }
+
+    fn asking(program: &Program, setup: &Setup, request: &[u8], limits: Limits) -> io::Result<Self> {
         let mut file = output_file()?;
-        file.write_all(&request.encode())?;
+        file.write_all(request)?;
         Ok(Self(Watched::tracing(program, Orders::Only(setup), limits, Some(&file), None)?, file))
     }
 

@@ -74,6 +74,15 @@ pub const RECORD_RANGE: Hook = hook("__atomfix_record_range", Void, &[Pointer, U
 pub const GATE_ACCESS: Hook = hook("__atomfix_gate_access", Void, &[Pointer, U32, U32, U64], &[Archive::Gate]);
 /// `compare(address, size, expected, site)`: as `access`, before a compare-and-swap of at most 8 bytes that writes if it finds this value.
 pub const GATE_COMPARE: Hook = hook("__atomfix_gate_compare", Void, &[Pointer, U32, U64, U64], &[Archive::Gate]);
+/// `atomic(address, kind, expected, site) -> address`: as `access` or `compare`, before an atomic instruction of at most 8 bytes whose `kind` is a
+/// `memory::Kind`. The instruction works on the address that is returned, which is a copy if it misses a store.
+pub const GATE_ATOMIC: Hook = hook("__atomfix_gate_atomic", Pointer, &[Pointer, U32, U64, U64], &[Archive::Gate]);
+/// `fence(kind, site)`: a fence between threads. It is no scheduling point.
+pub const GATE_FENCE: Hook = hook("__atomfix_gate_fence", Void, &[U32, U64], &[Archive::Gate]);
+/// `caller(author, site)`: code of this `memory::Author` is about to call the interface of `std::atomic`.
+pub const GATE_CALLER: Hook = hook("__atomfix_gate_caller", Void, &[U32, U64], &[Archive::Gate]);
+/// `unfollowed(what, callee, site)`: what comes next may order memory in unknown ways. `what` is a `memory::Unfollowed`, and `callee` as in `handed`.
+pub const GATE_UNFOLLOWED: Hook = hook("__atomfix_gate_unfollowed", Void, &[U32, Pointer, U64], &[Archive::Gate]);
 /// `range(address, length, kind, site)`: as `RECORD_RANGE`, always before the call; of a length known only afterwards, the most that it may be.
 pub const GATE_RANGE: Hook = hook("__atomfix_gate_range", Void, &[Pointer, U64, U32, U64], &[Archive::Gate]);
 /// `read(address, length, number, site) -> address`: as `range`, of what a call reads before it touches something else: returns where this is found
@@ -139,6 +148,10 @@ pub const HOOKS: &[Hook] = &[
     RECORD_RANGE,
     GATE_ACCESS,
     GATE_COMPARE,
+    GATE_ATOMIC,
+    GATE_FENCE,
+    GATE_CALLER,
+    GATE_UNFOLLOWED,
     GATE_RANGE,
     GATE_READ,
     GATE_HANDED,

@@ -15,6 +15,7 @@ use super::address::Address;
 use super::plan::{Operation, Saving};
 use super::repair::{Key, Lock, LockedAccess, OrderPoint, Pair, RefusedPair, Repair, Share, is_default};
 use crate::base::ids::LockId;
+use crate::base::memory::Strengthened;
 
 /// The schema of plans whose locks have a class.
 pub const HARDENING_SCHEMA: u32 = 3;
@@ -32,6 +33,8 @@ pub struct Hardening {
     pub unexplained_failures: u32,
     /// A lock that is not listed has the default terms.
     pub terms: BTreeMap<LockId, Terms>,
+    /// The atomic operations that get stronger memory orders.
+    pub memory_orders: Vec<Strengthened>,
 }
 
 /// When and how one lock is enforced.
@@ -158,6 +161,8 @@ struct File {
     fixed_ns: u64,
     #[serde(default, skip_serializing_if = "is_default")]
     share: Vec<Share>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    memory_order: Vec<Strengthened>,
     #[serde(default)]
     lock: Vec<Entry>,
     #[serde(default)]
@@ -211,12 +216,12 @@ impl From<File> for Hardening {
         let File { schema, build, max_overhead, unexplained_failures, blocking, endings, baseline_ns, fixed_ns, refused, .. } = file;
         let (shares, savings) = (file.share, file.saving);
         let plan = Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares, locks, refused, savings };
-        Self { plan, max_overhead, unexplained_failures, terms }
+        Self { plan, max_overhead, unexplained_failures, terms, memory_orders: file.memory_order }
     }
 }
 
 impl From<Hardening> for File {
-    fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms }: Hardening) -> Self {
+    fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms, memory_orders: memory_order }: Hardening) -> Self {
         let Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares: share, locks, refused, savings: saving } = plan;
         let entry = |Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs, accesses, operations, order }| {
             let Terms { class, mechanism, address } = terms.remove(&id).unwrap_or_default();
@@ -225,6 +230,20 @@ impl From<Hardening> for File {
             Entry { id, enabled, class, variable, by, mechanism, address, resumes, cost, predicted_ns, pair, access, operation, order }
         };
         let lock = locks.into_iter().map(entry).collect();
-        Self { schema, build, max_overhead, unexplained_failures, blocking, endings, baseline_ns, fixed_ns, share, lock, refused, saving }
+        Self {
+            schema,
+            build,
+            max_overhead,
+            unexplained_failures,
+            blocking,
+            endings,
+            baseline_ns,
+            fixed_ns,
+            share,
+            memory_order,
+            lock,
+            refused,
+            saving,
+        }
     }
 }

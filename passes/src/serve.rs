@@ -26,6 +26,11 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     if let Some(order) = order.strip_prefix(weave::TAG) {
         return postcard::to_stdvec(&woven(postcard::from_bytes(order).map_err(unreadable)?)?).map_err(unwritable);
     }
+    if let Some(units) = order.strip_prefix(model::memory::ORDER_SITES) {
+        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
+        return postcard::to_stdvec(&units.par_iter().map(|unit| extract::memory_orders::order_sites(unit)).collect::<Vec<_>>())
+            .map_err(unwritable);
+    }
     if let Some(order) = order.strip_prefix(MECHANISMS) {
         let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
         let plan = if let Work::Transform { plan, .. } = work { parsed(plan)? } else { None }.unwrap_or_default();

@@ -84,9 +84,10 @@ pub(crate) fn transform_module(
     let hooks = what.hooks;
     let mut bodies = extract::bodies(module)?;
     let mut joins = weaver.map(|weaver| weaver.select(module, &bodies)).unwrap_or_default().into_iter();
+    let strengthened: Vec<usize> = bodies.iter().map(|body| terms.map_or(0, |plan| inject::strengthen(module, body, plan))).collect();
     let marked = bodies.iter_mut().map(|body| terms.map_or_else(|| Ok(Atomics::default()), |plan| Atomics::mark(body, plan)));
     let atomics = marked.collect::<Result<Vec<_>, _>>()?;
-    let is_atomic: Vec<bool> = atomics.iter().map(|atomics| atomics.len() > 0).collect();
+    let is_atomic: Vec<bool> = atomics.iter().zip(&strengthened).map(|(atomics, orders)| atomics.len() + orders > 0).collect();
     if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) {
         // What functions of the C library only read. Not before, since which locals are nodes depends on whether functions keep addresses.
         module.run_passes("inferattrs")?;
@@ -98,6 +99,7 @@ pub(crate) fn transform_module(
     let private = private_addresses(&bodies);
     let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own };
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };
+    done.operations += strengthened.iter().sum::<usize>() as u64;
     let leaves = Leaves::of(module);
     let mut locking = Vec::new();
     for ((body, planned), atomics) in bodies.iter().zip(&planned).zip(atomics) {
@@ -185,6 +187,9 @@ fn change<'m>(
     glances: Glances,
     bare: &Bare<'_, 'm>,
 ) -> Result<(), PassError> {
+    if hooks == Some(Hooks::Gate) {
+        crate::instrument::announce_orders(module, body, bare);
+    }
     let hooks = hooks.filter(|_| !bare.quiet.contains(&body.function));
     let record = hooks == Some(Hooks::Record) || (hooks == Some(Hooks::RecordInline) && !is_standard_library(&body.function.name()));
     let locks = planned.needs_frame();

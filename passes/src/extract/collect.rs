@@ -56,6 +56,8 @@ pub(crate) struct Touch<'m> {
     pub(crate) size: u32,
     pub(crate) rw: Rw,
     pub(crate) atomic: bool,
+    /// Whether it is atomic in the source, with the memory orders that its instruction has.
+    pub(crate) is_ordered: bool,
     /// What a compare-and-swap must find to write.
     pub(crate) expected: Option<Value<'m>>,
     /// The parts of it that a mask may leave out.
@@ -210,7 +212,8 @@ fn act<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<Op
     }
     let size = u32::try_from(privacy.module().store_size(accessed.ty())).map_err(|_| Skip::Unaddressable)?;
     let expected = Some(accessed).filter(|_| instruction.opcode() == Opcode::LLVMAtomicCmpXchg);
-    Ok(Some(Act::Access(Touch { instruction, address, size, rw, atomic: instruction.is_atomic(), expected, lanes: None })))
+    let atomic = instruction.is_atomic();
+    Ok(Some(Act::Access(Touch { instruction, address, size, rw, atomic, is_ordered: atomic, expected, lanes: None })))
 }
 
 fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<Option<Act<'m>>, Skip> {
@@ -222,9 +225,16 @@ fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<O
             if let Some((address, size, rw, lanes)) = vector::touched(instruction, &name, privacy.module()) {
                 return match privacy.of(address) {
                     Some(reason) => Err(reason),
-                    None => {
-                        Ok(Some(Act::Access(Touch { instruction, address, size, rw, atomic: false, expected: None, lanes: Some(lanes) })))
-                    }
+                    None => Ok(Some(Act::Access(Touch {
+                        instruction,
+                        address,
+                        size,
+                        rw,
+                        atomic: false,
+                        is_ordered: false,
+                        expected: None,
+                        lanes: Some(lanes),
+                    }))),
                 };
             }
             let name = memory_intrinsic(&name).ok_or_else(|| vector::skipped(instruction, &name))?;

@@ -7,10 +7,13 @@
 //! 5. `pointer`: where pointers come from and go to;
 //! 6. `counted`: which loops end by counting;
 //! 7. `program`: the model.
+//!
+//! `memory_orders` finds where orders are named, for the gate and for their repair.
 
 mod collect;
 mod counted;
 mod key;
+pub(crate) mod memory_orders;
 mod place;
 mod pointer;
 mod prepare;

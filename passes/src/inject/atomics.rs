@@ -69,7 +69,7 @@ impl<'m> Atomics<'m> {
             // As a lock would, it orders what stands around it: a count of references may decide who frees an object.
             pair.load.set_ordering(Ordering::LLVMAtomicOrderingSequentiallyConsistent);
             if let Act::Access(touch) = &mut body.points[node.index()].act {
-                touch.rw = Rw::Update;
+                (touch.rw, touch.is_ordered) = (Rw::Update, false);
             }
             body.points[node.index() + 1].site = None;
         }

@@ -1,13 +1,14 @@
 //! A plan's locks into a module: `place` turns the plan's places into instructions, `apply` inserts the operations, `glance`
 //! makes those cheap that guard one load, `accesses` adds the hooks of keyed locks and `address` finds what they take, `reach` says what can stay as it was,
 //! `switches` lets locks pause, `table` makes the module that defines the locks. `atomics` and `update` make atomic instructions in
-//! the place of a lock.
+//! the place of a lock, and `memory_orders` strengthens those that there are.
 
 mod accesses;
 mod address;
 mod apply;
 mod atomics;
 mod glance;
+mod memory_orders;
 mod place;
 mod reach;
 mod switches;
@@ -19,6 +20,7 @@ pub(crate) use apply::{
     Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
 };
 pub(crate) use atomics::{Atomics, beside_atomics};
+pub(crate) use memory_orders::strengthen;
 pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};
 pub(crate) use switches::{add_switches, has_switches};
 pub use table::{hardening_table, lock_table};

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | access | `begin`; access; `end` | `access`; access |
 //! | access by lanes under a mask | the same, of all lanes | `range` of each lane, of no length where the mask leaves it out |
-//! | compare-and-swap of at most 8 bytes | the same | `compare` with the value expected; access |
+//! | atomic instruction of at most 8 bytes | the same | see `memory_orders` |
 //! | memory intrinsic, call with ranges in the table | `range` before for what is read, after for what is written | `range` before; `read` for what is read before the last |
 //! | call that gives a heap block back | `range` before | nothing: the gate has a heap of its own |
 //! | call of a function outside the program | `handed` before, for each pointer of which the table says nothing; one through a pointer likewise |
@@ -31,6 +31,7 @@ use super::assembly::{self, Purpose};
 use super::handed::{self, Named, Pointer};
 use super::hooks::Declared;
 use super::inline::COUNT;
+use super::memory_orders;
 use super::operation::{self, Operand};
 use crate::extract::{Act, Body, CallPoint, Lanes, Length, RangePoint, Target, Touch, WIDE};
 use crate::llvm::{Builder, Function, Instruction, Opcode, Signature, Value};
@@ -88,7 +89,9 @@ pub(crate) fn instrument_nodes<'m>(
     }
     for point in &body.points {
         match (&point.act, point.site) {
-            (Act::Access(touch), Some(site)) if !bare.private.contains(&touch.address) => context.access(touch, site),
+            (Act::Access(touch), _) if bare.private.contains(&touch.address) => {}
+            (Act::Access(touch), Some(site)) if hooks == Hooks::Gate && memory_orders::atomic(touch, site, &name, builder, declared) => {}
+            (Act::Access(touch), Some(site)) => context.access(touch, site),
             (Act::Call(call), Some(site)) if hooks == Hooks::RecordInline => context.operation(call, site)?,
             (Act::Call(call), Some(site)) => context.call(call, site)?,
             _ => {}
@@ -107,13 +110,6 @@ fn kind(rw: Rw, atomic: bool) -> u32 {
 impl<'m> Context<'_, 'm> {
     fn access(&self, touch: &Touch<'m>, site: SiteKey) {
         let after = touch.instruction.next();
-        if let (Hooks::Gate, Some(expected), 1..=8) = (self.hooks, touch.expected, touch.size) {
-            self.builder.before(touch.instruction);
-            let expected = self.builder.word(expected);
-            let arguments = [touch.address, self.declared.u32(touch.size), expected, self.declared.u64(site.0)];
-            self.builder.call(self.declared.hook(&abi::GATE_COMPARE), &arguments);
-            return;
-        }
         if let (Hooks::Gate, Some(lanes)) = (self.hooks, touch.lanes) {
             self.lanes(touch, lanes, site);
             return;

@@ -109,8 +109,11 @@ SLOW void __atomfix_slow_end(void *t) { __atomfix_record_end(t); }
 SLOW void __atomfix_slow_count(u64 site) { (void)site; }
 SLOW void __atomfix_slow_range(void *a, u64 n, u32 kind, u64 site, void *met) { (void)met; __atomfix_record_range(a, n, kind, site); }
 void __atomfix_gate_access(void *a, u32 size, u32 kind, u64 site) { (void)kind; (void)site; if (!a || !size) DIE("no address\n"); events++; }
-void __atomfix_gate_compare(void *a, u32 size, u64 expected, u64 site) {
-  (void)expected; (void)site; if (!a || !size || size > 8) DIE("no address\n"); events++; }
+void *__atomfix_gate_atomic(void *a, u32 kind, u64 expected, u64 site) {
+  (void)expected; (void)site; if (!a || !(kind >> 12) || kind >> 12 > 8) DIE("no address\n"); events++; return a; }
+void __atomfix_gate_fence(u32 kind, u64 site) { (void)site; if ((kind & 7) != 4) DIE("no fence\n"); }
+void __atomfix_gate_caller(u32 author, u64 site) { (void)site; if (author > 1) DIE("author\n"); }
+void __atomfix_gate_unfollowed(u32 what, void *callee, u64 site) { (void)site; if ((what >= 3) != !!callee) DIE("callee\n"); }
 void __atomfix_gate_range(void *a, u64 n, u32 kind, u64 site) {
   (void)kind; (void)site; if (n == ~0ul) n = strlen(a) + 1; if (n) sink = *(volatile char *)a; events++; }
 void __atomfix_gate_handed(void *a, u64 what, void *callee, u64 site) {}

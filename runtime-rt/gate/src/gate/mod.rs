@@ -2,7 +2,7 @@
 //!
 //! In reading order: synchronization objects (`lock`, `waiting`, `holds`) and where they are found (`objects`, `stamp`); what a
 //! thread asks for (`ask`, with `readiness` for system calls and `compare` for compare-and-swaps); the model of all of it (`model`), which says who is enabled (`pending`) and performs events (`perform`, with `words` for futexes and signals, `ends` for waits that end by themselves); which plain
-//! accesses are scheduling points (`shadow`).
+//! accesses are scheduling points (`shadow`); which store an atomic access reads (`memory`).
 //!
 //! All of this is plain data and functions, tested without fibers.
 
@@ -13,6 +13,7 @@ pub(crate) mod events;
 pub(crate) mod holds;
 mod injected;
 pub(crate) mod lock;
+pub(crate) mod memory;
 pub(crate) mod model;
 pub(crate) mod objects;
 pub(crate) mod pending;

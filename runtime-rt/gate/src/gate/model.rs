@@ -19,6 +19,7 @@ use super::ask::{Ask, Nanoseconds, Request, Until};
 use super::ends::Ends;
 use super::holds::Holds;
 use super::lock::{Lock, LockKind};
+use super::memory::Atomics;
 use super::objects::{Objects, State};
 use super::readiness::Readiness;
 use super::thread::{Cancellation, Hope, Life, Thread};
@@ -58,6 +59,8 @@ pub(crate) struct Model {
     pub(crate) held_ends: bool,
     /// Synchronization objects.
     pub(crate) objects: Objects,
+    /// Atomic locations.
+    pub(crate) atomics: Atomics,
     /// Injected locks.
     pub(crate) holds: Holds,
     /// Virtual time since the beginning.
@@ -97,6 +100,7 @@ impl Model {
         self.pending.clear();
         self.objects.clear();
         self.holds.clear();
+        self.atomics.begin();
         self.clock = Nanoseconds(0);
         self.changes = 0;
         self.living = 0;

@@ -34,6 +34,9 @@ impl Model {
     /// Performs what an enabled thread is about to do ([`Model::event`]); the C library's result.
     #[inline(always)]
     pub(crate) fn perform(&mut self, thread: ThreadId, event: &Event, pick: &mut dyn FnMut(&Pick<'_>) -> u32) -> i32 {
+        if self.atomics.is_on {
+            self.perform_in_memory(thread, event, pick);
+        }
         // The most frequent ones first: what they do is done to memory alone, and nothing interrupts them.
         if let Ask::Access { rw, .. } = self.threads[thread.index()].request.ask {
             self.open_to_outside = false;

@@ -7,6 +7,7 @@ use model::event::{EventKind, Range};
 use model::external::Unseen;
 use model::external::handed::Handing;
 use model::ids::{Label, SiteKey};
+use model::memory::{self, Author, Unfollowed};
 use model::order::Role;
 use model::pair::{Mode, Rw};
 use model::trace;
@@ -14,6 +15,7 @@ use model::trace;
 use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::liveness::circle;
+use crate::engine::points::atomics::{self, Step};
 use crate::engine::points::{interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::fiber::Fiber;
@@ -162,6 +164,7 @@ macro_rules! framed {
 framed! {
     __atomfix_gate_access -> gate_access(u64, u32, u32, u64)
     __atomfix_gate_compare -> gate_compare(u64, u32, u64, u64)
+    __atomfix_gate_atomic -> gate_atomic(u64, u32, u64, u64)
     __atomfix_gate_range -> gate_range(u64, u64, u32, u64)
     __atomfix_gate_read -> gate_read(u64, u64, u32, u64)
     __atomfix_gate_handed -> gate_handed(u64, u64, u64, u64)
@@ -180,6 +183,16 @@ extern "C" fn gate_compare(address: u64, size: u32, expected: u64, site: u64, fr
     if let Some(engine) = running() {
         compare_and_swap(engine, Range { address, length: size.max(1) }, expected, SiteKey(site), frame);
     }
+}
+
+extern "C" fn gate_atomic(address: u64, kind: u32, expected: u64, site: u64, frame: usize) -> u64 {
+    let Some(engine) = running() else { return address };
+    let (kind, site) = (memory::Kind::from_abi(kind), SiteKey(site));
+    let range = Range { address, length: kind.bytes.max(1) };
+    atomics::access(engine, range, kind, expected, site, |step| match step {
+        Step::Access(rw) => drop(access(engine, range, rw as u32 | KIND_ATOMIC, site, frame)),
+        Step::Compare => compare_and_swap(engine, range, expected, site, frame),
+    })
 }
 
 /// The range that a hook is about; nothing when it has no length.
@@ -212,6 +225,7 @@ extern "C" fn gate_read(address: u64, length: u64, number: u32, site: u64, frame
 extern "C" fn gate_handed(address: u64, what: u64, callee: u64, site: u64, frame: usize) {
     let Some(engine) = running() else { return };
     let (handing, site) = (Handing::from_abi(what), SiteKey(site));
+    atomics::leaves_program(engine, handing, callee, site);
     let mut is_shared = false;
     let mut number = 0;
     handed::each_access(engine, address, handing, callee, |Touch { range, rw, guarded }| {
@@ -328,6 +342,24 @@ export! {
     fn __atomfix_scope_take(lock: u64, address: *mut libc::pthread_mutex_t) {
         if let Some(engine) = running() {
             mutex::take(engine, lock, address);
+        }
+    }
+
+    fn __atomfix_gate_fence(kind: u32, site: u64) {
+        if let Some(engine) = running() {
+            atomics::fence(engine, memory::Kind::from_abi(kind), SiteKey(site));
+        }
+    }
+
+    fn __atomfix_gate_caller(author: u32, site: u64) {
+        if let Some(engine) = running() {
+            atomics::called(engine, Author::from_abi(author), SiteKey(site));
+        }
+    }
+
+    fn __atomfix_gate_unfollowed(what: u32, callee: u64, site: u64) {
+        if let Some((engine, what)) = running().filter(|engine| engine.memory.is_c11.get()).zip(Unfollowed::from_abi(what)) {
+            atomics::unfollowed(engine, what, callee, SiteKey(site));
         }
     }
 

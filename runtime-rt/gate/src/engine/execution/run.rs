@@ -269,6 +269,7 @@ fn tell_released(engine: &Engine, strategy: &mut dyn Strategy) {
     for (thread, lock) in dropped {
         let left = engine.model.borrow().holds.strongest(thread, lock);
         strategy.released(thread, lock, left);
+        engine.model.borrow_mut().link(thread, explorer::memory::Link::Release(lock));
         if left.is_none() {
             engine.follow(|follower| follower.add(Record::Released(thread, lock)));
         }

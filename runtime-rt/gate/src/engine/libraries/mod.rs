@@ -3,7 +3,7 @@
 mod formats;
 pub(crate) mod handed;
 pub(crate) mod output;
-mod outsiders;
+pub(crate) mod outsiders;
 mod own_variables;
 mod reading;
 mod static_results;

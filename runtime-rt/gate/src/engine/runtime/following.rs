@@ -6,6 +6,7 @@ use explorer::strategy::Strategy;
 use explorer::strategy::directed::{Directed, Tracker};
 use model::event::Event;
 use model::ids::ThreadId;
+use model::memory::Overrides;
 use model::prediction::direction::{Adherence, Request};
 use model::trace::Record;
 
@@ -17,7 +18,12 @@ impl Engine {
     /// Takes over the file of the trace. An empty one asks for a full trace.
     pub(crate) fn open_trace(&self, given: i32) {
         let mut bytes = alloc::vec![0; call::length(given).unwrap_or(0)];
-        match call::read_at(given, &mut bytes, 0).ok().and_then(|_| Request::decode(&bytes)) {
+        let read = call::read_at(given, &mut bytes, 0).ok();
+        if let Some(overrides) = Overrides::decode(&bytes) {
+            *self.memory.overrides.borrow_mut() = overrides;
+            return call::close(given);
+        }
+        match read.and_then(|_| Request::decode(&bytes)) {
             Some(Request::UntilLong) => {
                 self.search.stops_if_long.set(true);
                 return call::close(given);

@@ -11,6 +11,7 @@ use core::sync::atomic::Ordering::Relaxed;
 use model::ids::ThreadId;
 
 use super::groups::{Execution, Libraries, Liveness, Points, RaceDetection, Search, Syscalls, Traps};
+use super::memory::MemoryOrders;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::state::fiber::{Fiber, Lender};
@@ -96,6 +97,7 @@ pub(crate) struct Engine {
     pub(crate) traps: Traps,
     pub(crate) execution: Execution,
     pub(crate) races: RaceDetection,
+    pub(crate) memory: MemoryOrders,
     pub(crate) search: Search,
 }
 
@@ -146,6 +148,7 @@ impl Engine {
             traps: Traps::default(),
             execution: Execution::default(),
             races: RaceDetection::default(),
+            memory: MemoryOrders::default(),
             search: Search::default(),
         }));
         ENGINE.store(engine, Relaxed);

@@ -2,27 +2,45 @@
 //!
 //! Nothing is told, at next to no cost, when races are not looked for.
 
+use explorer::memory::Link;
 use explorer::races::Party;
 use model::event::{Event, EventKind, Range};
 use model::ids::ThreadId;
 use model::pair::Rw;
 
 use super::instance::Engine;
+use crate::gate::memory::Last;
 
 impl Engine {
     /// A step was performed, which may order threads.
     #[inline]
     pub(crate) fn note_step(&self, thread: ThreadId, event: &Event) {
         self.trace(thread, || model::trace::Kind::Done(event.kind.code()), event.site, event.range);
-        if self.races.is_on.get()
-            && let Some(races) = self.races.clocks.borrow_mut().as_mut()
-        {
-            races.perform(thread, event);
+        if self.memory.is_on.get() {
+            self.follow_step(thread, event);
         }
+    }
+
+    #[inline(never)]
+    fn follow_step(&self, thread: ThreadId, event: &Event) {
+        // A step without a choice is performed while the model is borrowed, and is nothing to the memory model.
+        let mut model = self.model.try_borrow_mut().ok().filter(|model| model.atomics.last != Last::Unseen);
+        if let Some(races) = self.races.clocks.borrow_mut().as_mut() {
+            model.iter().for_each(|model| races.follow(thread, model.atomics.memory.links()));
+            if model.as_ref().is_none_or(|model| model.atomics.last != Last::Atomic) {
+                races.perform(thread, event);
+            }
+        }
+        let mixed = model.take().and_then(|mut model| {
+            model.atomics.last = Last::Unseen;
+            model.atomics.memory.take_mixed()
+        });
+        mixed.into_iter().for_each(|site| self.stop_choosing(site.0, || alloc::format!("the mixed-size access at {site}")));
     }
 
     /// In a fiber: uninstrumented code releases (if it writes) or acquires the object at this address. That is no step.
     pub(crate) fn note_order(&self, address: u64, rw: Rw) {
+        self.model.borrow_mut().link(self.current(), if rw.writes() { Link::Release(address) } else { Link::Acquire(address) });
         if let Some(races) = self.races.clocks.borrow_mut().as_mut() {
             let kind = if rw.writes() { EventKind::Unlock } else { EventKind::Lock };
             races.perform(self.current(), &Event { kind, range: Some(Range { address, length: 1 }), object: None, site: None });
@@ -48,6 +66,9 @@ impl Engine {
 
     /// In a fiber: memory was allocated, which has no past.
     pub(crate) fn note_allocation(&self, range: Range) {
+        if self.memory.is_on.get() {
+            self.model.borrow_mut().atomics.memory.renew(range);
+        }
         if let Some(races) = self.races.clocks.borrow_mut().as_mut() {
             races.renew(range);
         }

@@ -14,7 +14,7 @@ use explorer::strategy::reads_from::ReadsFrom;
 use explorer::strategy::replay::{Discipline, Replay, What};
 use explorer::strategy::{Ending, Outcome, Strategy};
 use explorer::target::found::{Interleaved, TakenStep, class_text, most_steps_text, range_text};
-use explorer::target::page::{ADDRESS_REUSE, Phase, Word};
+use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_WEAK, Phase, UNTIL_WEAK, WEAK_ORDERS, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
@@ -34,6 +34,7 @@ use crate::engine::host::{arena, control};
 use crate::engine::libraries::output::{self, Endings};
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
+use crate::engine::runtime::memory::too_weak_line;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::{Points, expected};
 use crate::gate::model::Spurious;
@@ -65,6 +66,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     let mut interleaved = BTreeSet::new();
     *engine.races.clocks.borrow_mut() = setup.races.then(Races::default);
     engine.races.is_on.set(setup.races);
+    engine.choose_memory_model(setup);
     engine.points.tells_all.set(setup.reads_from);
     engine.model.borrow_mut().spurious = if setup.spurious { Spurious::Possible } else { Spurious::Never };
     engine.shadow.borrow_mut().share(&setup.shared);
@@ -179,9 +181,15 @@ fn explore_once(
     while control::get(Word::Stop) == 0 && strategy.begin() {
         engine.libraries.printed.clear();
         control::add(Word::Executions, 1);
-        let ended = driver::execute(engine, *driver, strategy, limit.steps());
+        let mut ended = driver::execute(engine, *driver, strategy, limit.steps());
+        if let Ended::Failed(failed) = &mut ended {
+            failed.details.extend(engine.missed_stores());
+        }
         if must_begin_anew(engine, driver, &ended) {
             return false;
+        }
+        if ends_at_weak_orders(setup) {
+            return true;
         }
         let outcome = outcome(&ended);
         if outcome == Outcome::Cut && limit.is_to_be_measured() && strategy.counts().executions() < limit::SOON {
@@ -213,6 +221,12 @@ fn explore_once(
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
             return true;
         }
+        if setup.end == End::FirstFailure
+            && engine.memory.is_c11.get()
+            && classes.list.iter().any(|class| class.kind == FailureKind::DataRace)
+        {
+            return true;
+        }
         if outcome == Outcome::Passed && leave_to_prediction(engine) {
             return true;
         }
@@ -230,6 +244,16 @@ fn explore_once(
         }
     }
     true
+}
+
+/// Whether the search ends here, so that `atomfix` can give the C11 model its share first.
+fn ends_at_weak_orders(setup: &Setup) -> bool {
+    let ends =
+        setup.habits & UNTIL_WEAK != 0 && control::get(Word::Notes) & WEAK_ORDERS != 0 && control::get(Word::Executions) < limit::SOON;
+    if ends {
+        control::note_bit(ENDED_AT_WEAK);
+    }
+    ends
 }
 
 /// Whether the search ends here, because one of its first executions was long.
@@ -349,7 +373,8 @@ fn report_races(engine: &Engine, classes: &mut Classes) {
     for race in &races {
         let failed = Failed::race(race);
         if !seen.iter().any(|other| other.message == failed.message) {
-            classes.add(&failed, Vec::new, || engine.recorder.borrow().taken());
+            let too_weak = || engine.races.clocks.borrow().iter().flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
+            classes.add(&failed, || [too_weak(), engine.missed_stores()].concat(), || engine.recorder.borrow().taken());
             seen.push(failed);
         }
     }

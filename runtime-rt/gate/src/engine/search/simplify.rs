@@ -3,7 +3,7 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use explorer::minimize::minimize;
+use explorer::minimize::{fewest_choices, minimize};
 use explorer::strategy::Strategy;
 use explorer::strategy::prefix::{Prefix, critical};
 use explorer::strategy::replay::{Discipline, Expected, Replay};
@@ -56,8 +56,10 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
         let whole: Vec<Expected> = class.steps.iter().map(expected).collect();
         let Some(steps) = replay(&whole) else { continue };
         let replays = u32::try_from(STEPS / steps.len().max(1)).map_or(REPLAYS, |replays| replays.min(REPLAYS));
-        let minimized = minimize(steps, replays, replay);
-        if let Some((_, steps)) = taken.iter().find(|(traced, _)| *traced == minimized.steps) {
+        let choices = if engine.memory.is_c11.get() { replays } else { 0 };
+        let steps = fewest_choices(steps, choices, &mut replay);
+        let minimized = fewest_choices(minimize(steps, replays, &mut replay).steps, choices, replay);
+        if let Some((_, steps)) = taken.iter().find(|(traced, _)| *traced == minimized) {
             control::report(&minimized_text(index, steps));
             if steps.len() > LONG {
                 continue;

@@ -34,7 +34,7 @@ const _: () = assert!(1 << Habit::Timely as u8 == explorer::target::page::TIMELY
 
 /// The habits of a program.
 #[derive(Default)]
-pub(crate) struct Habits(pub(crate) Cell<u8>);
+pub(crate) struct Habits(pub(crate) Cell<u16>);
 
 impl Habits {
     /// Takes over what is known with the memory that is shared.
@@ -48,7 +48,7 @@ impl Habits {
 
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
-        self.0.set(self.0.get() | u8::try_from(habits).unwrap_or(0));
+        self.0.set(self.0.get() | u16::try_from(habits & !explorer::target::page::UNTIL_WEAK).unwrap_or(0));
     }
 
     /// All of them, as others are told.

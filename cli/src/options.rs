@@ -9,6 +9,7 @@ use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
 use inference::{Budget, Config, Optimization, Optimizations, Thresholds, repair};
+use model::memory::MemoryModel;
 
 /// What a user may choose about the plan, in `infer` and `harden`.
 #[derive(clap::Args)]
@@ -169,6 +170,15 @@ pub(crate) fn preemptions(text: &str) -> Result<Preemptions, String> {
 
 pub(crate) fn driver(text: &str) -> Result<Driver, String> {
     Driver::from_word(text).ok_or_else(|| "no such driver; there are auto, restore, fork, exec".to_owned())
+}
+
+/// A memory model, by its name.
+pub(crate) fn memory_model(text: &str) -> Result<MemoryModel, &'static str> {
+    match text {
+        "sc" => Ok(MemoryModel::Sequential),
+        "c11" => Ok(MemoryModel::C11),
+        _ => Err("no memory model has this name; there are sc and c11"),
+    }
 }
 
 #[cfg(test)]

@@ -142,6 +142,8 @@ pub(crate) struct Inputs {
     pub(crate) program: Program,
     pub(crate) observations: Observations,
     pub(crate) constraints: Vec<Stored>,
+    /// The atomic operations that `fix` has strengthened.
+    pub(crate) memory_orders: Vec<model::memory::Strengthened>,
     /// The time budget in percent.
     max_overhead: f64,
     /// The exclusions of the other profiled programs that lie in this one's code.
@@ -185,8 +187,13 @@ impl Inputs {
             borrowed.extend(other.constraints()?.into_iter().filter(applies));
             implicated.extend(other.implicated().into_iter().filter(|pair| is_here(pair)));
         }
+        let mut memory_orders = project.memory_orders()?;
+        for lost in memory_orders.extract_if(.., |entry| program.functions.iter().all(|function| function.key != entry.function)) {
+            observer(Event::Warning(&format!("a stronger memory order no longer applies, so run `atomfix fix` again: {}", lost.summary)));
+        }
         observer(Event::Inferring);
         Ok(Self {
+            memory_orders,
             paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
             changed: profiles::warn_of_changes(&observations, &program, observer),
             constraints,
@@ -284,6 +291,7 @@ impl Inputs {
             findings.push("the profile has no timings, so the paper's algorithm was used and --max-overhead does not apply; `atomfix profile` adds them".to_owned());
         }
         plan.blocking.clone_from(&self.blocking);
+        plan.memory_orders.clone_from(&self.memory_orders);
         settle_mechanisms(&self.linked, &mut plan, &self.cache)?;
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.

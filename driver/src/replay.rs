@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::page::C11;
 use explorer::target::process::Program as Process;
 use explorer::target::setup::{Debug, Setup};
 use explorer::target::watch::{Explored, Limits};
-use explorer::timeline::timeline;
+use explorer::timeline::annotated;
+use model::memory::MemoryModel;
 use model::report::FailureKind;
 use model::schedule::{self, Schedule};
 
@@ -21,6 +23,7 @@ use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::check::callers::Callers;
 use crate::check::exploration::{self, Task};
+use crate::check::missed::missed_stores;
 
 /// The options of [`replay`].
 #[derive(Clone, Debug)]
@@ -100,7 +103,17 @@ pub enum Age {
 
 /// Runs a program along a stored schedule.
 pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
+    replay_in(options, MemoryModel::Auto, observer)
+}
+
+/// The same, unless the schedule needs a weaker memory model than this one.
+pub fn replay_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Replayed, Failure> {
     let schedule = read(&options.schedule)?;
+    let is_c11 = schedule.habits & C11 != 0;
+    if is_c11 && model == MemoryModel::Sequential {
+        let what = format!("{}: this is a schedule of the C11 memory model", options.schedule.display());
+        return Err(Failure::usage(what, "leave out --memory-model"));
+    }
     let program = options.program.clone().unwrap_or_else(|| PathBuf::from(&schedule.program));
     let program_arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
     let subject = Subject::open(&program, &program_arguments, observer)?;
@@ -123,11 +136,16 @@ pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Fai
     let stop = critical.unwrap_or(schedule.len()).max(1);
     let callers = Callers::of(&task, &setup, explored.found.failures.first().and_then(|found| found.site), &sources);
     let mut shown = Schedule { failure: None, runs: Vec::new(), ..schedule.clone() };
-    callers.steps(setup.replay.as_deref().unwrap_or_default()).iter().for_each(|step| shown.push(exploration::to_schedule(step)));
+    for mut step in callers.steps(setup.replay.as_deref().unwrap_or_default()) {
+        // A choice of store is told in words.
+        step.picks.retain(|_| !is_c11 || step.kind.access().is_none());
+        shown.push(exploration::to_schedule(&step));
+    }
+    let missed = explored.found.failures.iter().flat_map(missed_stores).map(|(number, text)| (number, sources.resolve(text))).collect();
     Ok(Replayed {
         verdict: judge(&schedule, &explored, &sources, &callers, age),
         age,
-        timeline: timeline(&shown, &sources),
+        timeline: annotated(&shown, &sources, &missed),
         critical,
         files: SourceFiles::of(&subject.project.program, &subject.linked),
         process: subject.process(&gated, &program_arguments),

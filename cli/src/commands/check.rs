@@ -9,6 +9,7 @@ use driver::check::{Cluster, Guide, Heuristic, Job, Options};
 use explorer::parts::campaign::Shard;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
+use model::memory::MemoryModel;
 
 use super::{check_prediction, check_swap};
 use crate::options;
@@ -72,6 +73,9 @@ pub(crate) struct Arguments {
     /// Report data races as failures
     #[arg(help_heading = "What to check", long)]
     races: bool,
+    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
+    #[arg(help_heading = "What to check", conflicts_with = "swap", long, value_name = "MODEL", value_parser = options::memory_model)]
+    memory_model: Option<MemoryModel>,
     /// Allow spurious wake-ups from condition waits (can hide lost wake-ups)
     #[arg(help_heading = "What to check", long)]
     spurious: bool,
@@ -110,7 +114,7 @@ pub(crate) struct Arguments {
     /// Merge the checkpoints of all shards into one result
     #[arg(help_heading = "Long searches", long, value_name = "FILE", num_args = 1.., conflicts_with_all = [
         "checkpoint", "shard", "against", "strategy", "preemptions", "max_schedules", "until_failure", "max_steps", "seed", "driver",
-        "spurious", "races", "kept", "arguments",
+        "spurious", "races", "memory_model", "kept", "arguments",
     ])]
     merge: Vec<PathBuf>,
     /// Explore N shards as a Slurm job array and merge them; --checkpoint then names a folder
@@ -165,7 +169,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let junit = arguments.junit.filter(|_| options.job.is_none());
     junit.as_deref().map(driver::refuse_unwritable).transpose()?;
     interruption::catch()?;
-    let checked = progress::shown(|observer| driver::check(&options, observer))?;
+    let checked = progress::shown(|observer| driver::check::check_in(&options, arguments.memory_model.unwrap_or_default(), observer))?;
     render::check::show(&options, &checked, detail);
     if interruption::requested() {
         let schedules = checked.builds.iter().map(|build| build.result.schedules).sum();

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use driver::Event;
 use driver::fix::Options;
+use model::memory::MemoryModel;
 use report::bugs::Diagnosed;
 
 use crate::options::{self, Choices};
@@ -38,6 +39,9 @@ pub(crate) struct Arguments {
     /// Start from this failing schedule
     #[arg(long, value_name = "FILE")]
     schedule: Option<PathBuf>,
+    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
+    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
+    memory_model: Option<MemoryModel>,
     /// The program's arguments
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<OsString>,
@@ -47,7 +51,8 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, timeout, schedule, arguments, choices } = arguments;
+    let Arguments { program, output, patch, timeout, schedule, memory_model, arguments, choices } = arguments;
+    let model = memory_model.unwrap_or_default();
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
@@ -55,7 +60,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let mut named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
     let options = named.of_host()?;
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
-        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch(&options, patch, observer));
+        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_in(&options, model, patch, observer));
         let exit = match show_patch(patch, diagnosed.map_err(interruption::explain)?, detail) {
             _ if interruption::requested() => Exit::Interrupted,
             true => Exit::Clean,
@@ -68,7 +73,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         named.timeout /= 2;
     }
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
-    let fixed = progress::shown(|observer| driver::fix(&named, &|event| Some(event).filter(is_shown).map_or((), observer)));
+    let fixed = progress::shown(|observer| driver::fix::fix_in(&named, model, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
     render::fix::show(&options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
     if interruption::requested() {
@@ -79,7 +84,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if !interruption::requested() {
         let left = timeout.saturating_sub(started.elapsed()).max(timeout / 2);
         progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
-        is_patched = patch.map(|patch| write_patch(&options, &patch, left, detail)).transpose()?;
+        is_patched = patch.map(|patch| write_patch(&options, model, &patch, left, detail)).transpose()?;
     }
     Ok(match () {
         () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
@@ -92,9 +97,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     .into())
 }
 
-fn write_patch(options: &Options, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
+fn write_patch(options: &Options, model: MemoryModel, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
     let mut patching = driver::patch::Options::new(&options.infer.program, output);
-    (patching.stop, patching.timeout) = (options.stop, Some(timeout));
+    (patching.stop, patching.timeout, patching.memory_model) = (options.stop, Some(timeout), model);
     let diagnosed = progress::shown(|observer| driver::patch(&patching, observer)).map_err(interruption::explain)?;
     println!();
     Ok(show_patch(output, diagnosed, detail))

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use driver::Failure;
 use driver::replay::{Options, Verdict};
+use model::memory::MemoryModel;
 
 use crate::options;
 use crate::render::{self, Detail};
@@ -29,6 +30,9 @@ pub(crate) struct Arguments {
     /// Report the execution as hung after this time without a step
     #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
     step_timeout: Duration,
+    /// Refuse a schedule that needs a weaker memory model than this one: sc or c11 [default: the schedule's own]
+    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
+    memory_model: Option<MemoryModel>,
     /// Replay again in gdb, and stop at the critical step
     #[arg(long)]
     gdb: bool,
@@ -43,7 +47,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if arguments.emit_test {
         return emit_test(&options);
     }
-    let replayed = progress::shown(|observer| driver::replay(&options, observer))?;
+    let replayed = progress::shown(|observer| driver::replay::replay_in(&options, arguments.memory_model.unwrap_or_default(), observer))?;
     render::replay::show(&replayed, detail);
     let nondeterministic = |what| Failure::usage(what, "it depends on something besides the schedule: time, input, addresses").into();
     let exit = match replayed.verdict {

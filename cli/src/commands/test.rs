@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::Context;
 use driver::check::Cluster;
 use driver::suite::{Options, Outcome, Status, Tested};
+use model::memory::MemoryModel;
 
 use crate::options;
 use crate::render::{self, Detail};
@@ -50,6 +51,9 @@ pub(crate) struct Arguments {
     /// Report data races as failures
     #[arg(long)]
     races: bool,
+    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
+    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
+    memory_model: Option<MemoryModel>,
     /// Count a failure that needs a sleep or a timeout to end early
     #[arg(long)]
     fail_on_timing: bool,
@@ -83,6 +87,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     (options.races, options.timing_fails) = (arguments.races, arguments.fail_on_timing);
     (options.json, options.junit, options.sarif, options.html) = (arguments.json, arguments.junit, arguments.sarif, arguments.html);
     options.cluster = arguments.slurm.map(Cluster::of_this_command).transpose()?;
+    options.memory_model = arguments.memory_model.unwrap_or_default();
     options.stop = interruption::requested;
     interruption::catch()?;
     let tested =

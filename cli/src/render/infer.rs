@@ -28,7 +28,9 @@ pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detai
 
 /// What was inferred. The plan has it in full.
 pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
-    let mut lines: Vec<String> = unexplained(plan).into_iter().chain([headline(plan)]).collect();
+    let mut lines: Vec<String> = unexplained(plan).into_iter().collect();
+    // A repair of memory orders alone needs no pair.
+    lines.extend((plan.memory_orders.is_empty() || !plan.locks.is_empty() || !plan.refused.is_empty()).then(|| headline(plan)));
     lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
     lines.extend(overhead(plan));
     for class in [Class::Repair, Class::Precaution] {
@@ -36,6 +38,10 @@ pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> 
         locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
         lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
         lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
+    }
+    if !plan.memory_orders.is_empty() {
+        lines.push(format!("{} strengthened:", counted(plan.memory_orders.len(), "memory order")));
+        lines.extend(listed(plan.memory_orders.iter().map(|entry| entry.summary.clone()), "    ", "more order", detail));
     }
     if !plan.refused.is_empty() {
         lines.push(format!("{} without a lock:", counted(plan.refused.len(), "pair")));

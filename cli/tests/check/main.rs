@@ -22,6 +22,7 @@ mod libraries;
 mod litmus;
 mod mechanisms;
 mod memory;
+mod memory_orders;
 mod migrate;
 mod parts;
 mod patches;

@@ -144,6 +144,7 @@ impl Subject {
 pub(crate) fn joined(mut plan: Hardening, more: Hardening) -> Hardening {
     let first = plan.locks.len();
     plan.terms.extend(more.terms.into_iter().map(|(id, terms)| (LockId::new(first + id.index()), terms)));
+    plan.memory_orders.extend(more.memory_orders);
     let more = more.plan;
     let renumbered = (first..).zip(more.locks).map(|(n, lock)| Lock { id: LockId::new(n), ..lock });
     plan.locks.extend(renumbered);

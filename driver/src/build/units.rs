@@ -96,6 +96,17 @@ pub(super) fn unlowered(units: &[&Unit], plan: &Hardening) -> Result<Unlowered, 
     Ok(each.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
+/// Where the user's code names memory orders that could be stronger, each site once.
+pub(crate) fn order_sites(linked: &[Linked]) -> Result<Vec<model::memory::OrderSite>, Failure> {
+    let units = distinct(linked);
+    let bitcode: Vec<&Bytes> = units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect();
+    let answer: Vec<Result<Vec<model::memory::OrderSite>, PassError>> =
+        exchange(postcard::to_extend(&bitcode, model::memory::ORDER_SITES.to_vec()).expect("an order has a binary form"))?;
+    let each = answer.into_iter().zip(units).map(|(found, unit)| found.map_err(|error| in_unit(error, &unit.origin)));
+    let mut seen = BTreeSet::new();
+    Ok(each.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().filter(|site| seen.insert(site.site)).collect())
+}
+
 /// The error, with the unit that it is about.
 pub(super) fn in_unit(error: PassError, origin: &str) -> Failure {
     let failure = Failure::from(error);

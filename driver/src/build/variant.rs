@@ -39,7 +39,7 @@ pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardene
 /// Whether a plan has only atomic instructions, and so needs no runtime.
 fn is_all_atomic(plan: &Hardening) -> bool {
     let mut enabled = plan.locks.iter().filter(|lock| lock.enabled).peekable();
-    enabled.peek().is_some() && enabled.all(|lock| plan.mechanism(lock.id) == Mechanism::Atomic)
+    (enabled.peek().is_some() || !plan.memory_orders.is_empty()) && enabled.all(|lock| plan.mechanism(lock.id) == Mechanism::Atomic)
 }
 
 /// The same with monitors, and with the plan that they were woven with.
@@ -84,7 +84,8 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &
     if !plan.blocking.is_empty() || !plan.endings.is_empty() {
         return Ok(all);
     }
-    let functions: BTreeSet<FunctionKey> = plan.locks.iter().flat_map(|lock| lock.functions()).collect();
+    let strengthened = plan.memory_orders.iter().map(|entry| entry.function);
+    let functions: BTreeSet<FunctionKey> = plan.locks.iter().flat_map(|lock| lock.functions()).chain(strengthened).collect();
     let modules = units::extract(&all, cache)?.into_iter().zip(all);
     Ok(modules
         .filter(|(module, _)| module.functions.iter().any(|function| functions.contains(&function.key)))

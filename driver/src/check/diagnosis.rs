@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::page::C11;
 use explorer::target::watch::Explored;
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
@@ -13,6 +14,8 @@ use model::report::{Build, FailureKind};
 
 use super::callers::Callers;
 use super::exploration::{self, Task};
+use super::memory::misses_store;
+use super::missed::missed_stores;
 use super::unprotected::{Protection, Unprotected};
 use crate::build::sources::Sources;
 
@@ -110,6 +113,8 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
         let found = &if n < MOST_REPLAYED { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
         let steps = found.minimized.as_deref().unwrap_or_default();
+        let is_weak = explored.habits & C11 != 0 && misses_store(found);
+        let missed = if is_weak && n < MOST_REPLAYED { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -121,11 +126,18 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .map(|(number, step)| (number, Step::of(step, sources)))
                 .collect(),
             critical: critical(found, sources),
-            details: found.details.iter().map(|detail| sources.resolve(detail)).collect(),
-            interleavings: interleavings(found, sources, protection.as_ref()),
+            details: missed.iter().chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
+            interleavings: interleavings(found, sources, protection.as_ref()).filter(|_| !is_weak),
         }
     };
     explored.found.failures.iter().enumerate().map(diagnosis).collect()
+}
+
+/// A line for each store that a replay misses on its way to a failure of this kind.
+fn missed(replay: &Task<'_>, kind: FailureKind) -> Vec<String> {
+    let failures = exploration::run(replay).map(|explored| explored.found.failures).unwrap_or_default();
+    let missed = failures.iter().find(|found| found.kind == kind).map(missed_stores).unwrap_or_default();
+    missed.into_values().map(|text| format!("weak memory: {text}")).collect()
 }
 
 fn interleavings(found: &FoundFailure, sources: &Sources<'_>, protection: Option<&Protection<'_>>) -> Option<Vec<Interleaving>> {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT};
+use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT, UNFOLLOWED};
 use explorer::target::setup::{MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored};
 use explorer::violation::{Pairs, Violation, violations};
@@ -26,8 +26,8 @@ use crate::base::wording::{counted, not_covered, pasted, readable};
 use crate::build::gated::Subject;
 use crate::build::monitors::Monitors;
 use crate::build::sources::Sources;
-use crate::check::kept;
 use crate::check::plain::{self, Plain};
+use crate::check::{kept, missed};
 use crate::project::linked::Linked;
 
 /// Runs the engine.
@@ -47,7 +47,7 @@ pub(crate) fn trace(task: &Task<'_>) -> Result<(Explored, Vec<Record>), Failure>
     Ok((judge(&name, explored)?, trace))
 }
 
-pub(super) fn cannot_run(name: &str, error: &std::io::Error) -> Failure {
+pub(crate) fn cannot_run(name: &str, error: &std::io::Error) -> Failure {
     Failure::usage(format!("{name}: cannot be run: {error}"), "check that it is a program for this machine")
 }
 
@@ -169,11 +169,13 @@ pub(crate) fn conclude_in(folder: &Path, task: &Task<'_>, strategy: String, expl
         });
     }
     let counts = explored.counts;
-    let covered = explored.found.coverage.filter(|_| !explored.found.failures.iter().any(is_hung));
+    let covered =
+        explored.found.coverage.filter(|&covered| missed::can_claim(explored, covered) && !explored.found.failures.iter().any(is_hung));
     let coverage = covered.unwrap_or(Coverage::Partial(counts.schedules));
     let seconds = explored.time.as_secs_f64();
     let blind_spots = blind_spots(task, explored);
-    let is_out_of_sight = !blind_spots.is_empty() || OUT_OF_SIGHT.iter().any(|note| explored.notes & note.bit() != 0);
+    let is_out_of_sight =
+        !blind_spots.is_empty() || explored.notes & UNFOLLOWED != 0 || OUT_OF_SIGHT.iter().any(|note| explored.notes & note.bit() != 0);
     let result = CheckResult {
         program: task.subject.name(task.gated.build).display().to_string(),
         build: task.gated.build,
@@ -192,7 +194,8 @@ pub(crate) fn conclude_in(folder: &Path, task: &Task<'_>, strategy: String, expl
         outcomes: explored.found.outcomes.clone(),
         reads_from: explored.found.reads_from,
         interleaved: explored.found.interleaved.iter().map(|found| kept::sentence(found, sources)).collect(),
-        notes: [inconclusive, blind_spots, notes(explored, task, sources)].concat(),
+        notes: [missed::bounds(task.setup, explored).into_iter().collect(), inconclusive, blind_spots, notes(explored, task, sources)]
+            .concat(),
     };
     Concluded { result, stored }
 }

@@ -8,6 +8,7 @@ use explorer::parts::campaign::Shard;
 use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
+use model::memory::MemoryModel;
 
 use super::marking::Heuristic;
 use super::prediction::{Method, Prediction};
@@ -118,6 +119,12 @@ impl Options {
             }
             None => save_trace.as_deref().map_or(Ok(()), refuse_unwritable),
         }
+    }
+
+    pub(super) fn refuse_what_needs_sequential_consistency(&self, model: MemoryModel) -> Result<(), Failure> {
+        let what = self.prediction.as_ref().map(|prediction| prediction.method.name()).or(self.reads_from.then_some("--reads-from"));
+        let Some(what) = what.filter(|_| model == MemoryModel::C11) else { return Ok(()) };
+        Err(Failure::usage(format!("--memory-model c11: {what} assumes sequential consistency"), "leave out one of the two"))
     }
 
     /// The defaults of `atomfix check PROGRAM`.

@@ -3,12 +3,14 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use explorer::compare;
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::Config;
 use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
+use model::memory::MemoryModel;
 use model::report::{Build, CheckResult, Report};
 
 use super::diagnosis::diagnose;
@@ -17,7 +19,7 @@ use super::options::Options;
 use super::parts::{self, Joined, Parts};
 use super::prediction::{self, Division};
 use super::summary::{self, CheckedBuild};
-use super::{cluster, guided, kept, precautions};
+use super::{cluster, guided, kept, memory, precautions};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -39,7 +41,13 @@ pub struct Checked {
 ///
 /// If this process's standard input is a regular file, every execution reads it from its start. Otherwise their input is empty.
 pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
+    check_in(options, MemoryModel::Auto, observer)
+}
+
+/// The same in a memory model of the caller's choice.
+pub fn check_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Checked, Failure> {
     options.refuse_what_prediction_ignores()?;
+    options.refuse_what_needs_sequential_consistency(model)?;
     let subject = Subject::open(&options.program, &options.arguments, observer)?;
     let checkpoint_file = options.checkpoint.as_ref().filter(|_| options.cluster.is_none());
     [options.json.as_ref(), checkpoint_file].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))?;
@@ -58,7 +66,7 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
     for (subject, build) in builds.into_iter().take_while(|_| !(options.stop)()) {
         let sources = Sources::of(subject, observer);
         let explored = if options.merge.is_empty() {
-            explore(options, subject, build, &sources, company, observer)
+            explore((options, model), subject, build, &sources, company, observer)
         } else {
             join(options, subject, build, &sources, observer)
         };
@@ -101,10 +109,26 @@ pub(crate) fn diagnosed(task: &Task<'_>, result: CheckResult, mut explored: Expl
     CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files }
 }
 
+/// A [`Report`] as it is written.
+#[derive(serde::Serialize)]
+struct Written<'a> {
+    schema: u32,
+    results: Vec<InModel<'a>>,
+}
+
+#[derive(serde::Serialize)]
+struct InModel<'a> {
+    #[serde(flatten)]
+    result: &'a CheckResult,
+    memory_model: &'static str,
+}
+
 /// Writes what was found so far as JSON, if that is asked for.
 fn write(options: &Options, report: &Report) -> Result<(), Failure> {
     let Some(path) = &options.json else { return Ok(()) };
-    let text = serde_json::to_vec_pretty(report).map_err(|error| Failure::internal(error.to_string()))?;
+    let results = report.results.iter().map(|result| InModel { result, memory_model: if compare::is_c11(result) { "c11" } else { "sc" } });
+    let text = serde_json::to_vec_pretty(&Written { schema: report.schema, results: results.collect() })
+        .map_err(|error| Failure::internal(error.to_string()))?;
     input::write(path, &text)
 }
 
@@ -116,7 +140,7 @@ enum Company {
 }
 
 fn explore(
-    options: &Options,
+    (options, model): (&Options, MemoryModel),
     subject: &Subject,
     build: Build,
     sources: &Sources<'_>,
@@ -144,6 +168,7 @@ fn explore(
         kept: if options.kept { kept_pairs(subject, observer)? } else { Pairs::new() },
         ..Setup::exploring(strategy)
     };
+    let setup = memory::in_model(setup, model);
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
     let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, observer };
     // Better to hear of a folder that cannot be written before an hour of exploration.
@@ -151,8 +176,9 @@ fn explore(
     let Joined { explored, saved } = guided.run(&task, |task| match (&options.cluster, in_parts(options, subject, build)) {
         (Some(cluster), _) => cluster::run(task, options, cluster),
         _ if let Some(prediction) = &options.prediction => prediction::predict(task, prediction, division(options)),
+        (None, Some(parts)) if parts.shard == WHOLE => memory::followed_by_share(task, model, parts::run(task, &parts)?),
         (None, Some(parts)) => parts::run(task, &parts),
-        (None, None) => prediction::portfolio(task),
+        (None, None) => memory::portfolio(task, model),
     })?;
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());

@@ -91,7 +91,8 @@ struct Stored {
 
 pub(super) fn store(task: &Task<'_>, checked: &CheckedBuild) -> Result<(), Failure> {
     let input = std::fs::read_link("/proc/self/fd/0").ok().filter(|path| path.is_file());
-    let conditions = format!("{:?}", (task.arguments, input, task.setup.races, task.setup.spurious));
+    let model = if task.setup.habits & explorer::target::page::C11 == 0 { "" } else { " c11" };
+    let conditions = format!("{:?}{model}", (task.arguments, input, task.setup.races, task.setup.spurious));
     let stored = Stored { search: checked.summary(), conditions, cut: checked.result.cut };
     let text = serde_json::to_string(&stored).expect("a summary has a JSON form");
     task.subject.project.store_text(&name(task.subject, checked.result.build), &text).map(drop)

@@ -4,6 +4,10 @@ mod options;
 
 mod host;
 
+mod weaken;
+
+pub(crate) mod memory_orders;
+
 mod trial;
 
 mod proposals;
@@ -21,4 +25,4 @@ pub(crate) mod probe;
 pub use crate::project::constraints::Justified;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
-pub use stage::{Fixed, fix};
+pub use stage::{Fixed, fix, fix_in};

@@ -1,5 +1,8 @@
 //! The linked files in which a search may place repairs. A repair lies in the library that has the bug, so that all its users get it.
 
+use model::ids::FunctionKey;
+use model::memory::Strengthened;
+
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::build::gated::Subject;
@@ -37,6 +40,23 @@ impl Part {
         let sites = inputs.program.sites();
         inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
         Ok(Self { project, linked: linked.clone(), inputs })
+    }
+
+    pub(super) fn has(&self, function: FunctionKey) -> bool {
+        self.inputs.program.functions.iter().any(|own| own.key == function)
+    }
+
+    /// Its stored memory orders, joined with those of these that lie in it.
+    pub(super) fn memory_orders(&self, more: &[Strengthened]) -> Vec<Strengthened> {
+        let mut all = self.inputs.memory_orders.clone();
+        for new in more.iter().filter(|new| self.has(new.function)) {
+            match all.iter_mut().find(|known| known.site == new.site) {
+                Some(known) if known.to.join(new.to) == known.to => {}
+                Some(known) => *known = Strengthened { to: known.to.join(new.to), ..new.clone() },
+                None => all.push(new.clone()),
+            }
+        }
+        all
     }
 
     /// Stores its constraints with some more, each with the text of its schedule.

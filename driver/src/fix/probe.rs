@@ -15,6 +15,7 @@ use model::program::Program;
 use model::report::Build;
 use model::trace::Record;
 
+use super::memory_orders::{Classes, Strengthening};
 use super::proposals;
 use super::trial::{Conditions, Trial, steps};
 use crate::base::error::Failure;
@@ -63,6 +64,16 @@ impl<'a> Probe<'a> {
         let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
         let setup = Setup { steps: MostSteps::AsMeasured, races: true, end, ..Setup::exploring(strategy) };
         exploration::run(&Task { limits: Limits { whole: Some(time), ..self.conditions.limits }, ..self.task(&setup) })
+    }
+
+    /// Stronger memory orders for its weak-memory failures, if it has any.
+    pub(crate) fn strengthen(&self, round: Duration, deadline: Instant) -> Result<Option<Strengthening>, Failure> {
+        self.trial.strengthen(|_| true, round, deadline)
+    }
+
+    /// A search for weak-memory failures besides the `others`.
+    pub(crate) fn weak_failures(&self, others: Classes, round: Duration) -> Result<Explored, Failure> {
+        self.trial.weak_failures(others, round)
     }
 
     /// Stores a search as `check` would, for reports and for `replay`.

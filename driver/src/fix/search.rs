@@ -13,6 +13,7 @@ use inference::decide::Proposal;
 use inference::remedy::{Execution, UserCode};
 use model::hardening::Hardening;
 use model::ids::fnv1a;
+use model::memory::Strengthened;
 use model::report::{Build, FailureKind};
 
 use super::options::Unrepaired;
@@ -99,6 +100,8 @@ pub(super) struct Search<'a> {
     tried: BTreeMap<Proposal, Class>,
     locks_in_a_row: usize,
     given_up: BTreeMap<Class, Unrepaired>,
+    /// The memory orders that this search has strengthened.
+    pub(super) memory_orders: Vec<Strengthened>,
 }
 
 impl Goal {
@@ -122,7 +125,7 @@ impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
         let sources = Sources::of(&problem.original.subject, problem.conditions.observer);
-        Self { problem, code, sources, tried: BTreeMap::new(), locks_in_a_row: 0, given_up: BTreeMap::new() }
+        Self { problem, code, sources, tried: BTreeMap::new(), locks_in_a_row: 0, given_up: BTreeMap::new(), memory_orders: Vec::new() }
     }
 
     /// Why a failure of the last state is left.
@@ -160,7 +163,8 @@ impl<'a> Search<'a> {
         let mut decisions = Vec::new();
         for (n, part) in parts.iter().enumerate() {
             let own: Vec<&Stored> = added.iter().filter(|added| added.part == n).map(|added| &added.entry).collect();
-            let decision = part.inputs.infer_with(&own)?;
+            let mut decision = part.inputs.infer_with(&own)?;
+            decision.plan.memory_orders = part.memory_orders(&self.memory_orders);
             if !decision.inferred.certificate.checked {
                 return Ok(None);
             }
@@ -172,6 +176,14 @@ impl<'a> Search<'a> {
         // A failure that stays must not hide the others.
         let explored = trial.search(if self.given_up.is_empty() { End::FirstFailure } else { End::Strategy }, round)?;
         Ok(Some(State { added, decisions, trial, explored }))
+    }
+
+    /// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
+    pub(super) fn strengthen(&mut self, trial: &Trial<'_>) -> Result<Option<Explored>, Failure> {
+        let Problem { parts, round, deadline, .. } = self.problem;
+        let found = trial.strengthen(|site| parts.iter().any(|part| part.has(site.function)), round, deadline)?;
+        self.memory_orders.extend(found.iter().flat_map(|found| found.entries()));
+        Ok(found.map(|found| found.before))
     }
 
     /// Adds constraints until every failure is gone or given up.

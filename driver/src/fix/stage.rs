@@ -4,9 +4,11 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use explorer::target::page::{C11, WEAK_ORDERS};
 use explorer::target::setup::End;
 use explorer::target::watch::{Explored, Limits};
 use model::hardening::Class;
+use model::memory::MemoryModel;
 use model::report::Build;
 use model::schedule::Schedule;
 
@@ -54,6 +56,11 @@ pub struct Fixed {
 ///
 /// If the options name a library, their arguments are a command that loads it. All repairs then lie in that library, which is the output.
 pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> {
+    fix_in(options, MemoryModel::Auto, observer)
+}
+
+/// The same in a memory model of the caller's choice. Under sequential consistency, memory orders stay as they are.
+pub fn fix_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Fixed, Failure> {
     let (library, host) = options.library()?.unzip();
     let options = host.as_ref().unwrap_or(options);
     let given = options.schedule.as_deref().map(|path| replay::read(path).map(|schedule| (path, schedule))).transpose()?;
@@ -81,11 +88,25 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
         deadline,
     };
     let mut search = Search::new(problem);
+    let has_weak_orders = |explored: &Explored| model != MemoryModel::Sequential && explored.notes & WEAK_ORDERS != 0;
+    let weak = if has_weak_orders(&before.explored) { search.strengthen(&original)? } else { None };
+    // No lock is the repair of a schedule that misses stores.
+    let given = given.filter(|(_, replayed)| replayed.habits & C11 == 0 || weak.is_none());
     let mut best = search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
     let excluded = given.as_ref().map_or(Ok(true), |(trial, replayed)| search.exclude(&mut best, trial, replayed));
     let finished = excluded.clone().and_then(|_| search.grow(&mut best)).and_then(|()| search.prune(&mut best));
     let given = given.filter(|_| !excluded.unwrap_or(false) && !best.is_exhausted());
-    let finished = finished.and_then(|()| add_precautions(options, &search, &mut best, observer));
+    let finished = finished.and_then(|()| {
+        // The failures that the locks exclude may have hidden others.
+        if has_weak_orders(&best.explored) && !before.result.failures.is_empty() && search.strengthen(&best.trial)?.is_some() {
+            search.explore(best.added.clone(), Locks::Repairs)?.into_iter().for_each(|state| best = state);
+        }
+        add_precautions(options, &search, &mut best, observer)?;
+        if best.failures().next().is_none() && !(options.stop)() {
+            best.explored = best.trial.in_model(best.explored.clone(), model, round)?;
+        }
+        Ok(())
+    });
     if finished.is_err() || (options.stop)() {
         // What is written is what was explored.
         best.decisions.iter_mut().for_each(|decision| decision.plan = decision.plan.repairs());
@@ -93,6 +114,7 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
 
     for (n, part) in parts.iter().enumerate() {
         part.store(part.inputs.constraints.clone(), in_part(&best.added, n))?;
+        part.project.store_memory_orders(&part.memory_orders(&search.memory_orders))?;
     }
     Ok(Fixed {
         left: best.failures().map(|found| search.reason(found)).collect(),
@@ -100,7 +122,9 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
         hardened: write(&parts, best.decisions, &options.output, observer)?,
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
         after: best.trial.conclude(best.explored, round)?,
-        before: before.clone(),
+        before: weak
+            .filter(|_| before.result.failures.is_empty())
+            .map_or_else(|| Ok(before.clone()), |weak| original.conclude(weak, round))?,
         // The signal that asks us to stop also ends the compiler.
         finished: if (options.stop)() { Ok(()) } else { finished },
     })
@@ -125,7 +149,9 @@ fn add_precautions<'a>(options: &Options, search: &Search<'a>, best: &mut State<
 fn write(parts: &[Part], mut decisions: Vec<Decision>, output: &Path, observer: Observer<'_>) -> Result<Hardened, Failure> {
     let (program, own) = parts.last().zip(decisions.pop()).expect("the program is the last part");
     let folder = output.with_added_extension("libs");
-    for (library, decision) in parts.iter().zip(decisions).filter(|(_, decision)| !decision.plan.locks.is_empty()) {
+    for (library, decision) in
+        parts.iter().zip(decisions).filter(|(_, decision)| !decision.plan.locks.is_empty() || !decision.plan.memory_orders.is_empty())
+    {
         let path = folder.join(library.linked.name());
         std::fs::create_dir_all(&folder)
             .map_err(|error| Failure::usage(format!("{}: {error}", folder.display()), input::help_to_write(&error)))?;

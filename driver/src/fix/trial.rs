@@ -1,23 +1,26 @@
 //! A gated build that `fix` searches and traces.
 
 use std::ffi::OsString;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::page::WEAK_ORDERS;
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
+use model::memory::{MemoryModel, OrderSite, Overrides};
 use model::report::Build;
 use model::trace::Record;
 
+use super::memory_orders::{self, Classes, Strengthening, Trials};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 use crate::check::parts::Joined;
-use crate::check::{CheckedBuild, prediction, stage};
+use crate::check::{CheckedBuild, memory, prediction, stage};
 
 const SCOUTS: u64 = 500;
 
@@ -53,6 +56,30 @@ impl<'a> Trial<'a> {
     pub(super) fn search(&self, end: End, time: Duration) -> Result<Explored, Failure> {
         let Joined { explored, saved } = prediction::portfolio(&self.timed(&Setup { end, ..searching() }, time))?;
         saved.map(|()| explored)
+    }
+
+    /// A search of [`Trial::search`] that found nothing, with what `check` adds to it in a memory model.
+    pub(super) fn in_model(&self, explored: Explored, model: MemoryModel, time: Duration) -> Result<Explored, Failure> {
+        let setup = memory::in_model(searching(), model);
+        if model == MemoryModel::C11 && explored.notes & WEAK_ORDERS != 0 {
+            return exploration::run(&self.timed(&setup, time));
+        }
+        Ok(memory::followed_by_share(&self.timed(&setup, time), model, Joined { explored, saved: Ok(()) })?.explored)
+    }
+
+    /// Stronger memory orders for its weak-memory failures, if it has any.
+    pub(super) fn strengthen(
+        &self,
+        may_change: impl Fn(&OrderSite) -> bool,
+        round: Duration,
+        deadline: Instant,
+    ) -> Result<Option<Strengthening>, Failure> {
+        Trials::new(self.task(&memory_orders::searching()), Classes::new(), round).strengthen(may_change, deadline)
+    }
+
+    /// A search for weak-memory failures besides the `others`.
+    pub(super) fn weak_failures(&self, others: Classes, round: Duration) -> Result<Explored, Failure> {
+        Trials::new(self.task(&memory_orders::searching()), others, round).search(&Overrides::default(), None)
     }
 
     pub(super) fn records(&self, setup: &Setup) -> Result<(Explored, Vec<Record>), Failure> {

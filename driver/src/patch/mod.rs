@@ -8,10 +8,12 @@ mod harm;
 
 mod verify;
 
+mod memory_orders;
+
 mod search;
 
 mod stage;
 
 pub(crate) use stage::root;
-pub use stage::{Options, find_and_patch, patch, refuse_output, remember, spare_output};
+pub use stage::{Options, find_and_patch, find_and_patch_in, patch, refuse_output, remember, spare_output};
 pub(crate) use stored::known;

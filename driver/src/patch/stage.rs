@@ -5,13 +5,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use explorer::target::page::C11;
 use explorer::target::setup::End;
 use explorer::target::watch::Limits;
 use model::hardening::{Class, Hardening};
+use model::memory::MemoryModel;
 use model::repair::{Lock, Risk};
 use model::report::Build;
 use report::bugs::{Bug, Diagnosed};
 
+use super::memory_orders;
 use super::search::{Search, have_one_cause};
 use super::stored::{Stored, failing_arguments};
 use super::verify::{Verifier, Version};
@@ -46,12 +49,14 @@ pub struct Options {
     pub stop: fn() -> bool,
     /// No candidate is started after this time. By default it is the timeout of the last `fix`.
     pub timeout: Option<Duration>,
+    /// Under sequential consistency, memory orders stay as they are.
+    pub memory_model: MemoryModel,
 }
 
 impl Options {
     /// The defaults of `atomfix report PROGRAM -o OUTPUT --format patch`.
     pub fn new(program: impl Into<PathBuf>, output: impl Into<PathBuf>) -> Self {
-        Self { program: program.into(), output: output.into(), stop: || false, timeout: None }
+        Self { program: program.into(), output: output.into(), stop: || false, timeout: None, memory_model: MemoryModel::Auto }
     }
 }
 
@@ -70,7 +75,12 @@ pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Fai
 ///
 /// The program is profiled first if it has no profile, since a plan says where to look and which data races to count.
 pub fn find_and_patch(test: &fix::Options, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
-    let options = Options { stop: test.stop, ..Options::new(&test.infer.program, output) };
+    find_and_patch_in(test, MemoryModel::Auto, output, observer)
+}
+
+/// The same in a memory model of the caller's choice.
+pub fn find_and_patch_in(test: &fix::Options, model: MemoryModel, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
+    let options = Options { stop: test.stop, memory_model: model, ..Options::new(&test.infer.program, output) };
     let named = open(&options, observer)?;
     if named.own().capture.record.hardened.is_some() {
         let what = format!("{}: it is hardened already", named.program.display());
@@ -151,7 +161,7 @@ pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
             return Ok(());
         }
         stored.write(&subject)?;
-        if !fixed.before.explored.found.failures.is_empty() {
+        if !fixed.before.explored.found.failures.is_empty() && fixed.before.explored.habits & C11 == 0 {
             stored.bugs = explain(&options.infer.program, &stored, &fixed.before, options.stop, observer)?;
         }
         stored.write(&subject)
@@ -232,6 +242,14 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
     let known = known.filter(|_| failures == Failures::AsFound);
     let (probe, round) = (Probe::build(subject.clone(), &stored.arguments, opened.limits, observer)?, search.verifier.round);
+    let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&search.verifier, &probe)? };
+    if let Some((bug, patched)) = weak {
+        let Some(patched) = patched else {
+            let explored = probe.search(Goal::Failures, End::FirstFailure, round)?;
+            return Ok([search.run(Version::new(probe, Overlay::new(), explored))?, vec![bug]].concat());
+        };
+        return Ok([vec![bug], search.run(patched)?].concat());
+    }
     let time = if known.is_some() || failures == Failures::Unknown { timeout / 2 } else { round };
     let mut explored = probe.search(Goal::Failures, End::FirstFailure, time)?;
     if failures == Failures::Unknown {

@@ -73,6 +73,11 @@ impl Workspace {
         Ok(Self { original: subject.clone(), parts, files, stale, compiled: AtomicU32::new(0) })
     }
 
+    /// The project's files, by the compiler's names.
+    pub(super) fn files(&self) -> &BTreeMap<String, SourceFile> {
+        &self.files
+    }
+
     /// The sources with some edits.
     pub(super) fn sources(&self, overlay: &Overlay) -> Result<Sources, Failure> {
         let (mut files, (_copies, remaps)) = (self.files.clone(), remapped(overlay)?);

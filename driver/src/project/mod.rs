@@ -6,6 +6,7 @@ pub(crate) mod constraints;
 mod folder;
 mod implicated;
 pub(crate) mod linked;
+mod memory_orders;
 pub(crate) mod profiles;
 pub(crate) mod settings;
 

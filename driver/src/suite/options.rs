@@ -28,6 +28,8 @@ pub struct Options {
     pub seed: u64,
     /// Whether data races are failures.
     pub races: bool,
+    /// Which values atomic loads may return.
+    pub memory_model: model::memory::MemoryModel,
     /// Whether a failure counts that needs a sleep or a timeout to end early.
     pub timing_fails: bool,
     /// A file for the results as JSON.
@@ -55,6 +57,7 @@ impl Options {
             cluster: None,
             seed: 0,
             races: false,
+            memory_model: model::memory::MemoryModel::Auto,
             timing_fails: false,
             json: None,
             junit: None,

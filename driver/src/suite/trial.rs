@@ -25,7 +25,7 @@ use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::check::plain::{self, Plain};
 use crate::check::sequence::followed_by;
-use crate::check::{CheckedBuild, prediction, stage};
+use crate::check::{CheckedBuild, memory, stage};
 use crate::replay;
 
 /// The executions of a search with timely timers, as of any sampler that would not end by itself.
@@ -117,7 +117,7 @@ impl<'a> Trial<'a> {
         } else {
             self.setup(Name::Portfolio, None, round)
         };
-        let joined = prediction::portfolio(&self.task(&setup, time))?;
+        let joined = memory::portfolio(&self.task(&memory::in_model(setup, self.options.memory_model), time), self.options.memory_model)?;
         let explored = joined.saved.map(|()| joined.explored)?;
         if explored.found.failures.iter().any(is_failure) {
             return match self.judge(explored, time)? {
@@ -209,6 +209,9 @@ impl<'a> Trial<'a> {
         let failure = schedule.failure.as_ref().filter(|failure| failure.kind != FailureKind::StepLimit);
         let failure = failure.filter(|failure| failure.kind != FailureKind::DataRace || self.options.races);
         let (Some(failure), Ok(setup)) = (failure, replay::setup(&schedule, path)) else { return Ok(None) };
+        if setup.habits & explorer::target::page::C11 != 0 && self.options.memory_model == model::memory::MemoryModel::Sequential {
+            return Ok(None);
+        }
         let mut replayed = exploration::run(&self.task(&setup, time))?;
         replayed.found.failures.retain(is_failure);
         for found in &mut replayed.found.failures {

@@ -18,6 +18,7 @@ mod candidates;
 pub use candidates::{Candidate, Evidence};
 pub use evidence::code::Code;
 pub use evidence::observed::Observed;
+pub use mechanisms::memory_orders::reworded;
 
 pub use crate::syntax::file::Sources;
 pub use crate::syntax::preprocessed::Preprocessed;

@@ -6,6 +6,8 @@ pub(super) mod conditions;
 
 pub(super) mod members;
 
+pub(super) mod memory_orders;
+
 pub(super) mod order;
 
 pub(super) mod private;

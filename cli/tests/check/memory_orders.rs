@@ -1,0 +1,109 @@
+//! Memory orders: data races that they cause, searches in the C11 model, and their repair.
+
+use std::collections::BTreeSet;
+
+use explorer::fake::litmus::{Litmus, allowed, catalog, source};
+
+use crate::sandbox::{Sandbox, check, compiled};
+
+const FLAG: &str = "#include <pthread.h>
+#include <stdatomic.h>
+static int payload; static atomic_int flag;
+static void *post(void *p) { payload = 42;
+  atomic_store_explicit(&flag, 1, memory_order_relaxed); return p; }
+int main(void) {
+  pthread_t t; pthread_create(&t, 0, post, 0);
+  int seen = atomic_load_explicit(&flag, memory_order_relaxed) ? payload : 42;
+  pthread_join(t, 0);
+  return seen != 42;
+}
+";
+
+const BUFFERING: &str = "#include <assert.h>
+#include <pthread.h>
+#include <stdatomic.h>
+static atomic_int x, y; static int a;
+static void *one(void *p) { x = 1; a = y; return p; }
+int main(void) {
+  pthread_t t; pthread_create(&t, 0, one, 0);
+  atomic_store_explicit(&y, 1, memory_order_release);
+  int b = x;
+  pthread_join(t, 0);
+  assert(a || b);
+}
+";
+
+#[test]
+fn compiled_litmus_tests_have_the_outcomes_and_races_of_the_axioms() {
+    let tests: Vec<Litmus> = catalog().iter().map(|test| Litmus::parse(test.text)).collect();
+    let sandbox = compiled(&source(&tests));
+    for (number, (test, named)) in tests.iter().zip(catalog()).enumerate() {
+        let result = check(&sandbox, &format!("--memory-model c11 --races --outcomes --strategy dpor -- {number}"));
+        let (expected, found) = (allowed(test), result.outcomes.into_iter().map(|outcome| outcome.text).collect::<BTreeSet<_>>());
+        assert_eq!(found, expected.outcomes.iter().map(|outcome| format!("{outcome:?}")).collect(), "{}", named.name);
+        assert_eq!((result.complete, !result.failures.is_empty()), (true, expected.races), "{}", named.name);
+    }
+}
+
+#[test]
+fn a_race_names_the_orders_that_are_too_weak_and_fix_strengthens_them() {
+    let sandbox = compiled(FLAG);
+    let named = ["relaxed store at app.c:5:3 does not release", "relaxed load at app.c:8:14 does not acquire"];
+    sandbox.shell("atomfix check ./app --races --memory-model sc").has(1, &named);
+    sandbox.shell("atomfix fix ./app --patch app.patch && patch -p1 <app.patch").has(0, &["a complete search"]);
+    assert_eq!(sandbox.read("app.c"), FLAG.replacen("relaxed", "release", 1).replacen("relaxed", "acquire", 1));
+}
+
+#[test]
+fn store_buffering_is_found_by_default_and_replayed_with_the_store_that_it_misses() {
+    let sandbox = compiled(BUFFERING);
+    sandbox.shell("atomfix check ./app --memory-model sc").has(0, &["(complete search)", "all sequentially consistent schedules"]);
+    sandbox.shell("atomfix check ./app --memory-model tso").has(2, &["there are sc and c11"]);
+    sandbox.shell("atomfix check ./app --memory-model c11 --strategy predict").has(2, &["assumes sequential consistency"]);
+    sandbox.shell("atomfix test ./app --memory-model sc").has(0, &[]);
+    sandbox.shell("atomfix test ./app").has(1, &["assert at app.c:11"]);
+    let searches = ["--strategy dfs", "--strategy pct:2", "--strategy dpor -j 2", "--driver fork", "--driver exec --strategy dpor"];
+    for options in searches.map(|search| format!("--memory-model c11 {search}")).iter().map(String::as_str).chain(["-j 2", ""]) {
+        sandbox
+            .shell(&format!("atomfix check ./app {options}"))
+            .has(1, &["memory model c11: no load buffering", "reads the initial value 0 and misses"]);
+    }
+    let replay = format!("atomfix replay {}", sandbox.schedules()[0]);
+    sandbox.shell(&replay).has(1, &["reproduced", "^ t", "store of 1 at app.c:"]);
+    sandbox.shell(&format!("{replay} --memory-model sc")).has(2, &["a schedule of the C11 memory model"]);
+}
+
+#[test]
+fn fix_strengthens_the_binary_and_harden_keeps_that() {
+    let sandbox = compiled(BUFFERING);
+    sandbox.shell("atomfix fix ./app -o fixed").has(0, &["1 failure gone", "the store at app.c:8:3 from release to seq_cst"]);
+    sandbox
+        .shell("atomfix harden ./app -o again && ./again && atomfix check ./again --memory-model c11")
+        .has(0, &["1 failure gone", "all C11 executions"]);
+}
+
+#[test]
+fn the_library_stays_right_and_a_call_of_std_atomic_is_repaired() {
+    let (sandbox, source) = (Sandbox::new(), include_str!("../orders/library.cpp"));
+    sandbox.compile("app.cpp", source, &["-std=c++20", "-O0"]);
+    for case in 0..8 {
+        let result = check(&sandbox, &format!("--memory-model c11 --races --strategy dpor -- {case}"));
+        assert!(result.failures.is_empty() && result.coverage.is_complete(), "{case}: {result:?}");
+        assert!(!result.notes.iter().any(|note| note.contains("cannot follow")), "{case}: {result:?}");
+    }
+    sandbox.shell("atomfix check ./app -- 5").has(0, &["(complete search)", "with `--memory-model c11`, and found no failure"]);
+    sandbox.shell("atomfix fix ./app -o fixed --patch app.patch -- 8 && patch -p1 <app.patch").has(0, &["1 failure gone"]);
+    assert_eq!(sandbox.read("app.cpp"), source.replace("y.store(1, std::memory_order_relaxed)", "y.store(1, std::memory_order_release)"));
+}
+
+#[test]
+fn what_the_model_cannot_follow_is_named_and_fails_nothing() {
+    let sandbox = Sandbox::new();
+    sandbox.write("post.c", "static _Atomic int flag; void library_post(void) { flag = 1; } int library_poll(void) { return flag; }");
+    sandbox.shell("clang-22 -shared -fPIC post.c -o libpost.so").has(0, &[]);
+    sandbox.compile("app.c", include_str!("../orders/unfollowed.c"), &["-L.", "-lpost", "-Wl,-rpath,$ORIGIN"]);
+    for (way, what) in [("mixed", "mixed-size access at"), ("assembly", "assembly at app.c:17"), ("library", "uninstrumented code at")] {
+        sandbox.shell(&format!("atomfix check ./app --memory-model c11 -- {way}")).has(0, &["(incomplete search)", "cannot follow", what]);
+    }
+    sandbox.shell("atomfix check ./app -- mixed").has(0, &["(complete search)"]);
+}

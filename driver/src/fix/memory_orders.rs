@@ -1,0 +1,140 @@
+//! The search for memory orders that are too weak: make all `seq_cst`, and weaken each again for as long as nothing fails.
+//!
+//! The gate overrides the orders, so a trial needs no build. Failures that stay with all at `seq_cst` are left to locks.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::found::FoundFailure;
+use explorer::target::setup::{End, Setup};
+use explorer::target::watch::{Explored, Limits, Requested};
+use model::memory::{MemoryModel, Operation, OrderSite, Orders, Overrides, Strengthened};
+use model::report::FailureKind;
+
+use super::weaken::{strongest, weakest};
+use crate::base::error::Failure;
+use crate::base::event::Event;
+use crate::build::sources::Sources;
+use crate::build::units;
+use crate::check::exploration::{self, Task, is_failure, location};
+use crate::check::memory::{in_model, misses_store};
+
+/// A trial gets so many times the executions that found a failure, and at least so many.
+const EFFORT: u64 = 10;
+const LEAST_EXECUTIONS: u64 = 3000;
+
+/// Failures by kind and line, which a change of one word leaves as they are.
+pub(crate) type Classes = BTreeSet<(FailureKind, String)>;
+
+/// Stronger orders with which no weak-memory failure was found.
+pub(crate) struct Strengthening {
+    /// Each site with its new orders.
+    pub(crate) changes: Vec<(OrderSite, Orders)>,
+    /// The search without them, with its weak-memory failures only.
+    pub(crate) before: Explored,
+    /// The failures that have other causes.
+    pub(crate) others: Classes,
+}
+
+/// How these searches are set up: data races count, since plain accesses show a missing order in no other way.
+pub(super) fn searching() -> Setup {
+    let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
+    in_model(Setup { races: true, ..Setup::exploring(strategy) }, MemoryModel::C11)
+}
+
+/// A build under trial.
+pub(crate) struct Trials<'a> {
+    task: Task<'a>,
+    sources: Sources<'a>,
+    others: Classes,
+    /// The time for one exploration.
+    round: Duration,
+}
+
+impl<'a> Trials<'a> {
+    pub(super) fn new(task: Task<'a>, others: Classes, round: Duration) -> Self {
+        Self { sources: Sources::of(task.subject, task.observer), task, others, round }
+    }
+
+    fn class(&self, found: &FoundFailure) -> (FailureKind, String) {
+        (found.kind, location(found, &self.sources).split(':').take(2).collect::<Vec<_>>().join(":"))
+    }
+
+    fn run(&self, overrides: &Overrides, executions: Option<u64>, end: End) -> Result<Explored, Failure> {
+        let Task { subject, gated, arguments, observer, .. } = self.task;
+        let (name, limits) = (subject.name(gated.build).display().to_string(), Limits { whole: Some(self.round), ..self.task.limits });
+        let setup = Setup { strategy: Config { executions, ..searching().strategy }, end, ..searching() };
+        let started = Requested::overriding(&subject.process(gated, arguments), &setup, overrides, limits);
+        let ran = started.and_then(|started| started.wait(&mut |progress| observer(Event::Exploring { program: &name, progress })));
+        exploration::judge(&name, ran.map_err(|error| exploration::cannot_run(&name, &error))?.0)
+    }
+
+    /// A search with its weak-memory failures only.
+    pub(super) fn search(&mut self, overrides: &Overrides, executions: Option<u64>) -> Result<Explored, Failure> {
+        loop {
+            let end = if self.others.is_empty() { End::FirstFailure } else { End::Strategy };
+            let mut explored = self.run(overrides, executions, end)?;
+            explored.found.failures.retain(is_failure);
+            let is_weak =
+                |found: &FoundFailure| misses_store(found) || found.details.iter().any(|line| line.starts_with("memory order too weak"));
+            let others: Classes = explored.found.failures.iter().filter(|found| !is_weak(found)).map(|found| self.class(found)).collect();
+            self.others.extend(others);
+            explored.found.failures.retain(|found| !self.others.contains(&self.class(found)));
+            // Another failure has ended the search early.
+            if !(end == End::FirstFailure && !self.others.is_empty() && explored.found.failures.is_empty()) {
+                return Ok(explored);
+            }
+        }
+    }
+
+    /// Finds stronger orders for the sites that pass the filter. `None` if no failure is found that needs any.
+    pub(super) fn strengthen(
+        mut self,
+        may_change: impl Fn(&OrderSite) -> bool,
+        deadline: Instant,
+    ) -> Result<Option<Strengthening>, Failure> {
+        let mut sites = units::order_sites(&self.task.subject.linked)?;
+        sites.retain(may_change);
+        let overrides = |all: &[Orders]| Overrides(sites.iter().map(|site| site.site).zip(all.iter().copied()).collect());
+        let first = |explored: &Explored| explored.found.failures.iter().map(|found| found.first).min();
+        let budget = |first: u64| Some(first.saturating_mul(EFFORT).max(LEAST_EXECUTIONS));
+        let Some(mut before) = (!sites.is_empty()).then(|| self.search(&Overrides::default(), None)).transpose()? else { return Ok(None) };
+        let Some(mut effort) = first(&before) else { return Ok(None) };
+        let strong = self.run(&overrides(&strongest(&sites)), budget(effort), End::Strategy)?;
+        let others: Classes = strong.found.failures.iter().filter(|found| is_failure(found)).map(|found| self.class(found)).collect();
+        self.others.extend(others);
+        if before.found.failures.iter().any(|found| self.others.contains(&self.class(found))) {
+            before = self.search(&Overrides::default(), None)?;
+        }
+        let (stop, mut best) = (self.task.limits.stop, None);
+        let is_over = || stop() || Instant::now() >= deadline;
+        while best.is_none() && first(&before).is_some() && !stop() {
+            let passes =
+                |tried: &[Orders]| Ok::<_, Failure>(!is_over() && first(&self.search(&overrides(tried), budget(effort))?).is_none());
+            let weakened = weakest(&sites, passes)?;
+            // Trials are short. If a whole round shows that they missed something, they get longer.
+            match first(&self.search(&overrides(&weakened), None)?) {
+                Some(later) if weakened != strongest(&sites) => effort = later.max(2 * effort),
+                _ => best = Some(weakened),
+            }
+        }
+        let changes = |best: Vec<Orders>| sites.iter().cloned().zip(best).filter(|(site, orders)| site.orders != *orders).collect();
+        Ok(best.filter(|_| !stop()).map(|best| Strengthening { changes: changes(best), before, others: self.others }))
+    }
+}
+
+impl Strengthening {
+    /// The changes as a plan has them.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = Strengthened> + '_ {
+        self.changes.iter().map(|&(ref site, to)| {
+            let words = |orders: Orders| match site.operation {
+                Operation::Compare => format!("{}/{}", orders.order, orders.failure),
+                _ => orders.order.to_string(),
+            };
+            let summary = format!("the {} at {} from {} to {}", site.operation, site.position, words(site.orders), words(to));
+            Strengthened { summary, function: site.function, site: site.site, to }
+        })
+    }
+}

@@ -1,0 +1,67 @@
+//! The patch for memory orders that are too weak. The search for them needs no builds, so only its result is compiled and explored.
+
+use explorer::target::setup::End;
+use report::bugs::{Bug, Verified};
+
+use super::verify::{Verifier, Version};
+use super::workspace::Overlay;
+use crate::base::error::Failure;
+use crate::base::event::Event;
+use crate::base::wording::counted;
+use crate::fix::probe::{Goal, Probe};
+
+/// The weak-memory bug of an unedited program, if it has one, and the program with its patch, if that verifies.
+pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Option<(Bug, Option<Version<'a>>)>, Failure> {
+    let &Verifier { workspace, arguments, limits, observer, round, deadline, .. } = verifier;
+    let Some(found) = probe.strengthen(round, deadline)? else { return Ok(None) };
+    let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
+    (bug.kind, bug.location) = (failure.kind.to_string(), probe.location(failure, found.before.habits));
+    let summaries: Vec<String> = found.entries().map(|entry| entry.summary).collect();
+    let unpatched = |mut bug: Bug, why: String| {
+        bug.reasons = [why].into_iter().chain(summaries.iter().map(|summary| format!("strengthen {summary}"))).collect();
+        Ok(Some((bug, None)))
+    };
+    let mut functions: Vec<&str> = found.changes.iter().map(|(site, _)| &*site.position.function).collect();
+    functions.sort_unstable();
+    functions.dedup();
+    patch.title = format!(
+        "Strengthen memory orders in {}",
+        if functions.len() > 2 { counted(functions.len(), "function") } else { functions.join(" and ") }
+    );
+    patch.changes = match report::patch::reworded(workspace.files(), &found.changes) {
+        Ok(changes) => changes,
+        Err(why) => return unpatched(bug, why),
+    };
+    observer(Event::Patching(&patch.title));
+    let overlay: Overlay = patch.changes.iter().map(|change| (change.path.clone(), change.new.clone())).collect();
+    let patched = match workspace.compile(&overlay)? {
+        Ok(subject) => Probe::build(subject, arguments, limits, observer)?,
+        Err(why) => return unpatched(bug, format!("\"{}\" {why}", patch.title)),
+    };
+    let weak = patched.weak_failures(found.others.clone(), round)?;
+    let is_complete = found.others.is_empty() && patched.is_complete(&weak);
+    // A complete search in the C11 model has covered the sequentially consistent schedules too.
+    let explored = if is_complete { weak.clone() } else { patched.search(Goal::Failures, End::FirstFailure, round)? };
+    let version = Version::new(patched, overlay, explored);
+    if let Some(left) = weak.found.failures.first() {
+        return unpatched(bug, format!("\"{}\" leaves a failure ({})", patch.title, left.kind));
+    }
+    if weak.counts.schedules == 0 || (limits.stop)() {
+        return unpatched(bug, format!("\"{}\" was explored too briefly to tell", patch.title));
+    }
+    patch.paragraphs = vec![format!(
+        "In the C11 memory model these orders allow a failure ({} at {}). This changes {}.",
+        bug.kind,
+        bug.location,
+        summaries.join(", and ")
+    )];
+    patch.verification = format!(
+        "Verified by atomfix: the patched source compiles without a new warning, and {} search of {} in the C11 memory model finds {}. \
+         This covers only the code that this test ran.",
+        if is_complete { "a complete" } else { "an incomplete" },
+        counted(weak.counts.schedules, "schedule"),
+        if found.others.is_empty() { "no failure and no data race" } else { "no failure that is due to memory orders" }
+    );
+    bug.patch = Some(patch);
+    Ok(Some((bug, Some(version))))
+}

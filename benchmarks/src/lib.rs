@@ -20,6 +20,7 @@ pub mod machine;
 pub mod measure;
 pub mod migration;
 pub mod mutation;
+pub mod orders;
 pub mod prediction;
 pub mod real;
 pub mod reload;

@@ -50,6 +50,8 @@ enum Command {
         /// Kernels to take; all if none is named
         names: Vec<String>,
     },
+    /// Compare random litmus tests with RC11, and repair structures with one memory order weakened
+    MemoryOrders(benchmarks::orders::Settings),
     /// Compare the strategies that predict with their papers
     Prediction {
         /// The table to measure
@@ -287,6 +289,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             println!("{}", real::pbzip2::prepare(&environment)?.display());
             Ok(Vec::new())
         }
+        Command::MemoryOrders(settings) => benchmarks::orders::run(&atomfix, settings, &|text| print!("{text}")),
         Command::Locks => {
             let costs = locks::measure(&work)?;
             print!("{}", costs.table());

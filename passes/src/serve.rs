@@ -11,7 +11,7 @@ use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
 use crate::llvm::defined;
-use crate::transform::rewrite_whole;
+use crate::transform::rewrite_unit;
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite};
 
@@ -39,7 +39,7 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
             let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own(&units) } else { BTreeSet::new() };
             let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
             let table = plan.as_ref().map(|plan| inject::hardening_table(plan).map(ByteBuf::from));
-            Answer::Transformed(units.par_iter().map(|unit| rewrite_whole(unit, &what, plan.as_ref(), None)).collect(), table)
+            Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), None)).collect(), table)
         }
     };
     postcard::to_stdvec(&answer).map_err(unwritable)
@@ -51,7 +51,7 @@ fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave:
     let (weaver, plan) = (Weaver::new(pointcuts, survey), parsed(plan)?);
     let own = own(&units.iter().chain(&neighbors).filter(|_| hooks.is_some()).map(|unit| Bytes::new(unit)).collect::<Vec<_>>());
     let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
-    let units = units.par_iter().map(|unit| rewrite_whole(unit, &what, plan.as_ref(), Some(&weaver))).collect();
+    let units = units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), Some(&weaver))).collect();
     Ok(weave::Answer { units, code: rewrite(&code, &Rewrite { plan: None, ..what }), found: std::mem::take(&mut weaver.found()) })
 }
 

@@ -15,7 +15,7 @@ use crate::extract::{self, Body, Calls};
 use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Declared, WaysOut, add_frame, begin_locks, cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses,
-    quiet_functions, takes_several,
+    quiet_functions, takes_several, unhook_locals, use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -52,25 +52,34 @@ pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, Pa
 
 /// Transforms a module. Every lock of the plan is injected as a lock that is always on.
 pub fn rewrite(bitcode: &[u8], what: &Rewrite<'_>) -> Result<Transformed, PassError> {
-    rewrite_whole(bitcode, what, None, None)
+    rewrite_whole(bitcode, what, None)
 }
 
 /// Injects a plan with the class and mechanism of each lock. The program needs [`inject::hardening_table`].
 pub fn harden(bitcode: &[u8], plan: &Hardening, hooks: Option<Hooks>) -> Result<Transformed, PassError> {
-    rewrite_whole(bitcode, &Rewrite { plan: Some(plan), hooks, own: &BTreeSet::new() }, Some(plan), None)
+    rewrite_whole(bitcode, &Rewrite { plan: Some(plan), hooks, own: &BTreeSet::new() }, Some(plan))
 }
 
-/// Transforms a module, and inserts the events of properties. `terms` is the whole of `what.plan`.
-pub(crate) fn rewrite_whole(
+/// `terms` is the whole of `what.plan`.
+fn rewrite_whole(bitcode: &[u8], what: &Rewrite<'_>, terms: Option<&Hardening>) -> Result<Transformed, PassError> {
+    with_module(bitcode, |module| transform_module(module, what, terms, None).map(|done| Transformed { bitcode: module.bitcode(), ..done }))
+}
+
+/// The same for a unit of a program that atomfix builds: with the events of properties, and without hooks that inlining makes needless.
+pub(crate) fn rewrite_unit(
     bitcode: &[u8],
     what: &Rewrite<'_>,
     terms: Option<&Hardening>,
     weaver: Option<&Weaver>,
 ) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
-        let mut done = transform_module(module, what, terms, weaver)?;
-        done.bitcode = module.bitcode();
-        Ok(done)
+        let done = transform_module(module, what, terms, weaver)?;
+        if what.hooks == Some(Hooks::Gate) {
+            unhook_locals(module)?;
+            use_sized_hooks(module);
+            module.verify()?;
+        }
+        Ok(Transformed { bitcode: module.bitcode(), ..done })
     })
 }
 

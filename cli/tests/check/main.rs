@@ -20,6 +20,7 @@ mod fix;
 mod injected;
 mod libraries;
 mod litmus;
+mod long_runs;
 mod mechanisms;
 mod memory;
 mod migrate;

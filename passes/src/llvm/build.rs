@@ -56,6 +56,11 @@ impl<'m> Signature<'m> {
     pub(crate) fn of(function: Function<'m>) -> Self {
         Self { function: function.into(), ty: function.function_type() }
     }
+
+    /// Whether it is that of this callee.
+    pub(crate) fn is(self, callee: Value<'m>) -> bool {
+        self.function == callee
+    }
 }
 
 impl<'m> Builder<'m> {

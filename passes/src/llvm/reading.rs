@@ -75,7 +75,7 @@ impl<'m> Value<'m> {
     }
 
     /// Everything that has it as an operand, once for each time.
-    fn users(self) -> impl Iterator<Item = Self> {
+    pub(crate) fn users(self) -> impl Iterator<Item = Self> {
         let some = |one: LLVMUseRef| (!one.is_null()).then_some(one);
         let first = some(llvm!(core::LLVMGetFirstUse(self.raw)));
         std::iter::successors(first, move |&one| some(llvm!(core::LLVMGetNextUse(one)))).map(|one| Self::new(llvm!(core::LLVMGetUser(one))))

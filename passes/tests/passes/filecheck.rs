@@ -5,6 +5,7 @@
 //! - `COMPILE: FLAGS`: compiler flags (once, optional);
 //! - `RUN: WHAT PREFIX`: `extract`, `record`, `inline`, `gate`, `plan`, `plan+gate`, `plan+record`, `plan+O2`, and the prefix of its checks;
 //!   `harden`, `harden+gate` and `harden+O2` apply a plan of schema 3, with `PRECAUTION: lock0` and `ATOMIC: lock0 FUNCTION HEAD TAIL`;
+//!   `unit+gate` is what `check` makes of a unit;
 //! - `PLAN: lock0 FUNCTION PLACE: ACTION`, in the plan's own words;
 //! - `LOCK: lock0 object`, `mutex` or `resumes`, and `ACCESS: lock0 FUNCTION NODE read` or `write`;
 //! - `ENDINGS: NAME ..`: functions that never come back, as calls name them.
@@ -13,6 +14,7 @@
 
 use std::path::Path;
 
+use model::pass::{Answer, Order, Work};
 use passes::{Hooks, Rewrite, extract::extract, harden, rewrite};
 
 use crate::directives::{directives, hardening, plan};
@@ -47,6 +49,8 @@ fn every_file_has_the_code_that_it_says() {
 fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, prefix: &str) -> Result<(), String> {
     let output = if what == "extract" {
         extract(bitcode).map_err(|error| error.to_string())?.to_string().into_bytes()
+    } else if what == "unit+gate" {
+        support::run("llvm-dis-22", &["-", "-o", "-"], folder, &gated_unit(bitcode))
     } else {
         let plan = what.starts_with("plan").then(|| plan(text, bitcode));
         let hooks = match what {
@@ -67,4 +71,11 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
     };
     let result = support::try_run("FileCheck-22", &[file, "--check-prefix", prefix, "--dump-input-context=12"], folder, &output);
     if result.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&result.stderr).into_owned()) }
+}
+
+fn gated_unit(bitcode: &[u8]) -> Vec<u8> {
+    let order = Order { work: Work::Transform { plan: None, hooks: Some(Hooks::Gate) }, units: vec![serde_bytes::Bytes::new(bitcode)] };
+    let answer = passes::serve(&postcard::to_stdvec(&order).expect("an order")).expect("an answer");
+    let Ok(Answer::Transformed(mut units, _)) = postcard::from_bytes(&answer) else { panic!("no transformed units") };
+    units.remove(0).expect("the unit").bitcode
 }

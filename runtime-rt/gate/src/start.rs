@@ -14,7 +14,7 @@ use crate::engine::host::real::real;
 use crate::engine::runtime::instance::{Engine, Main};
 use crate::engine::search::explore;
 use crate::engine::search::line::Line;
-use crate::engine::state::fiber::Lender;
+use crate::engine::state::fiber::{Lender, SKIPPED};
 use crate::engine::time::clock;
 use crate::engine::traps::signals;
 use crate::sys::memory::{Sharing, map_at};
@@ -98,6 +98,8 @@ const STACK_ALIGNMENT: usize = 1 << 16;
 
 fn take_over(main: Main) -> ! {
     detect();
+    // Constructors are no part of an execution.
+    SKIPPED.store(0, core::sync::atomic::Ordering::Relaxed);
     load();
     crate::engine::points::exit_handlers::look();
     crate::sys::text::look();

@@ -20,7 +20,7 @@ use super::ends::Ends;
 use super::holds::Holds;
 use super::lock::{Lock, LockKind};
 use super::objects::{Objects, State};
-use super::readiness::Readiness;
+use super::readiness::{Polled, Readiness};
 use super::thread::{Cancellation, Hope, Life, Thread};
 use super::waiting::{Barrier, Condition, Once};
 
@@ -38,7 +38,7 @@ pub(crate) enum Spurious {
 }
 
 /// The state of one execution.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Model {
     /// By `ThreadId`.
     pub(crate) threads: Vec<Thread>,
@@ -84,6 +84,8 @@ pub(crate) struct Model {
     pub(super) is_exit_shared: bool,
     /// How many system calls were made that others may see.
     pub(super) calls: u64,
+    /// What the kernel has said of them since it last changed.
+    pub(crate) polled: Polled,
     /// Nobody could go on, so that what comes from outside counts until the next step.
     pub(super) open_to_outside: bool,
     /// The last result of [`Model::blocked`].
@@ -106,6 +108,7 @@ impl Model {
         self.calls = 0;
         self.open_to_outside = false;
         self.leaps = 0;
+        self.polled.forget();
         self.revoked = 0;
         self.ready = ThreadSet::EMPTY;
         self.alone = None;
@@ -192,6 +195,7 @@ impl Model {
     /// When nobody is enabled: what comes from outside may free threads, up to the next step.
     pub(crate) fn open_to_outside(&mut self) {
         self.open_to_outside = true;
+        self.polled.forget();
         self.changed = true;
     }
 

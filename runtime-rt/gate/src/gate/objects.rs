@@ -41,7 +41,7 @@ pub(crate) struct Object {
 }
 
 /// The objects of one execution.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Objects {
     list: Vec<Object>,
     index: AddressMap,
@@ -221,6 +221,7 @@ fn hash_of<H: Hasher + Default>(id: ObjectId, state: &State) -> u64 {
 }
 
 /// Addresses to numbers: open addressing, emptied in constant time by a new generation.
+#[derive(Clone)]
 pub(crate) struct AddressMap {
     /// invariant: a power of two long, at most half of it of this generation.
     entries: Vec<Entry>,

@@ -316,7 +316,7 @@ impl Model {
             Readiness::Refused { known, .. } => self.calls != known || self.open_to_outside,
             Readiness::Queue { known, .. } => self.calls != known || (self.open_to_outside && ready.holds()),
             Readiness::Outside(_) if !self.open_to_outside => false,
-            _ => ready.holds(),
+            _ => self.polled.holds(ready),
         }
     }
 

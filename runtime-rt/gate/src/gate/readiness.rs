@@ -3,6 +3,8 @@
 //! What other threads of the program feed is ready by their doing, so it depends on the schedule alone. What comes from
 //! outside comes at any time: it counts only when no thread of the program can go on, so that executions repeat themselves.
 
+use alloc::vec::Vec;
+use core::cell::RefCell;
 use core::fmt;
 
 use crate::sys::ipc::{self, Kind};
@@ -66,6 +68,36 @@ impl Readiness {
             Self::Sets { below, sets } => Self::Outside(Fed::Sets { below, sets }),
             _ => self,
         }
+    }
+}
+
+/// The kernel's answers since the last system call. Only such a call changes what threads of the program feed, so the kernel is not asked at
+/// each step.
+#[derive(Clone, Default)]
+pub(crate) struct Polled(RefCell<Vec<(Readiness, bool)>>);
+
+impl Polled {
+    /// As [`Readiness::holds`].
+    pub(crate) fn holds(&self, ready: Readiness) -> bool {
+        if !matches!(ready, Readiness::Descriptor { .. } | Readiness::List { .. } | Readiness::Sets { .. }) {
+            return ready.holds();
+        }
+        let mut answers = self.0.borrow_mut();
+        answers.iter().find(|(asked, _)| *asked == ready).map(|(_, holds)| *holds).unwrap_or_else(|| {
+            let holds = ready.holds();
+            answers.push((ready, holds));
+            holds
+        })
+    }
+
+    /// A thread begins to wait. Its lists may lie where those of its last wait did.
+    pub(crate) fn forget_lists(&self) {
+        self.0.borrow_mut().retain(|(ready, _)| matches!(ready, Readiness::Descriptor { .. }));
+    }
+
+    /// The answers may have changed.
+    pub(crate) fn forget(&self) {
+        self.0.borrow_mut().clear();
     }
 }
 

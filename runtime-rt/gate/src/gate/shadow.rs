@@ -1,20 +1,15 @@
 //! Which memory is shared: touched by two threads of one execution, by one of them to write.
 //!
-//! Two bytes of shadow for each byte of memory, in blocks of 64 bytes that are found by address:
+//! Each 64 bytes of memory have a [`Block`] of masks with a bit for each byte, so an access within them costs the same whatever its size.
+//! Blocks are found by their page, and emptied when an execution first touches them.
 //!
-//! | bits | content |
-//! |---|---|
-//! | 0-9 | the first thread that touched it in this execution, plus one; 0: none |
-//! | 12 | another thread touched it too, in this execution |
-//! | 13 | it was written in this execution |
-//! | 14 | it was given back to the heap in this execution, and not handed out again |
-//! | 15 | it was shared in some execution; stays |
-//!
-//! To give memory back is to write to it. Of a block larger than 4 KiB only what was touched before, in any execution, is noted.
+//! To give memory back is to write to it. Of a heap block larger than 4 KiB only what was touched before, in any execution, is noted.
 //!
 //! Sharing only grows, so exploring again with what was learned reaches a fixpoint.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
+use core::cell::Cell;
 
 use model::event::Range;
 use model::ids::ThreadId;
@@ -22,36 +17,88 @@ use model::pair::Rw;
 
 use super::objects::AddressMap;
 
-const OTHERS: u16 = 1 << 12;
-const WRITTEN: u16 = 1 << 13;
-const FREED: u16 = 1 << 14;
-const SHARED: u16 = 1 << 15;
 /// Of larger blocks that are given back, only what is known already is noted.
 const SMALL: u32 = 4096;
 const BLOCK_BYTES: u64 = 64;
-const BLOCK: usize = 64;
+const PAGE_BYTES: u64 = 4096;
+/// Pages that are found without a search.
+const RECENT: usize = 512;
+/// The part of a stamp that is a thread's number; the rest numbers an execution.
+const THREAD: u64 = 0xffff;
 
+/// What is known of 64 bytes. All but `shared` is about the execution of the stamp, as the thread of the stamp sees it.
+#[derive(Clone, Default)]
+#[repr(align(64))]
 struct Block {
-    execution: u32,
-    bytes: [u16; BLOCK],
+    /// The execution and the thread that touched it last; 0 if none ever did.
+    stamp: Cell<u64>,
+    /// Touched by that thread. May lack bytes that are `foreign`.
+    own: Cell<u64>,
+    /// Touched by another thread.
+    foreign: Cell<u64>,
+    /// Touched by several threads before that thread's turn.
+    many: Cell<u64>,
+    written: Cell<u64>,
+    /// Given back to the heap, and not handed out again.
+    freed: Cell<u64>,
+    /// Shared in some execution.
+    shared: Cell<u64>,
+    /// The first of a list in [`Shadow::owners`].
+    owners: Cell<Option<u32>>,
+}
+
+type Page = [Block; 64];
+
+/// The bytes of a block that one thread alone had touched when its last turn there ended.
+struct Owner {
+    thread: u64,
+    bytes: u64,
+    next: Option<u32>,
 }
 
 /// What is known of all memory that was touched.
-#[derive(Default)]
 pub(crate) struct Shadow {
-    blocks: Vec<Block>,
+    /// The current execution's part of a stamp.
+    execution: u64,
+    /// Pages with their numbers, by [`recent`].
+    recent: [(u64, &'static Page); RECENT],
+    pages: Vec<&'static Page>,
     index: AddressMap,
-    execution: u32,
+    owners: Vec<Owner>,
     grown: bool,
-    /// The block that was touched last, by number, and its place.
-    latest: Option<(u64, u32)>,
+    /// The execution whose touches all others begin with.
+    prefix: Option<u64>,
+    /// The blocks of the prefix that this execution has touched, each as it was.
+    undo: Vec<(&'static Block, Block)>,
+}
+
+impl Default for Shadow {
+    fn default() -> Self {
+        let (recent, index) = ([(u64::MAX, new_page()); RECENT], AddressMap::default());
+        Self { execution: THREAD + 1, recent, pages: Vec::new(), index, owners: Vec::new(), grown: false, prefix: None, undo: Vec::new() }
+    }
 }
 
 impl Shadow {
-    /// A new execution begins: nothing has been touched.
+    /// A new execution begins: nothing has been touched, except by the prefix.
     pub(crate) fn begin(&mut self) {
-        self.execution = self.execution.wrapping_add(1);
+        self.execution += THREAD + 1;
         self.grown = false;
+        self.owners.clear();
+        for (block, before) in self.undo.drain(..) {
+            block.reset(&before);
+        }
+    }
+
+    /// Every execution from now on begins with what this one has touched so far, which one thread did.
+    pub(crate) fn keep_prefix(&mut self) {
+        self.prefix = Some(self.execution);
+        self.execution += THREAD + 1;
+    }
+
+    /// Between executions: undoes [`Shadow::keep_prefix`].
+    pub(crate) fn forget_prefix(&mut self) {
+        self.prefix = None;
     }
 
     /// Whether this execution found more shared memory than those before it.
@@ -61,78 +108,69 @@ impl Shadow {
 
     /// Takes memory for shared that another exploration found to be.
     pub(crate) fn share(&mut self, ranges: &[Range]) {
-        for range in ranges {
-            for address in range.address..range.address.saturating_add(u64::from(range.length)) {
-                let slot = self.slot(address / BLOCK_BYTES);
-                self.blocks[slot as usize].bytes[place(address)] |= SHARED;
-            }
+        for (address, bytes) in ranges.iter().flat_map(|range| parts(*range)) {
+            let block = self.block(address);
+            self.renew(block);
+            add(&block.shared, bytes);
         }
     }
 
     /// All memory that is known to be shared, in ascending order.
     pub(crate) fn shared(&self) -> Vec<Range> {
-        let mut blocks: Vec<(u64, u32)> = self.index.iter().collect();
-        blocks.sort_unstable();
+        let mut pages: Vec<(u64, u32)> = self.index.iter().collect();
+        pages.sort_unstable();
         let mut ranges: Vec<Range> = Vec::new();
-        for (number, slot) in blocks {
-            let bytes = (number * BLOCK_BYTES..).zip(&self.blocks[slot as usize].bytes);
-            for (address, _) in bytes.filter(|(_, byte)| **byte & SHARED != 0) {
-                match ranges.last_mut() {
-                    Some(last) if last.address + u64::from(last.length) == address => last.length += 1,
-                    _ => ranges.push(Range { address, length: 1 }),
+        for (number, slot) in pages {
+            let blocks = (0..).map(|at| number * PAGE_BYTES + at * BLOCK_BYTES).zip(self.pages[slot as usize]);
+            for (start, block) in blocks.filter(|(_, block)| block.shared.get() != 0) {
+                for address in (0..BLOCK_BYTES).filter(|bit| block.shared.get() >> bit & 1 != 0).map(|bit| start + bit) {
+                    match ranges.last_mut() {
+                        Some(last) if last.address + u64::from(last.length) == address => last.length += 1,
+                        _ => ranges.push(Range { address, length: 1 }),
+                    }
                 }
             }
         }
         ranges
     }
 
-    fn slot(&mut self, number: u64) -> u32 {
-        self.index.get(number).unwrap_or_else(|| {
-            let slot = u32::try_from(self.blocks.len()).unwrap_or(u32::MAX);
-            self.blocks.push(Block { execution: self.execution, bytes: [0; BLOCK] });
-            self.index.insert(number, slot);
-            slot
-        })
-    }
-
-    /// Notes an access; whether it is to memory that is known to be shared. Part of its callers: at each access of the program.
+    /// Notes an access if that is quick and shows nothing: its memory is not freed, and is not shared unless that `is_no_matter`.
+    /// Returns whether it did.
     #[inline(always)]
-    pub(crate) fn touch(&mut self, thread: ThreadId, range: Range, rw: Rw) -> bool {
-        if range.address % BLOCK_BYTES + u64::from(range.length) > BLOCK_BYTES {
-            return self.touch_blocks(thread, range, rw);
+    pub(crate) fn touch_quickly(&self, thread: ThreadId, range: Range, rw: Rw, is_no_matter: impl FnOnce() -> bool) -> bool {
+        let (first, more) = (range.address % BLOCK_BYTES, u64::from(range.length.wrapping_sub(1)));
+        let (number, page) = &self.recent[recent(range.address / PAGE_BYTES)];
+        if first + more >= BLOCK_BYTES || *number != range.address / PAGE_BYTES {
+            return false;
         }
-        let slot = self.touched(range.address / BLOCK_BYTES);
-        let (first, length) = (place(range.address), range.length as usize);
-        self.known_touch(thread, slot, first, length, rw).unwrap_or_else(|| self.touch_block(thread, slot, first, length, rw))
+        let block = within(page, range.address);
+        if block.stamp.get() != self.stamp(thread) {
+            return false;
+        }
+        let bytes = (2_u64 << more).wrapping_sub(1) << first;
+        let news = block.foreign.get() & if rw.writes() { u64::MAX } else { block.written.get() };
+        if bytes & (news | block.shared.get()) != 0 && (bytes & news & !block.shared.get() != 0 || !is_no_matter()) {
+            return false;
+        }
+        if bytes & block.freed.get() != 0 {
+            return false;
+        }
+        add(&block.own, bytes);
+        if rw.writes() {
+            add(&block.written, bytes);
+        }
+        true
     }
 
-    /// Of an access of which there is nothing new to note: whether it is to shared memory.
-    #[inline(always)]
-    fn known_touch(&self, thread: ThreadId, slot: u32, first: usize, length: usize, rw: Rw) -> Option<bool> {
-        let block = self.blocks.get(slot as usize).filter(|block| block.execution == self.execution)?;
-        let known = alike(block.bytes.get(first..)?.get(..length)?)?;
-        (touched(known, mark(thread), written(rw)) == known).then_some(known & SHARED != 0)
-    }
-
-    #[inline(never)]
-    fn touch_blocks(&mut self, thread: ThreadId, range: Range, rw: Rw) -> bool {
-        let mut shared = false;
-        each_block(range, |number, first, length| {
-            let slot = self.touched(number);
-            shared |= self.touch_block(thread, slot, first, length, rw);
-        });
-        shared
-    }
-
-    /// The slot of a block, which is likely to be looked for again.
+    /// Notes an access; whether it is to memory that is known to be shared.
     #[inline]
-    fn touched(&mut self, number: u64) -> u32 {
-        let slot = match self.latest {
-            Some((latest, slot)) if latest == number => slot,
-            _ => self.slot(number),
-        };
-        self.latest = Some((number, slot));
-        slot
+    pub(crate) fn touch(&mut self, thread: ThreadId, range: Range, rw: Rw) -> bool {
+        let mut shared = false;
+        for (address, bytes) in parts(range) {
+            let block = self.block(address);
+            shared |= self.touch_block(thread, block, bytes, rw);
+        }
+        shared
     }
 
     /// Notes that a block is about to be given back; whether any of it is known to be shared.
@@ -141,143 +179,185 @@ impl Shadow {
             return self.touch(thread, block, Rw::Write);
         }
         let mut shared = false;
-        for (slot, first, length) in self.known(block) {
-            shared |= self.touch_block(thread, slot, first, length, Rw::Write);
-        }
+        self.each_known(block, |shadow, block, bytes| shared |= shadow.touch_block(thread, block, bytes, Rw::Write));
         shared
     }
 
     /// A block was given back, after [`Shadow::touch_all`], or is handed out.
     pub(crate) fn mark(&mut self, block: Range, freed: bool) {
-        for (slot, first, length) in self.known(block) {
-            for byte in &mut self.current(slot)[first..first + length] {
-                *byte = if freed { *byte | FREED } else { *byte & !FREED };
-            }
-        }
-    }
-
-    /// The slots of all blocks in a range that were touched before, and which bytes of them are in it. Programs take away hundreds of
-    /// megabytes at a time, of which few were ever touched: then it is the blocks that are gone through, not the range.
-    fn known(&self, range: Range) -> Vec<(u32, usize, usize)> {
-        let mut known = Vec::new();
-        if u64::from(range.length) / BLOCK_BYTES <= self.blocks.len() as u64 {
-            each_block(range, |number, first, length| {
-                known.extend(self.index.get(number).map(|slot| (slot, first, length)));
-            });
-            return known;
-        }
-        let end = range.address.saturating_add(u64::from(range.length));
-        for (number, slot) in self.index.iter() {
-            let start = number * BLOCK_BYTES;
-            let (from, to) = (range.address.max(start), end.min(start + BLOCK_BYTES));
-            if from < to {
-                known.push((slot, place(from), usize::try_from(to - from).unwrap_or(0)));
-            }
-        }
-        known
+        self.each_known(block, |shadow, block, bytes| {
+            shadow.renew(block);
+            block.freed.set(if freed { block.freed.get() | bytes } else { block.freed.get() & !bytes });
+        });
     }
 
     /// Whether the byte at this address was given back.
-    pub(crate) fn is_freed(&mut self, address: u64) -> bool {
-        let slot = self.index.get(address / BLOCK_BYTES);
-        slot.is_some_and(|slot| self.current(slot)[place(address)] & FREED != 0)
-    }
-
-    /// What is known of a block in this execution.
     #[inline]
-    fn current(&mut self, slot: u32) -> &mut [u16; BLOCK] {
-        let block = &mut self.blocks[slot as usize];
-        if block.execution != self.execution {
-            block.execution = self.execution;
-            for byte in &mut block.bytes {
-                *byte &= SHARED;
-            }
-        }
-        &mut block.bytes
+    pub(crate) fn is_freed(&mut self, address: u64) -> bool {
+        self.page(address / PAGE_BYTES).map(|page| within(page, address)).is_some_and(|block| {
+            let execution = block.stamp.get() & !THREAD;
+            block.freed.get() >> (address % BLOCK_BYTES) & 1 != 0 && (execution == self.execution || Some(execution) == self.prefix)
+        })
     }
 
+    #[inline]
+    fn stamp(&self, thread: ThreadId) -> u64 {
+        self.execution | u64::from(thread.0)
+    }
+
+    #[inline]
+    fn page(&mut self, number: u64) -> Option<&'static Page> {
+        let entry = &mut self.recent[recent(number)];
+        if entry.0 != number {
+            *entry = (number, self.pages[self.index.get(number)? as usize]);
+        }
+        Some(entry.1)
+    }
+
+    #[inline]
+    fn block(&mut self, address: u64) -> &'static Block {
+        let number = address / PAGE_BYTES;
+        within(self.page(number).unwrap_or_else(|| self.add_page(number)), address)
+    }
+
+    #[cold]
+    fn add_page(&mut self, number: u64) -> &'static Page {
+        let page = new_page();
+        self.index.insert(number, u32::try_from(self.pages.len()).unwrap_or(u32::MAX));
+        self.pages.push(page);
+        self.recent[recent(number)] = (number, page);
+        page
+    }
+
+    /// Visits the blocks of a range that were ever touched, each with its bytes in the range. Programs take away hundreds of megabytes at a
+    /// time, of which few were ever touched: then it is the known pages that are gone through, not the range.
+    #[inline]
+    fn each_known(&mut self, range: Range, mut visit: impl FnMut(&mut Self, &'static Block, u64)) {
+        let is_small = u64::from(range.length) / BLOCK_BYTES <= self.pages.len() as u64 + BLOCK_BYTES;
+        let known = if is_small { Vec::new() } else { self.known_pages(range) };
+        for &range in if is_small { core::slice::from_ref(&range) } else { &known } {
+            for (address, bytes) in parts(range) {
+                let block = self.page(address / PAGE_BYTES).map(|page| within(page, address));
+                if let Some(block) = block.filter(|block| block.stamp.get() != 0) {
+                    visit(self, block, bytes);
+                }
+            }
+        }
+    }
+
+    /// The parts of a range in pages that were ever touched.
+    #[cold]
+    fn known_pages(&self, range: Range) -> Vec<Range> {
+        let end = range.address.saturating_add(u64::from(range.length));
+        let clip = |(number, _): (u64, u32)| {
+            let (from, to) = (range.address.max(number * PAGE_BYTES), end.min((number + 1).saturating_mul(PAGE_BYTES)));
+            (from < to).then(|| Range { address: from, length: u32::try_from(to - from).unwrap_or(0) })
+        };
+        self.index.iter().filter_map(clip).collect()
+    }
+
+    /// Makes a block one of this execution.
+    #[inline]
+    fn renew(&mut self, block: &'static Block) {
+        let (execution, thread) = (block.stamp.get() & !THREAD, block.stamp.get() & THREAD);
+        if execution == self.execution {
+            return;
+        }
+        if Some(execution) == self.prefix {
+            self.undo.push((block, block.clone()));
+        } else {
+            block.reset(&Block::default());
+        }
+        block.stamp.set(self.execution | thread);
+    }
+
+    #[inline]
+    fn touch_block(&mut self, thread: ThreadId, block: &'static Block, bytes: u64, rw: Rw) -> bool {
+        if block.stamp.get() != self.stamp(thread) {
+            self.begin_turn(thread, block);
+        }
+        add(&block.own, bytes);
+        add(&block.written, if rw.writes() { bytes } else { 0 });
+        let new = bytes & block.foreign.get() & block.written.get() & !block.shared.get();
+        self.grown |= new != 0;
+        add(&block.shared, new);
+        bytes & block.shared.get() != 0
+    }
+
+    /// Turns a block to the view of a thread.
     #[inline(never)]
-    fn touch_block(&mut self, thread: ThreadId, slot: u32, first: usize, length: usize, rw: Rw) -> bool {
-        let bytes = &mut self.current(slot)[first..first + length];
-        let (me, written) = (mark(thread), written(rw));
-        if let Some(known) = alike(bytes) {
-            let next = touched(known, me, written);
-            if next != known {
-                // As they are read: the processor waits where what was written in parts is read as a whole.
-                let (fours, rest) = bytes.as_chunks_mut::<4>();
-                fours.fill([next; 4]);
-                rest.fill(next);
-                self.grown |= (next ^ known) & SHARED != 0;
+    fn begin_turn(&mut self, thread: ThreadId, block: &'static Block) {
+        self.renew(block);
+        let (last, thread) = (block.stamp.replace(self.stamp(thread)) & THREAD, u64::from(thread.0));
+        let (own, foreign) = (block.own.get(), block.foreign.get());
+        if last == thread || own | foreign == 0 {
+            return;
+        }
+        add(&block.many, own & foreign);
+        let (mut unlisted, mut alone, mut at) = (own & !foreign, 0, block.owners.get());
+        while let Some(owner) = at.map(|at| &mut self.owners[at as usize]) {
+            if owner.thread == last {
+                owner.bytes = core::mem::take(&mut unlisted);
+            } else if owner.thread == thread {
+                alone = owner.bytes & !block.many.get();
             }
-            return next & SHARED != 0;
+            at = owner.next;
         }
-        let (mut shared, mut grown) = (0, 0);
-        for byte in bytes {
-            let next = touched(*byte, me, written);
-            grown |= (next ^ *byte) & SHARED;
-            shared |= next & SHARED;
-            *byte = next;
+        if unlisted != 0 {
+            let next = block.owners.replace(u32::try_from(self.owners.len()).ok());
+            self.owners.push(Owner { thread: last, bytes: unlisted, next });
         }
-        self.grown |= grown != 0;
-        shared != 0
+        block.own.set(alone);
+        block.foreign.set((own | foreign) & !alone);
     }
 }
 
-/// What is known of each of some bytes, if that is the same: four at a time, as mostly there are four or eight.
-#[inline]
-fn alike(bytes: &[u16]) -> Option<u16> {
-    let known = *bytes.first()?;
-    let are_known = |four: &[u16; 4]| *four == [known; 4];
-    let are_alike = match bytes.as_chunks::<4>() {
-        ([one], []) => are_known(one),
-        ([one, other], []) => are_known(one) && are_known(other),
-        (fours, rest) => fours.iter().all(are_known) && rest.iter().all(|byte| *byte == known),
-    };
-    are_alike.then_some(known)
-}
-
-/// How a thread is noted.
-#[inline]
-fn mark(thread: ThreadId) -> u16 {
-    u16::try_from((thread.0 + 1) % u32::from(OTHERS)).unwrap_or(0)
-}
-
-/// What a write adds.
-#[inline]
-fn written(rw: Rw) -> u16 {
-    if rw.writes() { WRITTEN } else { 0 }
-}
-
-/// What is known of a byte when a thread has touched it too.
-#[inline]
-fn touched(known: u16, me: u16, written: u16) -> u16 {
-    let owner = known & (OTHERS - 1);
-    let by = if owner == 0 {
-        me
-    } else if owner == me {
-        0
-    } else {
-        OTHERS
-    };
-    let next = known | by | written;
-    if next & (OTHERS | WRITTEN) == OTHERS | WRITTEN { next | SHARED } else { next }
-}
-
-fn place(address: u64) -> usize {
-    usize::try_from(address % BLOCK_BYTES).unwrap_or(0)
-}
-
-/// Goes through the blocks that a range has a part of: the number of each, and which of its bytes they are.
-#[inline]
-fn each_block(range: Range, mut go: impl FnMut(u64, usize, usize)) {
-    let mut at = range.address;
-    let end = range.address.saturating_add(u64::from(range.length));
-    while at < end {
-        let number = at / BLOCK_BYTES;
-        let until = end.min((number + 1).saturating_mul(BLOCK_BYTES));
-        go(number, place(at), usize::try_from(until - at).unwrap_or(0));
-        at = until;
+impl Block {
+    /// Becomes like another block in all but what is shared.
+    #[inline]
+    fn reset(&self, to: &Self) {
+        self.stamp.set(to.stamp.get());
+        self.own.set(to.own.get());
+        self.foreign.set(to.foreign.get());
+        self.many.set(to.many.get());
+        self.written.set(to.written.get());
+        self.freed.set(to.freed.get());
+        self.owners.set(to.owners.get());
     }
+}
+
+/// Pages live as long as the engine, which is never dropped.
+fn new_page() -> &'static Page {
+    Box::leak(Box::new(core::array::from_fn(|_| Block::default())))
+}
+
+#[inline]
+fn add(mask: &Cell<u64>, bytes: u64) {
+    mask.set(mask.get() | bytes);
+}
+
+/// The place of a page among the recent ones. Heaps and stacks of threads lie a power of two apart, so the low bits would not do.
+#[inline]
+fn recent(number: u64) -> usize {
+    let low = u32::try_from(number & u64::from(u32::MAX)).unwrap_or(0);
+    (low.wrapping_mul(0x9e37_79b9) >> (u32::BITS - RECENT.ilog2())) as usize
+}
+
+#[inline]
+fn within(page: &Page, address: u64) -> &Block {
+    &page[usize::try_from(address % PAGE_BYTES / BLOCK_BYTES).unwrap_or(0)]
+}
+
+/// The part of a range in each block: its address, and its bytes as a mask.
+#[inline]
+fn parts(range: Range) -> impl Iterator<Item = (u64, u64)> {
+    let (mut at, mut left) = (range.address, u64::from(range.length));
+    core::iter::from_fn(move || {
+        let (address, first) = (at, at % BLOCK_BYTES);
+        let length = left.min(BLOCK_BYTES - first);
+        (at, left) = (at.wrapping_add(length), left - length);
+        (length > 0).then(|| (address, u64::MAX >> (BLOCK_BYTES - length) << first))
+    })
 }
 
 #[cfg(test)]
@@ -347,7 +427,7 @@ mod tests {
             assert_eq!([5000, 5001].map(|address| shadow.is_freed(address)), freed, "{range:?}");
             shadow.mark(block, false);
         }
-        assert_eq!(shadow.blocks.len(), 1);
+        assert_eq!(shadow.pages.len(), 1);
     }
 
     #[test]
@@ -378,5 +458,50 @@ mod tests {
         shadow.begin();
         shadow.touch(B, range, Rw::Write);
         assert!(!shadow.has_grown());
+    }
+
+    #[test]
+    fn threads_that_take_turns_in_a_block_keep_their_own_bytes() {
+        const C: ThreadId = ThreadId(2);
+        let (read, write) = (Rw::Read, Rw::Write);
+        check(&[(A, 0, write), (B, 4, write), (C, 8, write), (A, 0, write), (C, 8, read), (B, 4, read)], false);
+        check(&[(A, 0, read), (B, 0, read), (C, 8, read), (A, 0, write)], true);
+        check(&[(A, 0, read), (B, 4, read), (A, 8, write), (B, 4, write), (C, 8, read)], true);
+    }
+
+    #[test]
+    fn a_quick_touch_leaves_all_that_matters_to_the_full_one() {
+        let mut shadow = Shadow::default();
+        shadow.begin();
+        let at = |address| Range { address, length: 4 };
+        let quickly = |shadow: &Shadow, thread, address, rw| shadow.touch_quickly(thread, at(address), rw, || false);
+        assert!(!quickly(&shadow, A, 0, Rw::Read), "an unknown block");
+        shadow.touch(A, at(0), Rw::Read);
+        assert!(quickly(&shadow, A, 4, Rw::Write) && !quickly(&shadow, A, 62, Rw::Read) && !quickly(&shadow, B, 0, Rw::Read));
+        shadow.touch(B, at(0), Rw::Read);
+        assert!(quickly(&shadow, B, 0, Rw::Read) && !quickly(&shadow, B, 0, Rw::Write) && !quickly(&shadow, B, 4, Rw::Read));
+        assert!(shadow.touch(B, at(4), Rw::Read), "the quick write counts");
+        assert!(!quickly(&shadow, B, 4, Rw::Read) && shadow.touch_quickly(B, at(4), Rw::Read, || true));
+        shadow.mark(at(4), true);
+        assert!(!shadow.touch_quickly(B, at(4), Rw::Read, || true));
+    }
+
+    #[test]
+    fn each_execution_begins_with_the_touches_of_the_prefix() {
+        let mut shadow = Shadow::default();
+        let at = |address| Range { address, length: 4 };
+        shadow.begin();
+        shadow.touch(A, Range { address: 0, length: 16 }, Rw::Write);
+        shadow.mark(at(12), true);
+        shadow.keep_prefix();
+        for address in [0, 4] {
+            assert!(shadow.is_freed(12) && shadow.touch(B, at(address), Rw::Read) && shadow.has_grown());
+            shadow.mark(at(12), false);
+            shadow.touch(if address == 0 { A } else { B }, at(32), Rw::Write);
+            shadow.begin();
+        }
+        shadow.forget_prefix();
+        assert!(!shadow.is_freed(12) && !shadow.touch(B, at(8), Rw::Read));
+        assert_eq!(shadow.shared(), [Range { address: 0, length: 8 }]);
     }
 }

@@ -14,7 +14,7 @@ use model::trace;
 use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::liveness::circle;
-use crate::engine::points::{interrupts, lifetime};
+use crate::engine::points::{interrupts, lifetime, quick};
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::fiber::Fiber;
 use crate::engine::traps::signals;
@@ -72,26 +72,39 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if engine.liveness.hangs.get() {
         signals::end_hanging(engine);
     }
+    if !place.always && quick::in_full(engine, fiber, (range, rw, site), frame) {
+        return false;
+    }
     if fiber.is_full(frame) {
         signals::end_full(engine, site);
     }
+    let ordinal = engine.count_access();
     engine.search.guide.pass(me, site);
-    let ordinal = fiber.count_access();
     let shared = engine.shadow.borrow_mut().touch(me, range, rw);
     let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or(shared || place.always) || interrupts::is_due(engine, me);
     // Whether a write that others may see changes anything is looked at when it is done, and what stands on the thread's own stack when it
     // comes back; any other one counts as progress.
     let is_word = rw.writes() && range.length <= WORD;
-    let in_doubt = is_word && (asks || atomic);
-    let is_local = rw.writes() && !asks && fiber.is_on_stack(frame, range);
+    let is_in_spell = quick::is_in_spell(fiber);
+    let is_place = is_in_spell || place.always || (asks && !engine.model.borrow().is_last());
+    let in_doubt = is_place && is_word && (asks || atomic);
+    let is_local = rw.writes() && !(is_place && asks) && fiber.is_on_stack(frame, range);
     let found = {
         let mut circle = fiber.circle.borrow_mut();
-        if rw.writes() && !in_doubt && !is_local {
-            circle.progress();
+        if is_place {
+            if rw.writes() && !in_doubt && !is_local {
+                circle.progress();
+            }
+            circle::pass(engine, fiber, &mut circle, place.site, frame);
+        } else {
+            fiber.has_written.set(fiber.has_written.get() || (rw.writes() && !is_local));
+            circle::settle(engine, fiber, &mut circle);
         }
-        circle::pass(engine, fiber, &mut circle, place.site, frame);
         circle.is_found()
     };
+    if !is_in_spell && !found {
+        quick::open(engine, fiber);
+    }
     fiber.last_site.set(Some(site));
     // A thread that goes round in a circle stops here in a replay too, whether or not it ever goes on.
     let stops = asks || found;
@@ -140,7 +153,7 @@ macro_rules! framed {
     ($($name:ident -> $to:ident($($type:ty),*))*) => {$(
         #[cfg_attr(not(test), unsafe(no_mangle))]
         #[unsafe(naked)]
-        extern "C" fn $name($(_: $type),*) {
+        pub(super) extern "C" fn $name($(_: $type),*) {
             core::arch::naked_asm!(
                 // Exceptions do not pass here, but debuggers look through.
                 ".cfi_startproc",
@@ -191,7 +204,9 @@ fn whole(address: u64, length: u64) -> Option<Range> {
 extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame: usize) {
     let Some(engine) = running() else { return };
     if let Some(range) = whole(address, length) {
-        access(engine, range, kind, SiteKey(site), frame);
+        if kind & KIND_ATOMIC != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site))) {
+            access(engine, range, kind, SiteKey(site), frame);
+        }
     } else if kind & KIND_ATOMIC != 0 {
         engine.note_order(address, rw(kind));
     }
@@ -200,6 +215,7 @@ extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame:
 extern "C" fn gate_read(address: u64, length: u64, number: u32, site: u64, frame: usize) -> u64 {
     const READ: u32 = Rw::Read as u32;
     match running().zip(whole(address, length)) {
+        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site))) => address,
         Some((engine, range)) if access(engine, range, READ, SiteKey(site), frame) => {
             // A string may have another length by now.
             let now = whole(address, length).unwrap_or(range);
@@ -243,6 +259,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
         if engine.with_current(|fiber| fiber.is_full(frame)) {
             signals::end_full(engine, site);
         }
+        engine.catch_up();
         engine.trace(engine.current(), || trace::Kind::Call, Some(site), None);
         if unseen != Unseen::Nothing as u32 {
             note_unseen(engine, unseen);
@@ -295,7 +312,7 @@ extern "C" fn scope_lock(lock: u64, address: u64, bits: u32, _: u64, frame: usiz
 
 export! {
     fn __atomfix_gate_enter(site: u64) {
-        if let Some(engine) = running() {
+        if let Some(engine) = running().filter(|engine| engine.points.wants_each.get()) {
             engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);
             engine.search.guide.pass(engine.current(), SiteKey(site));
         }

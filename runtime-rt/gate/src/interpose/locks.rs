@@ -38,7 +38,7 @@ pub(super) fn take(engine: &Engine, hold: Hold, frame: Option<usize>) {
         if engine.model.borrow().is_last() || !engine.recorder.borrow().numbers_acquisitions(me) {
             return ask();
         }
-        let ordinal = fiber.count_access();
+        let ordinal = engine.count_access();
         if is_step(engine, fiber, &hold, ordinal) {
             fiber.ask_for(ordinal, ask);
         } else {
@@ -49,7 +49,7 @@ pub(super) fn take(engine: &Engine, hold: Hold, frame: Option<usize>) {
 }
 
 /// In a fiber: ends the holds and scopes of frames that `longjmp` has left, which lie below `frame`.
-#[inline]
+#[inline(always)]
 pub(super) fn end_dead_frames(engine: &Engine, fiber: &Fiber, frame: usize) {
     // The registers and the return address that a hook has put below the stack pointer of its caller.
     const SAVED: usize = 56;

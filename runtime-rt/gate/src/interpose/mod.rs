@@ -22,10 +22,12 @@ pub(crate) mod process;
 pub(crate) mod rwlock;
 pub(crate) mod semaphore;
 pub(crate) mod signals;
+mod sized;
 pub(crate) mod spin;
 pub(crate) mod standard;
 pub(crate) mod threads;
 pub(crate) mod time;
+mod waits;
 
 use core::ffi::c_int;
 
@@ -105,6 +107,7 @@ pub(crate) fn look_up_all() {
         standard::REALS,
         threads::REALS,
         time::REALS,
+        waits::REALS,
         stream::REALS,
     ];
     for real in all.into_iter().flatten() {

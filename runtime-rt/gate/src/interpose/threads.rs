@@ -21,7 +21,7 @@ use crate::engine::points::interrupts::{self, EXIT};
 use crate::engine::points::lifetime;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::{Engine, Stop, installed, running};
-use crate::engine::state::fiber::{Fiber, Routine};
+use crate::engine::state::fiber::Routine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::syscalls::thread_names;
 use crate::gate::ask::{Ask, Until};
@@ -175,7 +175,7 @@ fn finish(engine: &Engine, identity: libc::pthread_t, place: *mut *mut c_void) -
     match join(engine, identity) {
         Ok(result) => {
             if let Some((range, shared)) = writes(engine, place, site) {
-                let ordinal = engine.with_current(Fiber::count_access);
+                let ordinal = engine.count_access();
                 lifetime::access_out_of_sight(engine, ordinal, (range, Rw::Write), site, shared);
             }
             store(place, result);

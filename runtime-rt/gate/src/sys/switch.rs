@@ -41,6 +41,15 @@ pub(crate) fn tls_base() -> TlsBase {
     TlsBase(base)
 }
 
+/// Where the stack begins, without a frame of its own.
+#[inline(always)]
+pub(crate) fn stack_pointer() -> usize {
+    let pointer: usize;
+    // SAFETY: only reads a register.
+    unsafe { asm!("mov {}, rsp", out(reg) pointer, options(nostack, nomem, pure, preserves_flags)) };
+    pointer
+}
+
 /// Puts another TLS block in place.
 ///
 /// # Safety

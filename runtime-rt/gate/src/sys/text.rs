@@ -111,6 +111,12 @@ pub(crate) fn is_known(name: &[u8]) -> bool {
     LIBRARIES.iter().any(|library| name.starts_with(library))
 }
 
+/// Addresses among which all of the program's code lies.
+pub(crate) fn code_span() -> core::ops::Range<u64> {
+    let all = || OWN.iter().take_while(|own| own.end.load(Relaxed) != 0).chain(&KNOWN[..1]);
+    all().map(|code| code.begin.load(Relaxed)).min().unwrap_or(0)..all().map(|code| code.end.load(Relaxed)).max().unwrap_or(0)
+}
+
 /// Whether this is an address of the program's code.
 #[inline]
 pub(crate) fn is_code(word: u64) -> bool {

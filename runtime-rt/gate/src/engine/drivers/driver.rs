@@ -5,8 +5,8 @@ use explorer::target::page::{Note, Word};
 use explorer::target::setup::Driver;
 
 use super::{exec, fork, restore};
-use crate::engine::execution::lenders;
 use crate::engine::execution::run::{self, Ended};
+use crate::engine::execution::{lenders, prefix};
 use crate::engine::host::control::{self, remark};
 use crate::engine::host::{arena, descriptors};
 use crate::engine::runtime::instance::Engine;
@@ -97,6 +97,7 @@ fn begin_restore(engine: &Engine) -> Result<(), &'static str> {
 }
 
 fn end_restore(engine: &Engine) {
+    prefix::forget(engine);
     engine.libraries.printed.end();
     engine.restorer.release();
     dispatch::end();

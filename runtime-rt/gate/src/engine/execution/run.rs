@@ -14,11 +14,12 @@ use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 use model::trace::Record;
 
-use super::repeat;
+use super::{prefix, repeat};
 use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early};
 use crate::engine::liveness::several;
 use crate::engine::points::endings::{end_process, end_thread};
+use crate::engine::points::quick;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::{Engine, Stop, running};
 use crate::engine::state::fiber::{Fiber, Routine};
@@ -78,6 +79,8 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
 }
 
 fn begin(engine: &Engine) {
+    engine.points.wants_each.set(quick::is_each_access_wanted(engine));
+    prefix::review(engine);
     engine.model.borrow_mut().begin();
     engine.model.borrow_mut().is_timely = engine.points.habits.has(Habit::Timely);
     engine.shadow.borrow_mut().begin();
@@ -98,10 +101,13 @@ fn begin(engine: &Engine) {
     engine.syscalls.names.borrow_mut().clear();
     engine.timers.borrow_mut().clear();
     engine.syscalls.supplies.begin();
+    engine.syscalls.inside.borrow_mut().clear();
     engine.unseen.begin();
     engine.syscalls.entropy.set(0);
     control::set(Word::AwaitsOutside, 0);
-    add_fiber(engine, engine.initial.get(), None);
+    if !prefix::add_fiber(engine) {
+        add_fiber(engine, engine.initial.get(), None);
+    }
     engine.model.borrow_mut().threads[0].name(engine.initial.get().identity);
 }
 
@@ -172,11 +178,16 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
         control::note(Note::BoundedTimeouts);
     }
     engine.liveness.overwritten.set(None);
-    let is_call = event.is_call();
+    // A call that times out takes nothing, unless from a timer that is due.
+    let is_call = event.is_call() && (result != libc::ETIMEDOUT || !engine.timers.borrow().descriptors.is_empty());
     if is_call {
         engine.syscalls.supplies.call_begins();
     }
     let stop = if matches!(event.kind, EventKind::Exit) { Stop::Point } else { engine.resume(thread, result) };
+    let stop = if matches!(stop, Stop::Prefix) { prefix::keep(engine) } else { stop };
+    if engine.with_current(|fiber| fiber.has_written.get()) {
+        engine.liveness.rounds.disturb();
+    }
     if is_call {
         engine.syscalls.supplies.call_ended();
     }
@@ -349,7 +360,7 @@ fn end_as_last(engine: &Engine) -> Result<(), Box<Ended>> {
 fn ended(engine: &Engine, thread: ThreadId, stop: Stop) -> Box<Ended> {
     engine.follow(|follower| follower.ended_by = Some(thread));
     Box::new(match stop {
-        Stop::Point => control::broken("a point is no end"),
+        Stop::Point | Stop::Prefix => control::broken("a point is no end"),
         Stop::Exited(0) => Ended::Passed,
         Stop::Exited(status) => {
             let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
@@ -410,8 +421,9 @@ fn step_limit(steps: &[Recorded], limit: u64) -> Failed {
     Failed::new(FailureKind::StepLimit, place.map(|(_, thread)| thread), place.map(|(site, _)| site), &message)
 }
 
-/// In a fiber that is about to create a thread: ends the execution if that would be one too many.
+/// In a fiber that is about to create a thread: ends the prefix, and the execution if that would be one too many.
 pub(crate) fn make_room(engine: &Engine) {
+    prefix::end(engine);
     if engine.model.borrow().expected(engine.current()) >= MAX_THREADS {
         control::note(Note::TooManyThreads);
         let message = alloc::format!("the execution creates more than the {MAX_THREADS} threads that can be explored");

@@ -86,7 +86,7 @@ pub(crate) fn each_access(engine: &Engine, address: u64, handing: Handing, calle
 
 /// The same, of an object that is handed itself.
 fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, mut access: impl FnMut(Touch)) {
-    if text::is_constant(address) {
+    if !heap::owns(address) && text::is_constant(address) {
         return;
     }
     let rw = match handed_by(engine, handing, callee) {

@@ -26,15 +26,15 @@ const ALONE: u32 = 1000;
 const LEFT_ALONE: u32 = 4;
 
 /// In a fiber: it passes a place. `frame` is where its stack begins, saved registers included.
-#[inline]
+#[inline(always)]
 pub(crate) fn pass(engine: &Engine, fiber: &Fiber, circle: &mut Circle, site: SiteKey, frame: usize) {
+    settle(engine, fiber, circle);
     let me = engine.current();
     let (alone, changes) = {
         let model = engine.model.borrow();
         let most = if model.is_last() { ALONE } else { LEFT_ALONE };
         (model.is_alone().then_some(most), Changes { others: model.changes_by_others(me), own: model.own_changes(me) })
     };
-    circle.settle();
     if !fiber.has(frame) {
         circle.progress();
         return;
@@ -43,9 +43,29 @@ pub(crate) fn pass(engine: &Engine, fiber: &Fiber, circle: &mut Circle, site: Si
         circle.alone += 1;
         return;
     }
+    look(fiber, circle, site, changes, frame);
+}
+
+#[inline(never)]
+fn look(fiber: &Fiber, circle: &mut Circle, site: SiteKey, changes: Changes, frame: usize) {
     // A call of a hook, of which a site may have several.
     let place = stack_words(frame, frame + CALLER + 8).last().copied().unwrap_or(0) ^ site.0;
     circle.pass(SiteKey(place), changes, |last| state(frame, fiber.base, last));
+    if circle.is_found() {
+        // It stops at its next access.
+        fiber.quick_until.set(0);
+    }
+}
+
+/// In a fiber: takes note of what it has written since it last passed a place.
+#[inline]
+pub(crate) fn settle(engine: &Engine, fiber: &Fiber, circle: &mut Circle) {
+    if fiber.has_written.take() {
+        circle.progress();
+        circle.alone = 0;
+        engine.liveness.rounds.disturb();
+    }
+    circle.settle();
 }
 
 /// In a fiber: others may go on while it stands at this place, so `rounds` wants to know its state. To take it at every access would cost more than all else.
@@ -67,6 +87,7 @@ pub(crate) fn callers(fiber: &Fiber, from: usize) -> u64 {
     if !fiber.has(from) {
         return from as u64;
     }
-    let calls = stack_words((from + 7) & !7, fiber.base).iter().filter(|word| text::is_code(**word));
+    let span = text::code_span();
+    let calls = stack_words((from + 7) & !7, fiber.base).iter().filter(|word| span.contains(word) && text::is_code(**word));
     calls.fold(0, |hash: u64, word| (hash.rotate_left(5) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }

@@ -14,7 +14,6 @@ use super::lifetime;
 use crate::engine::host::control;
 use crate::engine::libraries::handed;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::fiber::Fiber;
 use crate::sys::call::{system_call, word};
 
 /// What the kernel is told of a handler, in its form.
@@ -96,7 +95,7 @@ pub(crate) fn meet(engine: &Engine, signal: c_int, rw: Rw) {
         return;
     }
     let range = handed::nowhere(FIRST + u64::from(signal.cast_unsigned()));
-    let ordinal = engine.with_current(Fiber::count_access);
+    let ordinal = engine.count_access();
     let shared = engine.shadow.borrow_mut().touch(engine.current(), range, rw);
     let site = engine.take_site().or_else(|| engine.with_current(|fiber| fiber.last_site.get()));
     lifetime::access_out_of_sight(engine, ordinal, (range, rw), site, shared);

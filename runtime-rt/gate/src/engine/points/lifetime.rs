@@ -102,10 +102,8 @@ pub(crate) fn free(engine: &Engine, block: *mut u8) {
 /// Asks for the write to all of the block, or of the pages that are taken away, where others may see it.
 pub(crate) fn announce(engine: &Engine, block: Range, site: Option<SiteKey>) {
     let me = engine.current();
-    let ordinal = engine.with_current(|fiber| {
-        fiber.circle.borrow_mut().progress();
-        fiber.count_access()
-    });
+    let ordinal = engine.count_access();
+    engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
     engine.liveness.rounds.disturb();
     let shared = engine.shadow.borrow_mut().touch_all(me, block);
     if shared {
@@ -118,7 +116,7 @@ pub(crate) fn announce(engine: &Engine, block: Range, site: Option<SiteKey>) {
 
 /// In a fiber: a function that does not come to us as an access is about to make one.
 pub(crate) fn meet_out_of_sight(engine: &Engine, range: Range, rw: Rw) {
-    let (ordinal, site) = engine.with_current(|fiber| (fiber.count_access(), fiber.call_site.get()));
+    let (ordinal, site) = (engine.count_access(), engine.with_current(|fiber| fiber.call_site.get()));
     let shared = engine.shadow.borrow_mut().touch(engine.current(), range, rw);
     access_out_of_sight(engine, ordinal, (range, rw), site, shared);
 }

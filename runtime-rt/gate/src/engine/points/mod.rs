@@ -9,5 +9,7 @@ pub(crate) mod handlers;
 pub(crate) mod interrupts;
 pub(crate) mod keys;
 pub(crate) mod lifetime;
+pub(crate) mod quick;
 pub(crate) mod request;
+mod skipped;
 pub(crate) mod stamps;

@@ -47,6 +47,17 @@ impl Engine {
         self.ask_once(me)
     }
 
+    /// As `request`, of a system call, which the fiber makes next.
+    pub(crate) fn request_call(&self, request: Request) -> i32 {
+        self.model.borrow().polled.forget_lists();
+        let result = self.request(self.current(), request);
+        // A call that has timed out finds nothing, and changes nothing.
+        if result != libc::ETIMEDOUT {
+            self.model.borrow().polled.forget();
+        }
+        result
+    }
+
     /// As `request`, of a thread that nobody interrupts before.
     #[inline]
     pub(crate) fn request_once(&self, me: ThreadId, request: Request) -> i32 {
@@ -58,6 +69,7 @@ impl Engine {
     /// written in parts is copied as a whole.
     #[inline(always)]
     fn put(&self, me: ThreadId, request: Request) {
+        self.catch_up();
         if self.with_current(|fiber| !fiber.once.borrow().is_empty()) {
             let here = 0_u8;
             leave_abandoned(self, (&raw const here).expose_provenance());
@@ -127,7 +139,7 @@ impl Engine {
             model.publish(me);
             if let Ask::Call { ready, .. } = model.threads[me.index()].request.ask {
                 // Not before, as others may have come between: who may be interrupted has looked for that first.
-                self.syscalls.supplies.is_awaited(ready);
+                self.syscalls.supplies.is_awaited(&model, ready);
             }
             if let Some((hope, way)) = circle {
                 self.goes_in_circle(&mut model, me, hope, way);

@@ -1,7 +1,7 @@
 //! The fields of `Engine`, grouped by the folder that mostly uses them.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
@@ -21,6 +21,7 @@ use crate::engine::state::library::known_streams::Streams;
 use crate::engine::state::library::printed::Printed;
 use crate::engine::state::named::Names;
 use crate::engine::state::pieces::Pieces;
+use crate::engine::state::prefix::Prefix;
 use crate::engine::state::rounds::Rounds;
 use crate::engine::state::supplies::Supplies;
 
@@ -59,6 +60,8 @@ pub(crate) struct Points {
     pub(crate) lifetimes: Lifetimes,
     /// Whether steps without a choice are told to the strategy too.
     pub(crate) tells_all: Cell<bool>,
+    /// Whether anything wants to be told of each access of this execution.
+    pub(crate) wants_each: Cell<bool>,
 }
 
 /// The kernel objects of an execution.
@@ -68,6 +71,8 @@ pub(crate) struct Syscalls {
     pub(crate) supplies: Supplies,
     /// The IPC objects that would outlive the execution.
     pub(crate) leftovers: Leftovers,
+    /// The descriptors that were found not to be fed from outside alone, each with the number of calls made by then.
+    pub(crate) inside: RefCell<BTreeMap<i32, u64>>,
     /// Semaphores with a name.
     pub(crate) names: RefCell<Names>,
     /// Where the execution's random numbers have got to.
@@ -96,6 +101,8 @@ pub(crate) struct Execution {
     pub(crate) spare: RefCell<Vec<Box<Fiber>>>,
     /// Parked threads.
     pub(crate) lenders: RefCell<Vec<Lender>>,
+    /// Where executions begin, if not at `main`.
+    pub(crate) prefix: RefCell<Option<Prefix>>,
 }
 
 /// The search for data races.

@@ -93,7 +93,7 @@ impl Class {
         // Blocks follow each other, and each has to begin at a multiple of 16.
         let bytes = bytes.max(32).checked_next_multiple_of(16)?;
         let shift = (bytes.ilog2() as usize).checked_sub(2)?;
-        let low = bytes.div_ceil(1 << shift) - 4;
+        let low = ((bytes - 1) >> shift) + 1 - 4;
         let class = 4 * (shift - 3) + low;
         (class < 4 * 27).then_some(Self(class))
     }
@@ -145,10 +145,10 @@ fn fresh(start: usize, owner: usize, bytes: usize) -> Option<usize> {
 /// Whose part an address lies in, if it is one of the heap.
 #[inline]
 fn owner(address: usize) -> Option<usize> {
-    // Who only asks whether there is one divides nothing.
     let within = |start: usize, part: usize| {
         let offset = address.checked_sub(start).filter(|&offset| start != 0 && offset < PARTS * part)?;
-        offset.checked_div(part)
+        // Parts are a power of two long.
+        Some(offset >> part.trailing_zeros())
     };
     within(LOW.load(Relaxed), LOW_PART).or_else(|| within(START.load(Relaxed), part_bytes()))
 }
@@ -200,7 +200,7 @@ fn take(bytes: usize, align: usize) -> *mut u8 {
             last - header.distance
         }
     };
-    let at = (begin + HEADER).next_multiple_of(align);
+    let at = (begin + HEADER + align - 1) & !(align - 1);
     Header { class, distance: at - begin, state: IN_USE, word: bytes }.write(at);
     with_exposed_provenance_mut(at)
 }

@@ -38,6 +38,8 @@ pub(crate) enum Stop {
     Learnt,
     /// The program does what the restore driver cannot undo.
     NeedFork(&'static str),
+    /// It is at the end of the common prefix, and goes on within its step.
+    Prefix,
 }
 
 /// How the program's `main` is called.
@@ -159,7 +161,7 @@ impl Engine {
     }
 
     /// Looks at the fiber that runs, or ran last.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn with_current<T>(&self, look: impl FnOnce(&Fiber) -> T) -> T {
         // SAFETY: a fiber has run, and fibers are boxed and kept for ever, in use or spare; nobody else looks at it now.
         look(unsafe { &*self.current_fiber.get() })
@@ -197,6 +199,7 @@ impl Engine {
         // SAFETY: the fiber stands there, and nobody else goes on from it.
         unsafe { swap(self.home.as_ptr(), stack) };
         self.active.set(false);
+        self.with_current(Fiber::adopt_skipped);
         self.stop.take().unwrap_or(Stop::Point)
     }
 

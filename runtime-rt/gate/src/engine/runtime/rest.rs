@@ -13,6 +13,7 @@ impl Engine {
         let tables = is_free(&self.execution.fibers)
             && is_free(&self.timers)
             && is_free(&self.syscalls.names)
+            && is_free(&self.syscalls.inside)
             && is_free(&self.execution.lenders)
             && is_free(&self.traps.assembly);
         let state = is_free(&self.model)

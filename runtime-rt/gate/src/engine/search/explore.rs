@@ -35,7 +35,7 @@ use crate::engine::libraries::output::{self, Endings};
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::{Points, expected};
+use crate::engine::state::recorder::{PlainStep, Points, expected};
 use crate::gate::model::Spurious;
 
 /// Explores or replays, then does the further parts that there are, and ends the process.
@@ -160,9 +160,13 @@ fn points(steps: &[TakenStep]) -> Vec<Points> {
         own.unnumbered |=
             step.ordinal.is_none() && [Mode::R, Mode::U, Mode::X].map(|mode| EventKind::Acquire { mode }.code()).contains(&step.kind);
         own.accesses.extend(step.ordinal);
+        own.plain.extend(PlainStep::of(step));
     }
     // Those of a handler come before the one that the thread was about to make.
-    points.iter_mut().for_each(|own| own.accesses.sort_unstable());
+    for own in &mut points {
+        own.accesses.sort_unstable();
+        own.plain.sort_by_key(|step| step.ordinal);
+    }
     points
 }
 

@@ -10,6 +10,7 @@
 use explorer::target::page::{Phase, Word};
 use explorer::target::setup::Setup;
 
+use crate::engine::execution::prefix;
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::sys::call;
@@ -54,6 +55,7 @@ impl Line {
         control::set(Word::Notes, begun.notes);
         control::set(Word::FoundBytes, begun.found);
         engine.recorder.borrow_mut().keep(0);
+        prefix::forget(engine);
         if !engine.restorer.begin_again() {
             control::broken("memory can no longer be protected");
         }

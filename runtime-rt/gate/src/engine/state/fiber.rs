@@ -3,6 +3,8 @@
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::ffi::c_void;
+use core::sync::atomic::AtomicU64;
+use core::sync::atomic::Ordering::Relaxed;
 
 use model::event::Range;
 use model::ids::SiteKey;
@@ -32,7 +34,12 @@ pub(crate) struct Destructor {
     pub(crate) object: *mut c_void,
 }
 
+/// The accesses without hooks that the running thread has made since they were last added to its own.
+#[cfg_attr(not(test), unsafe(export_name = "__atomfix_gate_skipped"))]
+pub(crate) static SKIPPED: AtomicU64 = AtomicU64::new(0);
+
 /// A program thread.
+#[derive(Clone)]
 pub(crate) struct Fiber {
     /// Where it stands while it does not run.
     pub(crate) stack: Cell<StackPointer>,
@@ -46,8 +53,14 @@ pub(crate) struct Fiber {
     pub(crate) result: Cell<*mut c_void>,
     /// Whether it was joined or detached, so that its identity means nothing any more.
     pub(crate) forgotten: Cell<bool>,
-    /// How many accesses it has made.
+    /// How many accesses with hooks it has made.
     pub(crate) accesses: Cell<u64>,
+    /// How many without, apart from [`SKIPPED`].
+    skipped: Cell<u64>,
+    /// While it has made fewer accesses with hooks, they may take the quick way (`points::quick`).
+    pub(crate) quick_until: Cell<u64>,
+    /// Whether it has written off its stack outside a spell, which `circle` is yet to be told.
+    pub(crate) has_written: Cell<bool>,
     /// The number of the access that it asks for, if that is what it asks for.
     pub(crate) asks_for: Cell<Option<u64>>,
     /// Where its next modelled call stands.
@@ -85,6 +98,9 @@ impl Fiber {
             result: Cell::new(core::ptr::null_mut()),
             forgotten: Cell::new(false),
             accesses: Cell::new(0),
+            skipped: Cell::new(0),
+            quick_until: Cell::new(0),
+            has_written: Cell::new(false),
             asks_for: Cell::new(None),
             call_site: Cell::new(None),
             last_site: Cell::new(None),
@@ -114,6 +130,9 @@ impl Fiber {
         self.result.set(core::ptr::null_mut());
         self.forgotten.set(false);
         self.accesses.set(0);
+        self.skipped.set(0);
+        self.quick_until.set(0);
+        self.has_written.set(false);
         self.asks_for.set(None);
         self.call_site.set(None);
         self.last_site.set(None);
@@ -121,12 +140,22 @@ impl Fiber {
         self.told = Told::default();
     }
 
-    /// It comes to an access: the number.
+    /// Of the running fiber: the number of its last access.
     #[inline]
-    pub(crate) fn count_access(&self) -> u64 {
-        let ordinal = self.accesses.get() + 1;
-        self.accesses.set(ordinal);
-        ordinal
+    pub(crate) fn ordinal(&self) -> u64 {
+        self.accesses.get() + self.skipped.get() + SKIPPED.load(Relaxed)
+    }
+
+    /// Of the fiber that ran last: takes over [`SKIPPED`], and returns it.
+    #[inline]
+    pub(crate) fn adopt_skipped(&self) -> u64 {
+        let skipped = SKIPPED.load(Relaxed);
+        // A write would make its page one that the restore driver has to put back.
+        if skipped != 0 {
+            SKIPPED.store(0, Relaxed);
+            self.skipped.set(self.skipped.get() + skipped);
+        }
+        skipped
     }
 
     /// Asks for the access with this number. Handlers of signals may come before, and ask for their own.

@@ -102,6 +102,12 @@ impl Follower {
         self.entries += 1;
     }
 
+    /// A thread has made so many accesses without hooks.
+    pub(crate) fn skip(&mut self, thread: ThreadId, accesses: u64) {
+        let position = &mut self.thread(thread).position;
+        *position = position.wrapping_add(u32::try_from(accesses & u64::from(u32::MAX)).unwrap_or(0));
+    }
+
     /// Whether the execution was too long for a full trace, of which a prefix is of no use.
     pub(crate) fn is_cut_short(&self) -> bool {
         self.entries >= MOST_ENTRIES

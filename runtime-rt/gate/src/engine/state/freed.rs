@@ -1,5 +1,6 @@
 //! The heap blocks that an execution has freed (see `points::lifetime`).
 
+use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -8,7 +9,7 @@ use core::cell::{Cell, RefCell};
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
-use super::destroyed_objects::Destroyed;
+use super::destroyed_objects::{By, Destroyed};
 
 /// The blocks that the execution gave back.
 #[derive(Default)]
@@ -16,9 +17,14 @@ pub(crate) struct Lifetimes {
     /// Whether there are any.
     pub(crate) any: Cell<bool>,
     given_back: RefCell<Vec<GivenBack>>,
+    /// How many of them belong to the prefix of all executions.
+    kept: Cell<usize>,
     /// Locks and the like that it destroyed.
     pub(crate) destroyed: Destroyed,
 }
+
+/// The objects that the prefix has destroyed.
+pub(crate) struct Before(BTreeMap<u64, By>);
 
 #[derive(Clone, Copy)]
 pub(crate) struct GivenBack {
@@ -31,9 +37,28 @@ impl Lifetimes {
     /// An execution begins.
     pub(crate) fn begin(&self) {
         if self.any.replace(false) {
-            self.given_back.borrow_mut().clear();
+            self.given_back.borrow_mut().truncate(self.kept.get());
         }
         self.destroyed.begin();
+    }
+
+    /// What has happened so far is the prefix of all executions.
+    pub(crate) fn keep(&self) -> Before {
+        self.kept.set(self.given_back.borrow().len());
+        Before(self.destroyed.list.borrow().clone())
+    }
+
+    /// The execution goes on from the end of the prefix.
+    pub(crate) fn go_on_from(&self, Before(destroyed): &Before) {
+        self.any.set(self.kept.get() > 0);
+        self.destroyed.any.set(!destroyed.is_empty());
+        self.destroyed.list.borrow_mut().clone_from(destroyed);
+    }
+
+    /// Between executions: undoes `keep`.
+    pub(crate) fn forget_kept(&self) {
+        self.kept.set(0);
+        self.given_back.borrow_mut().clear();
     }
 
     /// Whether nobody is at work on it.

@@ -27,6 +27,11 @@ impl Guide {
         self.0.get().map_or_else(|| config.build(), |(guidance, stacks)| guidance.build(config, stacks.clone()))
     }
 
+    /// Whether the search is guided.
+    pub(crate) fn is_on(&self) -> bool {
+        self.0.get().is_some()
+    }
+
     /// An execution begins.
     pub(crate) fn begin(&self) {
         if let Some((_, stacks)) = self.0.get() {

@@ -14,6 +14,7 @@ mod multi_lock;
 pub(crate) mod named;
 pub(crate) mod once;
 pub(crate) mod pieces;
+pub(crate) mod prefix;
 pub(crate) mod recorder;
 pub(crate) mod restorer;
 pub(crate) mod rounds;

@@ -3,7 +3,7 @@
 use core::cell::Cell;
 
 /// Whether a thread takes several locks at once.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct TakesSeveral(Cell<Option<Activation>>);
 
 /// The outermost call.

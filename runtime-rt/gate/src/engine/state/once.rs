@@ -3,6 +3,7 @@
 use model::event::Range;
 
 /// A routine that a thread runs.
+#[derive(Clone)]
 pub(crate) struct Running {
     /// Where the frame of whoever called it lies, with a mark in it.
     pub(crate) frame: usize,

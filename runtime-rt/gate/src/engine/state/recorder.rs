@@ -3,13 +3,15 @@
 //! Until an execution has taken a step of its own, the one before is still here: its first steps may be taken again (`repeat`).
 
 use alloc::vec::Vec;
+use core::ops::RangeInclusive;
 
 use explorer::minimize::Traced;
 use explorer::strategy::Step;
 use explorer::strategy::replay::{Expected, What};
 use explorer::target::found::TakenStep;
-use model::event::EventKind;
-use model::ids::ThreadId;
+use model::event::{EventKind, Range};
+use model::ids::{SiteKey, ThreadId};
+use model::pair::Rw;
 
 /// A step as it is kept for a schedule.
 #[derive(Clone, Copy)]
@@ -43,12 +45,30 @@ pub(crate) struct Recorder {
 pub(crate) struct Points {
     /// Which of its accesses are steps, in ascending order.
     pub(crate) accesses: Vec<u64>,
+    /// Those of them that are not atomic, likewise.
+    pub(crate) plain: Vec<PlainStep>,
     /// How many steps it has, of all kinds.
     pub(crate) steps: usize,
     /// How many of them it has taken.
     pub(crate) taken: usize,
     /// Whether its acquisitions of injected locks have no numbers, so that each is a step.
     pub(crate) unnumbered: bool,
+}
+
+/// A step of a replayed schedule that is an access, and not atomic.
+#[derive(Clone, Copy)]
+pub(crate) struct PlainStep {
+    pub(crate) ordinal: u64,
+    pub(crate) range: Range,
+    pub(crate) rw: Rw,
+    pub(crate) site: Option<SiteKey>,
+}
+
+impl PlainStep {
+    pub(crate) fn of(step: &TakenStep) -> Option<Self> {
+        let rw = [Rw::Read, Rw::Write, Rw::Update].into_iter().find(|&rw| EventKind::Access { rw, atomic: false }.code() == step.kind)?;
+        Some(Self { ordinal: step.ordinal?, range: step.range.unwrap_or(Range { address: 0, length: 1 }), rw, site: step.site })
+    }
 }
 
 impl Recorder {
@@ -117,6 +137,13 @@ impl Recorder {
     /// Whether this is a replay in which the thread has taken its last step.
     pub(crate) fn is_done_with(&self, thread: ThreadId) -> bool {
         self.points_of(thread).is_some_and(|points| points.taken >= points.steps)
+    }
+
+    /// The steps that a replayed schedule has at these accesses of the thread.
+    pub(crate) fn plain_steps(&self, thread: ThreadId, ordinals: RangeInclusive<u64>) -> Vec<PlainStep> {
+        let plain = self.points_of(thread).map_or(&[][..], |points| &points.plain);
+        let first = plain.partition_point(|step| step.ordinal < *ordinals.start());
+        plain[first..].iter().take_while(|step| ordinals.contains(&step.ordinal)).copied().collect()
     }
 
     fn points_of(&self, thread: ThreadId) -> Option<&Points> {

@@ -4,6 +4,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
+use crate::engine::host::control;
 use crate::sys::maps::{Mapping, mappings};
 use crate::sys::memory::{Protection, protect};
 
@@ -36,6 +37,18 @@ impl Dirty {
             None => now.iter().all(|&word| word == 0),
         }
     }
+
+    /// The page must be writable.
+    #[inline]
+    fn put_back(&self) {
+        let page: *mut [u64; PAGE / 8] = core::ptr::with_exposed_provenance_mut(self.page);
+        match &self.clean {
+            // SAFETY: the page is writable, and no fiber runs.
+            Some(clean) => unsafe { core::ptr::copy_nonoverlapping(&raw const **clean, page, 1) },
+            // SAFETY: as above.
+            None => unsafe { page.write_bytes(0, 1) },
+        }
+    }
 }
 
 /// What is protected and what was written.
@@ -44,6 +57,8 @@ pub(crate) struct Restorer {
     /// Protected mappings, in ascending order; empty while nothing is.
     regions: RefCell<Vec<Mapping>>,
     dirty: RefCell<Vec<Dirty>>,
+    /// The pages that were dirty when the snapshot advanced.
+    origin: RefCell<Vec<Dirty>>,
     pub(crate) full: Cell<bool>,
     /// Executions since pages were last protected again.
     executions: Cell<u32>,
@@ -76,6 +91,31 @@ impl Restorer {
         }
         self.regions.borrow_mut().clear();
         self.dirty.borrow_mut().clear();
+    }
+
+    /// Whether the memory at this address is put back.
+    pub(crate) fn covers(&self, address: usize) -> bool {
+        self.regions.borrow().iter().any(|region| (region.start..region.end).contains(&address))
+    }
+
+    /// Moves the snapshot to memory as it is now. Once only, until `rewind`.
+    pub(crate) fn advance(&self) {
+        self.origin.swap(&self.dirty);
+        self.full.set(false);
+        self.protect_all(Protection::Read);
+    }
+
+    /// Undoes `advance`, with memory as it was at the first snapshot.
+    pub(crate) fn rewind(&self) {
+        self.protect_all(Protection::ReadWrite);
+        self.dirty.take().iter().chain(&self.origin.take()).for_each(Dirty::put_back);
+        self.protect_all(Protection::Read);
+    }
+
+    fn protect_all(&self, protection: Protection) {
+        if self.regions.borrow().iter().any(|region| protect(region.start, region.end - region.start, protection).is_err()) {
+            control::broken("memory can no longer be protected");
+        }
     }
 
     /// The first write to a page: keeps its content and makes it writable. `false` when the page is none of ours.
@@ -131,14 +171,6 @@ impl Restorer {
     }
 
     pub(crate) fn put_back(&self) {
-        for dirty in self.dirty.borrow().iter() {
-            let page: *mut [u64; PAGE / 8] = core::ptr::with_exposed_provenance_mut(dirty.page);
-            match &dirty.clean {
-                // SAFETY: the page is writable since `touch`, and no fiber runs.
-                Some(clean) => unsafe { core::ptr::copy_nonoverlapping(&raw const **clean, page, 1) },
-                // SAFETY: as above.
-                None => unsafe { page.write_bytes(0, 1) },
-            }
-        }
+        self.dirty.borrow().iter().for_each(Dirty::put_back);
     }
 }

@@ -9,7 +9,7 @@
 //! schedule that keeps threads from going on, and no fault of theirs.
 //!
 //! To keep executions fast that do not go round, states are looked at only after some signs of it: steps in which a thread tried in vain or
-//! gave way. After many steps without such signs it is noted which thread did what with memory as it was, and states are looked at when some
+//! gave way. After many steps without such signs, and in any long execution, it is noted which thread did what with memory as it was, and states are looked at when some
 //! of that comes again, until memory changes in a way that is not followed. Such a round is seen in its third turn at the latest, others in their second.
 //!
 //! Not handled: rounds in which memory is written to that only one thread uses, such as a count of tries (they end at the step limit).
@@ -31,6 +31,8 @@ use crate::gate::compare::word;
 const SIGNS: u32 = 2;
 /// After how many steps it is noted what comes again, without any signs.
 const MANY_STEPS: u64 = 200;
+/// After how many steps signs no longer count: real programs sleep and retry all the time, and to take each state costs more than the step.
+const LONG: u64 = 1000;
 /// How many steps have to have come again.
 const AGAIN: u32 = 4;
 /// How many steps are noted; one that falls on another's place takes it.
@@ -247,7 +249,12 @@ impl Rounds {
     #[inline(never)]
     fn look_at(&self, taken: &Taken<'_>, number: u64) {
         let watched = self.watch.get();
-        if watched != Watch::States && is_sign(taken.step, taken.result) {
+        if watched == Watch::States && number >= LONG {
+            self.watch.set(Watch::Steps);
+            self.met.borrow_mut().clear();
+            return self.noted.borrow_mut().forget();
+        }
+        if watched != Watch::States && number < LONG && is_sign(taken.step, taken.result) {
             self.signs.set(self.signs.get() + 1);
             if self.signs.get() == SIGNS {
                 self.look_at_states(Watch::States);

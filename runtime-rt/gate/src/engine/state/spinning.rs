@@ -9,7 +9,7 @@ use crate::gate::compare::word;
 use crate::gate::thread::{Hope, Way};
 
 /// What a thread remembers of the places that it passed since something changed.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Circle {
     /// What others had changed when it began to remember.
     others: u64,
@@ -131,6 +131,7 @@ pub(crate) struct Changes {
 }
 
 /// A place that a thread passed since something changed.
+#[derive(Clone)]
 struct Passed {
     site: SiteKey,
     /// How often.

@@ -12,6 +12,7 @@ use core::cell::{Cell, RefCell};
 
 use explorer::strategy::Supply;
 
+use crate::gate::model::Model;
 use crate::gate::readiness::{Fed, Readiness};
 use crate::sys::call;
 use crate::sys::poll::{self, States};
@@ -28,19 +29,22 @@ pub(crate) struct Supplies {
     has_taken: Cell<bool>,
     has_news: Cell<bool>,
     news: RefCell<Vec<Supply>>,
+    /// The last wait in vain, the calls made by then, and what it watched: an event loop waits again after each timeout.
+    last: RefCell<Option<(Readiness, u64, Vec<i32>)>>,
 }
 
 impl Supplies {
     /// An execution begins.
     pub(crate) fn begin(&self) {
         self.news.borrow_mut().clear();
+        self.last.take();
         self.has_taken.set(false);
         self.has_news.set(false);
     }
 
     /// Whether no hook is in the middle of something.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.before.try_borrow_mut().is_ok() && self.news.try_borrow_mut().is_ok()
+        self.before.try_borrow_mut().is_ok() && self.news.try_borrow_mut().is_ok() && self.last.try_borrow_mut().is_ok()
     }
 
     /// The program may use this descriptor.
@@ -77,11 +81,15 @@ impl Supplies {
     }
 
     /// A thread is about to wait for this: tells of it where that is not there.
-    pub(crate) fn is_awaited(&self, ready: Readiness) {
-        if !self.has_taken.get() || ready == Readiness::Always || ready.holds() {
+    pub(crate) fn is_awaited(&self, model: &Model, ready: Readiness) {
+        if !self.has_taken.get() || ready == Readiness::Always || model.polled.holds(ready) {
             return;
         }
-        for descriptor in watched(ready) {
+        let mut last = self.last.borrow_mut();
+        let is_same = |(known, calls, _): &(Readiness, u64, Vec<i32>)| (*known, *calls) == (ready, model.calls());
+        // A list may have other entries by now.
+        last.take_if(|last| !is_same(last) || !matches!(ready, Readiness::Descriptor { .. }));
+        for descriptor in &last.get_or_insert_with(|| (ready, model.calls(), watched(ready))).2 {
             self.tell(Supply::Lacked(descriptor.cast_unsigned()));
         }
     }

@@ -3,7 +3,7 @@
 use core::cell::Cell;
 
 /// What a thread has told the kernel of itself that is kept here.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Told {
     /// What it is called, if that is not what the process is.
     pub(crate) name: Cell<Option<Name>>,

@@ -6,7 +6,7 @@ use crate::gate::ask::Nanoseconds;
 use crate::sys::call::Errno;
 
 /// The timers of an execution.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Timers {
     pub(crate) descriptors: Vec<Timer>,
     pub(crate) alarm: Alarm,

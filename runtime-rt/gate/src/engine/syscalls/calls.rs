@@ -11,9 +11,8 @@ use model::cause::Cause;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
-use super::outside::{Origin, source};
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{answers, futexes, seen, thread_names};
+use super::{answers, futexes, origins, seen, thread_names};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -52,8 +51,8 @@ impl Caller<'_> {
             (Some(due), Until::Forever) => Until::Deadline(due),
             (None, until) => until,
         };
-        let ready = if self.asking(|| source(ready)) == Origin::Outside { ready.outside() } else { ready };
-        self.engine.request(self.engine.current(), Request { ask: Ask::Call { ready, until, why: self.why }, site: self.site })
+        let ready = if self.asking(|| origins::is_outside(self.engine, ready)) { ready.outside() } else { ready };
+        self.engine.request_call(Request { ask: Ask::Call { ready, until, why: self.why }, site: self.site })
     }
 
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
@@ -83,7 +82,8 @@ impl Caller<'_> {
     }
 }
 
-fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
+/// In a fiber: makes a call that others may see.
+pub(crate) fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
     engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
     if matches!(number, libc::SYS_rt_sigqueueinfo | libc::SYS_rt_tgsigqueueinfo) && own_signal(number, &arguments).is_some() {
         control::note(Note::QueuedSignals);

@@ -161,6 +161,7 @@ fn fire_due(engine: &Engine) {
         let more = (now.0 - due.0).checked_div(timer.interval.0).unwrap_or(0);
         timer.due = (timer.interval.0 != 0).then(|| Nanoseconds(due.0 + (more + 1) * timer.interval.0));
         let count = more + 1;
+        engine.model.borrow().polled.forget();
         // SAFETY: the kernel only reads the count.
         let _ = unsafe { system_call(libc::SYS_write, [word(timer.descriptor), (&raw const count).expose_provenance(), 8, 0, 0, 0]) };
     }

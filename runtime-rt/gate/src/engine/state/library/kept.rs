@@ -22,6 +22,7 @@ const LINE: usize = 8;
 /// At least so many lines are kept, so that few places ever move.
 const LEAST: usize = 64;
 
+#[derive(Clone)]
 struct Place {
     depth: u32,
     number: u32,
@@ -29,7 +30,7 @@ struct Place {
 }
 
 /// What the calls of one thread have read.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Kept {
     /// How many handlers of signals it runs.
     depth: Cell<u32>,

@@ -56,6 +56,11 @@ impl Printed {
         complete
     }
 
+    /// Counts these bytes as printed.
+    pub(crate) fn add(&self, bytes: &[u8]) {
+        self.bytes.borrow_mut().extend_from_slice(bytes);
+    }
+
     /// Before the kernel is asked about a descriptor: puts into the file what belongs there.
     pub(crate) fn spill(&self, descriptor: usize) {
         let mut bytes = self.bytes.borrow_mut();

@@ -1,0 +1,92 @@
+//! The common prefix: what `main` does before it creates a thread is the same in every execution, so the restore driver runs it once.
+//!
+//! The prefix lies within the first step. At its end the driver's snapshot moves to the memory of that moment, and the engine's own state is
+//! copied. Later executions take the first step as always, but their initial thread goes on from there. Strategies see no difference.
+//!
+//! Not kept: a short prefix, one with a step in it (a sleep), and one of which each access is wanted.
+
+use crate::engine::points::quick::SPELL;
+use crate::engine::runtime::instance::{Engine, Stop};
+use crate::engine::state::habit_set::Habit;
+use crate::engine::state::prefix::Prefix;
+
+/// In a fiber that is about to create a thread: ends the prefix here, if that is worth it. Returns in each execution that goes on from it.
+#[inline]
+pub(crate) fn end(engine: &Engine) {
+    if engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine) {
+        engine.leave(Stop::Prefix);
+        load(engine);
+    }
+}
+
+fn is_to_be_kept(engine: &Engine) -> bool {
+    let here = 0_u8;
+    engine.with_current(|fiber| fiber.ordinal() >= SPELL)
+        && engine.restorer.covers((&raw const here).expose_provenance())
+        && engine.execution.prefix.borrow().is_none()
+        && engine.syscalls.names.borrow().0.is_empty()
+        && !engine.points.wants_each.get()
+        && !engine.points.habits.has(Habit::Interrupts)
+}
+
+/// In the engine, when the fiber has stopped at [`end`]: keeps the prefix, and lets the fiber go on.
+#[cold]
+pub(super) fn keep(engine: &Engine) -> Stop {
+    engine.restorer.advance();
+    engine.shadow.borrow_mut().keep_prefix();
+    *engine.execution.prefix.borrow_mut() = Some(Prefix {
+        habits: engine.points.habits.all(),
+        fiber: engine.with_current(Clone::clone),
+        model: engine.model.borrow().clone(),
+        lifetimes: engine.points.lifetimes.keep(),
+        timers: engine.timers.borrow().clone(),
+        printed: engine.libraries.printed.end_of(usize::MAX),
+        given: engine.libraries.streams.given.borrow().clone(),
+        entropy: engine.syscalls.entropy.get(),
+        asked: engine.unseen.own_state.asked.get(),
+    });
+    engine.libraries.printed.clear();
+    engine.resume(engine.current(), 0)
+}
+
+/// In the fiber, once the first step has been performed on an empty model.
+#[cold]
+fn load(engine: &Engine) {
+    let Some(prefix) = &*engine.execution.prefix.borrow() else { return };
+    engine.model.borrow_mut().clone_from(&prefix.model);
+    engine.points.lifetimes.go_on_from(&prefix.lifetimes);
+    engine.timers.borrow_mut().clone_from(&prefix.timers);
+    engine.libraries.printed.add(&prefix.printed);
+    engine.libraries.streams.given.borrow_mut().clone_from(&prefix.given);
+    engine.syscalls.entropy.set(prefix.entropy);
+    engine.unseen.own_state.asked.set(prefix.asked);
+}
+
+/// Before an execution: forgets a prefix that would now run otherwise.
+#[inline]
+pub(super) fn review(engine: &Engine) {
+    let is_stale = |prefix: &Prefix| prefix.habits != engine.points.habits.all() || engine.points.wants_each.get();
+    if engine.execution.prefix.borrow().as_ref().is_some_and(is_stale) {
+        forget(engine);
+    }
+}
+
+/// An execution begins: gives it an initial thread that stands at the end of the prefix. `false` if there is none.
+#[inline]
+pub(super) fn add_fiber(engine: &Engine) -> bool {
+    let Some(prefix) = &*engine.execution.prefix.borrow() else { return false };
+    // The last spare one was the initial thread's in every execution, so references to it on the stack stay right.
+    let Some(mut fiber) = engine.execution.spare.borrow_mut().pop() else { return false };
+    (*fiber).clone_from(&prefix.fiber);
+    engine.execution.fibers.borrow_mut().push(fiber);
+    true
+}
+
+/// Between executions: the next one begins at `main` again.
+pub(crate) fn forget(engine: &Engine) {
+    if engine.execution.prefix.take().is_some() {
+        engine.restorer.rewind();
+        engine.shadow.borrow_mut().forget_prefix();
+        engine.points.lifetimes.forget_kept();
+    }
+}

@@ -1,0 +1,104 @@
+//! The quick way through a hook, for an access that is no step and shows nothing new.
+//!
+//! Spin loops are looked for at all steps and calls, but at other accesses only in *spells*: a thread's first accesses, and as many again
+//! now and then. Outside a spell such an access is only counted and noted in the shadow. Spells follow from the thread's count of accesses
+//! alone, so a replay, which never takes the quick way, finds the same loops.
+
+use model::event::Range;
+use model::ids::SiteKey;
+use model::pair::Rw;
+
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::fiber::Fiber;
+use crate::engine::state::habit_set::Habit;
+use crate::sys::switch::stack_pointer;
+
+/// Accesses in a spell.
+pub(crate) const SPELL: u64 = 1 << 11;
+/// Accesses from the beginning of one spell to that of the next.
+const PERIOD: u64 = 1 << 19;
+
+/// Whether anything wants to be told of each access in the execution that begins.
+pub(crate) fn is_each_access_wanted(engine: &Engine) -> bool {
+    engine.races.is_on.get()
+        || engine.search.trace_file.get().is_some()
+        || engine.search.guide.is_on()
+        || engine.recorder.borrow().points.is_some()
+        || engine.points.tells_all.get()
+}
+
+/// Whether the access that a thread has just counted lies in a spell.
+#[inline]
+pub(crate) fn is_in_spell(fiber: &Fiber) -> bool {
+    fiber.accesses.get() % PERIOD < SPELL
+}
+
+/// At an access outside a spell: opens the quick way up to the next spell, if nothing is against it.
+#[inline]
+pub(crate) fn open(engine: &Engine, fiber: &Fiber) {
+    // A signal is taken at the first access after it became due.
+    if !engine.points.wants_each.get() && !engine.points.habits.has(Habit::Interrupts) {
+        fiber.quick_until.set(fiber.accesses.get() | (PERIOD - 1));
+    }
+}
+
+/// Takes the quick way if one look at the shadow allows it; whether it did. Calls nothing.
+#[inline(always)]
+pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey)) -> bool {
+    let passes = engine.with_current(
+        #[inline(always)]
+        |fiber| is_open(fiber, stack_pointer()),
+    ) && touches_quickly(engine, range, rw);
+    if passes {
+        engine.with_current(
+            #[inline(always)]
+            |fiber| pass(fiber, (range, rw, site), stack_pointer()),
+        );
+    }
+    passes
+}
+
+#[inline(always)]
+fn touches_quickly(engine: &Engine, range: Range, rw: Rw) -> bool {
+    // SAFETY: nothing is borrowed until this function returns, since `touch_quickly` knows no engine.
+    let Ok(shadow) = (unsafe { engine.shadow.try_borrow_unguarded() }) else { return false };
+    // SAFETY: as above.
+    let Ok(model) = (unsafe { engine.model.try_borrow_unguarded() }) else { return false };
+    shadow.touch_quickly(
+        engine.current(),
+        range,
+        rw,
+        #[inline(always)]
+        || model.is_last(),
+    )
+}
+
+/// The same for any range. If it returns `false` the access may be in the shadow already, where noting it again changes nothing.
+#[inline(always)]
+pub(crate) fn in_full(engine: &Engine, fiber: &Fiber, (range, rw, site): (Range, Rw, SiteKey), frame: usize) -> bool {
+    let passes = is_open(fiber, frame) && (touches_quickly(engine, range, rw) || touches(engine, range, rw));
+    if passes {
+        pass(fiber, (range, rw, site), frame);
+    }
+    passes
+}
+
+fn touches(engine: &Engine, range: Range, rw: Rw) -> bool {
+    let mut shadow = engine.shadow.borrow_mut();
+    let is_step = shadow.touch(engine.current(), range, rw) && !engine.model.borrow().is_last();
+    !is_step && !shadow.is_freed(range.address)
+}
+
+#[inline(always)]
+fn is_open(fiber: &Fiber, frame: usize) -> bool {
+    fiber.accesses.get() < fiber.quick_until.get() && !fiber.is_full(frame)
+}
+
+#[inline(always)]
+fn pass(fiber: &Fiber, (range, rw, site): (Range, Rw, SiteKey), frame: usize) {
+    fiber.accesses.set(fiber.accesses.get() + 1);
+    fiber.last_site.set(Some(site));
+    if rw.writes() && !fiber.is_on_stack(frame, range) {
+        fiber.has_written.set(true);
+    }
+}

@@ -1,0 +1,41 @@
+//! `epoll_wait` and `poll`, which event loops call at each turn. They go straight to where their system calls would land, and save the signal.
+
+use core::ffi::c_int;
+
+use explorer::target::page::Note;
+
+use super::{export, fail};
+use crate::engine::host::control;
+use crate::engine::host::real::real;
+use crate::engine::runtime::instance::running;
+use crate::engine::syscalls::calls::perform;
+use crate::sys::call::{Errno, word};
+use crate::sys::real::Real;
+
+static EPOLL_WAIT: Real = Real::new(c"epoll_wait");
+static POLL: Real = Real::new(c"poll");
+
+/// All of them.
+pub(super) static REALS: &[&Real] = &[&EPOLL_WAIT, &POLL];
+
+/// Makes the call, if others have landed before it and the caller is sure to be a fiber.
+fn land(number: libc::c_long, arguments: [usize; 6]) -> Option<c_int> {
+    let engine = running().filter(|_| !control::has_noted(Note::EarlyThread) && !control::has_noted(Note::RawThreads))?;
+    let would_land = engine.model.borrow().calls() > 0 && !engine.restorer.is_protecting();
+    would_land.then(|| match perform(engine, number, arguments) {
+        Ok(ready) => c_int::try_from(ready).unwrap_or(c_int::MAX),
+        Err(Errno(error)) => fail(error),
+    })
+}
+
+export! {
+    fn epoll_wait(set: c_int, events: *mut libc::epoll_event, room: c_int, limit: c_int) -> c_int {
+        land(libc::SYS_epoll_wait, [word(set), events.expose_provenance(), word(room), word(limit), 0, 0])
+            .unwrap_or_else(|| real!(EPOLL_WAIT, fn(c_int, *mut libc::epoll_event, c_int, c_int) -> c_int, set, events, room, limit))
+    }
+
+    fn poll(list: *mut libc::pollfd, count: usize, limit: c_int) -> c_int {
+        land(libc::SYS_poll, [list.expose_provenance(), count, word(limit), 0, 0, 0])
+            .unwrap_or_else(|| real!(POLL, fn(*mut libc::pollfd, usize, c_int) -> c_int, list, count, limit))
+    }
+}

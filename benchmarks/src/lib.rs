@@ -14,6 +14,7 @@ pub mod counts;
 pub mod door;
 pub mod enforcement;
 pub mod expect;
+pub mod gate;
 pub mod kernel;
 pub mod locks;
 pub mod machine;

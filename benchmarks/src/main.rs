@@ -182,6 +182,8 @@ enum Command {
         #[arg(long, default_value_t = 5)]
         rounds: usize,
     },
+    /// Compare one thread under `check` with ThreadSanitizer, and explore a test with a long set-up
+    GateSpeed,
 }
 
 #[global_allocator]
@@ -335,6 +337,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         }
         Command::Suites(command) => suites::run(&atomfix, command),
         Command::CheckSpeed { rounds } => check_speed(&atomfix, *rounds),
+        Command::GateSpeed => benchmarks::gate::measure(&atomfix).inspect(|(text, _)| println!("{text}")).map(|(_, problems)| problems),
     }
 }
 

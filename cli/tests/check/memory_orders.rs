@@ -100,10 +100,13 @@ fn the_library_stays_right_and_a_call_of_std_atomic_is_repaired() {
 fn what_the_model_cannot_follow_is_named_and_fails_nothing() {
     let sandbox = Sandbox::new();
     sandbox.write("post.c", "static _Atomic int flag; void library_post(void) { flag = 1; } int library_poll(void) { return flag; }");
-    sandbox.shell("clang-22 -shared -fPIC post.c -o libpost.so").has(0, &[]);
-    sandbox.compile("app.c", include_str!("../orders/unfollowed.c"), &["-L.", "-lpost", "-Wl,-rpath,$ORIGIN"]);
-    for (way, what) in [("mixed", "mixed-size access at"), ("assembly", "assembly at app.c:17"), ("library", "uninstrumented code at")] {
+    let is_named = |way: &str, what: &str| {
         sandbox.shell(&format!("atomfix check ./app --memory-model c11 -- {way}")).has(0, &["(incomplete search)", "cannot follow", what]);
-    }
+    };
+    sandbox.compile("app.c", include_str!("../orders/unfollowed.c"), &["post.c"]);
+    is_named("mixed", "mixed-size access at");
+    is_named("assembly", "assembly at app.c:17");
     sandbox.shell("atomfix check ./app -- mixed").has(0, &["(complete search)"]);
+    sandbox.shell("clang-22 -shared -fPIC post.c -o libpost.so && atomfix cc -g app.c -o app -L. -lpost -Wl,-rpath,$PWD").has(0, &[]);
+    is_named("library", "uninstrumented code at");
 }

@@ -38,11 +38,16 @@ int all(int (*through)(int)) {
 // GATE:         call void @__atomfix_gate_call(i64 {{-?[0-9]+}}, i32 0)
 // GATE-NEXT:    call i32 @sched_yield()
 // GATE-NEXT:    call void asm sideeffect "nop"
+// GATE-NEXT:    call void @__atomfix_gate_fence(
+// GATE-NEXT:    call void @__atomfix_gate_unfollowed(
 // GATE-NEXT:    call void @__atomfix_gate_access(ptr @x, i32 4, i32 258, i64
 // GATE-NEXT:    call void asm sideeffect "lock; incl $0"
+// GATE-NEXT:    call void @__atomfix_gate_fence(
+// GATE-NEXT:    call void @__atomfix_gate_unfollowed(
 // GATE-NEXT:    call void @__atomfix_gate_assembly(i32 0, i64
 // GATE-NEXT:    call void asm sideeffect "lock; incl ($0)"
 // GATE-NEXT:    call i32 @inside(
+// GATE-NEXT:    call void @__atomfix_gate_unfollowed(
 // GATE-NEXT:    call void @__atomfix_gate_call(i64 {{-?[0-9]+}}, i32 0)
 // GATE-NEXT:    call i32 %{{.*}}(i32
 

@@ -55,6 +55,12 @@ fn a_race_names_the_orders_that_are_too_weak_and_fix_strengthens_them() {
 }
 
 #[test]
+fn a_fence_that_is_too_weak_is_named() {
+    let sandbox = compiled(&FLAG.replace("42;\n  atomic_store", "42; atomic_thread_fence(memory_order_acquire);\n  atomic_store"));
+    sandbox.shell("atomfix check ./app --races --memory-model sc").has(1, &["the acquire fence at app.c:4:"]);
+}
+
+#[test]
 fn store_buffering_is_found_by_default_and_replayed_with_the_store_that_it_misses() {
     let sandbox = compiled(BUFFERING);
     sandbox.shell("atomfix check ./app --memory-model sc").has(0, &["(complete search)", "all sequentially consistent schedules"]);

@@ -7,6 +7,7 @@ use explorer::timeline::Words;
 use model::event::KindCode;
 use model::external;
 use model::ids::{FunctionId, SiteKey};
+use model::memory::OrderSite;
 use model::operation::is_standard_library;
 use model::pair::Rw;
 use model::program::{Call, Callee, Node, NodeKind, Place, Program};
@@ -14,12 +15,14 @@ use model::program::{Call, Callee, Node, NodeKind, Place, Program};
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::gated::Subject;
+use crate::build::units;
 
 /// What the source says of a program's sites.
 pub(crate) struct Sources<'a> {
     subject: &'a Subject,
     observer: Observer<'a>,
     sites: OnceCell<BTreeMap<SiteKey, Site>>,
+    orders: OnceCell<Vec<OrderSite>>,
 }
 
 struct Site {
@@ -36,7 +39,7 @@ struct Site {
 impl<'a> Sources<'a> {
     /// Nothing is read yet.
     pub(crate) fn of(subject: &'a Subject, observer: Observer<'a>) -> Self {
-        Self { subject, observer, sites: OnceCell::new() }
+        Self { subject, observer, sites: OnceCell::new(), orders: OnceCell::new() }
     }
 
     fn site(&self, site: SiteKey) -> Option<&Site> {
@@ -46,6 +49,12 @@ impl<'a> Sources<'a> {
     /// The position of a site, where that is known.
     pub(crate) fn position(&self, site: SiteKey) -> Option<&str> {
         self.site(site)?.position.as_deref()
+    }
+
+    /// The position of a fence, which is no node of the program.
+    fn fence(&self, site: SiteKey) -> Option<String> {
+        let orders = self.orders.get_or_init(|| units::order_sites(&self.subject.linked).unwrap_or_default());
+        Some(orders.iter().find(|order| order.site == site)?.position.to_string()).filter(|position| !position.is_empty())
     }
 
     /// Whether a site is in the C++ library's headers.
@@ -72,7 +81,7 @@ impl<'a> Sources<'a> {
     /// A text with every site in it replaced by its position.
     pub(crate) fn resolve(&self, text: &str) -> String {
         let word = |word: &str| match word.parse::<SiteKey>() {
-            Ok(site) => self.position(site).unwrap_or("?").to_owned(),
+            Ok(site) => self.position(site).map(str::to_owned).or_else(|| self.fence(site)).unwrap_or_else(|| "?".to_owned()),
             Err(_) => word.to_owned(),
         };
         text.split(' ').map(word).collect::<Vec<_>>().join(" ")

@@ -9,7 +9,7 @@ void keep(Cursor *);
 
 // GATE-LABEL: define{{.*}} @_Z3twoPKi(
 // GATE-NOT:   alloca
-// GATE:       @__atomfix_inline_skip(i64 3)
+// GATE:       @__atomfix_inline_skip(i64 2)
 // GATE-NEXT:  @__atomfix_gate_load4(
 // GATE:       @__atomfix_inline_skip(i64 2)
 // GATE-NEXT:  @__atomfix_gate_load4(

@@ -1,5 +1,7 @@
 //! The hooks that instrumented and hardened code calls. Their signatures are those of `model::abi`.
 
+mod sized;
+
 use explorer::races::Party;
 use model::abi::{KIND_ATOMIC, LENGTH_STRING, MODE_RESUMES};
 use model::cause::Cause;
@@ -153,7 +155,7 @@ macro_rules! framed {
     ($($name:ident -> $to:ident($($type:ty),*))*) => {$(
         #[cfg_attr(not(test), unsafe(no_mangle))]
         #[unsafe(naked)]
-        pub(super) extern "C" fn $name($(_: $type),*) {
+        extern "C" fn $name($(_: $type),*) {
             core::arch::naked_asm!(
                 // Exceptions do not pass here, but debuggers look through.
                 ".cfi_startproc",

@@ -22,7 +22,6 @@ pub(crate) mod process;
 pub(crate) mod rwlock;
 pub(crate) mod semaphore;
 pub(crate) mod signals;
-mod sized;
 pub(crate) mod spin;
 pub(crate) mod standard;
 pub(crate) mod threads;

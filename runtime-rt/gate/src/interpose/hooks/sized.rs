@@ -4,7 +4,7 @@ use model::event::Range;
 use model::ids::SiteKey;
 use model::pair::Rw;
 
-use super::hooks::__atomfix_gate_access;
+use super::__atomfix_gate_access;
 use crate::engine::points::quick;
 use crate::engine::runtime::instance::running;
 

@@ -50,6 +50,8 @@ enum Command {
         /// Kernels to take; all if none is named
         names: Vec<String>,
     },
+    /// Compare random litmus tests with RC11, and repair structures with one memory order weakened
+    MemoryOrders(benchmarks::orders::Settings),
     /// Compare the strategies that predict with their papers
     Prediction {
         /// The table to measure
@@ -182,6 +184,8 @@ enum Command {
         #[arg(long, default_value_t = 5)]
         rounds: usize,
     },
+    /// Compare one thread under `check` with ThreadSanitizer, and explore a test with a long set-up
+    GateSpeed,
 }
 
 #[global_allocator]
@@ -287,6 +291,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             println!("{}", real::pbzip2::prepare(&environment)?.display());
             Ok(Vec::new())
         }
+        Command::MemoryOrders(settings) => benchmarks::orders::run(&atomfix, settings, &|text| print!("{text}")),
         Command::Locks => {
             let costs = locks::measure(&work)?;
             print!("{}", costs.table());
@@ -335,6 +340,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         }
         Command::Suites(command) => suites::run(&atomfix, command),
         Command::CheckSpeed { rounds } => check_speed(&atomfix, *rounds),
+        Command::GateSpeed => benchmarks::gate::measure(&atomfix).inspect(|(text, _)| println!("{text}")).map(|(_, problems)| problems),
     }
 }
 

@@ -26,6 +26,7 @@ pub(crate) mod spin;
 pub(crate) mod standard;
 pub(crate) mod threads;
 pub(crate) mod time;
+mod waits;
 
 use core::ffi::c_int;
 
@@ -105,6 +106,7 @@ pub(crate) fn look_up_all() {
         standard::REALS,
         threads::REALS,
         time::REALS,
+        waits::REALS,
         stream::REALS,
     ];
     for real in all.into_iter().flatten() {

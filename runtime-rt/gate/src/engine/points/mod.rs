@@ -2,6 +2,7 @@
 //!
 //! These files call each other, because a request may fail or be interrupted, and both are requests in turn.
 
+pub(crate) mod atomics;
 pub(crate) mod destroyed;
 pub(crate) mod endings;
 pub(crate) mod exit_handlers;
@@ -9,5 +10,7 @@ pub(crate) mod handlers;
 pub(crate) mod interrupts;
 pub(crate) mod keys;
 pub(crate) mod lifetime;
+pub(crate) mod quick;
 pub(crate) mod request;
+mod skipped;
 pub(crate) mod stamps;

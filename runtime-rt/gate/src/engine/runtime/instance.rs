@@ -11,6 +11,7 @@ use core::sync::atomic::Ordering::Relaxed;
 use model::ids::ThreadId;
 
 use super::groups::{Execution, Libraries, Liveness, Points, RaceDetection, Search, Syscalls, Traps};
+use super::memory::MemoryOrders;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::state::fiber::{Fiber, Lender};
@@ -38,6 +39,8 @@ pub(crate) enum Stop {
     Learnt,
     /// The program does what the restore driver cannot undo.
     NeedFork(&'static str),
+    /// It is at the end of the common prefix, and goes on within its step.
+    Prefix,
 }
 
 /// How the program's `main` is called.
@@ -96,6 +99,7 @@ pub(crate) struct Engine {
     pub(crate) traps: Traps,
     pub(crate) execution: Execution,
     pub(crate) races: RaceDetection,
+    pub(crate) memory: MemoryOrders,
     pub(crate) search: Search,
 }
 
@@ -146,6 +150,7 @@ impl Engine {
             traps: Traps::default(),
             execution: Execution::default(),
             races: RaceDetection::default(),
+            memory: MemoryOrders::default(),
             search: Search::default(),
         }));
         ENGINE.store(engine, Relaxed);
@@ -159,7 +164,7 @@ impl Engine {
     }
 
     /// Looks at the fiber that runs, or ran last.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn with_current<T>(&self, look: impl FnOnce(&Fiber) -> T) -> T {
         // SAFETY: a fiber has run, and fibers are boxed and kept for ever, in use or spare; nobody else looks at it now.
         look(unsafe { &*self.current_fiber.get() })
@@ -197,6 +202,7 @@ impl Engine {
         // SAFETY: the fiber stands there, and nobody else goes on from it.
         unsafe { swap(self.home.as_ptr(), stack) };
         self.active.set(false);
+        self.with_current(Fiber::adopt_skipped);
         self.stop.take().unwrap_or(Stop::Point)
     }
 

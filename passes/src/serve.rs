@@ -5,12 +5,12 @@
 use std::collections::BTreeSet;
 
 use model::hardening::Hardening;
-use model::pass::{Answer, MECHANISMS, Order, Work};
+use model::pass::{Answer, GATED, MECHANISMS, Order, SYMBOLS, Work};
 use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
-use crate::llvm::defined;
+use crate::llvm::{defined, symbols};
 use crate::transform::rewrite_whole;
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite};
@@ -25,6 +25,15 @@ fn own(units: &[&Bytes]) -> BTreeSet<String> {
 pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     if let Some(order) = order.strip_prefix(weave::TAG) {
         return postcard::to_stdvec(&woven(postcard::from_bytes(order).map_err(unreadable)?)?).map_err(unwritable);
+    }
+    if let Some(order) = order.strip_prefix(SYMBOLS) {
+        let units: Vec<&Bytes> = postcard::from_bytes(order).map_err(unreadable)?;
+        return postcard::to_stdvec(&units.par_iter().map(|unit| symbols(unit)).collect::<Vec<_>>()).map_err(unwritable);
+    }
+    if let Some(order) = order.strip_prefix(GATED) {
+        let (own, units): (BTreeSet<String>, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
+        let what = Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &own };
+        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite(unit, &what)).collect::<Vec<_>>()).map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(MECHANISMS) {
         let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;

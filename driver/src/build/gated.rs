@@ -124,7 +124,10 @@ impl Subject {
             observer(Event::Building);
             let instrumented =
                 Instrumented { linked: &self.linked, outs: &outs, plan: self.plan(build), hooks: Hooks::Gate, in_place: false };
-            let refused = instrumented.build(&self.project.cache())?;
+            let refused = match &self.project.shared {
+                Some(cache) => instrumented.build_shared(cache)?,
+                None => instrumented.build(&self.project.cache())?,
+            };
             let lines: String = refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();
             wire::write_atomically(&listing, lines.as_bytes()).map_err(|error| unlisted(&listing, &error))?;
         }

@@ -7,6 +7,7 @@ pub(crate) mod monitors;
 pub(crate) mod recorded;
 pub(crate) mod runtime;
 mod sanitizers;
+mod shared_units;
 pub(crate) mod source_files;
 pub(crate) mod sources;
 pub(crate) mod support;

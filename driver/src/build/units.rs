@@ -112,7 +112,7 @@ pub(super) fn weave(order: &weave::Order) -> Result<weave::Answer, Failure> {
     exchange(postcard::to_extend(order, weave::TAG.to_vec()).expect("an order has a binary form"))
 }
 
-fn exchange<A: DeserializeOwned>(order: Vec<u8>) -> Result<A, Failure> {
+pub(super) fn exchange<A: DeserializeOwned>(order: Vec<u8>) -> Result<A, Failure> {
     // In a file: a pipe to a process that has died would end this one without a word.
     let file = tempfile::tempfile().and_then(|mut file| file.write_all(&order).and_then(|()| file.rewind()).map(|()| file));
     let file = file.map_err(|error| {
@@ -137,6 +137,6 @@ fn exchange<A: DeserializeOwned>(order: Vec<u8>) -> Result<A, Failure> {
     postcard::from_bytes(&output.stdout).map_err(|_| of_another_build())
 }
 
-fn of_another_build() -> Failure {
+pub(super) fn of_another_build() -> Failure {
     Failure::toolchain(format!("{}: its version does not match this `atomfix`", passes().display()), "`make install` reinstalls both")
 }

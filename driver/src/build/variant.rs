@@ -12,7 +12,7 @@ use model::program::{Gap, Uncovered};
 
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
-use super::{sanitizers, support, units};
+use super::{sanitizers, shared_units, support, units};
 use crate::base::error::Failure;
 use crate::base::input::scratch;
 use crate::project::Project;
@@ -106,9 +106,22 @@ pub(crate) struct Instrumented<'a> {
 impl Instrumented<'_> {
     /// Builds them in their order, each whole or not at all. Returns the functions that got no hooks.
     pub(crate) fn build(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
+        self.link(cache, |units| units::transform(units, self.plan, Some(self.hooks)))
+    }
+
+    /// The same with the gate, in a cache that other programs use too.
+    pub(crate) fn build_shared(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
+        if self.plan.is_some() { self.build(cache) } else { self.link(cache, |units| Ok((shared_units::gated(units, cache)?, None))) }
+    }
+
+    fn link<'u>(
+        &'u self,
+        cache: &Cache,
+        transform: impl FnOnce(&[&'u Unit]) -> Result<(units::ByOriginal<'u>, Option<Vec<u8>>), Failure>,
+    ) -> Result<Vec<Uncovered>, Failure> {
         let runtime = if self.hooks == Hooks::Gate { Runtime::Gate } else { Runtime::Record };
         self.linked.iter().try_for_each(|linked| sanitizers::refuse_conflict(&linked.capture, runtime))?;
-        let (transformed, table) = units::transform(&units::distinct(self.linked), self.plan, Some(self.hooks))?;
+        let (transformed, table) = transform(&units::distinct(self.linked))?;
         let scratch = scratch()?;
         let archive = runtime.unpack(scratch.path())?;
         for (linked, out) in self.linked.iter().zip(self.outs) {

@@ -38,6 +38,8 @@ pub(crate) struct Project {
     pub(crate) program: PathBuf,
     /// `PROGRAM.atomfix`.
     pub(crate) folder: PathBuf,
+    /// A cache of units that it has in common with the other programs of a build tree.
+    pub(crate) shared: Option<Cache>,
 }
 
 /// In a build tree's folder: the files that `profile --project` swaps, each ended by a zero byte.
@@ -65,12 +67,12 @@ impl Project {
     pub(crate) fn of(program: &Path) -> Self {
         let mut folder = program.as_os_str().to_owned();
         folder.push(".atomfix");
-        Self { program: program.to_owned(), folder: folder.into() }
+        Self { program: program.to_owned(), folder: folder.into(), shared: None }
     }
 
     /// The project of a whole build tree.
     pub(crate) fn of_tree(tree: &Path) -> Self {
-        Self { program: tree.to_owned(), folder: tree.join("build-tree.atomfix") }
+        Self { program: tree.to_owned(), folder: tree.join("build-tree.atomfix"), shared: None }
     }
 
     /// The program, for messages.
@@ -95,7 +97,7 @@ impl Project {
 
     /// Extracted and compiled units.
     pub(crate) fn cache(&self) -> Cache {
-        Cache::open(self.folder.join("build/units"))
+        self.shared.clone().unwrap_or_else(|| Cache::open(self.folder.join("build/units")))
     }
 
     /// For a build tree: notes what is about to be swapped. A recording build has no link record by which to find it.

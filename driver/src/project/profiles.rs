@@ -93,7 +93,7 @@ impl Project {
 /// The projects whose profiles a user names.
 pub(crate) fn owners(named: &[PathBuf]) -> Vec<Project> {
     let folders = named.iter().filter_map(|place| Some(profile_in(place).ok()?.parent()?.to_owned()));
-    folders.map(|folder| Project { program: folder.with_extension(""), folder }).collect()
+    folders.map(|folder| Project { program: folder.with_extension(""), folder, shared: None }).collect()
 }
 
 /// The profile file that a user means by a build tree, a program's folder, a program or the file itself.

@@ -18,6 +18,7 @@ use super::trial::{Program, Trial, Trials};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::build::gated::Subject;
+use crate::project::Project;
 use crate::project::captured::refuse_unwritable;
 
 /// No test's first run gets more than this part of the time that is left, unless its share is larger.
@@ -86,9 +87,11 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
 /// The tests that the options select, and their programs.
 fn find(options: &Options, observer: Observer<'_>) -> Result<(Vec<Case>, Programs<Opened>), Failure> {
     let (mut cases, mut subjects) = (Vec::new(), Programs::new());
+    let shared = options.target.is_dir().then(|| Project::of_tree(&options.target).cache());
     for command in discovery::commands(options)? {
         let open = || {
-            let subject = Subject::open(&command.program, &command.arguments, observer)?;
+            let mut subject = Subject::open(&command.program, &command.arguments, observer)?;
+            subject.project.shared.clone_from(&shared);
             let framework = Framework::of(&subject.own().path);
             Ok((subject, framework))
         };

@@ -16,6 +16,22 @@ use crate::code::program::Module;
 /// `Vec<Result<Unlowered, PassError>>`, unit by unit.
 pub const MECHANISMS: &[u8] = b"mechanisms";
 
+/// Before a list of units, asks for their [`Symbols`]. The answer is a `Vec<Result<Symbols, PassError>>`, unit by unit.
+pub const SYMBOLS: &[u8] = b"symbols";
+/// Before the names of a program's functions and a list of some of its units, asks for those units with the gate's hooks. The answer is a
+/// `Vec<Result<Transformed, PassError>>`, unit by unit.
+pub const GATED: &[u8] = b"gated";
+
+/// The functions and aliases of a unit.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Symbols {
+    /// Those that it defines.
+    pub defined: Vec<String>,
+    /// Those that it leaves to others.
+    pub declared: Vec<String>,
+}
+
 /// Locks that cannot be made atomic instructions, each with a reason.
 pub type Unlowered = BTreeMap<LockId, String>;
 

@@ -35,7 +35,7 @@ pub(crate) use debug::source_of;
 pub(crate) use fields::Records;
 pub(crate) use handles::{Block, Function, Instruction, Type, Value};
 pub(crate) use memory::{Step, demangle};
-pub(crate) use module::{Module, defined, with_module, with_new_module};
+pub(crate) use module::{Module, defined, symbols, with_module, with_new_module};
 pub use plugin::{PluginInfo, atomfix_plugin_run, llvmGetPassPluginInfo};
 pub(crate) use reading::{Opcode, Predicate, ValueKind};
 pub(crate) use reshape::{Odds, Ordering, Update};

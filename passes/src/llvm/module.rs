@@ -34,8 +34,13 @@ pub(crate) fn with_module<R>(bitcode: &[u8], work: impl for<'m> FnOnce(Module<'m
     work(Module::of(&owned, &context))
 }
 
-/// The names of the functions that bitcode defines, and of aliases. Their bodies are not read.
+/// The names of the functions that bitcode defines, and of aliases.
 pub(crate) fn defined(bitcode: &[u8]) -> Result<Vec<String>, PassError> {
+    symbols(bitcode).map(|symbols| symbols.defined)
+}
+
+/// The names of all its functions and aliases. Their bodies are not read.
+pub(crate) fn symbols(bitcode: &[u8]) -> Result<model::pass::Symbols, PassError> {
     let context = Context::create();
     // SAFETY: the range is readable, and LLVM copies it.
     let buffer = unsafe { core::LLVMCreateMemoryBufferWithMemoryRangeCopy(bitcode.as_ptr().cast(), bitcode.len(), c"atomfix".as_ptr()) };
@@ -47,8 +52,12 @@ pub(crate) fn defined(bitcode: &[u8]) -> Result<Vec<String>, PassError> {
     // SAFETY: a fresh module of this context that nobody else owns.
     let owned = unsafe { Owned::new(raw) };
     let module = Module::of(&owned, &context);
-    let functions = module.functions().filter(|function| function.is_defined()).map(Function::name);
-    Ok(functions.chain(module.aliases().map(Value::name)).collect())
+    let mut symbols = model::pass::Symbols::default();
+    for function in module.functions() {
+        if function.is_defined() { &mut symbols.defined } else { &mut symbols.declared }.push(Function::name(function));
+    }
+    symbols.defined.extend(module.aliases().map(Value::name));
+    Ok(symbols)
 }
 
 /// Makes an empty module for x86-64 Linux and lets `work` fill it.

@@ -62,6 +62,31 @@ fn to_run_out_of_time_is_inconclusive() {
 }
 
 #[test]
+fn time_passes_for_a_loop_that_counts_while_it_polls_the_clock() {
+    let source = "#include <pthread.h>
+#include <time.h>
+volatile long turns;
+static long now(void) {
+  struct timespec t;
+  clock_gettime(CLOCK_MONOTONIC, &t);
+  return t.tv_sec * 1000000000 + t.tv_nsec;
+}
+static void *poll_clock(void *unused) {
+  for (long end = now() + 1000000; now() < end;) turns++;
+  return unused;
+}
+int main(void) {
+  for (time_t end = time(0) + 2; time(0) < end;) turns++;
+  pthread_t t;
+  pthread_create(&t, 0, poll_clock, 0);
+  turns = 0;
+  pthread_join(t, 0);
+}";
+    let result = check(&compiled(source), "--max-schedules 20");
+    assert!(result.schedules > 0 && result.cut == 0 && result.failures.is_empty() && !result.complete, "{result:?}");
+}
+
+#[test]
 fn no_sampler_starves_the_thread_that_a_retry_loop_waits_for() {
     let sandbox = built("counted_retries.c", &[]);
     for strategy in ["pct:1", "pairs", "surw", "coverage"] {
@@ -86,6 +111,55 @@ fn what_hides_schedules_is_named() {
     for call in ["-DSTRSEP", "-DSTRTOK_R", "-DRAND_R"] {
         hidden(built("libc_update.c", &[call]), "lost updates are not explored");
     }
+}
+
+#[test]
+fn state_of_the_whole_process_is_explored_or_named() {
+    const FAILS: (i32, &str) = (1, "failure: assert");
+    let explored = "environment zone umask folder signal kernel-signal limit descriptor getopt static-buffer tokens conversion stream atexit \
+                    initialization";
+    let named = [
+        ("locale", "`setlocale` affects other library functions"),
+        ("random", "threads share a generator"),
+        ("static-text", "`ctermid` returns shared static storage"),
+        ("environ", "environment: a thread writes its memory"),
+        ("flush", "`fflush(NULL)`"),
+        ("residence", "aliased memory"),
+        ("proc", "from `/proc`"),
+        ("priority", "per-thread kernel state"),
+        ("alarm", "timers that send signals"),
+        ("semaphores", "`IPC_NOWAIT`"),
+    ];
+    let expect = |sandbox: &Sandbox, name: &str, (code, text): (i32, &str)| {
+        sandbox.shell(&format!("echo {name}; atomfix check ./app --require-complete --until-failure -- {name}")).has(code, &[text]);
+    };
+    let (sandbox, loading) = (built("process_state.c", &["-w"]), built("process_state.c", &["-w", "-DLOADS"]));
+    expect(&sandbox, "nothing", (0, COMPLETE));
+    explored.split(' ').for_each(|name| expect(&sandbox, name, FAILS));
+    named.into_iter().for_each(|(name, note)| expect(&sandbox, name, (4, note)));
+    expect(&loading, "libraries", FAILS);
+    // Each thread has its own.
+    expect(&loading, "dlerror", (4, "no failure found"));
+}
+
+#[test]
+fn an_execution_that_is_given_up_leaves_no_files_for_the_next() {
+    built("leaves_files.c", &[]).shell("echo kept >old; atomfix check ./app; cat old").has(0, &[COMPLETE, "kept"]);
+}
+
+#[test]
+fn a_lock_of_a_file_that_a_child_holds_is_no_deadlock() {
+    let source = r#"#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+int main(void) {
+  int held = open("app.c", O_RDONLY);
+  flock(held, LOCK_EX);
+  if (!fork()) _exit(usleep(100000));
+  close(held);
+  return flock(open("app.c", O_RDONLY), LOCK_EX);
+}"#;
+    compiled(source).shell("atomfix check ./app --max-schedules 2").has(0, &["no failure found"]);
 }
 
 #[test]

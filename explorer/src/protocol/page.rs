@@ -330,6 +330,12 @@ impl Note {
 
 /// A further bit of `Word::Notes`: a test's schedule has a block event. Whether that leaves the search incomplete depends on the strategy.
 pub const BLOCK_EVENTS: u64 = 1 << 63;
+/// A further bit: all streams are flushed while other threads are alive.
+pub const FLUSHES_ALL: u64 = 1 << 50;
+/// A further bit: a thread writes the memory of the environment, and another one has the C library read it.
+pub const EDITED_ENVIRONMENT: u64 = 1 << 49;
+/// A further bit: one System V semaphore call has operations that may wait and others that must not.
+pub const MIXED_SEMAPHORES: u64 = 1 << 48;
 /// A further bit: several threads read the clock.
 pub const CLOCK_READS: u64 = 1 << 62;
 /// A further bit: the C library's `malloc` would return an address that the engine's does not.
@@ -339,6 +345,9 @@ pub const UNSPLIT_UPDATES: u64 = 1 << 60;
 
 /// The further bits that always leave a search incomplete, with what they say to people.
 pub const HIDDEN: &[(u64, &str)] = &[
+    (FLUSHES_ALL, "streams: `fflush(NULL)` flushes those of other threads; its order with their writes is not explored"),
+    (EDITED_ENVIRONMENT, "environment: a thread writes its memory directly; the order with `getenv` and similar calls is not explored"),
+    (MIXED_SEMAPHORES, "System V semaphores: a call that mixes waiting and `IPC_NOWAIT` operations always waits"),
     (
         CLOCK_READS,
         "clocks: several threads read the time, which stands still while they run; the order of their time stamps is not explored",

@@ -27,6 +27,7 @@ const COUNT_AT: usize = 8;
 
 export! {
     fn pthread_barrier_init(barrier: *mut Barrier, attributes: *const Attributes, count: c_uint) -> c_int {
+        destroyed::before_initializing(storage(barrier));
         let result = real!(INIT, fn(*mut Barrier, *const Attributes, c_uint) -> c_int, barrier, attributes, count);
         if let Some(engine) = running().filter(|_| result == 0) {
             let state = State::Barrier(Model { size: count, arrived: Vec::new() });

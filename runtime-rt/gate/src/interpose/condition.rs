@@ -74,6 +74,7 @@ pub(super) fn wait_until(engine: &Engine, condition: *mut Condition, mutex: *mut
 
 export! {
     fn pthread_cond_init(condition: *mut Condition, attributes: *const Attributes) -> c_int {
+        destroyed::before_initializing(storage(condition));
         if let Some(engine) = running() {
             destroyed::initialize(engine, storage(condition), State::Condition(Model::default()));
         }

@@ -1,10 +1,16 @@
-//! `fstat` and `fstatat`, told from the same system calls that streams make for the size of their buffers.
+//! `fstat` and `fstatat`, told from the same system calls that streams make for the size of their buffers; and `fflush` of all streams.
 //!
 //! Programs ask for what other threads change; streams would only add points. What asks by an instruction of its own is not told from a stream.
 
-use core::ffi::{c_char, c_int};
+use core::ffi::{c_char, c_int, c_void};
+
+use explorer::target::page::FLUSHES_ALL;
 
 use super::{export, fail};
+use crate::engine::host::control;
+use crate::engine::host::real::real;
+use crate::engine::points::exit_handlers::FLUSH;
+use crate::engine::runtime::instance::running;
 use crate::engine::syscalls::seen::ASKED;
 use crate::sys::call::{Errno, system_call, word};
 
@@ -26,6 +32,13 @@ pub(super) fn ask_of(descriptor: c_int, place: *mut libc::stat) -> c_int {
 }
 
 export! {
+    fn fflush(stream: *mut c_void) -> c_int {
+        if stream.is_null() && running().is_some_and(|engine| !engine.model.borrow().is_last()) {
+            control::note_bit(FLUSHES_ALL);
+        }
+        real!(FLUSH, fn(*mut c_void) -> c_int, stream)
+    }
+
     fn fstat(descriptor: c_int, place: *mut libc::stat) -> c_int {
         ask_of(descriptor, place)
     }

@@ -113,6 +113,7 @@ pub(super) fn destroy(engine: &Engine, mutex: *mut Mutex) -> c_int {
 
 export! {
     fn pthread_mutex_init(mutex: *mut Mutex, attributes: *const Attributes) -> c_int {
+        destroyed::before_initializing(storage(mutex));
         let result = real!(INIT, fn(*mut Mutex, *const Attributes) -> c_int, mutex, attributes);
         if let Some(engine) = running().filter(|_| result == 0) {
             destroyed::initialize(engine, storage(mutex), State::Lock(Lock::new(kind(mutex))));

@@ -58,6 +58,7 @@ fn read(engine: &Engine, lock: *mut RwLock, until: Until) -> c_int {
 
 export! {
     fn pthread_rwlock_init(lock: *mut RwLock, attributes: *const Attributes) -> c_int {
+        destroyed::before_initializing(storage(lock));
         let done = real!(INIT, fn(*mut RwLock, *const Attributes) -> c_int, lock, attributes);
         if let Some(engine) = running().filter(|_| done == 0) {
             destroyed::initialize(engine, storage(lock), State::Lock(Lock::new(kind(lock))));

@@ -43,6 +43,7 @@ fn wait(engine: &Engine, semaphore: *const Semaphore, until: Until) -> c_int {
 
 export! {
     fn sem_init(semaphore: *mut Semaphore, shared: c_int, count: c_uint) -> c_int {
+        destroyed::before_initializing(storage(semaphore));
         let result = real!(INIT, fn(*mut Semaphore, c_int, c_uint) -> c_int, semaphore, shared, count);
         if let Some(engine) = running().filter(|_| result == 0) {
             if shared != 0 {

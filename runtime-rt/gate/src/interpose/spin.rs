@@ -26,6 +26,7 @@ const KIND: LockKind = LockKind::NORMAL;
 
 export! {
     fn pthread_spin_init(spin: *mut Spin, shared: c_int) -> c_int {
+        destroyed::before_initializing(storage(spin));
         if let Some(engine) = running() {
             destroyed::initialize(engine, storage(spin), State::Lock(Lock::new(KIND)));
         }

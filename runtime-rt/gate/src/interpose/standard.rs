@@ -145,6 +145,7 @@ export! {
     }
 
     fn mtx_init(mutex: *mut Mutex, flags: c_int) -> c_int {
+        destroyed::before_initializing(storage(mutex));
         let done = real!(MUTEX_INIT, fn(*mut Mutex, c_int) -> c_int, mutex, flags);
         if let Some(engine) = running() {
             destroyed::initialize(engine, storage(mutex), State::Lock(Lock::new(kind(mutex))));
@@ -190,6 +191,7 @@ export! {
     }
 
     fn cnd_init(condition: *mut Condition) -> c_int {
+        destroyed::before_initializing(storage(condition));
         if let Some(engine) = running() {
             destroyed::initialize(engine, storage(condition), State::Condition(ConditionModel::default()));
         }

@@ -6,6 +6,7 @@ pub(crate) mod guarded;
 pub(crate) mod ipc;
 pub(crate) mod maps;
 pub(crate) mod memory;
+pub(crate) mod path;
 pub(crate) mod poll;
 pub(crate) mod real;
 pub(crate) mod signal;

@@ -10,6 +10,7 @@ use crate::engine::execution::run::{self, Ended};
 use crate::engine::host::control::{self, remark};
 use crate::engine::host::{arena, descriptors};
 use crate::engine::runtime::instance::Engine;
+use crate::engine::state::created_files::Fate;
 use crate::engine::traps::dispatch;
 use crate::sys::maps::{Mapping, mappings};
 use crate::sys::switch::is_fast;
@@ -45,12 +46,13 @@ pub(crate) fn begin_debugged(engine: &Engine) -> InUse {
 }
 
 /// Why neither putting memory back nor forking gives the program what it has at its start, if so.
-fn needs_fresh_process() -> Option<&'static str> {
+fn needs_fresh_process(engine: &Engine) -> Option<&'static str> {
     if control::has_noted(Note::EarlyThread) {
         return Some("a thread was created before main");
     }
     let ours = |mapping: &Mapping| control::is_page(mapping.start) || arena::is_shared(mapping.start);
     let shared = mappings().ok()?.iter().any(|mapping| mapping.shared && !ours(mapping));
+    engine.unseen.mapped.before_main.set(shared);
     shared.then_some("the program shares memory with other processes before main")
 }
 
@@ -61,7 +63,7 @@ fn begin_exec(why: &str) -> InUse {
 }
 
 fn choose(engine: &Engine, wish: Driver) -> InUse {
-    let fresh = if wish == Driver::Exec { Some("asked for") } else { needs_fresh_process() };
+    let fresh = if wish == Driver::Exec { Some("asked for") } else { needs_fresh_process(engine) };
     match wish {
         Driver::Exec | Driver::Auto if fresh.is_some() && exec::is_possible(engine) => begin_exec(fresh.unwrap_or_default()),
         Driver::Exec => begin_fork("the engine's memory cannot be shared with fresh processes"),
@@ -111,6 +113,8 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
         InUse::Debugged => run::execute(engine, strategy, limit),
     };
     engine.syscalls.leftovers.remove();
+    let is_replayed_failure = matches!(ended, Ended::Failed(_)) && engine.recorder.borrow().points.is_some();
+    engine.syscalls.leftovers.files.end(if ended == Ended::Passed || is_replayed_failure { Fate::Stay } else { Fate::Go });
     ended
 }
 

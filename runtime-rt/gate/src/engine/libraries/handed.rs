@@ -20,7 +20,7 @@ use super::formats::{self, Width};
 use super::outsiders::{handed_by, only_reads_at, text_at};
 use super::reading::{GUARDED, MOST, SOME, read, rest};
 use super::streams::{self, standard, state_of};
-use super::{static_results, variables};
+use super::{environment, static_results, variables};
 use crate::engine::host::control;
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
@@ -62,6 +62,9 @@ pub(crate) fn each_access(engine: &Engine, address: u64, handing: Handing, calle
         Object::Kept => {
             let ranges = [kept(handing.argument)].into_iter().chain(variables::that_show(handing.argument));
             ranges.for_each(|range| access(Touch { range, rw, guarded: true }));
+            if handing.argument == Kept::Environment as u8 {
+                environment::look(engine);
+            }
         }
         Object::Input | Object::Output => {
             let stream = streams::of_c(engine, handing.object).filter(|stream| standard(engine, *stream) != Some(Standard::Output));

@@ -1,5 +1,6 @@
 //! Turns calls of uninstrumented libraries into the memory accesses that they stand for.
 
+mod environment;
 mod formats;
 pub(crate) mod handed;
 pub(crate) mod output;

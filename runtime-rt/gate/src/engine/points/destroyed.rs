@@ -20,11 +20,24 @@ use model::pair::Rw;
 use model::report::FailureKind;
 
 use super::{lifetime, stamps};
-use crate::engine::runtime::instance::Engine;
+use crate::engine::runtime::habits;
+use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::destroyed_objects::{By, MARK, words};
+use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::Ask;
 use crate::gate::model::Model;
 use crate::gate::objects::State;
+
+/// An object is about to be initialized by a call. Another thread's use of it may come first.
+pub(crate) fn before_initializing(object: Range) {
+    let Some(engine) = running().filter(|engine| !engine.model.borrow().is_last()) else { return };
+    let first = Range { length: 1, ..object };
+    if engine.points.habits.has(Habit::InitializesLate) {
+        lifetime::meet_out_of_sight(engine, object, Rw::Write);
+    } else if engine.recorder.borrow().points.is_none() && engine.shadow.borrow_mut().touch(engine.current(), first, Rw::Write) {
+        habits::show(engine, Habit::InitializesLate);
+    }
+}
 
 /// In a fiber: an object is initialized.
 pub(crate) fn initialize(engine: &Engine, object: Range, state: State) {

@@ -16,6 +16,8 @@ pub(crate) enum Habit {
     SignalsForAll = 2,
     /// A thread asks for a name that another one gives: each name shows in a word.
     AsksForNames = 3,
+    /// A call initializes a synchronization object while a thread that uses it is alive: such calls are writes.
+    InitializesLate = 7,
     /// A small block goes to the thread that frees it, as in glibc's thread cache, and not back to the one that allocated it.
     ReusesFreed = 4,
     /// Not learned but asked for (`page::TIMELY`): sleeps and timeouts never end early.
@@ -39,7 +41,7 @@ pub(crate) struct Habits(pub(crate) Cell<u8>);
 impl Habits {
     /// Takes over what is known with the memory that is shared.
     pub(crate) fn know(&self, shared: &[Range]) {
-        for habit in [Habit::LooksForEnds, Habit::Interrupts, Habit::SignalsForAll, Habit::AsksForNames] {
+        for habit in [Habit::LooksForEnds, Habit::Interrupts, Habit::SignalsForAll, Habit::AsksForNames, Habit::InitializesLate] {
             if shared.contains(&habit.range()) {
                 self.0.set(self.0.get() | 1 << habit as u8);
             }

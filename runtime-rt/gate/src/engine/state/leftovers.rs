@@ -2,11 +2,12 @@
 //!
 //! They stay when a process ends, so executions that fail, are cut or abandoned before the program removes them would fill up the machine,
 //! of which each has a few thousand: then the program's calls fail, for others too. So they are removed when an execution is over. Not handled: those
-//! that were made before `main`, and, as with files, what has a key or a name.
+//! that were made before `main`, and what has a key.
 
 use alloc::vec::Vec;
 use core::cell::RefCell;
 
+use super::created_files::CreatedFiles;
 use crate::sys::call::{Errno, descriptor, word};
 use crate::sys::ipc::{self, Kind};
 
@@ -14,6 +15,8 @@ use crate::sys::ipc::{self, Kind};
 #[derive(Default)]
 pub(crate) struct Leftovers {
     made: RefCell<Vec<(Kind, usize)>>,
+    /// Files have other rules.
+    pub(crate) files: CreatedFiles,
 }
 
 impl Leftovers {
@@ -47,6 +50,6 @@ impl Leftovers {
 
     /// Whether no hook is in the middle of something.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.made.try_borrow_mut().is_ok()
+        self.made.try_borrow_mut().is_ok() && self.files.is_at_rest()
     }
 }

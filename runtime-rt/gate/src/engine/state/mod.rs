@@ -1,6 +1,7 @@
 //! The data that the engine and its fibers hold. Nothing here knows `Engine`.
 
 pub(crate) mod call_stack;
+pub(crate) mod created_files;
 pub(crate) mod destroyed_objects;
 pub(crate) mod fault;
 pub(crate) mod fiber;

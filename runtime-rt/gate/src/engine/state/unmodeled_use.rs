@@ -16,6 +16,8 @@ pub(crate) struct Unseen {
     pub(crate) own_state: OwnState,
     /// The last thread that read the time while others were about.
     pub(crate) clock_reader: Cell<Option<ThreadId>>,
+    /// The time after its last read, and how many reads there were since anything else made it pass.
+    pub(crate) clock_reads: Cell<(u64, u64)>,
 }
 
 impl Unseen {
@@ -25,6 +27,7 @@ impl Unseen {
         self.own_files.begin();
         self.own_state.begin();
         self.clock_reader.set(None);
+        self.clock_reads.set((0, 0));
     }
 }
 
@@ -32,6 +35,8 @@ impl Unseen {
 #[derive(Default)]
 pub(crate) struct Mapped {
     pub(crate) any: Cell<bool>,
+    /// Whether the program had a writable shared mapping before `main`. It holds for all executions.
+    pub(crate) before_main: Cell<bool>,
     /// The numbers of files. They are told apart by number alone: few file systems agree on what their device is.
     pub(crate) files: RefCell<Vec<u64>>,
 }

@@ -3,20 +3,21 @@
 //! Each is a scheduling point; one that would have to wait is not enabled until it need not. It is then made in a way that
 //! cannot wait. All such calls count as in conflict with each other: the kernel tells nobody which of them commute.
 //!
-//! Not handled: operations on System V semaphores of which some may wait and others must not, which all wait; that another process lets go of a
-//! lock of a file.
+//! Not handled: operations on System V semaphores of which some may wait and others must not, which all wait (noted); that a process other
+//! than a child lets go of a lock of a file.
 
 use explorer::target::page::Note;
 use model::cause::Cause;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
-use super::outside::{Origin, source};
+use super::outside::{Origin, has_children, source};
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
 use super::{answers, futexes, seen, thread_names};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::state::created_files::Creation;
 use crate::engine::state::library::printed;
 use crate::engine::time::{clocks, timers};
 use crate::engine::unmodeled::unseen;
@@ -59,10 +60,14 @@ impl Caller<'_> {
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         self.engine.suspend();
         unseen::before(self.engine, number, &arguments);
+        let creation = Creation::by(number, &arguments);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
         let result = unsafe { system_call(number, arguments) };
         unseen::after(self.engine, number, &arguments, result);
         self.engine.syscalls.leftovers.look(number, &arguments, result);
+        if let Some(creation) = creation.filter(|_| result.is_ok()) {
+            self.engine.syscalls.leftovers.files.add(creation);
+        }
         self.engine.go_on(true);
         result
     }
@@ -259,6 +264,9 @@ fn retry(
         let known = caller.engine.model.borrow().calls();
         let ready = match queue {
             Some((kind, id)) => Readiness::Queue { kind, id, known, mark: caller.asking(|| ipc::mark(kind, id)) },
+            None if has_children() && matches!(number, libc::SYS_flock | libc::SYS_fcntl) => {
+                Readiness::Refused { descriptor: descriptor(arguments[0]), known }
+            }
             None => Readiness::Calls { known },
         };
         match caller.wait(ready, late.until) {

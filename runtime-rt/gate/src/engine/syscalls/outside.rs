@@ -26,7 +26,7 @@ pub(crate) enum Origin {
 }
 
 /// Whether another process may hold the other end of what the program has made.
-fn has_children() -> bool {
+pub(super) fn has_children() -> bool {
     control::has_noted(Note::Forks)
 }
 

@@ -2,6 +2,9 @@
 //!
 //! Not here: waiting, and making it (`calls`).
 
+use explorer::target::page::MIXED_SEMAPHORES;
+
+use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Nanoseconds, Until};
 use crate::gate::readiness::Readiness;
@@ -153,9 +156,12 @@ fn semaphores(engine: &Engine, [id, list, count]: [usize; 3], span: Option<Nanos
     }
     // SAFETY: the program passes so many operations.
     let operations = unsafe { core::slice::from_raw_parts(operations, count) };
-    let may_wait = operations.iter().any(|operation| i32::from(operation.sem_flg) & libc::IPC_NOWAIT == 0);
-    if !may_wait {
+    let may_wait = |operation: &libc::sembuf| i32::from(operation.sem_flg) & libc::IPC_NOWAIT == 0;
+    if !operations.iter().any(may_wait) {
         return Shape::Nothing;
+    }
+    if !operations.iter().all(may_wait) {
+        control::note_bit(MIXED_SEMAPHORES);
     }
     let until = span.map_or(Until::Forever, |span| Until::Deadline(later(engine, span)));
     let arguments = [id, list, count, (&raw const NO_TIME).expose_provenance(), 0, 0];

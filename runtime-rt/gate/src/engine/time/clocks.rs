@@ -4,7 +4,7 @@
 //! threads go round until it has, and by reading the processor's clock. Work itself takes none.
 //! Not handled: clocks of other processes, which say what this one's does; sleeping by a clock of work, which is by the world's.
 
-use explorer::target::page::CLOCK_READS;
+use explorer::target::page::{CLOCK_READS, Note};
 use model::ids::ThreadId;
 
 use crate::engine::host::control;
@@ -67,6 +67,27 @@ pub(crate) fn note_read(engine: &Engine) {
     if !engine.model.borrow().is_last() && engine.unseen.clock_reader.replace(Some(me)).is_some_and(|last| last != me) {
         control::note_bit(CLOCK_READS);
     }
+    pass_while_polled(engine);
+}
+
+/// A loop that writes while it waits for the clock is no circle, and would never see time pass. So reads take time once there have been many
+/// of one instant: a millisecond has passed after 100 more, a second after 35,000.
+fn pass_while_polled(engine: &Engine) {
+    const MANY: u64 = 100;
+    // The circles of a thread that is alone are found late.
+    const MANY_ALONE: u64 = 2000;
+    const LEAST: u64 = 10_000;
+    let mut model = engine.model.borrow_mut();
+    let (instant, reads) = engine.unseen.clock_reads.get();
+    let reads = if instant == model.now().0 { reads + 1 } else { 1 };
+    if reads > if model.is_alone() { MANY_ALONE } else { MANY } {
+        if !model.is_last() {
+            control::note(Note::LateTime);
+        }
+        model.advance(Nanoseconds(LEAST + reads));
+        model.threads[engine.current().index()].worked.0 += LEAST + reads;
+    }
+    engine.unseen.clock_reads.set((model.now().0, reads));
 }
 
 /// How long all threads have worked.

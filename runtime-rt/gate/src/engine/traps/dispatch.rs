@@ -196,7 +196,8 @@ fn irregular(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> O
             if arguments[1] != 0 {
                 control::note(Note::Signals);
             }
-            None
+            // The kernel keeps this signal's action for all threads.
+            (trap::is_possible() && !engine.model.borrow().is_last()).then_some(Verdict::ByFiber)
         }
         _ => None,
     }

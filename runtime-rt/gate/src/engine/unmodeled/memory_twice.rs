@@ -4,7 +4,7 @@
 //! Accesses are told apart by addresses, so what one thread writes at one address another one never seems to read at the other. That is
 //! found in the process's memory map when it may have come to be so, and named. A file that is mapped once, or only to be read, is as any other memory.
 //! Which files were mapped is kept, so that the map is looked at only for those.
-//! Not handled: files that were mapped before `main`, or are cut by their path before they are mapped; memory of which another process has the other part.
+//! Not handled: files that were mapped privately or read-only before `main`, or are cut by their path before they are mapped; memory of which another process has the other part.
 
 use alloc::vec::Vec;
 
@@ -38,7 +38,7 @@ pub(crate) fn look(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]
     }
     let [first, second, third, flags, fifth, _] = *arguments;
     let file = |argument: usize| Some(descriptor(argument));
-    let has_mapped = engine.unseen.mapped.any.get();
+    let has_mapped = engine.unseen.mapped.any.get() || engine.unseen.mapped.before_main.get();
     let deed = match number {
         libc::SYS_mmap if flags & word(libc::MAP_ANONYMOUS) == 0 => Deed::MappedFile(descriptor(fifth)),
         libc::SYS_mmap if flags & word(libc::MAP_SHARED) != 0 => return engine.unseen.mapped.any.set(true),
@@ -46,7 +46,7 @@ pub(crate) fn look(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]
         libc::SYS_mprotect | libc::SYS_pkey_mprotect if has_mapped && third & word(libc::PROT_WRITE) != 0 => Deed::MappedAgain,
         libc::SYS_remap_file_pages | libc::SYS_shmat => Deed::MappedAgain,
         libc::SYS_process_vm_readv | libc::SYS_process_vm_writev if first == process() => Deed::Reached,
-        libc::SYS_process_madvise => Deed::Reached,
+        libc::SYS_process_madvise | libc::SYS_mincore | libc::SYS_msync | libc::SYS_mlock | libc::SYS_mlock2 => Deed::Reached,
         libc::SYS_vmsplice => Deed::Left,
         libc::SYS_truncate if has_mapped => Deed::Reached,
         _ if !has_mapped => return,
@@ -85,7 +85,9 @@ fn number_of(file: i32) -> Option<u64> {
 
 /// Whether a file is memory, in a way that matters.
 fn is_mapped(engine: &Engine, file: Option<i32>, matters: impl Fn(&Mapping) -> bool) -> bool {
-    let Some(number) = file.and_then(number_of).filter(|number| engine.unseen.mapped.files.borrow().contains(number)) else { return false };
+    let mapped = &engine.unseen.mapped;
+    let may_be = |number: &u64| mapped.before_main.get() || mapped.files.borrow().contains(number);
+    let Some(number) = file.and_then(number_of).filter(may_be) else { return false };
     maps::mappings()
         .is_ok_and(|mappings| mappings.iter().any(|mapping| mapping.file.is_some_and(|file| file.number == number) && matters(mapping)))
 }

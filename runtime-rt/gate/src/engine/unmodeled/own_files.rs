@@ -2,14 +2,30 @@
 //!
 //! They show what threads change by accesses, and what the engine answers itself, so that no call that they make would be in conflict. The kernel
 //! knows the engine's threads, too. Use of them beside other threads is named; what only calls change (descriptors, limits) is not meant.
-//! Not handled: calls that only name such a file (`stat`, `access`).
 
 use explorer::target::page::Note;
 
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::sys::call::{Errno, descriptor, process};
-use crate::sys::poll;
+use crate::sys::{path, poll};
+
+/// Before a call that only names a file: notes that it is such a file.
+pub(crate) fn look_at_name(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) {
+    let path = match number {
+        libc::SYS_stat | libc::SYS_lstat | libc::SYS_access => arguments[0],
+        libc::SYS_newfstatat | libc::SYS_statx | libc::SYS_faccessat | libc::SYS_faccessat2 => arguments[1],
+        _ => return,
+    };
+    if engine.model.borrow().is_last() {
+        return;
+    }
+    let path = path::at(path);
+    let own = path.strip_prefix(b"/proc/self/").map(|rest| [alloc::format!("/proc/{}/", process()).as_bytes(), rest].concat());
+    if shows_itself(own.as_ref().unwrap_or(&path)) {
+        control::note(Note::OwnFiles);
+    }
+}
 
 /// After a call: notes that it uses such a file.
 pub(crate) fn look(engine: &Engine, number: libc::c_long, arguments: &[usize; 6], result: Result<usize, Errno>) {

@@ -10,6 +10,7 @@ use crate::sys::call::Errno;
 /// Before a call.
 pub(crate) fn before(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) {
     own_state::note(engine, number, arguments);
+    own_files::look_at_name(engine, number, arguments);
 }
 
 /// After it.

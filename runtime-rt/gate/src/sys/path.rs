@@ -1,0 +1,46 @@
+//! Files by their paths.
+
+use alloc::ffi::CString;
+use alloc::vec::Vec;
+use core::ffi::CStr;
+
+use super::call::{Errno, system_call, word};
+use super::guarded;
+
+const LONGEST: usize = 4096;
+
+/// The path that the program has at an address, as far as there is memory.
+pub(crate) fn at(address: usize) -> Vec<u8> {
+    (address..).take(if address == 0 { 0 } else { LONGEST }).map_while(guarded::byte).take_while(|&byte| byte != 0).collect()
+}
+
+/// A path as `openat` takes it, in a form that holds in any folder.
+pub(crate) fn absolute(folder: i32, path: &[u8]) -> Option<CString> {
+    if *path.first()? == b'/' {
+        return CString::new(path).ok();
+    }
+    let link = if folder == libc::AT_FDCWD { "/proc/self/cwd\0".into() } else { alloc::format!("/proc/self/fd/{folder}\0") };
+    let mut text = alloc::vec![0_u8; LONGEST];
+    let arguments = [link.as_ptr().expose_provenance(), text.as_mut_ptr().expose_provenance(), text.len(), 0, 0, 0];
+    // SAFETY: the kernel reads the path and writes at most the length given.
+    let length = unsafe { system_call(libc::SYS_readlink, arguments) }.ok()?;
+    CString::new([&text[..length], b"/", path].concat()).ok()
+}
+
+/// The device and number of a file; of a symbolic link, its own.
+pub(crate) fn identity(path: &CStr) -> Result<(u64, u64), Errno> {
+    let mut stat = core::mem::MaybeUninit::<libc::stat>::zeroed();
+    // SAFETY: the kernel reads the path and writes a whole `stat`.
+    unsafe { system_call(libc::SYS_lstat, [path.as_ptr().expose_provenance(), stat.as_mut_ptr().expose_provenance(), 0, 0, 0, 0]) }?;
+    // SAFETY: as above.
+    let stat = unsafe { stat.assume_init() };
+    Ok((stat.st_dev, stat.st_ino))
+}
+
+/// Removes a file or an empty folder, if that is possible.
+pub(crate) fn remove(path: &CStr) {
+    // SAFETY: the kernel reads the path.
+    let unlink =
+        |flags| unsafe { system_call(libc::SYS_unlinkat, [word(libc::AT_FDCWD), path.as_ptr().expose_provenance(), flags, 0, 0, 0]) };
+    let _ = unlink(0).or_else(|_| unlink(word(libc::AT_REMOVEDIR)));
+}

@@ -27,7 +27,7 @@ fn each_test_gets_its_own_verdict_and_each_bug_is_told_once() {
     let sandbox = ctest(&["alone", "skips", "joins", "placed-loses", "loses-late", "placed"], more);
     let script = "mkdir inner; touch inner/data; atomfix test . -j 2 --json out.json --junit out.xml --sarif out.sarif --html out.html";
     let said =
-        sandbox.shell(script).has(1, &["alone: no threads", "(output: no data)", "found by: placed-loses, loses-late", "1 distinct bug"]);
+        sandbox.shell(script).has(1, &["alone: no threads", "; output: no data", "found by: placed-loses, loses-late", "1 distinct bug"]);
     let expected = "alone skipped, skips skipped, joins passed, placed-loses failed, loses-late failed, placed inconclusive, script skipped, unbuilt skipped";
     assert_eq!(statuses(&sandbox).join(", "), expected);
     assert!(sandbox.read("out.xml").contains(r#"tests="8" failures="2""#));
@@ -62,6 +62,55 @@ fn a_hang_costs_only_its_test_and_an_interrupt_keeps_the_results() {
                   until grep -q joins out; do sleep 0.1; done; kill -TERM $!; wait $!";
     sandbox.shell(script).has(130, &[]);
     assert_eq!(statuses(&sandbox)[..2], ["hangs inconclusive", "joins passed"]);
+}
+
+#[test]
+fn a_test_that_corrupts_the_engine_forks_or_misses_a_file_costs_only_itself() {
+    let sandbox = ctest(&["corrupts", "forks", "forks-alone", "misses", "joins"], "");
+    let reasons = ["it overwrote the engine's memory", "its child processes are not explored", "plain runs fail too"];
+    sandbox.shell("atomfix test . --step-timeout 1 --timeout 20 -j 5 --json out.json").has(1, &reasons);
+    assert_eq!(statuses(&sandbox), ["corrupts inconclusive", "forks passed", "forks-alone skipped", "misses failed", "joins passed"]);
+}
+
+#[test]
+fn a_failure_that_comes_of_an_earlier_run_is_not_believed() {
+    let sandbox = ctest(&["consumes", "stumbles"], "");
+    let reasons = ["a schedule that passed fails now", "does not come again with its schedule"];
+    sandbox.shell("touch token first second; atomfix test . --json out.json").has(4, &reasons);
+    assert_eq!(statuses(&sandbox), ["consumes inconclusive", "stumbles inconclusive"]);
+}
+
+#[test]
+fn a_failure_of_every_schedule_is_not_believed_without_a_plain_run() {
+    ctest(&["lingers"], "").shell("atomfix test . --step-timeout 2").has(4, &["a plain run did not end within --step-timeout"]);
+}
+
+#[test]
+fn ctrl_c_keeps_the_results() {
+    let sandbox = ctest(&["joins", "churns"], "");
+    // A shell has its background jobs ignore SIGINT, so the one in the background sends it.
+    let script = "(until grep -qs joins out; do sleep 0.1; done; kill -INT $$) &
+                  exec atomfix test . --timeout 600 --json out.json >out";
+    sandbox.shell(script).has(130, &[]);
+    assert_eq!(statuses(&sandbox)[0], "joins passed");
+}
+
+#[test]
+fn programs_of_one_tree_share_the_work_on_their_library() {
+    let sandbox = Sandbox::new();
+    sandbox.write("lib.c", "int count; void *add(void *p) { count++; return p; }");
+    sandbox.write(
+        "app.c",
+        "#include <pthread.h>\nextern int count; void *add(void *);
+         int main(void) { pthread_t t; pthread_create(&t, 0, add, 0); add(0); pthread_join(t, 0); return count < LEAST; }",
+    );
+    sandbox.write("CTestTestfile.cmake", "add_test(one one)\nadd_test(two two)");
+    let script = "atomfix cc -g -c lib.c; atomfix cc -g -DLEAST=1 app.c lib.o -o one; atomfix cc -g -DLEAST=2 app.c lib.o -o two
+                  entries() { ls build-tree.atomfix/build/units | wc -l; }
+                  atomfix test . --filter one; before=$(entries); rm -r build-tree.atomfix one.atomfix
+                  atomfix test . --json out.json || test $(entries) -lt $((2 * before))";
+    sandbox.shell(script).has(0, &[]);
+    assert_eq!(statuses(&sandbox), ["one passed", "two failed"]);
 }
 
 #[test]

@@ -31,12 +31,16 @@ pub(crate) enum Plain {
 /// Whether no schedule is known to pass, and plain runs would show the failures.
 pub(crate) fn always_fails(task: &Task<'_>, explored: &Explored) -> bool {
     let (failures, counts) = (&explored.found.failures, explored.counts);
-    let is_visible = |found: &FoundFailure| !matches!(found.kind, BadFree | DataRace | DoubleFree | Misuse | StepLimit | UseAfterFree);
     // A search that stops at its first failure says little, unless random schedules failed too.
     let is_telling = (task.setup.end == End::Strategy && !explored.timed_out && counts.schedules > 1)
         || explored.threads == 1
         || failures.iter().all(|found| found.critical == Some(0));
-    counts.failed > 0 && counts.failed == counts.schedules && is_telling && failures.iter().all(is_visible)
+    counts.failed > 0 && counts.failed == counts.schedules && is_telling && failures.iter().all(would_show)
+}
+
+/// Whether a plain run fails in which this happens.
+pub(crate) fn would_show(found: &FoundFailure) -> bool {
+    !matches!(found.kind, BadFree | DataRace | DoubleFree | Misuse | StepLimit | UseAfterFree)
 }
 
 /// Runs the program a few times, each for at most `limit`.

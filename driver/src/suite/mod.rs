@@ -5,6 +5,7 @@
 mod options;
 
 mod discovery;
+mod doubts;
 
 mod outcome;
 

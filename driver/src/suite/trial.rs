@@ -5,16 +5,16 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::found::FoundFailure;
 use explorer::target::page::{Note, TIMELY};
-use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::event::EventKind;
 use model::ids::fnv1a;
-use model::prediction::direction::LONG_STEPS;
 use model::report::{Estimate, FailureKind};
 
 use super::discovery::{Case, SKIP_STATUS};
+use super::doubts::{self, Doubt, First};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
@@ -23,7 +23,7 @@ use crate::base::wording::{counted, readable};
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
-use crate::check::plain::{self, Plain};
+use crate::check::plain;
 use crate::check::sequence::followed_by;
 use crate::check::{CheckedBuild, prediction, stage};
 use crate::replay;
@@ -44,14 +44,23 @@ pub(super) struct Trial<'a> {
     pub(super) case: &'a Case,
     pub(super) program: &'a Program,
     spent: Duration,
-    /// Whether its first run passed.
-    has_passed: bool,
+    first: First,
+    /// How many threads its first run had. Searches prepare as many, and need not start over for more.
+    threads: u64,
     /// Its searches so far, none of which failed.
     searched: Option<Portable<Explored>>,
     /// The chance that a further schedule is of a new class.
     pub(super) weight: f64,
     /// A failure that needs a timer to fire early. Timers are timely in all searches after it.
     timing: Option<Portable<CheckedBuild>>,
+}
+
+/// Where a failure comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    /// A schedule that an earlier run believed.
+    Stored,
+    Search,
 }
 
 /// Tests by their place in the suite.
@@ -62,7 +71,17 @@ type Judged = Result<Option<Outcome>, Failure>;
 
 impl<'a> Trial<'a> {
     pub(super) fn new(options: &'a Options, case: &'a Case, program: &'a Program) -> Self {
-        Self { options, case, program, spent: Duration::ZERO, has_passed: false, searched: None, weight: 1.0, timing: None }
+        Self {
+            options,
+            case,
+            program,
+            spent: Duration::ZERO,
+            first: First::DidNotPass,
+            threads: 0,
+            searched: None,
+            weight: 1.0,
+            timing: None,
+        }
     }
 
     /// Does one stage in the test's folder and environment. An error is the verdict on this test alone.
@@ -78,29 +97,28 @@ impl<'a> Trial<'a> {
     pub(super) fn probe(&mut self, time: Duration) -> Judged {
         for path in std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path()) {
             if let Some(replayed) = self.replay_stored(&path, time)?
-                && let Some(outcome) = self.judge(replayed, time)?
+                && let Some(outcome) = self.judge(replayed, Origin::Stored, time)?
             {
                 return Ok(Some(outcome));
             }
         }
-        let setup = Setup {
-            steps: MostSteps::Number(LONG_STEPS as u64),
-            habits: TIMELY,
-            sequel: Sequel::Nothing,
-            ..self.setup(Name::Pairs, Some(1), 0)
-        };
+        let setup = doubts::first_run(self.options.seed);
         let task = self.task(&setup, time);
         // A long computation is ended in good order, so that its threads are counted.
         let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
-        self.has_passed = first.is_none() && run.counts.schedules > 0;
+        self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
+        self.threads = run.threads;
         let has = |note: Note| run.notes & note.bit() != 0;
         let (status, why) = match first {
             Some(found) if self.skips_itself(found) => (Status::Skipped, "it skips itself".to_owned()),
             _ if run.threads > 1 => return Ok(None),
-            Some(found) if is_failure(found) => (Status::Inconclusive, format!("it fails before it starts a thread: {}", told(found))),
+            Some(found) if is_failure(found) => {
+                let what = Sources::of(&self.program.subject, &|_| ()).resolve(&told(found));
+                (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
+            }
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
-            None if !self.has_passed => (Status::Inconclusive, self.unfinished("its first run ended")),
+            None if self.first != First::Passed => (Status::Inconclusive, self.unfinished("its first run ended")),
             None if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
             None if has(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
             None => (Status::Skipped, "no threads".to_owned()),
@@ -120,7 +138,7 @@ impl<'a> Trial<'a> {
         let joined = prediction::portfolio(&self.task(&setup, time))?;
         let explored = joined.saved.map(|()| joined.explored)?;
         if explored.found.failures.iter().any(is_failure) {
-            return match self.judge(explored, time)? {
+            return match self.judge(explored, Origin::Search, time)? {
                 None => self.search(time.saturating_sub(begin.elapsed()), round),
                 verdict => Ok(verdict),
             };
@@ -170,37 +188,26 @@ impl<'a> Trial<'a> {
     }
 
     /// The verdict on a failure; `None` if it needs a timer to fire early.
-    fn judge(&mut self, explored: Explored, time: Duration) -> Judged {
-        if !self.options.timing_fails && explored.habits & TIMELY == 0 && self.needs_early_timer(&explored, time)? {
+    fn judge(&mut self, explored: Explored, origin: Origin, time: Duration) -> Judged {
+        let setup = self.setup(Name::Portfolio, None, 0);
+        let task = self.task(&setup, time.max(self.options.step_timeout));
+        if !self.options.timing_fails && explored.habits & TIMELY == 0 && needs_early_timer(&task, &explored)? {
             (self.timing, self.searched) = (Some(self.describe(explored, &self.folder().join("timing"))?.into()), None);
             return Ok(None);
         }
-        let setup = self.setup(Name::Portfolio, None, 0);
-        let task = self.task(&setup, time);
-        let plain = (!self.has_passed && plain::always_fails(&task, &explored)).then(|| plain::runs(&task, self.options.step_timeout));
-        let folder = if plain == Some(Plain::Pass) { self.folder().join("inconclusive") } else { self.folder() };
-        let checked = self.describe(explored, &folder)?;
-        let (status, summary) = match plain {
-            Some(Plain::Pass) => (Status::Inconclusive, format!("{}: {}", plain::SUSPECT, headline(&checked))),
-            Some(Plain::Fail) => (Status::Failed, format!("{}; plain runs fail too", headline(&checked))),
-            Some(Plain::Unknown) | None => (Status::Failed, headline(&checked)),
+        let doubt = if origin == Origin::Stored { Doubt::None } else { doubts::doubt(&task, &explored, self.first)? };
+        let is_believed = matches!(doubt, Doubt::None | Doubt::FailsPlainly);
+        let checked = self.describe(explored, &if is_believed { self.folder() } else { self.folder().join("inconclusive") })?;
+        let failure = headline(&checked);
+        let summary = match doubt {
+            Doubt::None => failure,
+            Doubt::FailsPlainly => format!("{failure}; plain runs fail too"),
+            Doubt::Model => format!("{}: {failure}", plain::SUSPECT),
+            Doubt::Unconfirmed => format!("every explored schedule fails, and a plain run did not end within --step-timeout: {failure}"),
+            Doubt::Leftovers => format!("a schedule that passed fails now, so a run has changed files, ports or the like: {failure}"),
+            Doubt::NotRepeated => format!("a failure does not come again with its schedule, so it has a cause outside: {failure}"),
         };
-        Ok(Some(self.outcome(status, summary, Some(checked))))
-    }
-
-    /// Whether the schedule that ended the search has a timer, and cannot be followed to a failure when timers are timely.
-    fn needs_early_timer(&self, explored: &Explored, time: Duration) -> Result<bool, Failure> {
-        let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
-        let is_timer = |step: &TakenStep| timers.contains(&step.kind);
-        let ends = |found: &&FoundFailure| is_failure(found) && found.kind != FailureKind::DataRace;
-        let Some(found) = explored.found.failures.iter().find(ends) else { return Ok(false) };
-        let steps = found.minimized.as_ref().unwrap_or(&found.steps);
-        if !steps.iter().any(is_timer) {
-            return Ok(false);
-        }
-        let setup = exploration::replaying(steps.clone(), Some(found.kind), explored.habits | TIMELY);
-        let timely = exploration::run(&self.task(&setup, time.max(self.options.step_timeout)))?;
-        Ok(timely.found.divergence.is_some() || !timely.found.failures.iter().any(|again| again.kind == found.kind))
+        Ok(Some(self.outcome(if is_believed { Status::Failed } else { Status::Inconclusive }, summary, Some(checked))))
     }
 
     /// The failure that a stored schedule still leads to. One that is damaged or no longer fits is passed over: the search follows anyway.
@@ -212,8 +219,7 @@ impl<'a> Trial<'a> {
         let mut replayed = exploration::run(&self.task(&setup, time))?;
         replayed.found.failures.retain(is_failure);
         for found in &mut replayed.found.failures {
-            // A stored failure was judged before, so its critical step is no reason to doubt it again.
-            (found.minimized, found.critical) = (setup.replay.clone(), failure.critical.filter(|&step| step > 0));
+            (found.minimized, found.critical) = (setup.replay.clone(), failure.critical);
         }
         Ok((replayed.found.divergence.is_none() && !replayed.found.failures.is_empty()).then_some(replayed))
     }
@@ -253,7 +259,7 @@ impl<'a> Trial<'a> {
         // The portfolio's members take the seeds that follow its own.
         let seed = self.options.seed.wrapping_add(round << 32);
         let strategy = Config { name, preemptions: Preemptions::Unlimited, executions, seed };
-        Setup { end: End::FirstFailure, races: self.options.races, ..Setup::exploring(strategy) }
+        Setup { end: End::FirstFailure, races: self.options.races, threads: self.threads, ..Setup::exploring(strategy) }
     }
 
     fn task<'t>(&'t self, setup: &'t Setup, time: Duration) -> Task<'t> {
@@ -282,6 +288,14 @@ impl<'a> Trial<'a> {
     }
 }
 
+/// Whether the schedule that ended the search has a timer or polls the clock, and cannot be followed to a failure when timers are timely.
+fn needs_early_timer(task: &Task<'_>, explored: &Explored) -> Result<bool, Failure> {
+    let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
+    let Some(found) = doubts::last_failure(explored) else { return Ok(false) };
+    let has_timer = found.minimized.as_ref().unwrap_or(&found.steps).iter().any(|step| timers.contains(&step.kind));
+    Ok((has_timer || explored.notes & Note::LateTime.bit() != 0) && !doubts::fails_again(task, found, explored.habits | TIMELY)?)
+}
+
 fn headline(checked: &CheckedBuild) -> String {
     let failures = checked.result.failures.iter().zip(&checked.diagnoses);
     failures.take(1).map(|(failure, diagnosis)| format!("{} at {}", failure.kind, diagnosis.location)).collect()
@@ -289,5 +303,5 @@ fn headline(checked: &CheckedBuild) -> String {
 
 /// A failure's message with the last line of its details, which is the program's last output.
 fn told(found: &FoundFailure) -> String {
-    found.details.last().map_or_else(|| found.message.clone(), |last| format!("{} ({})", found.message, last.trim()))
+    found.details.last().map_or_else(|| found.message.clone(), |last| format!("{}; {}", found.message, last.trim()))
 }

@@ -306,8 +306,9 @@ impl Watched {
         }
         if self.stopped.is_some_and(|stopped| stopped.elapsed() > GRACE) {
             // The engine first, or it would report the death of its execution as the program's failure.
+            let execution = child(target);
             target.child.kill()?;
-            kill(u32::try_from(target.word(Word::Child)).unwrap_or(0));
+            execution.into_iter().for_each(kill);
         }
         Ok(None)
     }
@@ -323,7 +324,7 @@ pub fn end_all(watched: impl IntoIterator<Item = Watched>) {
 
 impl Watched {
     fn kill(&mut self) {
-        kill(u32::try_from(self.target.word(Word::Child)).unwrap_or(0));
+        child(&self.target).into_iter().for_each(kill);
         // Nothing can be done about a child that cannot be killed.
         let _ = self.target.child.kill();
     }
@@ -365,9 +366,11 @@ fn end_execution(target: &mut Target, asked: Duration, step: Duration) -> io::Re
     }
 }
 
-/// The process of the execution, if it has one of its own.
+/// The process of the execution, if it has one of its own. The program may have overwritten its number, so no other's process is taken for it.
 fn child(target: &Target) -> Option<u32> {
-    u32::try_from(target.word(Word::Child)).ok().filter(|&child| child > 0)
+    let child = u32::try_from(target.word(Word::Child)).ok().filter(|&child| child > 0)?;
+    let stat = std::fs::read_to_string(std::format!("/proc/{child}/stat")).ok()?;
+    (stat.rsplit_once(')')?.1.split_whitespace().nth(1)?.parse() == Ok(target.child.id())).then_some(child)
 }
 
 /// Whether a process sleeps in the kernel, as far as that can be told.
@@ -389,7 +392,11 @@ fn estimate(target: &Target) -> Option<Estimate> {
 fn ending(target: &Target, status: ExitStatus) -> io::Result<Ending> {
     Ok(match Phase::from_number(target.word(Word::Phase)) {
         Some(Phase::Ended | Phase::Waiting) => Ending::Ended,
-        Some(Phase::Before) | None => Ending::NeverBegan(status),
+        None => Ending::Unable(Unable {
+            why: "it overwrote the engine's memory".into(),
+            help: "look for a write through a wild pointer, as with AddressSanitizer".into(),
+        }),
+        Some(Phase::Before) => Ending::NeverBegan(status),
         Some(Phase::Exploring) => Ending::Died(status),
         Some(Phase::Broken) => {
             let found = Found::from_text(&target.found()?);

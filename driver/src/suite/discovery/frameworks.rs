@@ -1,4 +1,4 @@
-//! The cases within one test program of GoogleTest, Catch2 or doctest.
+//! The cases within one test program of GoogleTest, Catch2, doctest or Acutest.
 //!
 //! A framework is recognized by a string in the program, so that no other program is ever run with options that it does not know.
 
@@ -15,14 +15,17 @@ pub(crate) enum Framework {
     /// Catch2 before version 3.
     OldCatch2,
     Doctest,
+    /// It forks for each case, unless it runs just one.
+    Acutest,
 }
 
 /// The first that matches counts. Linkage names are there when the framework is a shared library too.
-const SIGNS: [(&str, Framework); 4] = [
+const SIGNS: [(&str, Framework); 5] = [
     ("_ZN7testing4Test", Framework::GoogleTest),
     ("--list-test-names-only", Framework::OldCatch2),
     ("_ZN5Catch7AutoReg", Framework::Catch2),
     ("_ZN7doctest6detail", Framework::Doctest),
+    ("Run the specified unit tests; or if the option", Framework::Acutest),
 ];
 
 impl Framework {
@@ -52,6 +55,7 @@ impl Framework {
         match self {
             Self::GoogleTest => arguments.any(|word| word.starts_with("--gtest_filter=") && !word[2..].contains(['*', '?', ':', '-'])),
             Self::Catch2 | Self::OldCatch2 | Self::Doctest => arguments.next().is_some(),
+            Self::Acutest => arguments.any(|word| !word.starts_with('-')),
         }
     }
 
@@ -61,6 +65,7 @@ impl Framework {
             Self::Catch2 => &["--list-tests", "--verbosity", "quiet"],
             Self::OldCatch2 => &["--list-test-names-only"],
             Self::Doctest => &["--list-test-cases"],
+            Self::Acutest => &["--list"],
         };
         let mut listing = Command::new(&command.program);
         command.surroundings.apply(listing.args(&command.arguments).args(options).stdin(Stdio::null()));
@@ -93,6 +98,7 @@ impl Framework {
                 let is_name = |line: &&str| !line.starts_with("=====");
                 lines.skip_while(is_name).skip(1).take_while(is_name).map(str::to_owned).collect()
             }
+            Self::Acutest => lines.filter_map(|line| line.strip_prefix("  ")).map(str::to_owned).collect(),
         }
     }
 
@@ -106,6 +112,7 @@ impl Framework {
             // A leading dash would begin an option.
             Self::Catch2 | Self::OldCatch2 => if name.starts_with('-') { "\\" } else { "" }.to_owned() + &escaped("\\,[]*~\""),
             Self::Doctest => format!("--test-case={}", escaped("\\,")),
+            Self::Acutest => name.to_owned(),
         }
     }
 }
@@ -122,6 +129,11 @@ mod tests {
     fn googletest_cases_lose_their_comments_and_disabled_ones_are_left_out() {
         let listing = "Running main() from gtest_main.cc\nA.\n  b\n  DISABLED_c\nAll/P.  # TypeParam = int\n  d/0  # GetParam() = 1\n";
         check(Framework::GoogleTest, listing, &["--gtest_filter=A.b", "--gtest_filter=All/P.d/0"]);
+    }
+
+    #[test]
+    fn acutest_cases_follow_a_heading() {
+        check(Framework::Acutest, "Unit tests:\n  sends twice\n  closes\n", &["sends twice", "closes"]);
     }
 
     #[test]

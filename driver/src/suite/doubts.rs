@@ -1,0 +1,90 @@
+//! Reasons not to believe a failure that a search has found, and the runs that look for them.
+//!
+//! All executions of a test share the machine's files and ports, and the model of the system may be wrong. So a failure counts only if its
+//! schedule fails again in a fresh process, and some other schedule passes there or plain runs fail too.
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::found::FoundFailure;
+use explorer::target::page::TIMELY;
+use explorer::target::setup::{MostSteps, Sequel, Setup};
+use explorer::target::watch::Explored;
+use model::prediction::direction::LONG_STEPS;
+use model::report::FailureKind;
+
+use crate::base::error::Failure;
+use crate::check::exploration::{self, Task, is_failure};
+use crate::check::plain::{self, Plain};
+
+/// How many random schedules must fail before all are taken to.
+const SAMPLES: u64 = 10;
+
+/// What the further runs show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Doubt {
+    /// Nothing speaks against the failure.
+    None,
+    /// No schedule passes, and neither do plain runs.
+    FailsPlainly,
+    /// No schedule passes, but plain runs do.
+    Model,
+    /// No schedule passes, and plain runs take too long to tell.
+    Unconfirmed,
+    /// The schedule that passed at first fails now.
+    Leftovers,
+    /// The failing schedule does not fail again.
+    NotRepeated,
+}
+
+/// How a test's first run ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum First {
+    Passed,
+    DidNotPass,
+}
+
+/// The setup of a test's first run: one schedule, with timely timers.
+pub(super) fn first_run(seed: u64) -> Setup {
+    sampling(Name::Pairs, 1, seed)
+}
+
+fn sampling(name: Name, executions: u64, seed: u64) -> Setup {
+    let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed };
+    Setup { steps: MostSteps::Number(LONG_STEPS as u64), habits: TIMELY, sequel: Sequel::Nothing, ..Setup::exploring(strategy) }
+}
+
+/// The failure that ended a search.
+pub(super) fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
+    explored.found.failures.iter().find(|found| is_failure(found) && found.kind != FailureKind::DataRace)
+}
+
+/// Whether its schedule leads to the same kind of failure, with these habits.
+pub(super) fn fails_again(task: &Task<'_>, found: &FoundFailure, habits: u64) -> Result<bool, Failure> {
+    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
+    let again = exploration::run(&Task { setup: &setup, ..*task })?;
+    Ok(again.found.divergence.is_none() && again.found.failures.iter().any(|again| again.kind == found.kind))
+}
+
+/// Runs the test a few more times, each within the limits of `task`.
+pub(super) fn doubt(task: &Task<'_>, explored: &Explored, first: First) -> Result<Doubt, Failure> {
+    let Some(found) = last_failure(explored) else { return Ok(Doubt::None) };
+    let seed = task.setup.strategy.seed;
+    let only_fails = |setup: Setup| {
+        let counts = exploration::run(&Task { setup: &setup, ..*task })?.counts;
+        Ok::<_, Failure>(counts.failed > 0 && counts.failed + counts.cut == counts.schedules)
+    };
+    if first == First::Passed {
+        // A failing run may clear away what made it fail.
+        if only_fails(first_run(seed))? && only_fails(first_run(seed))? {
+            return Ok(Doubt::Leftovers);
+        }
+    } else if plain::would_show(found) && only_fails(sampling(Name::Pos, SAMPLES, seed))? {
+        return Ok(match plain::runs(task, task.limits.step) {
+            Plain::Pass => Doubt::Model,
+            Plain::Fail => Doubt::FailsPlainly,
+            Plain::Unknown => Doubt::Unconfirmed,
+        });
+    }
+    // An interrupt ends the replay, and is no reason to drop what was found.
+    Ok(if fails_again(task, found, explored.habits)? || (task.limits.stop)() { Doubt::None } else { Doubt::NotRepeated })
+}

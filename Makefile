@@ -9,7 +9,7 @@ PATTERNS = $(notdir $(patsubst %/,%,$(dir $(wildcard benchmarks/patterns/*/expec
 # Those of them that it scores with three seeds, not one.
 THRICE = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
 
-.PHONY: all setup build demo test test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -73,6 +73,10 @@ bench-soak: build
 	"$(RELEASE)/atomfix-bench" real
 	"$(RELEASE)/atomfix-bench" test-suites
 	"$(RELEASE)/atomfix-bench" sqlite
+
+# `atomfix test` on the suites of Debian's source packages. PROGRAMS="nng libuv" selects among them.
+bench-suites: build
+	"$(RELEASE)/atomfix-bench" explore-suites $(PROGRAMS)
 
 # DIR holds SCTBench's programs, already built with `atomfix cc` (docs/measurements.md).
 bench-sct: build

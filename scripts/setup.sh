@@ -10,7 +10,7 @@ packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 # Kernels that call zlib; leveldb's db_bench, SQLite's amalgamation, x264's assembly, and the load for redis.
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
 # The test suites of whole projects.
-packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2"
+packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2 libzmq3-dev"
 # The solver of `check --strategy mcr`, and git for `check --changed-since`.
 packages="$packages z3 git"
 if [ "${1:-}" = --tests ]; then

@@ -84,6 +84,8 @@ enum Command {
     },
     /// Migrate sleep-based tests, and compare their speed and flakiness
     Migration(benchmarks::migration::Options),
+    /// Run `atomfix test` on the test suites of Debian's source packages
+    ExploreSuites(real::explored_suites::Options),
     /// Run the test suites of four projects, plain and hardened, and compare each test's result
     TestSuites {
         /// Projects to take: libuv, leveldb, xz, memcached; all if none is named
@@ -249,6 +251,11 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         }
         Command::Migration(options) => {
             let (table, problems) = benchmarks::migration::run(&atomfix, &work, options)?;
+            print!("{table}");
+            Ok(problems)
+        }
+        Command::ExploreSuites(options) => {
+            let (table, problems) = real::explored_suites::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, options)?;
             print!("{table}");
             Ok(problems)
         }

@@ -2,10 +2,11 @@
 //!
 //! `source` fetches and unpacks, `corpus` makes input data, one file a program knows how that program is built, exercised and
 //! judged, `latency` times single requests,
-//! `in_process`, `bugs` and `schedules` explore the code of such programs, `outcome` is what they hand back and how it is printed.
+//! `in_process`, `bugs`, `schedules` and `explored_suites` explore the code of such programs, `outcome` is what they hand back and how it is printed.
 
 pub mod bugs;
 pub mod corpus;
+pub mod explored_suites;
 pub mod in_process;
 pub mod latency;
 pub mod memcached;
@@ -16,6 +17,7 @@ pub mod schedules;
 pub mod session;
 pub mod source;
 pub mod sqlite;
+mod suite_catalog;
 pub mod test_suites;
 pub mod zstd;
 

@@ -1,0 +1,110 @@
+//! `atomfix test`, with default flags, on the unmodified test suites of Debian's source packages.
+//!
+//! Each suite is a debug build, and runs in a network namespace that has only the loopback interface. A failure that is not among the
+//! examined ones is a problem: it is a new bug or a false failure.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result, bail};
+use model::report::CheckResult;
+use serde::Deserialize;
+
+use super::session::shell;
+use super::suite_catalog::{PRELUDE, SUITES, Suite};
+use super::test_suites::isolated;
+use super::{Environment, source};
+use crate::table::Table;
+
+/// The share of threaded tests that is to be explored, in percent.
+const EXPLORED: usize = 90;
+
+/// The arguments of `explore-suites`.
+#[derive(clap::Args)]
+pub struct Options {
+    /// Use the builds of an earlier run, without its stored schedules
+    #[arg(long)]
+    reuse: bool,
+    /// Suites to take; all if none is named
+    names: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Report {
+    tests: Vec<Test>,
+}
+
+#[derive(Deserialize)]
+struct Test {
+    name: String,
+    status: String,
+    summary: String,
+    result: Option<CheckResult>,
+}
+
+/// Explores the named suites, or all. Returns the table, and what misses a target.
+pub fn run(environment: &Environment, options: &Options) -> Result<(Table, Vec<String>)> {
+    if let Some(unknown) = options.names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name)) {
+        bail!("there is no suite '{unknown}'");
+    }
+    let mut table = Table::new(["suite", "tests", "threaded", "explored", "failed", "timing", "inconclusive", "median schedules/s"]);
+    let (mut all, mut problems) = (Vec::new(), Vec::new());
+    for suite in SUITES.iter().filter(|suite| options.names.is_empty() || options.names.iter().any(|name| name == suite.name)) {
+        match explore(environment, suite, options) {
+            Ok(tests) => {
+                let is_new = |test: &&Test| test.status == "failed" && !suite.is_examined(&test.summary);
+                problems.extend(tests.iter().filter(is_new).map(|test| format!("{}: to be examined: {}", test.name, test.summary)));
+                table.row(row(suite.name, &tests));
+                all.extend(tests);
+            }
+            Err(error) => problems.push(format!("{}: {error:#}", suite.name)),
+        }
+    }
+    table.row(row("all", &all));
+    let (threaded, explored) = counts(&all);
+    if 100 * explored < EXPLORED * threaded {
+        problems.push(format!("{explored} of {threaded} threaded tests were explored, which is less than {EXPLORED}%"));
+    }
+    Ok((table, problems))
+}
+
+/// The verdicts on the tests whose programs were built. The output of `atomfix test` stays in the suite's folder.
+fn explore(environment: &Environment, suite: &Suite, options: &Options) -> Result<Vec<Test>> {
+    let folder = environment.work.join(format!("explored-{}", suite.name));
+    if !(options.reuse && folder.join("built").exists()) {
+        source::copy(&source::fetch(&environment.work, suite.package.0, suite.package.1)?, &folder)?;
+        shell(environment, &folder, &format!("{PRELUDE}\n{}\ntouch built", suite.build)).run()?.succeeded()?;
+    }
+    let script = format!(
+        "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +
+         \"$ATOMFIX\" test {} --timeout {} -v --json test.json >test.log 2>&1",
+        suite.target, suite.seconds
+    );
+    isolated(environment, &folder, &script).run()?;
+    let report = read(&folder.join("test.json")).with_context(|| format!("no report; see {}", folder.join("test.log").display()))?;
+    Ok(report.tests.into_iter().filter(|test| !test.summary.contains("not built")).collect())
+}
+
+fn read(path: &Path) -> Result<Report> {
+    Ok(serde_json::from_slice(&fs::read(path)?)?)
+}
+
+fn count(tests: &[Test], status: &str) -> usize {
+    tests.iter().filter(|test| test.status == status).count()
+}
+
+/// How many tests have threads, and how many of those were explored. Any that is inconclusive counts as having threads.
+fn counts(tests: &[Test]) -> (usize, usize) {
+    let threaded = tests.len() - count(tests, "skipped");
+    (threaded, threaded - count(tests, "inconclusive"))
+}
+
+fn row(name: &str, tests: &[Test]) -> [String; 8] {
+    let (threaded, explored) = counts(tests);
+    let passed = tests.iter().filter(|test| test.status == "passed");
+    let mut rates: Vec<f64> = passed.filter_map(|test| Some(test.result.as_ref()?.schedules_per_second)).collect();
+    rates.sort_by(f64::total_cmp);
+    let median = rates.get(rates.len() / 2).map_or_else(|| "-".to_owned(), |rate| format!("{rate:.0}"));
+    let [failed, timing, inconclusive] = ["failed", "timing", "inconclusive"].map(|status| count(tests, status).to_string());
+    [name.to_owned(), tests.len().to_string(), threaded.to_string(), explored.to_string(), failed, timing, inconclusive, median]
+}

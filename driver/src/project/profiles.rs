@@ -100,7 +100,7 @@ pub(crate) fn owners(project: &Project, named: &[PathBuf]) -> Vec<Project> {
         return project.tree().into_iter().collect();
     }
     let folders = named.iter().filter_map(|place| Some(profile_in(place).ok()?.parent()?.to_owned()));
-    folders.map(|folder| Project { program: folder.with_extension(""), folder }).collect()
+    folders.map(|folder| Project { program: folder.with_extension(""), folder, shared: None }).collect()
 }
 
 /// The profile file that a user means by a build tree, a program's folder, a program or the file itself.

@@ -175,11 +175,6 @@ pub(crate) fn identity(descriptor: i32) -> Option<(u64, u64)> {
     status(descriptor).map(|status| (status.st_dev, status.st_ino))
 }
 
-/// Whether it is an ordinary file.
-pub(crate) fn is_regular(descriptor: i32) -> bool {
-    status(descriptor).is_some_and(|status| status.st_mode & libc::S_IFMT == libc::S_IFREG)
-}
-
 fn status(descriptor: i32) -> Option<libc::stat> {
     let mut stat = core::mem::MaybeUninit::<libc::stat>::zeroed();
     let arguments = [word(descriptor), stat.as_mut_ptr().expose_provenance(), 0, 0, 0, 0];

@@ -44,6 +44,7 @@ pub(super) fn keep(engine: &Engine) -> Stop {
         given: engine.libraries.streams.given.borrow().clone(),
         entropy: engine.syscalls.entropy.get(),
         asked: engine.unseen.own_state.asked.get(),
+        clock_reads: engine.unseen.clock_reads.get(),
     });
     engine.libraries.printed.clear();
     engine.resume(engine.current(), 0)
@@ -60,6 +61,7 @@ fn load(engine: &Engine) {
     engine.libraries.streams.given.borrow_mut().clone_from(&prefix.given);
     engine.syscalls.entropy.set(prefix.entropy);
     engine.unseen.own_state.asked.set(prefix.asked);
+    engine.unseen.clock_reads.set(prefix.clock_reads);
 }
 
 /// Before an execution: forgets a prefix that would now run otherwise.

@@ -23,4 +23,5 @@ pub(crate) struct Prefix {
     pub(crate) entropy: u64,
     /// Whose state in the kernel was asked for.
     pub(crate) asked: u64,
+    pub(crate) clock_reads: (u64, u64),
 }

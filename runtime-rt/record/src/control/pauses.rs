@@ -109,8 +109,8 @@ impl Pauses {
     /// Pauses if that is due. Not within the recorder, where others would wait for this thread.
     pub(crate) fn pause(&self, Arrival { number, first }: Arrival, pace: &Pace) {
         let Some([_, _, in_vain, arrivals, due]) = self.places.get(number) else { return };
-        let tries = in_vain.load(Relaxed);
-        let is_hopeless = !first.is_contended && tries >= PATIENCE.len() as u64;
+        let tries = usize::try_from(in_vain.load(Relaxed)).unwrap_or(usize::MAX);
+        let is_hopeless = !first.is_contended && tries >= PATIENCE.len();
         if is_hopeless || arrivals.fetch_add(1, Relaxed) < due.load(Relaxed) || self.paused.load(Relaxed) != FREE {
             return;
         }
@@ -123,7 +123,7 @@ impl Pauses {
         self.place.store(number, Relaxed);
         self.has_written.store(first.writes, Relaxed);
         self.paused.store(first.address, Release);
-        let end = start + PATIENCE[(tries % PATIENCE.len() as u64) as usize];
+        let end = start + PATIENCE[tries % PATIENCE.len()];
         while self.paused.load(Relaxed) != BUSY && sys::monotonic_time() < end {
             sys::sleep(STEP);
         }

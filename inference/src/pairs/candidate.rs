@@ -175,7 +175,9 @@ impl Candidate {
     /// Across a callback it takes a failure to justify a lock that is always on.
     pub(crate) fn is_harmful_race(&self, context: &Context<'_>) -> bool {
         let is_plain = |site: &Site| !site.effect.is_atomic();
-        let writes = self.precedes_update || self.seconds.iter().any(|site| is_plain(site) && site.effect.writes());
+        // A call may read again before it writes, as `consume(buffer, length)` does.
+        let updates = |site: &Site| site.effect.writes() || self.checks_then_acts(context);
+        let writes = self.precedes_update || self.seconds.iter().any(|site| is_plain(site) && updates(site));
         let reads = self.firsts.iter().any(|site| is_plain(site) && !site.effect.writes());
         let has_callback = self.region.iter().flat_map(Region::points).any(|point| context.callbacks.contains(&point));
         self.risk == Risk::Race

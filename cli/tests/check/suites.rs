@@ -81,8 +81,10 @@ fn a_failure_that_comes_of_an_earlier_run_is_not_believed() {
 }
 
 #[test]
-fn a_failure_of_every_schedule_is_not_believed_without_a_plain_run() {
-    ctest(&["lingers"], "").shell("atomfix test . --step-timeout 2").has(4, &["a plain run did not end within --step-timeout"]);
+fn a_failure_of_every_schedule_is_not_believed_without_a_plain_run_and_that_costs_no_other_test_its_time() {
+    let sandbox = ctest(&["lingers", "joins"], "");
+    sandbox.shell("atomfix test . --timeout 9 --json out.json").has(0, &["a plain run did not end within --step-timeout"]);
+    assert_eq!(statuses(&sandbox), ["lingers inconclusive", "joins passed"]);
 }
 
 #[test]

@@ -15,6 +15,7 @@ mod pool;
 
 mod trial;
 
+mod clock;
 mod cluster;
 
 mod reports;

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError, RwLock, mpsc};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Something to do.
 pub(super) struct Job<T> {
@@ -18,7 +18,7 @@ pub(super) struct Job<T> {
 pub(super) fn run<T: Send, R: Send>(
     jobs: Vec<Job<T>>,
     workers: usize,
-    deadline: Instant,
+    left: impl Fn() -> Duration + Sync,
     work: impl Fn(T, Duration) -> R + Sync,
     done: impl FnMut(R),
 ) {
@@ -34,12 +34,12 @@ pub(super) fn run<T: Send, R: Send>(
     let (sender, results) = mpsc::channel();
     std::thread::scope(|scope| {
         for sender in vec![sender; workers] {
-            let (next, turn, work) = (&next, &turn, &work);
+            let (next, turn, work, left) = (&next, &turn, &work, &left);
             scope.spawn(move || {
                 while let Some((share, job)) = next() {
                     let _turn = if job.is_serial { (Some(turn.write()), None) } else { (None, Some(turn.read())) };
                     // The receiver outlives the scope.
-                    let _ = sender.send(work(job.item, deadline.saturating_duration_since(Instant::now()).mul_f64(share)));
+                    let _ = sender.send(work(job.item, left().mul_f64(share)));
                 }
             });
         }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use super::clock::Clock;
 use super::cluster;
 use super::discovery::{self, Case, Framework};
 use super::options::Options;
@@ -118,26 +119,27 @@ fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
 }
 
 fn explore(options: &Options, trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
-    let deadline = Instant::now() + options.timeout.min(MOST_TIME);
-    let left = || if (options.stop)() { Duration::ZERO } else { deadline.saturating_duration_since(Instant::now()) };
-    let mut trials = round(options, trials, deadline, record, |trial, share| {
+    let clock = &Clock::default();
+    let deadline = clock.now() + options.timeout.min(MOST_TIME);
+    let left = || if (options.stop)() { Duration::ZERO } else { clock.until(deadline) };
+    let mut trials = round(options, trials, (clock, deadline), record, |trial, share| {
         trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(left() / PROBE_PART).max(LEAST_SEARCH)) })
     });
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
-    let halfway = (trials.len() > options.jobs).then(|| Instant::now() + left() / 2);
+    let halfway = (trials.len() > options.jobs).then(|| clock.now() + left() / 2);
     for (number, end) in (0..).zip(halfway.into_iter().chain([deadline])) {
-        trials = round(options, trials, end, record, |trial, share| {
+        trials = round(options, trials, (clock, end), record, |trial, share| {
             trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search(share.max(LEAST_SEARCH), number) })
         });
     }
-    round(options, trials, deadline, record, |trial, _| trial.advance(Trial::finish));
+    round(options, trials, (clock, deadline), record, |trial, _| trial.advance(Trial::finish));
 }
 
 /// Gives each test its share of the time up to `end`. Returns those that have no verdict yet.
 fn round<'a>(
     options: &Options,
     trials: Trials<'a>,
-    end: Instant,
+    (clock, end): (&Clock, Instant),
     record: &mut dyn FnMut(usize, Outcome),
     work: impl Fn(&mut Trial<'a>, Duration) -> Option<Outcome> + Sync,
 ) -> Trials<'a> {
@@ -146,8 +148,13 @@ fn round<'a>(
     pool::run(
         trials.into_iter().map(job).collect(),
         options.jobs,
-        end,
-        |(index, mut trial), share| (index, work(&mut trial, share).map(Portable::from), trial),
+        || clock.until(end),
+        |(index, mut trial), share| {
+            let outcome = work(&mut trial, share).map(Portable::from);
+            // The other processes went on meanwhile.
+            clock.refund(std::mem::take(&mut trial.confirming).div_f64(options.jobs.max(1) as f64));
+            (index, outcome, trial)
+        },
         |(index, outcome, trial)| match outcome {
             Some(outcome) => record(index, outcome.unpack()),
             None => open.push((index, trial)),

@@ -44,6 +44,8 @@ pub(super) struct Trial<'a> {
     pub(super) case: &'a Case,
     pub(super) program: &'a Program,
     spent: Duration,
+    /// The part of it that confirmed a failure, until the suite takes it.
+    pub(super) confirming: Duration,
     first: First,
     /// How many threads its first run had. Searches prepare as many, and need not start over for more.
     threads: u64,
@@ -76,6 +78,7 @@ impl<'a> Trial<'a> {
             case,
             program,
             spent: Duration::ZERO,
+            confirming: Duration::ZERO,
             first: First::DidNotPass,
             threads: 0,
             searched: None,
@@ -195,7 +198,9 @@ impl<'a> Trial<'a> {
             (self.timing, self.searched) = (Some(self.describe(explored, &self.folder().join("timing"))?.into()), None);
             return Ok(None);
         }
+        let begin = Instant::now();
         let doubt = if origin == Origin::Stored { Doubt::None } else { doubts::doubt(&task, &explored, self.first)? };
+        self.confirming += begin.elapsed();
         let is_believed = matches!(doubt, Doubt::None | Doubt::FailsPlainly);
         let checked = self.describe(explored, &if is_believed { self.folder() } else { self.folder().join("inconclusive") })?;
         let failure = headline(&checked);

@@ -17,7 +17,7 @@ use profiler::run::Ending;
 
 use super::narrow::{Blame, Ran, narrow};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options, ROUNDS};
-use super::results;
+use super::positions::positions;
 use super::runs::{Task, run_steered};
 use super::tally::Tally;
 use super::target::Shape;
@@ -182,7 +182,7 @@ impl Runner<'_> {
     }
 
     fn describe(&self, frontiers: &BTreeSet<[SiteKey; 2]>) -> BTreeSet<String> {
-        let ends = frontiers.iter().map(|&frontier| results::places(self.task.known.0, frontier));
+        let ends = frontiers.iter().map(|&frontier| positions(self.task.known.0, frontier));
         ends.map(|[head, tail]| readable(&format!("from {head} to {tail}"))).collect()
     }
 }

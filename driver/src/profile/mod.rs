@@ -8,6 +8,7 @@ mod force;
 mod fuzz;
 mod narrow;
 mod options;
+mod positions;
 mod results;
 mod runs;
 mod stage;

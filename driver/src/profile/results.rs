@@ -3,8 +3,6 @@
 use std::path::Path;
 use std::time::Duration;
 
-use model::ids::SiteKey;
-use model::operation::Effect;
 use model::prediction::trap::Trap;
 use model::program::Program;
 use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind, Report};
@@ -12,6 +10,7 @@ use profiler::run::Ending;
 use report::{Finding, Search};
 
 use super::options::Options;
+use super::positions::positions;
 use super::stage::Profiled;
 use crate::base::error::Failure;
 use crate::base::input;
@@ -21,18 +20,8 @@ const NOTE: &str = "real threads leave no schedule to replay";
 /// Where a directed run paused a thread, in words.
 #[must_use]
 pub fn pause(program: &Program, trap: &Trap) -> String {
-    let [first, second, remote] = places(program, [trap.first, trap.second, trap.remote]);
+    let [first, second, remote] = positions(program, [trap.first, trap.second, trap.remote]);
     format!("a thread was paused between {first} and {second} for another at {remote}")
-}
-
-/// The source positions of sites as the recorder names them.
-pub(super) fn places<const N: usize>(program: &Program, keys: [SiteKey; N]) -> [String; N] {
-    let sites = program.sites();
-    keys.map(|site| {
-        // The key of an effect of a call turns back into that of the call.
-        let found = Effect::ALL.iter().find_map(|effect| sites.get(&effect.of(site)));
-        found.map_or_else(|| "?".to_owned(), |&(function, node)| program.function(function).place_of(node))
-    })
 }
 
 /// Writes the result of a profile with directed runs, which took `time`, to the files that are named. A run counts as a schedule.
@@ -89,7 +78,7 @@ fn findings(Profiled { tally, fuzzed, program, .. }: &Profiled) -> Vec<Finding> 
             Ending::Passed | Ending::Status(_) | Ending::Interrupted => FailureKind::ExitStatus,
         },
         message: format!("the command failed ({ending})"),
-        location: traps.first().map_or_else(|| "?".to_owned(), |trap| places(program, [trap.first]).concat()),
+        location: traps.first().map_or_else(|| "?".to_owned(), |trap| positions(program, [trap.first]).concat()),
         count: count as u64,
         details: traps.iter().map(|trap| pause(program, trap)).collect(),
         replay: String::new(),

@@ -7,7 +7,7 @@
 // case timed: 0 | 110
 // case clock: 0 | 110
 // case try: 0 | 16
-// case destroyed: 0 | 16
+// case destroyed: 0 | 16 | misuse a synchronization object is used that was destroyed
 // case adaptive: 2
 // case again: deadlock-self a thread waits for a lock that it holds itself
 // case shared: 2

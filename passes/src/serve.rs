@@ -33,7 +33,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     if let Some(order) = order.strip_prefix(GATED) {
         let (own, units): (BTreeSet<String>, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
         let what = Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &own };
-        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite(unit, &what)).collect::<Vec<_>>()).map_err(unwritable);
+        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_whole(unit, &what, None, None)).collect::<Vec<_>>())
+            .map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(MECHANISMS) {
         let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;

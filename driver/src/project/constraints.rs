@@ -6,11 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Project;
 use crate::base::error::Failure;
-use crate::base::{input, tables};
 
 const NAME: &str = "constraints.toml";
 const SCHEMA: u32 = 1;
-const MOST_MEBIBYTES: u64 = 16;
 
 /// A constraint and why it is there.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,17 +63,7 @@ struct File {
 
 impl Project {
     pub(crate) fn constraints(&self) -> Result<Vec<Stored>, Failure> {
-        let path = self.folder.join(NAME);
-        if !path.exists() {
-            return Ok(Vec::new());
-        }
-        let wrong = |what: String| Failure::usage(what, "undo the edit, or delete the file and run `atomfix fix` again");
-        let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| wrong(format!("{}: {error}", path.display())))?;
-        let is_known = |&File { schema, .. }: &File| match schema {
-            SCHEMA => Ok(()),
-            _ => Err(format!("schema {schema} is not known to this atomfix")),
-        };
-        Ok(tables::parse_large(&text, is_known).map_err(|mistake| wrong(mistake.in_file(path.display())))?.constraint)
+        Ok(self.entries(NAME, SCHEMA, |file: &File| file.schema)?.map(|file| file.constraint).unwrap_or_default())
     }
 
     pub(crate) fn store_constraints(&self, constraints: &[Stored]) -> Result<(), Failure> {

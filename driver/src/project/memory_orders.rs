@@ -5,11 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Project;
 use crate::base::error::Failure;
-use crate::base::{input, tables};
 
 const NAME: &str = "memory-orders.toml";
 const SCHEMA: u32 = 1;
-const MOST_MEBIBYTES: u64 = 16;
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -21,17 +19,7 @@ struct File {
 
 impl Project {
     pub(crate) fn memory_orders(&self) -> Result<Vec<Strengthened>, Failure> {
-        let path = self.folder.join(NAME);
-        if !path.exists() {
-            return Ok(Vec::new());
-        }
-        let wrong = |what: String| Failure::usage(what, "undo the edit, or delete the file and run `atomfix fix` again");
-        let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| wrong(format!("{}: {error}", path.display())))?;
-        let is_known = |&File { schema, .. }: &File| match schema {
-            SCHEMA => Ok(()),
-            _ => Err(format!("schema {schema} is not known to this atomfix")),
-        };
-        Ok(tables::parse_large(&text, is_known).map_err(|mistake| wrong(mistake.in_file(path.display())))?.memory_order)
+        Ok(self.entries(NAME, SCHEMA, |file: &File| file.schema)?.map(|file| file.memory_order).unwrap_or_default())
     }
 
     pub(crate) fn store_memory_orders(&self, all: &[Strengthened]) -> Result<(), Failure> {

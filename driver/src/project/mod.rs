@@ -3,6 +3,7 @@
 pub(crate) mod captured;
 pub(crate) mod certificate;
 pub(crate) mod constraints;
+mod entries;
 mod folder;
 mod implicated;
 pub(crate) mod linked;

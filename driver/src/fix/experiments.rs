@@ -52,7 +52,7 @@ pub fn experiment(
     observer: Observer<'_>,
 ) -> Result<Option<Experiments>, Failure> {
     let tally = &profiled.tally;
-    let runs = tally.passed + tally.failed.values().sum::<u32>();
+    let runs = tally.runs();
     let is_direct = !options.swap && !options.tree && !options.paper && options.duration.is_none();
     if !is_direct || runs < LEAST_RUNS || tally.conflicting.is_empty() || profiled.stored.is_err() || stop() {
         return Ok(None);

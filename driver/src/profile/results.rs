@@ -36,7 +36,7 @@ pub fn write_results(
         return Ok(());
     }
     let (program, seconds) = (options.program.display().to_string(), time.as_secs_f64());
-    let (schedules, failures) = (u64::from(profiled.tally.passed + profiled.tally.failed.values().sum::<u32>()), findings(profiled));
+    let (schedules, failures) = (u64::from(profiled.tally.runs()), findings(profiled));
     let reported = |finding: &Finding| {
         let Finding { kind, message, location, count, details, .. } = finding.clone();
         Reported { kind, message, location, schedule: String::new(), violations: details, count, first: None }

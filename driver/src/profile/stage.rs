@@ -112,7 +112,7 @@ fn profile_then<T>(
     let (steps, statuses) = (task.steps(), task.statuses());
     let started = Instant::now();
     let mut tally = run_all(&task, seed, steps)?;
-    let time = started.elapsed() / (tally.passed + tally.failed.values().sum::<u32>()).max(1);
+    let time = started.elapsed() / tally.runs().max(1);
     let fuzzed = options.fuzzing.map(|limits| fuzz::run_all(&task, limits, started, &mut tally)).transpose()?.unwrap_or_default();
     if options.interrupt.requested() && tally.observations.passing().next().is_none() {
         return Err(Failure::usage("interrupted; nothing was merged into the profile", ""));

@@ -58,6 +58,11 @@ impl Tally {
         format!("{} passed, {failed} failed{kinds}", counted(self.passed, "run"))
     }
 
+    /// All runs, however they ended.
+    pub(crate) fn runs(&self) -> u32 {
+        self.passed + self.failed.values().sum::<u32>()
+    }
+
     /// Counts a run that was to bring these orders about.
     pub(super) fn count(&mut self, ending: Ending, orders: Vec<Wanted>) {
         if ending == Ending::Passed {

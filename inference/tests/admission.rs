@@ -1,10 +1,8 @@
 //! Which pairs get a lock, which do not, and why; and which accesses make one variable.
 
-mod support;
-
+use crate::support::{self, Case, infer_checked, operations, parse, place};
 use inference::Config;
 use model::ids::NodeId;
-use support::{Case, infer_checked, operations, parse, place};
 
 /// Infers with the defaults; gives the lines of the plan's operations and the reasons for which pairs were refused.
 #[track_caller]

@@ -1,9 +1,8 @@
 //! What locks may cost: variables in hot code stay unprotected, and are named. How much must be known of a pair before it gets one.
 
-mod support;
-
+use crate::support;
+use crate::support::parse;
 use inference::{Budget, Config};
-use support::parse;
 
 const PROGRAM: &str = "
     fn hot

@@ -1,15 +1,13 @@
 //! Which variables are taken for correlated, and how the pairs of a set and those of its variables come under one lock.
 
-mod support;
-
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::support::{Case, infer_checked, operations, parse, place, seen_pair, site};
 use inference::Thresholds;
 use inference::correlate::{Subject, candidates};
 use model::correlation::{CorrelatedSet, Joint};
 use model::pair::Atomicity;
 use model::profile::{PairKey, SetEvidence};
-use support::{Case, infer_checked, operations, parse, place, seen_pair, site};
 
 /// f reads x, then y, then z; g writes them. Each ran ten times.
 const THREE: &str = "fn f

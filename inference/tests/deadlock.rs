@@ -1,8 +1,6 @@
 //! Deadlock resolution: the paper's examples, its unsound rule, and what hoisting cannot help.
 
-mod support;
-
-use support::{constraint_sets, infer_checked, operations, parse};
+use crate::support::{self, constraint_sets, infer_checked, operations, parse};
 
 #[track_caller]
 fn check(text: &str, expected: &[&str]) {

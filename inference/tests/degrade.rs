@@ -1,8 +1,6 @@
 //! Holds that are exclusive for a write and let readers in until the next one.
 
-mod support;
-
-use support::{operations, parse};
+use crate::support::{self, operations, parse};
 
 /// The operations in f.
 #[track_caller]

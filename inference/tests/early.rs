@@ -1,10 +1,8 @@
 //! Which accesses count as coming before any thread is started, and get no lock.
 
-mod support;
-
+use crate::support::{self, operations, parse};
 use inference::Config;
 use model::program::{Call, Callee, Gap, NodeKind, Program, Uncovered};
-use support::{operations, parse};
 
 /// Infers for a program of which these functions have their address taken; gives the functions and nodes that acquire.
 #[track_caller]

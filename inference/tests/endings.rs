@@ -1,9 +1,7 @@
 //! Calls that never come back: what is taken on the way to the end of the process has no part in the order of injected locks held before.
 
-mod support;
-
+use crate::support::{Case, infer_checked, operations, parse, protected_places};
 use model::plan::Plan;
-use support::{Case, infer_checked, operations, parse, protected_places};
 
 /// Infers; gives the acquisitions, sorted, and the plan.
 #[track_caller]

@@ -1,10 +1,9 @@
 //! Opportunity: pairs on memory that nobody could have interfered with get no lock, nor do those that the program's locks guarantee.
 
-mod support;
-
+use crate::support;
+use crate::support::parse;
 use inference::Config;
 use model::pair::Atomicity;
-use support::parse;
 
 const PROGRAM: &str = "
     fn user

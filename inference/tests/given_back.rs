@@ -1,9 +1,7 @@
 //! Objects that are given back: the end of one is a write to all of it, where somebody could be using it.
 
-mod support;
-
+use crate::support::{self, Case, operations, parse, place};
 use inference::Config;
-use support::{Case, operations, parse, place};
 
 /// A pair of reads on objects that another function gives back; what it gives back was seen to be theirs.
 const SEEN: &str = "

@@ -1,9 +1,7 @@
 //! The optimizations of placed locks: what each leaves out, when a loop's acquisitions are moved out of it, and when not.
 
-mod support;
-
+use crate::support::{infer_without, operations, parse};
 use inference::Optimization;
-use support::{infer_without, operations, parse};
 
 /// The operations on x in f.
 fn on_x(text: &str, off: &[Optimization]) -> Vec<String> {

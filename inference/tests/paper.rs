@@ -1,10 +1,8 @@
 //! The examples of Weeratunge et al., with exact expectations. Where a drawing did not survive in our copy of the paper, the graph is rebuilt
 //! from its prose, and the test says so.
 
-mod support;
-
+use crate::support::{constraint_sets, infer_checked, infer_without, operations, parse};
 use inference::Optimization;
-use support::{constraint_sets, infer_checked, infer_without, operations, parse};
 
 #[track_caller]
 fn check(text: &str, expected: &[&str]) {

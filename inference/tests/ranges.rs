@@ -1,10 +1,8 @@
 //! Accesses of several bytes belong to every variable that lies in them.
 
-mod support;
-
+use crate::support::{Case, infer_checked, operations, parse, place};
 use model::ids::PointerId;
 use model::pointer::Flow;
-use support::{Case, infer_checked, operations, parse, place};
 
 /// A pair on `field` in g, and a function f whose accesses are those of `nodes` and never ran.
 fn case(field: &str, nodes: &str) -> Case {

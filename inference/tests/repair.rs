@@ -1,7 +1,7 @@
 //! The default inference: what evidence makes of a pair, which lock it gets, and whether that is a repair or a precaution.
 
-mod support;
-
+use crate::support::observed::{interleaved, key, repair, run};
+use crate::support::{Case, operations, parse, site};
 use inference::decide;
 use inference::repair::{Options, check};
 use model::constraint::{Constraint, Region};
@@ -11,8 +11,6 @@ use model::observation::Outcome::{Failed, Perturbed, Undisturbed};
 use model::observation::{Link, Observations, Observed};
 use model::program::{Callee, NodeKind};
 use model::repair::{Repair, Tier};
-use support::observed::{interleaved, key, repair, run};
-use support::{Case, operations, parse, site};
 
 /// Each enforced pair with its lock's key, its risk and tier; then each refused one with the first words of the reason.
 fn outcome(plan: &Repair) -> Vec<String> {

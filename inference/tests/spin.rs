@@ -1,11 +1,9 @@
 //! Loops that may wait for a variable keep their pairs from getting a lock; loops that end by counting do not.
 
-mod support;
-
 use std::collections::BTreeSet;
 
+use crate::support::{self, operations, parse, place};
 use inference::Config;
-use support::{operations, parse, place};
 
 const CLOSES: &str = "it would be held around a loop that only reads the variable, or only retries an atomic update, and may wait for it";
 const AROUND: &str = "its lock would be held around a loop that only reads the variable and may wait for it";

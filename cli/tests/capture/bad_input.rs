@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use capture::{CaptureError, open, relink};
 
-use crate::sandbox::{Ran, Sandbox, unchanged};
+use crate::capture::sandbox::{Ran, Sandbox, unchanged};
 
 const FILES: &[(&str, &str)] = &[
     ("main.c", "#include <stdio.h>\nint one(void);\nint main(void) { printf(\"%d\\n\", one()); return 0; }\n"),

@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use object::{Object, ObjectSection};
 
-use crate::sandbox::{Ran, Sandbox};
+use crate::capture::sandbox::{Ran, Sandbox};
 
 const FILES: &[(&str, &str)] = &[
     (

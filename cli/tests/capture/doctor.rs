@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use crate::sandbox::Sandbox;
+use crate::capture::sandbox::Sandbox;
 
 #[test]
 fn a_sound_toolchain_is_well() {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::{Sandbox, unchanged};
+use crate::capture::sandbox::{Sandbox, unchanged};
 use capture::{CaptureError, Hardened, open, relink};
 
 const FILES: &[(&str, &str)] = &[

@@ -1,6 +1,6 @@
 //! Whole projects: a configure script with make, CMake, and Meson, with libraries of their own.
 
-use crate::sandbox::Sandbox;
+use crate::capture::sandbox::Sandbox;
 
 const SOURCES: &[(&str, &str)] = &[
     (

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::{Said, Sandbox};
+use crate::check::sandbox::{Said, Sandbox};
 
 const RACE: &str = "#include <assert.h>
 #include <pthread.h>

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 const HEAD: &str = "#include <assert.h>
 #include <pthread.h>

@@ -1,6 +1,6 @@
 //! Ordinary ways to build and ship a program: they work, or are refused with their cause.
 
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 #[test]
 fn a_stripped_hardened_program_holds_no_bitcode_and_no_build_path() {

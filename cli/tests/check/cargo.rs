@@ -3,8 +3,8 @@
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
-use crate::sandbox::{Said, Sandbox};
-use crate::suites::statuses;
+use crate::check::sandbox::{Said, Sandbox};
+use crate::check::suites::statuses;
 
 const EMPTY: &str = "--- Cargo.toml\n[package]\nname = 'empty'\nedition = '2024'\n--- src/lib.rs\n";
 

@@ -4,8 +4,8 @@ use benchmarks::agreement::outcome::of_report;
 use benchmarks::prediction::equivalents::SUBJECTS;
 use model::report::FailureKind;
 
-use crate::prediction::equivalent;
-use crate::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
+use crate::check::prediction::equivalent;
+use crate::check::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
 
 /// A program whose two threads run these statements.
 fn two(first: &str, second: &str) -> Sandbox {

@@ -3,7 +3,7 @@
 use benchmarks::changes::without;
 use model::report::CheckResult;
 
-use crate::sandbox::{LOST_UPDATE, Sandbox, check};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox, check};
 
 const COMMIT: &str = "git init -q; git add .; git -c user.name=test -c user.email= commit -q --no-gpg-sign -m old";
 

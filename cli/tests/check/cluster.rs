@@ -2,7 +2,7 @@
 
 use model::report::CheckResult;
 
-use crate::sandbox::{LOST_UPDATE, Said, Sandbox, check, compiled, report};
+use crate::check::sandbox::{LOST_UPDATE, Said, Sandbox, check, compiled, report};
 
 /// Fails in some orders of its critical sections. It shares variables of `main`, whose addresses must not depend on a job's environment.
 /// While there is a file `hold`, the job of shard 2 stops before `main`, and says so in `held`.
@@ -126,10 +126,10 @@ fn jobs_divide_the_predictions() {
 
 #[test]
 fn the_tests_of_a_suite_are_dealt_out_and_a_killed_job_is_resubmitted() {
-    let sandbox = crate::suites::ctest(&["alone", "joins", "loses-late", "sleeps"], "");
+    let sandbox = crate::check::suites::ctest(&["alone", "joins", "loses-late", "sleeps"], "");
     let script = "scontrol update partition=test state=down; atomfix test . --slurm 2 --json out.json &
          await '[ $(squeue -hr | wc -l) = 2 ]'; scancel $(squeue -hro %i | grep _2); scontrol update partition=test state=up; wait $!";
     on_slurm(&sandbox, script).has(1, &["resubmitting", "found by: loses-late", "assert at", "1 distinct bug"]);
-    assert_eq!(crate::suites::statuses(&sandbox), ["alone skipped", "joins passed", "loses-late failed", "sleeps timing"]);
+    assert_eq!(crate::check::suites::statuses(&sandbox), ["alone skipped", "joins passed", "loses-late failed", "sleeps timing"]);
     sandbox.shell("atomfix test . --filter loses-late").has(1, &["in 1 of 1 schedules"]);
 }

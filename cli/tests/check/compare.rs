@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 #[test]
 fn exploration_may_end_at_the_first_failure() {

@@ -1,7 +1,7 @@
 //! Steps that end the process while others could go on: what only happens if those go first is found too, and what only shows
 //! if somebody is stopped right before.
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 /// What a search says has all words, however many processes or machines explore.
 fn check(source: &str, words: &[&str]) {

@@ -1,6 +1,6 @@
 //! What reaches an explored program from outside: its input, and answers that take time.
 
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 #[test]
 fn a_time_limit_during_a_wait_for_a_child_or_a_client_is_no_deadlock() {

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 const SCHEDULE: &str = "app.atomfix/schedules/original-1-assert.schedule";
 const PLAN: &str = "app.atomfix/plan.toml";

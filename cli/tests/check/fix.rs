@@ -1,6 +1,6 @@
 //! `atomfix fix` on what `harden` cannot repair, and on what nothing can.
 
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 const HEAD: &str = "#include <assert.h>\n#include <pthread.h>\n#include <semaphore.h>\n#include <stdio.h>\n#include <unistd.h>\n";
 /// So long that no search of a test is cut short.

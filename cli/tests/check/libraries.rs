@@ -1,6 +1,6 @@
 //! Shared libraries without hooks: that they are there is named, and what they keep from being seen.
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 #[test]
 fn a_library_that_an_option_asks_for_is_named() {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 /// The expectations of a program that a line of it names: how many with how many threads.
 fn expectations(text: &str, what: &str) -> Vec<(u64, u64)> {

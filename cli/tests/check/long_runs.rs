@@ -2,7 +2,7 @@
 
 use model::report::{CheckResult, FailureKind};
 
-use crate::sandbox::{Sandbox, check, compiled};
+use crate::check::sandbox::{Sandbox, check, compiled};
 
 /// What a search saw, apart from its time.
 fn seen(result: &CheckResult) -> String {

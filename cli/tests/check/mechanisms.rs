@@ -1,6 +1,6 @@
 //! Repairs that take the program's own mutex, or lock a whole object.
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 /// `flush` forgets the mutex of its base class. The data lies in a member, whose code does not know that mutex.
 const LOG: &str = "#include <cassert>

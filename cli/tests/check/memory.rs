@@ -1,6 +1,6 @@
 //! Memory whose life is over: what is used after it was freed, freed twice, or was never allocated; and what the C library itself stores.
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 /// The failure is found in every way of exploring, and its schedule repeats it.
 fn check(source: &str, words: &[&str]) {

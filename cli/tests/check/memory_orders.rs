@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use explorer::fake::litmus::{Litmus, allowed, catalog, source};
 
-use crate::sandbox::{Sandbox, check, compiled};
+use crate::check::sandbox::{Sandbox, check, compiled};
 
 const FLAG: &str = "#include <pthread.h>
 #include <stdatomic.h>

@@ -1,7 +1,7 @@
 //! `migrate` and `replay --emit-test`: their diffs apply, and the new tests do what the summaries say.
 
-use crate::sandbox::{LOST_UPDATE, Said, Sandbox};
-use crate::test_schedules::{INCLUDE, TOP};
+use crate::check::sandbox::{LOST_UPDATE, Said, Sandbox};
+use crate::check::test_schedules::{INCLUDE, TOP};
 
 const MIGRATE: &str = "atomfix migrate ./app --runs=2 --verify-runs=5";
 const PRELUDE: &str = "#include <assert.h>\n#include <pthread.h>\n#include <semaphore.h>\n#include <time.h>\n#include <unistd.h>\n";

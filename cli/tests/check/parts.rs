@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::sandbox::{LOST_UPDATE, Said, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Said, Sandbox};
 
 /// Threads that increment under a lock: each order of theirs is another class of schedules.
 const INCREMENTS: &str = "#include <pthread.h>

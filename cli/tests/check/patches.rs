@@ -5,7 +5,7 @@ use std::path::Path;
 use benchmarks::expect::{self, Verdict};
 use serde_json::Value;
 
-use crate::sandbox::{LOST_UPDATE, Sandbox, compiled};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox, compiled};
 
 /// The patch for the failure that `check` finds, which must repair the program.
 #[track_caller]

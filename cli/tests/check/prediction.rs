@@ -5,7 +5,7 @@ use std::path::Path;
 
 use benchmarks::prediction::equivalents;
 
-use crate::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
 
 /// A C++ equivalent of a paper's subject, without the lines that end in `marker`.
 pub(crate) fn equivalent(file: &str, marker: &str) -> Sandbox {
@@ -111,7 +111,7 @@ fn real_threads_are_paused_until_an_outside_client_interleaves_them() {
     sandbox
         .shell("mkfifo a b; cp app before; atomfix check ./app --strategy assetfuzzer --swap --json out.json --junit out.xml -- sh test.sh")
         .has(1, &["a directed run failed", "between app.c:12 (increment) and app.c:15 (increment) for another at app.c:15"]);
-    let result = crate::sandbox::report(&sandbox, "out.json");
+    let result = crate::check::sandbox::report(&sandbox, "out.json");
     assert!(!result.complete && result.failures[0].message == "the command failed (exit status 1)", "{result:?}");
     assert!(sandbox.read("out.json").contains(r#""memory_model": "sc""#));
     assert!(sandbox.read("out.xml").contains("a thread was paused between app.c:12"));

@@ -1,6 +1,6 @@
 //! A project with a library, a unit test and a product that no test runs.
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 const LIBRARY: &str = "static volatile int n;
 void bump(void) { int old = n; for (volatile int i = 0; i < 20; i++) {} n = old + 1; }

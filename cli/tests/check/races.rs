@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::sandbox::{LOST_UPDATE, Sandbox, check};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox, check};
 
 const RACY: &str = "#include <pthread.h>
 #include <stdatomic.h>

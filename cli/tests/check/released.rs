@@ -5,7 +5,7 @@ use std::fs;
 use explorer::parts::file::{self, EXPLORATION};
 use model::wire::{frame, unframe};
 
-use crate::sandbox::{Sandbox, check, compiled, report};
+use crate::check::sandbox::{Sandbox, check, compiled, report};
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/check/golden");
 const RELEASES: [&str; 2] = ["3439b30", "74368fe"];

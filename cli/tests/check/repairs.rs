@@ -1,6 +1,6 @@
 //! Where repairs land, what makes one, and what is only a precaution.
 
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 /// A check and its update in two critical sections. With an argument the stock suffices for both threads.
 const SPLIT: &str = "#include <assert.h>

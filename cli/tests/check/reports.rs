@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 /// Has markup in its code, message and output; a lock inside a mutex; and a pair that cannot be locked.
 const SOURCE: &str = r#"#include <assert.h>

@@ -2,7 +2,7 @@
 
 use model::report::FailureKind;
 
-use crate::sandbox::{Sandbox, check};
+use crate::check::sandbox::{Sandbox, check};
 
 /// A sandbox in which this source is `app`.
 fn compiled(source: &str, flags: &str) -> Sandbox {

@@ -1,6 +1,6 @@
 //! `atomfix.toml`, and edits of the plan.
 
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 const SOURCE: &str = "#include <pthread.h>
 #include <unistd.h>

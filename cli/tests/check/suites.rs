@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use crate::sandbox::{Sandbox, compiled};
-use crate::verdicts::built;
+use crate::check::sandbox::{Sandbox, compiled};
+use crate::check::verdicts::built;
 
 /// The status of each test in a JSON report.
 pub(crate) fn statuses(sandbox: &Sandbox) -> Vec<String> {

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use model::report::Report;
 
-use crate::sandbox::{LOST_UPDATE, Said, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Said, Sandbox};
 
 pub(crate) const TOP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 pub(crate) const INCLUDE: &str = concat!("-I", env!("CARGO_MANIFEST_DIR"), "/../include");

@@ -2,7 +2,7 @@
 
 use model::report::Coverage;
 
-use crate::sandbox::{Sandbox, check};
+use crate::check::sandbox::{Sandbox, check};
 
 const LOG: &str = "#include <mutex>
 namespace util {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox, check, compiled};
 
 const COMPLETE: &str = "no failure found (complete search)";
 

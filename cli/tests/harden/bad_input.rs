@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 /// Hardens by a plan of this text, which must be refused with `words`.
 #[track_caller]

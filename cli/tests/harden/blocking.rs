@@ -1,6 +1,6 @@
 //! Functions that the user says may wait.
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 #[test]
 fn the_plan_lists_them_and_is_applied_again_with_them() {

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 #[test]
 fn the_hash_of_the_certificate_is_in_the_hardened_program() {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::run;
+use crate::harden::sandbox::run;
 
 const SOURCE: &str = "#include <cassert>
 #include <map>

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 /// The threads take turns by an atomic, which counts as no order, so that no run interleaves them.
 const PROGRAM: &str = "#include <pthread.h>

@@ -1,6 +1,6 @@
 //! `infer --explain`: why a line has a lock, or none.
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 #[test]
 fn each_line_gets_its_reason_and_nothing_is_written() {

@@ -7,7 +7,7 @@ use std::path::Path;
 use object::read::elf::{Dyn, ElfFile64, ProgramHeader};
 use object::{Endianness, Object, ObjectSection, ObjectSymbol, SectionKind, elf};
 
-use crate::harm::{folder, plugin, script};
+use crate::harden::harm::{folder, plugin, script};
 
 const KIB: u64 = 1024;
 

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use tempfile::TempDir;
 
-use crate::sandbox::run;
+use crate::harden::sandbox::run;
 
 /// `locks FILE OUT` hardens a profiled file. `program NAME FLAGS..` makes `app` and `app.hard`, and `library FLAGS..` makes `libplugin.so` and
 /// `hard/libplugin.so`. `same A B` runs two commands, which must succeed and print the same.

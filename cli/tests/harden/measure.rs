@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 const MEASURE: &str = "harden ./app -o app.hard --measure";
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 /// `app N` counts N times in each of two threads.
 const PROGRAM: &str = "#include <assert.h>

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::harden::sandbox::Sandbox;
 
 /// The return address leaves the stack 8 bytes short of the alignment that a call needs.
 const ASSEMBLY: &str = ".text

@@ -7,7 +7,7 @@ use model::observation::{OBSERVATIONS, Observations};
 use model::wire::{PROFILE, unframe};
 use tempfile::TempDir;
 
-use crate::sandbox::succeed;
+use crate::harden::sandbox::succeed;
 
 const OLD_PROFILE: &[u8] = include_bytes!("golden/profile-6");
 const OLD_PLAN: &str = include_str!("golden/plan-1.toml");

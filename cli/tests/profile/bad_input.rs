@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::sandbox::Sandbox;
+use crate::profile::sandbox::Sandbox;
 
 #[test]
 fn a_program_that_fails_in_every_run_teaches_nothing() {

@@ -1,6 +1,6 @@
 //! What surrounds a profiled program: standard input and output, other commands, its allocator and its stacks.
 
-use crate::sandbox::{SOURCE, Sandbox};
+use crate::profile::sandbox::{SOURCE, Sandbox};
 
 #[test]
 fn a_redirected_file_reaches_every_run() {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::pair::Atomicity;
 use model::profile::LockName;
 
-use crate::sandbox::Sandbox;
+use crate::profile::sandbox::Sandbox;
 
 #[test]
 fn each_passing_run_is_merged_and_the_seed_is_printed() {
@@ -111,7 +111,7 @@ fn what_a_passing_run_must_print_can_be_given() {
 #[test]
 fn nothing_is_learnt_from_a_process_that_uses_freed_memory() {
     let sandbox = Sandbox::new();
-    let line = 1 + crate::sandbox::SOURCE.lines().position(|line| line.contains("too late")).expect("such a line");
+    let line = 1 + crate::profile::sandbox::SOURCE.lines().position(|line| line.contains("too late")).expect("such a line");
     let place = format!("app.c:{line} (stale)");
     let note = |count| format!("note: use after free at {place} in {count}, counted as failed\n");
     let said = sandbox.atomfix(&["profile", "./app", "--runs", "2", "--seed", "1", "--", "stale"]);

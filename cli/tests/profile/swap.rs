@@ -1,6 +1,6 @@
 //! `--swap`: a command with the recording build in the program's place.
 
-use crate::sandbox::Sandbox;
+use crate::profile::sandbox::Sandbox;
 
 const SUITE: &str = "./app; ./app serve fifo & read line < fifo; kill $!; wait $!; ./app fork";
 

@@ -12,9 +12,9 @@ use model::repair::{Key, Repair, Tier};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
+use super::{cases, mutants, rewritten_cases};
 use crate::support::explore::{Trouble, Watched, explore, explore_repair};
 use crate::support::{Case, observed, operations, parse};
-use crate::{cases, mutants, rewritten_cases};
 
 /// Whether the program's mutex protects every access, as a lock by mutex requires.
 #[derive(Clone, Copy, PartialEq, Eq)]

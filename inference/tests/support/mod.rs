@@ -18,7 +18,6 @@
 //! Places: `x` a global, `x+8` a field of it, `x[]` an element, `T.8` a field, `*p` a pointer. Nodes: `read` `write` `update` `atomic` P,
 //! `wide` P BYTES (one store), `fill` P BYTES (a call), `copy` P Q, `free` P, `call` F,
 //! `icall` TYPE, `lock` `unlock` M... (all at once), `rdlock` M, `wait` C M, `input` P, `join`, `sleep`, `-` (nothing), `return`, `stop` (unwinding).
-#![allow(dead_code, reason = "each test binary uses a part")]
 
 pub(crate) mod explore;
 pub(crate) mod observed;

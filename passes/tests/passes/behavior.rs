@@ -8,7 +8,7 @@ use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
 use model::program::{Module, NodeKind};
 use passes::{Hooks, Transform, extract::extract, inject::lock_table, transform};
 
-use crate::support::{bitcode_of, run};
+use crate::passes::support::{bitcode_of, run};
 
 /// Exceptions through several frames, loops, early returns, recursion, switches, a computed goto, `setjmp`.
 const PROGRAM: &str = r#"

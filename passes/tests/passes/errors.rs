@@ -5,7 +5,7 @@ use model::pair::Mode;
 use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
 use passes::{PassError, Transform, Transformed, extract::extract, inject::lock_table, transform};
 
-use crate::support::{bitcode_of, run};
+use crate::passes::support::{bitcode_of, run};
 
 const PROGRAM: &str = "int x; int f(int n) { if (n) x = 1; return x; }\n\
     #include <setjmp.h>\njmp_buf b; int odd(void) { return setjmp(b) ? x : 0; }";

@@ -17,8 +17,8 @@ use std::path::Path;
 use model::pass::{Answer, Order, Work};
 use passes::{Hooks, Rewrite, extract::extract, harden, rewrite};
 
-use crate::directives::{directives, hardening, plan};
-use crate::support;
+use crate::passes::directives::{directives, hardening, plan};
+use crate::passes::support;
 
 #[test]
 fn every_file_has_the_code_that_it_says() {

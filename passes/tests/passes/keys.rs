@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::ids::{FunctionKey, SiteKey};
 use passes::extract::extract;
 
-use crate::support::bitcode_of;
+use crate::passes::support::bitcode_of;
 
 fn keys(text: &str, name: &str, flags: &[&str]) -> Vec<(String, FunctionKey)> {
     extract(&bitcode_of(text, name, flags)).expect("extracts").functions.into_iter().map(|function| (function.name, function.key)).collect()

@@ -3,7 +3,7 @@
 use predictor::candidates::{Pattern, Scope};
 use predictor::fuzzer::direction;
 
-use crate::text::Trace;
+use crate::papers::text::Trace;
 
 /// Figure 3: `isLegal`, the start of the second thread, `creditInterest`, and the copy.
 const ACCOUNT: &str = "1: ( ( +x Rc -x ) ( +x Rs -x ) ) create  2: ( +x Rc Wc Rs Ws -x )  1: ( ( +x Rc @copy -x @window ) ( +x Rs -x ) )";

@@ -3,7 +3,7 @@
 use predictor::candidates::{Pattern, Scope, Units};
 use predictor::penelope::{plan, schedule};
 
-use crate::text::Trace;
+use crate::papers::text::Trace;
 
 #[track_caller]
 fn check(text: &str, expected: &[&str]) {

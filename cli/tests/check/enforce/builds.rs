@@ -1,7 +1,7 @@
 //! Monitors together with injected locks, and in shared libraries.
 
 use super::support::{CLEAN, enforce, example, passes_on_real_threads, program};
-use crate::sandbox::{LOST_UPDATE, Sandbox};
+use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 #[test]
 fn a_hardened_program_keeps_its_locks() {

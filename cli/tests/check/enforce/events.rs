@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::support::{enforce, program};
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 fn runs(source: &str) -> Sandbox {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/monitored").join(source);

@@ -1,7 +1,7 @@
 //! The properties of `docs/examples`: each program fails without its property, and never with it.
 
 use super::support::{CLEAN, enforce, example, passes_on_real_threads, program};
-use crate::sandbox::Sandbox;
+use crate::check::sandbox::Sandbox;
 
 fn repairs(name: &str) -> Sandbox {
     let sandbox = program("main.c", &example(&format!("{name}.c")));

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::sandbox::{Said, Sandbox};
+use crate::check::sandbox::{Said, Sandbox};
 
 pub(super) const CLEAN: &str = "safe: no failure found (complete search)";
 

@@ -4,11 +4,12 @@
 //! This file generates them and tests the paper's engine; `default_engine` tests the other.
 
 mod default_engine;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::support::explore::{Trouble, Watched, explore};
+use crate::support::paths::keeps_promises;
+use crate::support::{self, Case, parse};
 use inference::{Config, Optimization, Reads};
 use model::ids::{Label, LockId, NodeId, RunId};
 use model::pair::Mode;
@@ -16,9 +17,6 @@ use model::plan::{Action, At, Operation, Plan};
 use model::profile::{PairEvidence, Profile, Run};
 use model::program::{Module, NodeKind, Program};
 use proptest::prelude::*;
-use support::explore::{Trouble, Watched, explore};
-use support::paths::keeps_promises;
-use support::{Case, parse};
 
 const KINDS: &[&str] = &["read x", "write x", "read y", "write y", "-", "read x", "write y", "call f1", "call f3"];
 

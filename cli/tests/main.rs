@@ -1,0 +1,12 @@
+//! The command as its user meets it, and the rules of the workspace. One executable, so that the crate is linked once.
+
+mod api;
+mod capture;
+mod check;
+mod harden;
+mod kernels;
+mod layers;
+mod paper;
+mod plans;
+mod profile;
+mod tidy;

@@ -148,6 +148,18 @@ fn an_execution_that_is_given_up_leaves_no_files_for_the_next() {
 }
 
 #[test]
+fn an_execution_that_fails_loses_no_file_that_was_there_before() {
+    let sandbox = built("replaces_files.c", &["-w"]);
+    let in_place = ["remove-rename", "remove-create", "move-aside", "move-folder", "child"].map(|way| (way, "saved/data"));
+    for (way, kept) in in_place.into_iter().chain(["link", "copy", "backup"].map(|way| (way, "saved/new"))) {
+        sandbox.shell("rm -rf saved before lock; mkdir saved; echo green >saved/data").has(0, &[]);
+        let said = sandbox.shell(&format!("atomfix check ./app --max-schedules 5 -- {way}")).has(1, &["status 7"]);
+        assert!(!said.out.contains("O_EXCL"), "{way}: an execution met the lock file of another: {}", said.out);
+        assert_eq!(std::fs::read_to_string(sandbox.path(kept)).ok().as_deref(), Some("green\n"), "{way}");
+    }
+}
+
+#[test]
 fn a_lock_of_a_file_that_a_child_holds_is_no_deadlock() {
     let source = r#"#include <fcntl.h>
 #include <sys/file.h>

@@ -9,6 +9,18 @@ use super::guarded;
 
 const LONGEST: usize = 4096;
 
+/// A file's device and number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Inode(u64, u64);
+
+/// A file of any type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct File {
+    pub(crate) inode: Inode,
+    /// Whether it is a symbolic link, or a regular file that is not empty.
+    pub(crate) has_contents: bool,
+}
+
 /// The path that the program has at an address, as far as there is memory.
 pub(crate) fn at(address: usize) -> Vec<u8> {
     (address..).take(if address == 0 { 0 } else { LONGEST }).map_while(guarded::byte).take_while(|&byte| byte != 0).collect()
@@ -27,14 +39,25 @@ pub(crate) fn absolute(folder: i32, path: &[u8]) -> Option<CString> {
     CString::new([&text[..length], b"/", path].concat()).ok()
 }
 
-/// The device and number of a file; of a symbolic link, its own.
-pub(crate) fn identity(path: &CStr) -> Result<(u64, u64), Errno> {
+/// The file with this name; a symbolic link is not followed.
+pub(crate) fn entry(path: &CStr) -> Result<File, Errno> {
+    status(path, libc::AT_SYMLINK_NOFOLLOW)
+}
+
+/// The file that opening this name reaches.
+pub(crate) fn target(path: &CStr) -> Result<File, Errno> {
+    status(path, 0)
+}
+
+fn status(path: &CStr, flags: i32) -> Result<File, Errno> {
     let mut stat = core::mem::MaybeUninit::<libc::stat>::zeroed();
+    let arguments = [word(libc::AT_FDCWD), path.as_ptr().expose_provenance(), stat.as_mut_ptr().expose_provenance(), word(flags), 0, 0];
     // SAFETY: the kernel reads the path and writes a whole `stat`.
-    unsafe { system_call(libc::SYS_lstat, [path.as_ptr().expose_provenance(), stat.as_mut_ptr().expose_provenance(), 0, 0, 0, 0]) }?;
+    unsafe { system_call(libc::SYS_newfstatat, arguments) }?;
     // SAFETY: as above.
     let stat = unsafe { stat.assume_init() };
-    Ok((stat.st_dev, stat.st_ino))
+    let has_contents = matches!(stat.st_mode & libc::S_IFMT, libc::S_IFREG | libc::S_IFLNK) && stat.st_size > 0;
+    Ok(File { inode: Inode(stat.st_dev, stat.st_ino), has_contents })
 }
 
 /// Removes a file or an empty folder, if that is possible.

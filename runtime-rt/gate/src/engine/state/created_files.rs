@@ -1,22 +1,25 @@
 //! The files, folders and sockets that an execution has created. One that fails, is cut or is abandoned never gets to its own clean-up, and the
 //! next one would fail over what it left: so these are removed then.
 //!
-//! invariant: only a path that did not exist before this execution is removed, and only while it names the file that was created.
-//! Not handled: files that were changed or deleted, what a child process creates, and the contents of a folder that was renamed.
+//! invariant: only an inode that this execution created, and that replaced nothing, is removed. When in doubt it stays:
+//! - It stays under a name that an older file lost, and inside a folder of such a name. Names are compared without their folders, since
+//!   many paths lead to one folder.
+//! - If it has contents, it stays once older contents may be gone. It may be their only copy, as a backup or a journal is.
+//!
+//! Not handled: older files are not restored, and what the program removes before `main` is not seen. What a child process creates
+//! stays, as do the contents of a folder that was renamed.
 
+use alloc::collections::BTreeSet;
 use alloc::ffi::CString;
 use alloc::vec::Vec;
 use core::cell::RefCell;
+use core::ffi::CStr;
 
-use crate::sys::call::{Errno, descriptor, word};
-use crate::sys::{guarded, path};
+use explorer::target::page::Note;
 
-/// What a call is about to create.
-pub(crate) struct Creation {
-    path: CString,
-    /// The file that it gives this new name.
-    renamed: Option<(u64, u64)>,
-}
+use super::file_calls::FileCall;
+use crate::engine::host::control;
+use crate::sys::path::{self, File, Inode};
 
 /// What becomes of an execution's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,57 +30,58 @@ pub(crate) enum Fate {
     Go,
 }
 
-/// Their paths and identities, oldest first.
+/// What the current execution has done to files.
 #[derive(Default)]
-pub(crate) struct CreatedFiles(RefCell<Vec<(CString, (u64, u64))>>);
+pub(crate) struct CreatedFiles(RefCell<Changes>);
 
-impl Creation {
-    /// Before a call: what it creates if it succeeds.
-    pub(crate) fn by(number: libc::c_long, arguments: &[usize; 6]) -> Option<Self> {
-        let [first, second, third, fourth, ..] = *arguments;
-        let here = word(libc::AT_FDCWD);
-        let named = |folder, name| path::absolute(descriptor(folder), &path::at(name));
-        let (path, from) = match number {
-            libc::SYS_open if second & word(libc::O_CREAT) != 0 => (named(here, first), None),
-            libc::SYS_openat if third & word(libc::O_CREAT) != 0 => (named(first, second), None),
-            libc::SYS_creat | libc::SYS_mkdir | libc::SYS_mknod => (named(here, first), None),
-            libc::SYS_mkdirat | libc::SYS_mknodat => (named(first, second), None),
-            libc::SYS_link | libc::SYS_symlink => (named(here, second), None),
-            libc::SYS_linkat => (named(third, fourth), None),
-            libc::SYS_symlinkat => (named(second, third), None),
-            libc::SYS_rename => (named(here, second), Some(named(here, first)?)),
-            libc::SYS_renameat | libc::SYS_renameat2 => (named(third, fourth), Some(named(first, second)?)),
-            libc::SYS_bind => (path::absolute(libc::AT_FDCWD, &socket_path(second, third)?), None),
-            _ => return None,
-        };
-        let renamed = from.map(|from| path::identity(&from)).transpose().ok()?;
-        path.filter(|path| path::identity(path) == Err(Errno(libc::ENOENT))).map(|path| Self { path, renamed })
-    }
-}
-
-/// The path in an address of a local socket; empty for an abstract one.
-fn socket_path(address: usize, length: usize) -> Option<Vec<u8>> {
-    const FAMILY: usize = 2;
-    let is_local = address != 0 && i32::from(guarded::byte(address)?) == libc::AF_UNIX;
-    is_local.then(|| path::at(address + FAMILY).into_iter().take(length.saturating_sub(FAMILY)).collect())
+/// An *older* file is one that this execution did not create.
+#[derive(Default)]
+struct Changes {
+    /// Oldest first.
+    created: Vec<(CString, Inode)>,
+    inodes: BTreeSet<Inode>,
+    /// The names that older files and folders have lost.
+    vacated: BTreeSet<Vec<u8>>,
+    /// Whether an older file with contents was removed or replaced.
+    has_removed_contents: bool,
+    /// The older files with contents that were opened for reading, and for writing.
+    read: BTreeSet<Inode>,
+    written: BTreeSet<Inode>,
 }
 
 impl CreatedFiles {
-    /// After the call has succeeded.
-    pub(crate) fn add(&self, Creation { path, renamed }: Creation) {
-        let mut files = self.0.borrow_mut();
-        // A file that was there before stays, under whatever name.
-        let is_ours = |file| files.iter().any(|(old, known)| *known == file && path::identity(old).is_err());
-        if let Some(identity) = path::identity(&path).ok().filter(|_| renamed.is_none_or(is_ours)) {
-            files.push((path, identity));
+    /// After a call has succeeded.
+    pub(crate) fn add(&self, FileCall { new_name, source, moved, removed, read, written }: FileCall) {
+        let changes = &mut *self.0.borrow_mut();
+        let is_older = |file: &File| !changes.inodes.contains(&file.inode);
+        let older_contents = |file: Option<File>| file.filter(|file| is_older(file) && file.has_contents).map(|file| file.inode);
+        changes.read.extend(older_contents(read));
+        changes.written.extend(older_contents(written));
+        changes.has_removed_contents |= older_contents(removed.as_ref().map(|(_, file)| *file)).is_some();
+        for (name, _) in [moved, removed].iter().flatten().filter(|(_, file)| is_older(file)) {
+            changes.vacated.extend(components(name).next_back().map(<[u8]>::to_vec));
+        }
+        // An older file stays, under whatever name.
+        if let Some(name) = new_name.filter(|_| !source.as_ref().is_some_and(is_older))
+            && let Ok(file) = path::entry(&name)
+        {
+            changes.inodes.insert(file.inode);
+            changes.created.push((name, file.inode));
         }
     }
 
     /// The execution is over.
     pub(crate) fn end(&self, fate: Fate) {
-        for (path, identity) in self.0.borrow_mut().drain(..).rev() {
-            if fate == Fate::Go && path::identity(&path) == Ok(identity) {
-                path::remove(&path);
+        let changes = self.0.take();
+        if fate == Fate::Stay {
+            return;
+        }
+        // What a child process removes is not seen.
+        let may_be_copies = changes.has_removed_contents || !changes.read.is_disjoint(&changes.written) || control::has_noted(Note::Forks);
+        for (name, inode) in changes.created.iter().rev() {
+            let replaces = components(name).any(|component| changes.vacated.contains(component));
+            if !replaces && path::entry(name).is_ok_and(|file| file.inode == *inode && !(file.has_contents && may_be_copies)) {
+                path::remove(name);
             }
         }
     }
@@ -86,4 +90,8 @@ impl CreatedFiles {
     pub(crate) fn is_at_rest(&self) -> bool {
         self.0.try_borrow_mut().is_ok()
     }
+}
+
+fn components(path: &CStr) -> impl DoubleEndedIterator<Item = &[u8]> {
+    path.to_bytes().split(|&byte| byte == b'/').filter(|component| !component.is_empty())
 }

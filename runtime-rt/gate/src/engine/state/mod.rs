@@ -2,6 +2,7 @@
 
 pub(crate) mod call_stack;
 pub(crate) mod created_files;
+pub(crate) mod file_calls;
 pub(crate) mod destroyed_objects;
 pub(crate) mod fault;
 pub(crate) mod fiber;

@@ -17,7 +17,7 @@ use super::{answers, futexes, origins, seen, thread_names};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
-use crate::engine::state::created_files::Creation;
+use crate::engine::state::file_calls::FileCall;
 use crate::engine::state::library::printed;
 use crate::engine::time::{clocks, timers};
 use crate::engine::unmodeled::unseen;
@@ -60,13 +60,13 @@ impl Caller<'_> {
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         self.engine.suspend();
         unseen::before(self.engine, number, &arguments);
-        let creation = Creation::by(number, &arguments);
+        let file_call = FileCall::of(number, &arguments);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
         let result = unsafe { system_call(number, arguments) };
         unseen::after(self.engine, number, &arguments, result);
         self.engine.syscalls.leftovers.look(number, &arguments, result);
-        if let Some(creation) = creation.filter(|_| result.is_ok()) {
-            self.engine.syscalls.leftovers.files.add(creation);
+        if let Some(file_call) = file_call.filter(|_| result.is_ok()) {
+            self.engine.syscalls.leftovers.files.add(file_call);
         }
         self.engine.go_on(true);
         result

@@ -51,6 +51,7 @@ pub mod migrate;
 pub use base::error::{Cause, Failure};
 pub use base::event::{Event, Observer};
 pub use base::input::write;
+pub use base::settings::SearchSettings;
 pub use base::wording;
 pub use build::rust::link_rust;
 pub use build::source_files::SourceFiles;

@@ -17,6 +17,7 @@ use model::schedule::{self, Schedule};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::base::input;
+use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
@@ -103,14 +104,19 @@ pub enum Age {
 
 /// Runs a program along a stored schedule.
 pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    replay_in(options, MemoryModel::Auto, observer)
+    replay_with(options, SearchSettings::default(), observer)
 }
 
-/// The same, unless the schedule needs a weaker memory model than this one.
+/// [`replay_with`] in a memory model, as released.
 pub fn replay_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Replayed, Failure> {
+    replay_with(options, model.into(), observer)
+}
+
+/// As [`replay()`], unless the schedule needs a weaker memory model than that of the settings.
+pub fn replay_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Failure> {
     let schedule = read(&options.schedule)?;
     let is_c11 = schedule.habits & C11 != 0;
-    if is_c11 && model == MemoryModel::Sequential {
+    if is_c11 && settings.memory_model == MemoryModel::Sequential {
         let what = format!("{}: this is a schedule of the C11 memory model", options.schedule.display());
         return Err(Failure::usage(what, "leave out --memory-model"));
     }

@@ -21,7 +21,6 @@ use crate::check::summary;
 use crate::harden::named_plan;
 use crate::patch;
 use crate::project::captured::refuse_unwritable;
-use crate::project::linked::Linked;
 
 /// What to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,8 +67,8 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     let text = match options.format {
         Format::Html => report::html_with(&subject, &diagnosed),
         Format::Sarif => report::sarif_with(&subject, &diagnosed),
-        Format::Patch if Linked::open(&options.program)?.is_library() => {
-            observer(Event::Warning("a library cannot run by itself, so this patch is not verified; name a test program that uses it"));
+        Format::Patch if let Some(why) = cannot_verify(&options.program)? => {
+            observer(Event::Warning(why));
             subject.plan.locks.retain(|lock| !diagnosed.precautions.contains(&lock.id));
             let patch = report::patch(&subject);
             input::write(&options.output, patch.diff.as_bytes())?;
@@ -79,6 +78,21 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     };
     input::write(&options.output, text.as_bytes())?;
     Ok(Reported { root, patch: None })
+}
+
+/// Whether [`report()`] would run this program to verify a patch. Otherwise it writes the plan's repairs as they are.
+#[must_use]
+pub fn verifies_patches(program: &Path) -> bool {
+    cannot_verify(program).is_ok_and(|why| why.is_none())
+}
+
+fn cannot_verify(program: &Path) -> Result<Option<&'static str>, Failure> {
+    let subject = Subject::open_any(program, &[], &|_| ())?;
+    if subject.own().is_library() {
+        return Ok(Some("a library cannot run by itself, so this patch is not verified; name a test program that uses it"));
+    }
+    let why = "the program's arguments are not known, so this patch is not verified; use `atomfix fix PROGRAM --patch FILE -- ARGS`";
+    Ok((!patch::knows_arguments(&subject)).then_some(why))
 }
 
 impl From<Diagnosed> for Reported {

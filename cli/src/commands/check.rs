@@ -54,7 +54,7 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "Search", long, value_name = "NAME", conflicts_with_all = ["checkpoint", "merge", "slurm"])]
     trust: Vec<String>,
 
-    /// Stop exploring a build after this time
+    /// Stop the search of each build after this time
     #[arg(help_heading = "Limits", long, value_name = "SECONDS", value_parser = options::seconds)]
     timeout: Option<Duration>,
     /// Stop after N executions
@@ -169,7 +169,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let junit = arguments.junit.filter(|_| options.job.is_none());
     junit.as_deref().map(driver::refuse_unwritable).transpose()?;
     interruption::catch()?;
-    let checked = progress::shown(|observer| driver::check::check_in(&options, arguments.memory_model.unwrap_or_default(), observer))?;
+    let checked =
+        progress::shown(|observer| driver::check::check_with(&options, arguments.memory_model.unwrap_or_default().into(), observer))?;
     render::check::show(&options, &checked, detail);
     if interruption::requested() {
         let schedules = checked.builds.iter().map(|build| build.result.schedules).sum();

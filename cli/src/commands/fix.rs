@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use driver::Event;
 use driver::fix::Options;
+use driver::{Event, SearchSettings};
 use model::memory::MemoryModel;
 use report::bugs::Diagnosed;
 
@@ -30,12 +30,18 @@ pub(crate) struct Arguments {
     /// Write the repaired program to this file
     #[arg(short, long, value_name = "OUT", required_unless_present = "patch")]
     output: Option<PathBuf>,
-    /// Write a source patch to this file, after compiling and exploring it; with -o, each gets half of --timeout
+    /// Write a source patch to this file, after compiling and exploring it
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
-    /// Start no further search after this time, and keep the best plan; one search gets a twelfth of it
+    /// Limit the whole repair, after profiling, to this time and keep the best result; -o and --patch get half each
     #[arg(long, value_name = "SECONDS", default_value = "120", value_parser = options::seconds)]
     timeout: Duration,
+    /// Run N schedules in each search [default: as many as take some seconds, estimated from the test's length]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    max_schedules: Option<u64>,
+    /// Seed the searches, and the profile if one is made
+    #[arg(long, value_name = "S", default_value_t = 0)]
+    seed: u64,
     /// Start from this failing schedule
     #[arg(long, value_name = "FILE")]
     schedule: Option<PathBuf>,
@@ -51,16 +57,17 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, timeout, schedule, memory_model, arguments, choices } = arguments;
-    let model = memory_model.unwrap_or_default();
+    let Arguments { program, output, patch, timeout, max_schedules, seed, schedule, memory_model, arguments, choices } = arguments;
+    let mut settings = SearchSettings::from(memory_model.unwrap_or_default());
+    (settings.seed, settings.max_schedules) = (seed, max_schedules);
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
     let mut named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
-    let options = named.of_host()?;
+    let options = progress::shown(|observer| named.host(observer))?;
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
-        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_in(&options, model, patch, observer));
+        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(&options, settings, patch, observer));
         let exit = match show_patch(patch, diagnosed.map_err(interruption::explain)?, detail) {
             _ if interruption::requested() => Exit::Interrupted,
             true => Exit::Clean,
@@ -73,7 +80,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         named.timeout /= 2;
     }
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
-    let fixed = progress::shown(|observer| driver::fix::fix_in(&named, model, &|event| Some(event).filter(is_shown).map_or((), observer)));
+    let fixed =
+        progress::shown(|observer| driver::fix::fix_with(&named, settings, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
     render::fix::show(&options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
     if interruption::requested() {
@@ -84,7 +92,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if !interruption::requested() {
         let left = timeout.saturating_sub(started.elapsed()).max(timeout / 2);
         progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
-        is_patched = patch.map(|patch| write_patch(&options, model, &patch, left, detail)).transpose()?;
+        is_patched = patch.map(|patch| write_patch(&options, settings, &patch, left, detail)).transpose()?;
     }
     Ok(match () {
         () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
@@ -97,9 +105,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     .into())
 }
 
-fn write_patch(options: &Options, model: MemoryModel, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
+fn write_patch(options: &Options, settings: SearchSettings, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
     let mut patching = driver::patch::Options::new(&options.infer.program, output);
-    (patching.stop, patching.timeout, patching.memory_model) = (options.stop, Some(timeout), model);
+    (patching.stop, patching.timeout) = (options.stop, Some(timeout));
+    (patching.memory_model, patching.settings) = (settings.memory_model, Some(settings));
     let diagnosed = progress::shown(|observer| driver::patch(&patching, observer)).map_err(interruption::explain)?;
     println!();
     Ok(show_patch(output, diagnosed, detail))

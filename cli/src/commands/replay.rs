@@ -57,7 +57,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
 
 /// Replays, and shows the result.
 pub(super) fn replayed(options: &Options, model: MemoryModel, detail: Detail) -> Result<Replayed, Failure> {
-    let replayed = progress::shown(|observer| driver::replay::replay_in(options, model, observer))?;
+    let replayed = progress::shown(|observer| driver::replay::replay_with(options, model.into(), observer))?;
     render::replay::show(&replayed, detail);
     Ok(replayed)
 }

@@ -19,7 +19,7 @@ pub(crate) fn profiled(
     let tally = &profiled.tally;
     let forced = forced.map(|done| {
         let implicated: Vec<&String> = done.implicated.iter().map(|(pair, _)| pair).collect();
-        json!({ "runs": done.runs, "places": done.places, "interleaved": done.interleaved, "implicated": implicated, "left": done.left })
+        json!({ "runs": done.runs, "places": done.places, "interleaved": done.interleaved, "unfinished": done.unfinished, "implicated": implicated, "left": done.left })
     });
     json!({
         "program": options.program.to_string_lossy(),
@@ -30,7 +30,7 @@ pub(crate) fn profiled(
         "processes": tally.observations.passing().count(),
         "conflicting_accesses": tally.conflicting.len(),
         "converged": tally.has_converged(),
-        "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left })),
+        "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left, "timed_out": done.timed_out })),
         "forced": forced,
         "libraries": profiled.libraries.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
         "not_covered": uncovered(&profiled.program.uncovered),

@@ -61,6 +61,9 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
         Experiments { .. } => "a forced interleaving fails the test".to_owned(),
     };
     println!("experiments: {verdict}");
+    if experiments.timed_out {
+        println!("  a search hit its time limit, so another profile may give other repairs");
+    }
     for added in &experiments.added {
         println!("  repair: {}, against {}", added.summary, added.failure);
     }
@@ -80,6 +83,9 @@ fn show_forced(forced: &Forced) {
     let verdict = if forced.implicated.is_empty() { "no pair fails the command" } else { "a forced interleaving fails the command" };
     let (places, runs) = (counted(forced.places, "place"), counted(forced.runs, "run"));
     println!("experiments: {verdict} (threads were interleaved at {} of {places}, in {runs})", forced.interleaved);
+    if forced.unfinished > 0 {
+        println!("  the time ran out before {} had been tried enough", counted(forced.unfinished, "place"));
+    }
     for (pair, ending) in &forced.implicated {
         println!("  repair: {pair}, against a failure ({ending})");
     }

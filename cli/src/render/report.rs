@@ -12,9 +12,8 @@ use super::check::{say, show_rest};
 const SHOWN: usize = 60;
 
 pub(crate) fn show(options: &Options, reported: &Reported, detail: Detail) {
-    let is_library = capture::find::record_of(&options.program).is_some_and(|record| record.output == capture::OutputKind::Shared);
     match &reported.patch {
-        Some(patch) if is_library => {
+        Some(patch) if !driver::report::verifies_patches(&options.program) => {
             println!("{}: {} as one mutex, not verified", options.output.display(), counted(patch.patched, "repair"));
             patch.left_out.iter().for_each(|why| say(&format!("  not patched: {why}\n")));
         }

@@ -380,3 +380,8 @@ fn store(path: &Path, text: &str) -> Result<(), Failure> {
         Failure::usage(format!("{}: cannot write: {error}", path.display()), "make the folder writable, or free some space")
     })
 }
+
+/// Whether the last executions were started from a snapshot.
+pub(crate) fn is_restored(explored: &Explored) -> bool {
+    explored.found.remarks.iter().rfind(|remark| remark.starts_with("driver ")).is_some_and(|remark| remark.starts_with("driver restore"))
+}

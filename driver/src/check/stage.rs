@@ -21,6 +21,7 @@ use super::summary::{self, CheckedBuild};
 use super::{cluster, guided, kept, memory, precautions};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
@@ -40,11 +41,12 @@ pub struct Checked {
 ///
 /// If this process's standard input is a regular file, every execution reads it from its start. Otherwise their input is empty.
 pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
-    check_in(options, MemoryModel::Auto, observer)
+    check_with(options, SearchSettings::default(), observer)
 }
 
-/// The same in a memory model of the caller's choice.
-pub fn check_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Checked, Failure> {
+/// The same with further settings.
+pub fn check_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Checked, Failure> {
+    let model = settings.memory_model;
     options.refuse_what_prediction_ignores()?;
     options.refuse_what_needs_sequential_consistency(model)?;
     let subject = Subject::open(&options.program, &options.arguments, observer)?;

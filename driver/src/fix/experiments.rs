@@ -5,13 +5,13 @@
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
-use explorer::target::watch::Limits;
 use model::report::Build;
 use profiler::run::Statuses;
 
+use super::budget::Budget;
 use super::parts::{Part, parts};
 use super::search::{Goal, Locks, Problem, Search, in_part};
-use super::trial::{Conditions, Trial};
+use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::scratch;
@@ -21,9 +21,9 @@ use crate::infer;
 use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
 
-/// The time of one exploration for each profiled run.
-const TIME_PER_RUN: Duration = Duration::from_millis(100);
-const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+/// For each profiled run: the work of one exploration, at the prices of [`Budget`], and its share of the time.
+const WORK_PER_RUN: Duration = Duration::from_millis(50);
+const TIME_PER_RUN: Duration = Duration::from_millis(200);
 
 /// The result of [`experiment`].
 #[derive(Clone, Debug, Default)]
@@ -39,9 +39,11 @@ pub struct Experiments {
     pub left: Vec<String>,
     /// The schedules that were explored with the repairs, unless that was all of them.
     pub sampled: Option<u64>,
+    /// Whether a time limit ended a search, so that another run may give other repairs.
+    pub timed_out: bool,
 }
 
-/// Explores the profiled test for about as long as it was profiled, and stores a constraint for each atomicity violation that makes it fail.
+/// Explores the profiled test, and stores a constraint for each atomicity violation that makes it fail.
 ///
 /// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or threads shared nothing.
 /// `stop` is polled; `true` ends the experiments and keeps what they have shown.
@@ -64,37 +66,33 @@ pub fn experiment(
         return Ok(None);
     }
     let run = tally.baseline.map_or(Duration::ZERO, |baseline| Duration::from_nanos(baseline.wall_ns));
-    let done = explore(options, subject, (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND), stop, observer);
+    let share = (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND);
+    let started = Instant::now();
+    subject.gated(Build::Original, observer)?;
+    let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS;
+    let budget = &Budget::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
+    let done = explore(options, subject, Conditions { arguments: &options.arguments, limits: limits(share, stop), budget, observer });
+    let done = done.map(|done| Experiments { timed_out: budget.has_timed_out(), ..done });
     // Exploration abandons executions midway, which leaves the files that the program writes incomplete. One plain run writes them again.
     let last = if stop() { Ok(()) } else { scratch().and_then(|folder| run_plain(options, Statuses::Judged, folder.path())).map(drop) };
     done.and_then(|done| last.map(|()| Some(done)))
 }
 
-/// Explores the original for one `round`, and searches for repairs if it fails.
-fn explore(
-    options: &Options,
-    subject: Subject,
-    round: Duration,
-    stop: fn() -> bool,
-    observer: Observer<'_>,
-) -> Result<Experiments, Failure> {
-    let limits = Limits { whole: Some(round.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop };
-    let conditions = Conditions { arguments: &options.arguments, limits, observer };
-    let started = Instant::now();
+/// Explores the original for one round, and searches for repairs if it fails.
+fn explore(options: &Options, subject: Subject, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
     let original = Trial::build(subject, Build::Original, conditions)?;
-    let deadline = Instant::now() + (started.elapsed() + round) * ROUNDS;
-    let before = original.search(End::FirstFailure, round)?;
+    original.calibrate()?;
+    let before = original.search(End::FirstFailure, conditions.budget.round())?;
     let failed = before.found.failures.iter().any(is_failure);
     let mut done = Experiments { schedules: before.counts.schedules, failed, ..Experiments::default() };
     if !failed {
         return Ok(done);
     }
 
-    let parts = parts(&original.subject, &infer::Options::new(&options.program), observer)?;
+    let parts = parts(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
     let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
     let (goal, output) = (Goal::Atomicity, &*options.program);
-    let mut search =
-        Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output, conditions, round, deadline });
+    let mut search = Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output, conditions });
     let mut best = search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
     search.grow(&mut best)?;
     search.prune(&mut best)?;

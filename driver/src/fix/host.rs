@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::options::Options;
 use crate::base::error::Failure;
+use crate::base::event::Observer;
 use crate::base::wording::pasted;
 use crate::infer;
 use crate::project::Project;
@@ -11,13 +12,17 @@ use crate::project::linked::{self, Linked};
 
 impl Options {
     /// If these options name a library, those that name the program of their command instead. Otherwise they are returned as they are.
-    pub fn of_host(&self) -> Result<Self, Failure> {
-        Ok(self.library()?.map_or_else(|| self.clone(), |(_, host)| host))
+    pub fn host(&self, observer: Observer<'_>) -> Result<Self, Failure> {
+        Ok(self.library(observer)?.map_or_else(|| self.clone(), |(_, host)| host))
     }
 
     /// The library that is named, and the options for its host.
-    pub(super) fn library(&self) -> Result<Option<(Linked, Self)>, Failure> {
-        let open = |path: &Path| Linked::open(&Project::open(path, &|_| ())?.program);
+    pub(super) fn library(&self, observer: Observer<'_>) -> Result<Option<(Linked, Self)>, Failure> {
+        // Opening a program reads all its bitcode.
+        if capture::find::record_of(&self.infer.program).is_some_and(|record| record.output != capture::OutputKind::Shared) {
+            return Ok(None);
+        }
+        let open = |path: &Path| Linked::open(&Project::open(path, observer)?.program);
         let library = open(&self.infer.program)?;
         if !library.is_library() {
             return Ok(None);

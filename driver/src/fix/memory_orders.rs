@@ -3,7 +3,6 @@
 //! The gate overrides the orders, so a trial needs no build. Failures that stay with all at `seq_cst` are left to locks.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
@@ -14,6 +13,7 @@ use explorer::target::watch::{Explored, Limits, Requested};
 use model::memory::{MemoryModel, Operation, OrderSite, Orders, Overrides, Strengthened};
 use model::report::FailureKind;
 
+use super::budget::{Bound, Budget};
 use super::weaken::{strongest, weakest};
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -42,8 +42,8 @@ pub(crate) struct Strengthening {
 }
 
 /// How these searches are set up: data races count, since plain accesses show a missing order in no other way.
-pub(super) fn searching() -> Setup {
-    let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
+pub(super) fn searching(budget: &Budget<'_>) -> Setup {
+    let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: budget.seed };
     in_model(Setup { races: true, ..Setup::exploring(strategy) }, MemoryModel::C11)
 }
 
@@ -57,33 +57,35 @@ pub(crate) struct Trials<'a> {
     task: Task<'a>,
     sources: Sources<'a>,
     others: Classes,
-    /// The time for one exploration.
-    round: Duration,
+    budget: &'a Budget<'a>,
 }
 
 impl<'a> Trials<'a> {
-    pub(super) fn new(task: Task<'a>, others: Classes, round: Duration) -> Self {
-        Self { sources: Sources::of(task.subject, task.observer), task, others, round }
+    pub(super) fn new(task: Task<'a>, others: Classes, budget: &'a Budget<'a>) -> Self {
+        Self { sources: Sources::of(task.subject, task.observer), task, others, budget }
     }
 
     fn class(&self, found: &FoundFailure) -> (FailureKind, String) {
         (found.kind, location(found, &self.sources).split(':').take(2).collect::<Vec<_>>().join(":"))
     }
 
-    fn run(&self, overrides: &Overrides, executions: Option<u64>, end: End) -> Result<Explored, Failure> {
+    fn run(&self, overrides: &Overrides, bound: Bound, end: End) -> Result<Explored, Failure> {
         let Task { subject, gated, arguments, observer, .. } = self.task;
-        let (name, limits) = (subject.name(gated.build).display().to_string(), Limits { whole: Some(self.round), ..self.task.limits });
-        let setup = Setup { strategy: Config { executions, ..searching().strategy }, end, ..searching() };
+        let (name, limits) = (subject.name(gated.build).display().to_string(), Limits { whole: Some(bound.time), ..self.task.limits });
+        let setup =
+            Setup { strategy: Config { executions: Some(bound.executions), ..self.task.setup.strategy }, end, ..self.task.setup.clone() };
         let started = Requested::overriding(&subject.process(gated, arguments), &setup, overrides, limits);
         let ran = started.and_then(|started| started.wait(&mut |progress| observer(Event::Exploring { program: &name, progress })));
-        exploration::judge(&name, ran.map_err(|error| exploration::cannot_run(&name, &error))?.0)
+        let (explored, _) = ran.map_err(|error| exploration::cannot_run(&name, &error))?;
+        self.budget.note(&explored, limits.stop);
+        exploration::judge(&name, explored)
     }
 
     /// A search with its weak-memory failures only.
-    pub(super) fn search(&mut self, overrides: &Overrides, executions: Option<u64>) -> Result<Explored, Failure> {
+    pub(super) fn search(&mut self, overrides: &Overrides, bound: Bound) -> Result<Explored, Failure> {
         loop {
             let end = if self.others.is_empty() { End::FirstFailure } else { End::Strategy };
-            let mut explored = self.run(overrides, executions, end)?;
+            let mut explored = self.run(overrides, bound, end)?;
             explored.found.failures.retain(is_failure);
             let others: Classes = explored.found.failures.iter().filter(|found| !is_weak(found)).map(|found| self.class(found)).collect();
             self.others.extend(others);
@@ -96,32 +98,31 @@ impl<'a> Trials<'a> {
     }
 
     /// Finds stronger orders for the sites that pass the filter. `None` if no failure is found that needs any.
-    pub(super) fn strengthen(
-        mut self,
-        may_change: impl Fn(&OrderSite) -> bool,
-        deadline: Instant,
-    ) -> Result<Option<Strengthening>, Failure> {
+    pub(super) fn strengthen(mut self, may_change: impl Fn(&OrderSite) -> bool) -> Result<Option<Strengthening>, Failure> {
         let mut sites = units::order_sites(&self.task.subject.linked)?;
         sites.retain(may_change);
         let overrides = |all: &[Orders]| Overrides(sites.iter().map(|site| site.site).zip(all.iter().copied()).collect());
         let first = |explored: &Explored| explored.found.failures.iter().map(|found| found.first).min();
-        let budget = |first: u64| Some(first.saturating_mul(EFFORT).max(LEAST_EXECUTIONS));
-        let Some(mut before) = (!sites.is_empty()).then(|| self.search(&Overrides::default(), None)).transpose()? else { return Ok(None) };
+        let budget = self.budget;
+        let trial = |first: u64| budget.executions(first.saturating_mul(EFFORT).max(LEAST_EXECUTIONS.min(budget.round().executions)));
+        let Some(mut before) = (!sites.is_empty()).then(|| self.search(&Overrides::default(), budget.round())).transpose()? else {
+            return Ok(None);
+        };
         let Some(mut effort) = first(&before) else { return Ok(None) };
-        let strong = self.run(&overrides(&strongest(&sites)), budget(effort), End::Strategy)?;
+        let strong = self.run(&overrides(&strongest(&sites)), trial(effort), End::Strategy)?;
         let others: Classes = strong.found.failures.iter().filter(|found| is_failure(found)).map(|found| self.class(found)).collect();
         self.others.extend(others);
         if before.found.failures.iter().any(|found| self.others.contains(&self.class(found))) {
-            before = self.search(&Overrides::default(), None)?;
+            before = self.search(&Overrides::default(), budget.round())?;
         }
         let (stop, mut best) = (self.task.limits.stop, None);
-        let is_over = || stop() || Instant::now() >= deadline;
+        let is_over = || stop() || budget.is_over();
         while best.is_none() && first(&before).is_some() && !stop() {
             let passes =
-                |tried: &[Orders]| Ok::<_, Failure>(!is_over() && first(&self.search(&overrides(tried), budget(effort))?).is_none());
+                |tried: &[Orders]| Ok::<_, Failure>(!is_over() && first(&self.search(&overrides(tried), trial(effort))?).is_none());
             let weakened = weakest(&sites, passes)?;
             // Trials are short. If a whole round shows that they missed something, they get longer.
-            let last = self.search(&overrides(&weakened), None)?;
+            let last = self.search(&overrides(&weakened), budget.at_least(1, effort.saturating_mul(EFFORT)))?;
             match first(&last) {
                 Some(later) if weakened != strongest(&sites) => effort = later.max(2 * effort),
                 later => best = Some((weakened, later.is_none().then_some(last.counts.schedules))),

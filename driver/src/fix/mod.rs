@@ -4,11 +4,13 @@ mod options;
 
 mod host;
 
+pub(crate) mod budget;
+
 mod weaken;
 
 pub(crate) mod memory_orders;
 
-mod trial;
+pub(crate) mod trial;
 
 mod proposals;
 
@@ -22,7 +24,10 @@ mod stage;
 
 pub(crate) mod probe;
 
+mod compat;
+
 pub use crate::project::constraints::Justified;
+pub use compat::fix_in;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
-pub use stage::{Fixed, fix, fix_in};
+pub use stage::{Fixed, fix, fix_with};

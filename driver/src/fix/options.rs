@@ -20,7 +20,7 @@ pub struct Options {
     pub arguments: Vec<OsString>,
     /// A failing schedule to start from. Its arguments apply if there are no others.
     pub schedule: Option<PathBuf>,
-    /// The time for all searches and the builds between them. One search gets a twelfth.
+    /// A safety limit for all searches and the builds between them. Each search is bounded by executions.
     pub timeout: Duration,
     /// Ends profiling.
     pub interrupt: Interrupt,

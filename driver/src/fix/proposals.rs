@@ -1,7 +1,6 @@
 //! Gathers the traces from which `inference::remedy` proposes constraints.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
 
 use explorer::target::found::{FoundFailure, TakenStep};
 use inference::remedy::{self, Execution, UserCode};
@@ -22,10 +21,8 @@ const THREADS_FOLLOWED: usize = 4;
 const ENTRIES_FOLLOWED: usize = 2000;
 
 /// Random executions that pass.
-pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>, time: Duration) -> Result<Vec<Execution>, Failure> {
-    let (scouted, started) = (original.scout(time / 4)?, Instant::now());
-    let traces = (0..SAMPLES).take_while(|_| started.elapsed() < time).filter_map(|seed| original.sample(&scouted, seed).transpose());
-    traces.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
+pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
+    original.passing(SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
 }
 
 /// The locks and the orders that would exclude a failure's schedule, each with the best first.

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
@@ -31,7 +30,7 @@ use crate::project::constraints::Stored;
 
 /// An order forbids more than a lock, so that many locks are tried before each order.
 const LOCKS_FIRST: usize = 2;
-/// To drop a constraint takes so many times the executions that found its failure.
+/// A search with repairs runs at least so many times the executions that found a failure.
 const EFFORT: u64 = 3;
 
 /// Failures of one kind at one place count as one.
@@ -86,10 +85,6 @@ pub(super) struct Problem<'a> {
     /// What the repaired program is called.
     pub(super) output: &'a Path,
     pub(super) conditions: Conditions<'a>,
-    /// The time for one exploration.
-    pub(super) round: Duration,
-    /// No exploration begins later.
-    pub(super) deadline: Instant,
 }
 
 pub(super) struct Search<'a> {
@@ -102,6 +97,13 @@ pub(super) struct Search<'a> {
     given_up: BTreeMap<Class, Unrepaired>,
     /// The memory orders that this search has strengthened.
     pub(super) memory_orders: Vec<Strengthened>,
+}
+
+impl Added {
+    /// `None` if the user brought its failure.
+    fn found_after(&self) -> Option<u64> {
+        Some(self.found_after).filter(|&executions| executions != u64::MAX)
+    }
 }
 
 impl Goal {
@@ -153,12 +155,12 @@ impl<'a> Search<'a> {
     }
 
     fn is_over(&self) -> bool {
-        self.is_stopped() || Instant::now() >= self.problem.deadline
+        self.is_stopped() || self.problem.conditions.budget.is_over()
     }
 
     /// Infers, builds and explores. `None` if the checker rejects a plan.
     pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<'a>>, Failure> {
-        let Problem { parts, original, output, conditions, round, .. } = self.problem;
+        let Problem { parts, original, output, conditions, .. } = self.problem;
         (conditions.observer)(Event::Inferring);
         let mut decisions = Vec::new();
         for (n, part) in parts.iter().enumerate() {
@@ -174,14 +176,17 @@ impl<'a> Search<'a> {
         let plan = plans.reduce(joined).map(|plan: Hardening| if locks == Locks::Repairs { plan.repairs() } else { plan });
         let trial = Trial::build(Subject { program: output.to_owned(), plan, ..original.subject.clone() }, Build::Hardened, conditions)?;
         // A failure that stays must not hide the others.
-        let explored = trial.search(if self.given_up.is_empty() { End::FirstFailure } else { End::Strategy }, round)?;
+        let end = if self.given_up.is_empty() { End::FirstFailure } else { End::Strategy };
+        let latest =
+            self.problem.before.0.found.failures.iter().map(|found| found.first).chain(added.iter().filter_map(Added::found_after)).max();
+        let explored = trial.search(end, conditions.budget.at_least(1, latest.unwrap_or(0).saturating_mul(EFFORT)))?;
         Ok(Some(State { added, decisions, trial, explored }))
     }
 
     /// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
     pub(super) fn strengthen(&mut self, trial: &Trial<'_>) -> Result<Option<Explored>, Failure> {
-        let Problem { parts, round, deadline, .. } = self.problem;
-        let found = trial.strengthen(|site| parts.iter().any(|part| part.has(site.function)), round, deadline)?;
+        let parts = self.problem.parts;
+        let found = trial.strengthen(|site| parts.iter().any(|part| part.has(site.function)))?;
         self.memory_orders.extend(found.iter().flat_map(|found| found.entries()));
         Ok(found.map(|found| found.before))
     }
@@ -238,7 +243,7 @@ impl<'a> Search<'a> {
             self.drop_if_needless(best, |added| !added.entry.enforce.is_order())?;
         }
         // The last one was added because all the others left a failure.
-        let is_known = |added: &&Added| all.last() == Some(added) && added.found_after != u64::MAX;
+        let is_known = |added: &&Added| all.last() == Some(added) && added.found_after().is_some();
         all.iter().filter(|added| !is_known(added)).try_for_each(|one| self.drop_if_needless(best, |added| added == one))
     }
 
@@ -292,7 +297,7 @@ impl<'a> Search<'a> {
         explored: &Explored,
         found: &FoundFailure,
     ) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
-        let (Problem { goal, parts, original, before: (before, _), round, .. }, class) = (self.problem, self.class(found));
+        let (Problem { goal, parts, original, before: (before, _), .. }, class) = (self.problem, self.class(found));
         let tried = self.tried.values().filter(|other| **other == class).count();
         if let Some(why) = goal.declines(found.kind).or((tried >= goal.most_tried()).then_some(Unrepaired::NoConstraint(tried))) {
             return Ok(Err(why));
@@ -308,7 +313,7 @@ impl<'a> Search<'a> {
             let passing = match passing {
                 Some(passing) => passing,
                 None if goal == Goal::Atomicity => passing.insert(Vec::new()),
-                None => passing.insert(proposals::passing(original, code, round)?),
+                None => passing.insert(proposals::passing(original, code)?),
             };
             if goal == Goal::Everything && passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
                 return Ok(Err(Unrepaired::AlwaysFails));

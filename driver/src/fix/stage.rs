@@ -2,23 +2,24 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use explorer::target::page::{C11, WEAK_ORDERS};
 use explorer::target::setup::End;
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::watch::Explored;
 use model::hardening::Class;
 use model::memory::MemoryModel;
 use model::report::Build;
 use model::schedule::Schedule;
 
+use super::budget::Budget;
 use super::options::{Options, Unrepaired};
 use super::parts::{Part, parts};
 use super::search::{Goal, Locks, Problem, Search, State, in_part};
-use super::trial::{Conditions, Trial};
+use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::CheckedBuild;
@@ -30,9 +31,6 @@ use crate::project::constraints::Justified;
 use crate::project::linked::Linked;
 use crate::{infer, profile, replay};
 
-/// The share of the time that one exploration gets.
-const ROUNDS: u32 = 12;
-const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 const WEAK_FAILURE_LEFT: &str = "a weak-memory failure is left, perhaps at an order in a library or in assembly, which `fix` cannot change\n  \
                                  help: if so, strengthen the accesses that the failure names by hand";
 
@@ -59,27 +57,29 @@ pub struct Fixed {
 ///
 /// If the options name a library, their arguments are a command that loads it. All repairs then lie in that library, which is the output.
 pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> {
-    fix_in(options, MemoryModel::Auto, observer)
+    fix_with(options, SearchSettings::default(), observer)
 }
 
-/// The same in a memory model of the caller's choice. Under sequential consistency, memory orders stay as they are.
-pub fn fix_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Fixed, Failure> {
-    let (library, host) = options.library()?.unzip();
+/// The same with further settings.
+pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Fixed, Failure> {
+    let model = settings.memory_model;
+    let (library, host) = options.library(observer)?.unzip();
     let options = host.as_ref().unwrap_or(options);
     let given = options.schedule.as_deref().map(|path| replay::read(path).map(|schedule| (path, schedule))).transpose()?;
     let arguments = match &given {
         Some((_, schedule)) if options.arguments.is_empty() => schedule.arguments.iter().map(OsString::from).collect(),
         _ => options.arguments.clone(),
     };
-    let (subject, parts) = open(options, library.as_ref(), &arguments, observer)?;
-    let round = options.timeout / ROUNDS;
-    let limits = Limits { whole: Some(options.timeout.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop: options.stop };
-    let conditions = Conditions { arguments: &arguments, limits, observer };
+    let (subject, parts) = open(options, library.as_ref(), (&arguments, settings.seed), observer)?;
+    // The first build does not count toward the time.
+    subject.gated(Build::Original, observer)?;
+    let budget = &Budget::new(settings, options.timeout, observer);
+    let conditions = Conditions { arguments: &arguments, limits: limits(options.timeout, options.stop), budget, observer };
     let original = Trial::build(subject, Build::Original, conditions)?;
     let given = given.map(|(path, schedule)| reproduce(path, &schedule, &original.subject, conditions)).transpose()?;
 
-    let deadline = Instant::now() + options.timeout;
-    let before = original.conclude(original.search(End::Strategy, round / 2)?, round / 2)?;
+    original.calibrate()?;
+    let before = original.conclude(original.search(End::Strategy, budget.half_round())?)?;
     let problem = Problem {
         goal: Goal::Everything,
         parts: &parts,
@@ -87,8 +87,6 @@ pub fn fix_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> 
         before: (&before.explored, &before.diagnoses),
         output: &options.output,
         conditions,
-        round,
-        deadline,
     };
     let mut search = Search::new(problem);
     let has_weak_orders = |explored: &Explored| model != MemoryModel::Sequential && explored.notes & WEAK_ORDERS != 0;
@@ -106,7 +104,7 @@ pub fn fix_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> 
         }
         add_precautions(options, &search, &mut best, observer)?;
         if best.failures().next().is_none() && !(options.stop)() {
-            best.explored = best.trial.in_model(best.explored.clone(), model, round)?;
+            best.explored = best.trial.in_model(best.explored.clone(), model)?;
             if best.explored.habits & C11 != 0 && best.failures().any(misses_store) {
                 observer(Event::Warning(WEAK_FAILURE_LEFT));
             }
@@ -127,10 +125,8 @@ pub fn fix_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> 
         added: best.added.into_iter().map(|added| added.entry.into()).collect(),
         hardened: write(&parts, best.decisions, &options.output, observer)?,
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
-        after: best.trial.conclude(best.explored, round)?,
-        before: weak
-            .filter(|_| before.result.failures.is_empty())
-            .map_or_else(|| Ok(before.clone()), |weak| original.conclude(weak, round))?,
+        after: best.trial.conclude(best.explored)?,
+        before: weak.filter(|_| before.result.failures.is_empty()).map_or_else(|| Ok(before.clone()), |weak| original.conclude(weak))?,
         // The signal that asks us to stop also ends the compiler.
         finished: if (options.stop)() { Ok(()) } else { finished },
     })
@@ -176,7 +172,7 @@ fn write(parts: &[Part], mut decisions: Vec<Decision>, output: &Path, observer: 
 fn open(
     options: &Options,
     library: Option<&Linked>,
-    arguments: &[OsString],
+    (arguments, seed): (&[OsString], u64),
     observer: Observer<'_>,
 ) -> Result<(Subject, Vec<Part>), Failure> {
     let subject = Subject::open(&options.infer.program, arguments, observer)?;
@@ -191,6 +187,7 @@ fn open(
     if !own.as_ref().unwrap_or(&subject.project).is_profiled() && options.infer.profiles.is_empty() {
         let runs = profile::Options {
             arguments: arguments.to_vec(),
+            seed: Some(seed),
             interrupt: options.interrupt.clone(),
             ..profile::Options::new(&subject.program)
         };

@@ -13,6 +13,7 @@ use model::memory::{MemoryModel, OrderSite, Overrides};
 use model::report::Build;
 use model::trace::Record;
 
+use super::budget::{Bound, Budget, Start};
 use super::memory_orders::{self, Classes, Strengthening, Trials};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
@@ -23,19 +24,27 @@ use crate::check::parts::Joined;
 use crate::check::{CheckedBuild, memory, prediction, stage};
 
 const SCOUTS: u64 = 500;
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How every build is run.
 #[derive(Clone, Copy)]
-pub(super) struct Conditions<'a> {
-    pub(super) arguments: &'a [OsString],
-    pub(super) limits: Limits,
-    pub(super) observer: Observer<'a>,
+pub(crate) struct Conditions<'a> {
+    pub(crate) arguments: &'a [OsString],
+    /// Those of a single execution, such as a replay.
+    pub(crate) limits: Limits,
+    pub(crate) budget: &'a Budget<'a>,
+    pub(crate) observer: Observer<'a>,
 }
 
 pub(super) struct Trial<'a> {
     pub(super) subject: Subject,
-    gated: Gated,
-    conditions: Conditions<'a>,
+    pub(super) gated: Gated,
+    pub(super) conditions: Conditions<'a>,
+}
+
+/// The limits of a single execution, under a command that has this much time.
+pub(crate) fn limits(time: Duration, stop: fn() -> bool) -> Limits {
+    Limits { whole: Some(time.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop }
 }
 
 impl<'a> Trial<'a> {
@@ -43,57 +52,93 @@ impl<'a> Trial<'a> {
         Ok(Self { gated: subject.gated(build, conditions.observer)?, subject, conditions })
     }
 
-    fn task<'t>(&'t self, setup: &'t Setup) -> Task<'t> {
-        let Conditions { arguments, limits, observer } = self.conditions;
+    /// Sets the length of all searches from one execution of this build.
+    pub(super) fn calibrate(&self) -> Result<(), Failure> {
+        let strategy = Config { name: Name::Pos, executions: Some(1), ..self.searching().strategy };
+        let (explored, trace) = self.records(&Setup { strategy, sequel: Sequel::Nothing, ..self.searching() })?;
+        self.conditions.budget.calibrate(if exploration::is_restored(&explored) { Start::Restore } else { Start::Fork }, &trace);
+        Ok(())
+    }
+
+    pub(super) fn searching(&self) -> Setup {
+        let seed = self.conditions.budget.seed;
+        let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed };
+        Setup { steps: MostSteps::AsMeasured, outcomes: true, ..Setup::exploring(strategy) }
+    }
+
+    pub(super) fn task<'t>(&'t self, setup: &'t Setup) -> Task<'t> {
+        let Conditions { arguments, limits, observer, .. } = self.conditions;
         Task { subject: &self.subject, gated: &self.gated, arguments, setup, limits, observer }
     }
 
-    fn timed<'t>(&'t self, setup: &'t Setup, time: Duration) -> Task<'t> {
-        Task { limits: Limits { whole: Some(time), ..self.conditions.limits }, ..self.task(setup) }
+    /// Runs a search within a bound.
+    pub(super) fn within(
+        &self,
+        bound: Bound,
+        setup: Setup,
+        search: impl FnOnce(&Task<'_>) -> Result<Explored, Failure>,
+    ) -> Result<Explored, Failure> {
+        let Conditions { limits, budget, .. } = self.conditions;
+        let setup = Setup { strategy: Config { executions: Some(bound.executions), ..setup.strategy }, ..setup };
+        let explored = search(&Task { limits: Limits { whole: Some(bound.time), ..limits }, ..self.task(&setup) })?;
+        budget.note(&explored, limits.stop);
+        Ok(explored)
     }
 
     /// Searches as `check` does.
-    pub(super) fn search(&self, end: End, time: Duration) -> Result<Explored, Failure> {
-        let Joined { explored, saved } = prediction::portfolio(&self.timed(&Setup { end, ..searching() }, time))?;
-        saved.map(|()| explored)
+    pub(super) fn search(&self, end: End, bound: Bound) -> Result<Explored, Failure> {
+        self.within(bound, Setup { end, ..self.searching() }, |task| {
+            let Joined { explored, saved } = prediction::portfolio(task)?;
+            saved.map(|()| explored)
+        })
     }
 
     /// A search of [`Trial::search`] that found nothing, with what `check` adds to it in a memory model.
-    pub(super) fn in_model(&self, explored: Explored, model: MemoryModel, time: Duration) -> Result<Explored, Failure> {
-        let setup = memory::in_model(searching(), model);
-        if model == MemoryModel::C11 && explored.notes & WEAK_ORDERS != 0 {
-            return exploration::run(&self.timed(&setup, time));
-        }
-        Ok(memory::followed_by_share(&self.timed(&setup, time), model, Joined { explored, saved: Ok(()) })?.explored)
+    pub(super) fn in_model(&self, explored: Explored, model: MemoryModel) -> Result<Explored, Failure> {
+        self.within(self.conditions.budget.round(), memory::in_model(self.searching(), model), |task| {
+            if model == MemoryModel::C11 && explored.notes & WEAK_ORDERS != 0 {
+                return exploration::run(task);
+            }
+            Ok(memory::followed_by_share(task, model, Joined { explored, saved: Ok(()) })?.explored)
+        })
     }
 
     /// Stronger memory orders for its weak-memory failures, if it has any.
-    pub(super) fn strengthen(
-        &self,
-        may_change: impl Fn(&OrderSite) -> bool,
-        round: Duration,
-        deadline: Instant,
-    ) -> Result<Option<Strengthening>, Failure> {
-        Trials::new(self.task(&memory_orders::searching()), Classes::new(), round).strengthen(may_change, deadline)
+    pub(super) fn strengthen(&self, may_change: impl Fn(&OrderSite) -> bool) -> Result<Option<Strengthening>, Failure> {
+        let setup = memory_orders::searching(self.conditions.budget);
+        Trials::new(self.task(&setup), Classes::new(), self.conditions.budget).strengthen(may_change)
     }
 
     /// A search for weak-memory failures besides the `others`.
-    pub(super) fn weak_failures(&self, others: Classes, round: Duration) -> Result<Explored, Failure> {
-        Trials::new(self.task(&memory_orders::searching()), others, round).search(&Overrides::default(), None)
+    pub(super) fn weak_failures(&self, others: Classes) -> Result<Explored, Failure> {
+        let budget = self.conditions.budget;
+        Trials::new(self.task(&memory_orders::searching(budget)), others, budget).search(&Overrides::default(), budget.round())
     }
 
     pub(super) fn records(&self, setup: &Setup) -> Result<(Explored, Vec<Record>), Failure> {
         exploration::trace(&self.task(setup))
     }
 
-    /// A short search that reports which memory is shared. Without that, one schedule alone has too few scheduling points.
-    pub(super) fn scout(&self, time: Duration) -> Result<Explored, Failure> {
-        let setup = Setup { strategy: Config { executions: Some(SCOUTS), ..searching().strategy }, sequel: Sequel::Nothing, ..searching() };
-        exploration::run(&self.timed(&setup, time))
+    /// The traces of those of so many random schedules that pass.
+    pub(super) fn passing(&self, samples: u64) -> Result<impl Iterator<Item = Result<Vec<Record>, Failure>>, Failure> {
+        let budget = self.conditions.budget;
+        // Without knowing which memory is shared, one schedule alone has too few scheduling points.
+        let scouts = budget.executions(budget.round().executions.div_ceil(4).min(SCOUTS));
+        let scouted = self.within(scouts, Setup { sequel: Sequel::Nothing, ..self.searching() }, exploration::run)?;
+        let (round, started) = (budget.round(), Instant::now());
+        let is_in_time = move |_: &u64| {
+            let is_late = started.elapsed() > round.time;
+            if is_late {
+                budget.time_out();
+            }
+            !is_late
+        };
+        let numbers = (0..samples.min(round.executions)).take_while(is_in_time);
+        Ok(numbers.filter_map(move |number| self.sample(&scouted, budget.seed.wrapping_add(number)).transpose()))
     }
 
     /// The trace of one random schedule, if it passes.
-    pub(super) fn sample(&self, scouted: &Explored, seed: u64) -> Result<Option<Vec<Record>>, Failure> {
+    fn sample(&self, scouted: &Explored, seed: u64) -> Result<Option<Vec<Record>>, Failure> {
         let name = if seed.is_multiple_of(2) { Name::Pct { depth: 2 } } else { Name::Pos };
         let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(1), seed };
         let (explored, trace) = self.records(&Setup {
@@ -102,28 +147,24 @@ impl<'a> Trial<'a> {
             shared: scouted.found.shared.clone(),
             habits: scouted.habits,
             threads: scouted.threads,
-            ..searching()
+            ..self.searching()
         })?;
         Ok((explored.found.failures.is_empty() && !explored.timed_out).then_some(trace))
     }
 
     /// The text of a failure's schedule file.
     pub(super) fn schedule(&self, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> String {
-        exploration::schedule(&self.task(&searching()), explored, found, sources).to_string()
+        exploration::schedule(&self.task(&self.searching()), explored, found, sources).to_string()
     }
 
     /// The result of a search as `check` gives it, with its schedules stored.
-    pub(super) fn conclude(&self, explored: Explored, time: Duration) -> Result<CheckedBuild, Failure> {
-        let (setup, sources) = (searching(), Sources::of(&self.subject, self.conditions.observer));
-        let task = self.timed(&setup, time);
+    pub(super) fn conclude(&self, explored: Explored) -> Result<CheckedBuild, Failure> {
+        let (setup, sources) = (self.searching(), Sources::of(&self.subject, self.conditions.observer));
+        let task =
+            Task { limits: Limits { whole: Some(self.conditions.budget.round().time), ..self.conditions.limits }, ..self.task(&setup) };
         let (checked, stored) = stage::described(&task, exploration::conclude(&task, &explored, &sources)?, explored, &sources);
         stored.map(|()| checked)
     }
-}
-
-fn searching() -> Setup {
-    let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
-    Setup { steps: MostSteps::AsMeasured, outcomes: true, ..Setup::exploring(strategy) }
 }
 
 /// The simplest schedule of a failure.

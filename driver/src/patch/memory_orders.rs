@@ -13,8 +13,8 @@ use crate::fix::probe::{Goal, Probe};
 
 /// The weak-memory bug of an unedited program, if it has one, and the program with its patch, if that verifies.
 pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Option<(Bug, Option<Version<'a>>)>, Failure> {
-    let &Verifier { workspace, arguments, limits, observer, round, deadline, .. } = verifier;
-    let Some(found) = probe.strengthen(round, deadline)? else { return Ok(None) };
+    let &Verifier { workspace, conditions, .. } = verifier;
+    let Some(found) = probe.strengthen()? else { return Ok(None) };
     let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
     (bug.kind, bug.location) = (failure.kind.to_string(), probe.location(failure, found.before.habits));
     let places = found.in_source();
@@ -57,21 +57,21 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
         bug.patch = Some(patch);
         return Ok(Some((bug, None)));
     }
-    observer(Event::Patching(&patch.title));
+    (conditions.observer)(Event::Patching(&patch.title));
     let overlay: Overlay = patch.changes.iter().map(|change| (change.path.clone(), change.new.clone())).collect();
     let patched = match workspace.compile(&overlay)? {
-        Ok(subject) => Probe::build(subject, arguments, limits, observer)?,
+        Ok(subject) => Probe::build(subject, conditions)?,
         Err(why) => return unpatched(bug, format!("\"{}\" {why}", patch.title)),
     };
-    let weak = patched.weak_failures(found.others.clone(), round)?;
+    let weak = patched.weak_failures(found.others.clone())?;
     let is_complete = found.others.is_empty() && patched.is_complete(&weak);
     // A complete search in the C11 model has covered the sequentially consistent schedules too.
-    let explored = if is_complete { weak.clone() } else { patched.search(Goal::Failures, End::FirstFailure, round)? };
+    let explored = if is_complete { weak.clone() } else { patched.search(Goal::Failures, End::FirstFailure, conditions.budget.round())? };
     let version = Version::new(patched, overlay, explored);
     if let Some(left) = weak.found.failures.first() {
         return unpatched(bug, format!("\"{}\" leaves a failure ({})", patch.title, left.kind));
     }
-    if weak.counts.schedules == 0 || (limits.stop)() {
+    if weak.counts.schedules == 0 || verifier.is_stopped() {
         return unpatched(bug, format!("\"{}\" was explored too briefly to tell", patch.title));
     }
     patch.verification = format!(

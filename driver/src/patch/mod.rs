@@ -14,6 +14,9 @@ mod search;
 
 mod stage;
 
-pub(crate) use stage::root;
-pub use stage::{Options, find_and_patch, find_and_patch_in, patch, refuse_output, remember, spare_output};
+mod compat;
+
+pub use compat::find_and_patch_in;
+pub use stage::{Options, find_and_patch, find_and_patch_with, patch, refuse_output, remember, spare_output};
+pub(crate) use stage::{knows_arguments, root};
 pub(crate) use stored::known;

@@ -89,10 +89,11 @@ impl<'a> Search<'a> {
     ) -> Result<Option<(Bug, Repair, Version<'a>)>, Failure> {
         let verifier = &self.verifier;
         let classes = |open: &[Open<'a>]| open.iter().flat_map(|one| one.classes.clone()).collect::<BTreeSet<Class>>();
-        while open.len() < MOST_UNPATCHED && !(verifier.limits.stop)() {
-            let (others, is_over) = (classes(open), verifier.is_over() || !has_room);
+        while open.len() < MOST_UNPATCHED && !verifier.is_stopped() {
+            // Without a failure there is nothing left undone, whatever the time.
+            let (others, is_over) = (classes(open), !base.explored.found.failures.is_empty() && verifier.is_over() || !has_room);
             if !open.is_empty() && !is_over {
-                verifier.whole(base, verifier.round)?;
+                verifier.whole(base, verifier.conditions.budget.round())?;
             }
             let Some((class, found, explored)) = verifier.failures(base)?.into_iter().find(|(class, ..)| !others.contains(class)) else {
                 break;
@@ -150,7 +151,7 @@ impl<'a> Search<'a> {
 
     /// Drops each edit that the later ones make needless. The last was needed when it was added.
     fn pruned(&self, repair: &mut Repair, mut version: Version<'a>) -> Result<Version<'a>, Failure> {
-        for n in (0..repair.edits.len() - 1).rev().take_while(|_| !(self.verifier.limits.stop)()) {
+        for n in (0..repair.edits.len() - 1).rev().take_while(|_| !self.verifier.is_stopped()) {
             let Some((edits, overlay)) = without(&repair.edits, n, &version.overlay) else { continue };
             if let Some(smaller) = self.verifier.as_good(&version, overlay, repair.first)? {
                 (repair.edits, version) = (edits, smaller);
@@ -165,20 +166,20 @@ impl<'a> Search<'a> {
     }
 
     fn analyze(&self, version: &Version<'a>, found: &FoundFailure, habits: u64, depth: Depth) -> Result<(Bug, Vec<Candidate>), Failure> {
-        let (&Verifier { workspace, observer, round, .. }, probe, mut bug) = (&self.verifier, &version.probe, Bug::default());
+        let (&Verifier { workspace, conditions, .. }, probe, mut bug) = (&self.verifier, &version.probe, Bug::default());
         bug.kind = found.kind.to_string();
         // Replaying it would take as long again.
         if found.kind == FailureKind::StepLimit {
             (bug.location, bug.reasons) = ("?".to_owned(), vec!["the execution hits a limit; use a test that ends sooner".to_owned()]);
             return Ok((bug, Vec::new()));
         }
-        let (program, sources) = (probe.subject().extracted(observer)?, workspace.sources(&version.overlay)?);
+        let (program, sources) = (probe.subject().extracted(conditions.observer)?, workspace.sources(&version.overlay)?);
         let (code, mut observed) = (Code::new(&program, &sources, readable), Observed::default());
         let (trace, critical) = probe.failing(found, habits)?;
         observed.add_failing(&code, &trace, critical);
         let constraints = probe.exclusions(&program, found, habits)?;
         if depth == Depth::Patches {
-            probe.passing(round / 2, |trace| observed.add(&code, trace))?;
+            probe.passing(|trace| observed.add(&code, trace))?;
         }
         // The nodes of the plan are those of the original.
         let repairs = if version.overlay.is_empty() { self.repairs } else { &[] };

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use explorer::target::page::C11;
 use explorer::target::setup::End;
-use explorer::target::watch::Limits;
 use model::hardening::{Class, Hardening};
 use model::memory::MemoryModel;
 use model::repair::{Lock, Risk};
@@ -22,18 +21,20 @@ use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::{CheckedBuild, summary};
+use crate::fix::budget::Budget;
 use crate::fix::probe::{Goal, Probe};
+use crate::fix::trial::{Conditions, limits};
 use crate::fix::{self, Fixed};
 use crate::project::captured::refuse_unwritable;
 use crate::project::{Project, read_plan};
 use crate::{infer, profile};
 
-/// The share of the timeout that one exploration gets, as in `fix`.
-const ROUNDS: u32 = 12;
-const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The search for a first failure is so many times as long as the others.
+const FIRST_ROUNDS: u64 = 6;
 /// So many bugs of `fix` are explained.
 const MOST_EXPLAINED: usize = 3;
 
@@ -51,49 +52,74 @@ pub struct Options {
     pub timeout: Option<Duration>,
     /// Under sequential consistency, memory orders stay as they are.
     pub memory_model: MemoryModel,
+    /// The seed and length of the searches; by default those of the last search for patches. Its memory model is not read.
+    pub settings: Option<SearchSettings>,
 }
 
 impl Options {
     /// The defaults of `atomfix report PROGRAM -o OUTPUT --format patch`.
     pub fn new(program: impl Into<PathBuf>, output: impl Into<PathBuf>) -> Self {
-        Self { program: program.into(), output: output.into(), stop: || false, timeout: None, memory_model: MemoryModel::Auto }
+        Self {
+            program: program.into(),
+            output: output.into(),
+            stop: || false,
+            timeout: None,
+            memory_model: MemoryModel::Auto,
+            settings: None,
+        }
     }
 }
 
 /// Writes a verified source patch for each bug of a program. The arguments and the timeout are those of the last `fix`; without one, the
-/// arguments are those of the last failure that `check` found.
+/// arguments are those of the last failure that `check` found, or else those of the profile.
 pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
-    let (named, timeout) = (open(options, observer)?, fix::Options::new("", "").timeout);
-    let mut stored = Stored::read(&named).unwrap_or(Stored { arguments: Vec::new(), timeout, bugs: Vec::new() });
+    let named = open(options, observer)?;
+    let profiled = || Stored::new(named.project.profiled_arguments().unwrap_or_default(), fix::Options::new("", "").timeout);
+    let mut stored = Stored::read(&named).unwrap_or_else(profiled);
     if stored.bugs.is_empty() {
         stored.arguments = failing_arguments(&named).unwrap_or(stored.arguments);
     }
-    write(options, &named, stored, Failures::AsFound, observer)
+    write(options, &named, options.settings.into_iter().fold(stored, Stored::searching), Failures::AsFound, observer)
+}
+
+/// Whether [`patch()`] knows how to run a program. A profile whose arguments are unknown suggests that it needs some.
+pub(crate) fn knows_arguments(subject: &Subject) -> bool {
+    let project = &subject.project;
+    !project.is_profiled()
+        || project.profiled_arguments().is_some()
+        || Stored::read(subject).is_some()
+        || failing_arguments(subject).is_some()
 }
 
 /// The same without an earlier `fix`, and without a hardened program: the arguments and the timeout are those of `test`.
 ///
 /// The program is profiled first if it has no profile, since a plan says where to look and which data races to count.
 pub fn find_and_patch(test: &fix::Options, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
-    find_and_patch_in(test, MemoryModel::Auto, output, observer)
+    find_and_patch_with(test, SearchSettings::default(), output, observer)
 }
 
-/// The same in a memory model of the caller's choice.
-pub fn find_and_patch_in(test: &fix::Options, model: MemoryModel, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
-    let options = Options { stop: test.stop, memory_model: model, ..Options::new(&test.infer.program, output) };
+/// The same with further settings.
+pub fn find_and_patch_with(
+    test: &fix::Options,
+    settings: SearchSettings,
+    output: &Path,
+    observer: Observer<'_>,
+) -> Result<Diagnosed, Failure> {
+    let options = Options { stop: test.stop, memory_model: settings.memory_model, ..Options::new(&test.infer.program, output) };
     let named = open(&options, observer)?;
     if named.own().capture.record.hardened.is_some() {
         let what = format!("{}: it is hardened already", named.program.display());
         return Err(Failure::usage(what, format!("name its original, {}", pasted(&named.project.program))));
     }
-    if let Err(failure) = plan(test, &named, observer) {
+    if let Err(failure) = plan(test, &named, settings.seed, observer) {
         match named.project.is_profiled() || (test.stop)() {
             true => return Err(failure),
             false => observer(Event::Warning(&format!("there is no profile, so patches follow from exploration alone: {}", failure.what))),
         }
     }
-    let earlier = Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments).map(|earlier| earlier.bugs);
-    let stored = Stored { arguments: test.arguments.clone(), timeout: test.timeout, bugs: earlier.unwrap_or_default() };
+    let earlier =
+        Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments).map(|earlier| earlier.searching(settings).bugs);
+    let stored = Stored { bugs: earlier.unwrap_or_default(), ..Stored::new(test.arguments.clone(), test.timeout).searching(settings) };
     write(&options, &named, stored, Failures::Unknown, observer)
 }
 
@@ -115,10 +141,10 @@ fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
 }
 
 /// Infers the plans of a program and of its profiled libraries.
-fn plan(test: &fix::Options, named: &Subject, observer: Observer<'_>) -> Result<(), Failure> {
+fn plan(test: &fix::Options, named: &Subject, seed: u64, observer: Observer<'_>) -> Result<(), Failure> {
     if !named.project.is_profiled() && test.infer.profiles.is_empty() {
         let (arguments, interrupt) = (test.arguments.clone(), test.interrupt.clone());
-        profile(&profile::Options { arguments, interrupt, ..profile::Options::new(&named.program) }, observer)?.stored?;
+        profile(&profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&named.program) }, observer)?.stored?;
     }
     for library in named.linked.iter().filter(|linked| linked.is_library() && linked.capture.record.hardened.is_none()) {
         if Project::of(&library.path).profile_path().exists() {
@@ -155,8 +181,7 @@ pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
     let remembered = || {
         let scheduled = options.schedule.as_deref().filter(|_| options.arguments.is_empty()).map(crate::replay::read).transpose()?;
         let arguments = scheduled.map_or_else(|| options.arguments.clone(), |schedule| schedule.arguments.iter().map(Into::into).collect());
-        let (mut stored, subject) =
-            (Stored { arguments, timeout: options.timeout, bugs: Vec::new() }, Subject::open_any(&options.infer.program, &[], observer)?);
+        let (mut stored, subject) = (Stored::new(arguments, options.timeout), Subject::open_any(&options.infer.program, &[], observer)?);
         if Stored::read(&subject).is_some_and(|earlier| earlier.arguments == stored.arguments && earlier.is_complete()) {
             return Ok(());
         }
@@ -203,11 +228,10 @@ struct Opened {
     subject: Subject,
     plans: Vec<Hardening>,
     workspace: Workspace,
-    limits: Limits,
 }
 
 impl Opened {
-    fn new(program: &Path, stored: &Stored, stop: fn() -> bool, observer: Observer<'_>) -> Result<Self, Failure> {
+    fn new(program: &Path, stored: &Stored, observer: Observer<'_>) -> Result<Self, Failure> {
         observer(Event::Reading);
         let mut subject = Subject::open(program, &stored.arguments, observer)?;
         // A plan only says where to look first, so one that cannot be read is no loss.
@@ -218,51 +242,48 @@ impl Opened {
         let plans = plans.collect::<Vec<_>>().into_iter().chain(subject.plan.take()).collect();
         subject.program.clone_from(&subject.project.program);
         let workspace = Workspace::open(&subject, &subject.extracted(observer)?)?;
-        Ok(Self { subject, plans, workspace, limits: Limits { whole: Some(stored.timeout.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop } })
+        Ok(Self { subject, plans, workspace })
     }
 
     fn repairs(&self) -> Vec<&Lock> {
         self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect()
     }
 
-    fn search<'a>(&'a self, repairs: &'a [&'a Lock], stored: &'a Stored, deadline: Instant, observer: Observer<'a>) -> Search<'a> {
-        let (workspace, arguments, round) = (&self.workspace, &*stored.arguments, stored.timeout / ROUNDS);
-        Search {
-            verifier: Verifier { workspace, arguments, limits: self.limits, observer, goal: Goal::Failures, round, deadline },
-            repairs,
-        }
+    fn search<'a>(&'a self, repairs: &'a [&'a Lock], conditions: Conditions<'a>) -> Search<'a> {
+        Search { verifier: Verifier { workspace: &self.workspace, conditions, goal: Goal::Failures }, repairs }
     }
 }
 
 fn search(options: &Options, stored: &Stored, failures: Failures, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
-    let timeout = options.timeout.unwrap_or(stored.timeout);
-    let (deadline, opened) = (Instant::now() + timeout, Opened::new(&options.program, stored, options.stop, observer)?);
+    let budget = &Budget::new(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
+    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, options.stop), budget, observer };
+    let opened = Opened::new(&options.program, stored, observer)?;
     let (repairs, subject) = (opened.repairs(), &opened.subject);
-    let mut search = opened.search(&repairs, stored, deadline, observer);
+    let mut search = opened.search(&repairs, conditions);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
     let known = known.filter(|_| failures == Failures::AsFound);
-    let (probe, round) = (Probe::build(subject.clone(), &stored.arguments, opened.limits, observer)?, search.verifier.round);
+    let probe = Probe::first(subject.clone(), conditions)?;
     let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&search.verifier, &probe)? };
     if let Some((bug, patched)) = weak {
         let Some(patched) = patched else {
-            let explored = probe.search(Goal::Failures, End::FirstFailure, round)?;
+            let explored = probe.search(Goal::Failures, End::FirstFailure, budget.round())?;
             return Ok([search.run(Version::new(probe, Overlay::new(), explored))?, vec![bug]].concat());
         };
         return Ok([vec![bug], search.run(patched)?].concat());
     }
-    let time = if known.is_some() || failures == Failures::Unknown { timeout / 2 } else { round };
-    let mut explored = probe.search(Goal::Failures, End::FirstFailure, time)?;
+    let bound = if known.is_some() || failures == Failures::Unknown { budget.at_least(FIRST_ROUNDS, 0) } else { budget.round() };
+    let mut explored = probe.search(Goal::Failures, End::FirstFailure, bound)?;
     if failures == Failures::Unknown {
-        probe.store(&explored, time)?;
+        probe.store(&explored)?;
     }
     let repairs_race = repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
     if explored.found.failures.is_empty() && repairs_race {
         search.verifier.goal = Goal::DataRacesToo;
-        explored = probe.search(Goal::DataRacesToo, End::FirstFailure, round)?;
+        explored = probe.search(Goal::DataRacesToo, End::FirstFailure, budget.round())?;
     }
     if let Some(known) = known.filter(|_| explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
-        let why = "this search does not find it again, so it could verify no patch; run `atomfix fix` with a longer --timeout";
+        let why = "this search does not find it again, so it could verify no patch; run `atomfix fix` with a higher --max-schedules";
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }
@@ -277,9 +298,10 @@ fn explain(
     stop: fn() -> bool,
     observer: Observer<'_>,
 ) -> Result<Vec<Bug>, Failure> {
-    let opened = Opened::new(program, stored, stop, observer)?;
-    let (repairs, probe) = (opened.repairs(), Probe::build(opened.subject.clone(), &stored.arguments, opened.limits, observer)?);
-    let search = opened.search(&repairs, stored, Instant::now(), observer);
+    let (opened, budget) = (Opened::new(program, stored, observer)?, &Budget::new(stored.settings(), stored.timeout, observer));
+    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, stop), budget, observer };
+    let (repairs, probe) = (opened.repairs(), Probe::build(opened.subject.clone(), conditions)?);
+    let search = opened.search(&repairs, conditions);
     let (version, mut bugs) = (Version::new(probe, Overlay::new(), checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
         let bug = search.explain(&version, &checked.explored.found.failures[failures[0]])?;

@@ -10,6 +10,7 @@ use report::bugs::Bug;
 use serde::{Deserialize, Serialize};
 
 use crate::base::error::Failure;
+use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
 use crate::replay;
 
@@ -17,6 +18,10 @@ use crate::replay;
 pub(super) struct Stored {
     pub(super) arguments: Vec<OsString>,
     pub(super) timeout: Duration,
+    #[serde(default)]
+    pub(super) seed: u64,
+    #[serde(default)]
+    pub(super) max_schedules: Option<u64>,
     pub(super) bugs: Vec<Bug>,
 }
 
@@ -30,6 +35,21 @@ pub(crate) fn known(subject: &Subject) -> Vec<Bug> {
 }
 
 impl Stored {
+    /// A search that has found nothing yet.
+    pub(super) fn new(arguments: Vec<OsString>, timeout: Duration) -> Self {
+        Self { arguments, timeout, seed: 0, max_schedules: None, bugs: Vec::new() }
+    }
+
+    /// Forgets the bugs if they are of a search with other settings.
+    pub(super) fn searching(mut self, SearchSettings { seed, max_schedules, .. }: SearchSettings) -> Self {
+        self.bugs.retain(|_| (self.seed, self.max_schedules) == (seed, max_schedules));
+        Self { seed, max_schedules, ..self }
+    }
+
+    pub(super) fn settings(&self) -> SearchSettings {
+        SearchSettings { seed: self.seed, max_schedules: self.max_schedules, ..SearchSettings::default() }
+    }
+
     pub(super) fn read(subject: &Subject) -> Option<Self> {
         serde_json::from_slice(&fs::read(subject.project.folder.join(name(subject))).ok()?).ok()
     }

@@ -2,22 +2,22 @@
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
-use std::ffi::OsString;
 use std::fs;
-use std::time::{Duration, Instant};
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::watch::Explored;
 use model::report::FailureKind;
 use report::patch::{Candidate, Code, Observed};
 
 use super::harm;
 use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
+use crate::base::event::Event;
 use crate::base::wording::readable;
+use crate::fix::budget::Bound;
 use crate::fix::probe::{Goal, Probe};
+use crate::fix::trial::Conditions;
 
 /// For one failure, so many candidates are compiled, and so many explored.
 const MOST_COMPILED: usize = 12;
@@ -25,7 +25,7 @@ const MOST_EXPLORED: usize = 6;
 /// So many of those that leave a failure are explored to the end, to see which.
 const MOST_PARTIAL: usize = 2;
 /// A search that does not end must run so many times the executions that found the failure.
-const EFFORT: u32 = 3;
+const EFFORT: u64 = 3;
 pub(super) const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
 
 /// Failures count as one, in builds whose lines differ, if they have one kind and one assertion or function.
@@ -34,14 +34,8 @@ pub(super) type Class = (FailureKind, String);
 /// What stays the same during a search.
 pub(super) struct Verifier<'a> {
     pub(super) workspace: &'a Workspace,
-    pub(super) arguments: &'a [OsString],
-    pub(super) limits: Limits,
-    pub(super) observer: Observer<'a>,
+    pub(super) conditions: Conditions<'a>,
     pub(super) goal: Goal,
-    /// The time for one exploration.
-    pub(super) round: Duration,
-    /// No candidate is started after this, and no exploration goes on for more than a round.
-    pub(super) deadline: Instant,
 }
 
 /// The program with some edits.
@@ -96,7 +90,7 @@ impl<'a> Version<'a> {
 impl Drop for Version<'_> {
     /// Builds of patched sources are of no further use.
     fn drop(&mut self) {
-        let path = &self.probe.gated.path;
+        let path = &self.probe.gated().path;
         let Some((folder, name)) = path.parent().zip(path.file_name()).filter(|_| !self.overlay.is_empty()) else { return };
         let files = fs::read_dir(folder).into_iter().flatten().flatten();
         for file in files.filter(|file| file.file_name().as_encoded_bytes().starts_with(name.as_encoded_bytes())) {
@@ -180,7 +174,7 @@ impl<'a> Verifier<'a> {
         reasons: &mut Vec<String>,
     ) -> Result<bool, Failure> {
         let known = self.known(target)?;
-        let whole = match self.whole(&version, self.time(target)) {
+        let whole = match self.whole(&version, self.bound(target.first)) {
             Ok(whole) => whole,
             Err(failure) => {
                 reasons.insert(0, format!("\"{}\" {}", candidate.title, unexplored(&failure)));
@@ -212,7 +206,7 @@ impl<'a> Verifier<'a> {
         if why.is_some() || explored.found.failures.is_empty() {
             return Ok(why);
         }
-        let (program, sources) = (probe.subject().extracted(self.observer)?, self.workspace.sources(&version.overlay)?);
+        let (program, sources) = (probe.subject().extracted(self.conditions.observer)?, self.workspace.sources(&version.overlay)?);
         let (code, original) = (Code::new(&program, &sources, readable), self.workspace.sources(&Overlay::new())?);
         // Replaying a cut execution would take as long again.
         for found in explored.found.failures.iter().filter(|found| found.kind != FailureKind::StepLimit) {
@@ -231,51 +225,55 @@ impl<'a> Verifier<'a> {
 
     /// The failures of the version that a patch starts from.
     pub(super) fn known(&self, target: &Target<'_, 'a>) -> Result<BTreeSet<Class>, Failure> {
-        self.whole(target.base, self.round)?;
+        self.whole(target.base, self.conditions.budget.round())?;
         self.classes(target.base)
     }
 
     /// An exploration that goes on after a failure.
-    pub(super) fn whole<'v>(&self, version: &'v Version<'a>, time: Duration) -> Result<&'v Explored, Failure> {
+    pub(super) fn whole<'v>(&self, version: &'v Version<'a>, bound: Bound) -> Result<&'v Explored, Failure> {
         if version.whole.get().is_none() && !version.explored.found.failures.is_empty() {
-            let _ = version.whole.set(version.probe.search(self.goal, End::Strategy, time)?);
+            let _ = version.whole.set(version.probe.search(self.goal, End::Strategy, bound)?);
         }
         Ok(version.searched())
     }
 
-    fn time(&self, target: &Target<'_, 'a>) -> Duration {
-        let left = self.deadline.saturating_duration_since(Instant::now());
-        (target.base.explored.time * EFFORT).min(left).clamp(self.round, self.round * EFFORT)
+    /// The search that shows a failure to be gone, if it took `first` executions to find.
+    fn bound(&self, first: u64) -> Bound {
+        self.conditions.budget.at_least(1, first.saturating_mul(EFFORT))
     }
 
     fn is_thorough(&self, explored: &Explored, first: u64) -> bool {
-        let is_long = !explored.timed_out || explored.executions >= first.saturating_mul(EFFORT.into());
-        is_long && explored.counts.schedules > 0 && !(self.limits.stop)()
+        let is_long = !explored.timed_out || explored.executions >= first.saturating_mul(EFFORT);
+        is_long && explored.counts.schedules > 0 && !self.is_stopped()
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        (self.conditions.limits.stop)()
     }
 
     pub(super) fn is_over(&self) -> bool {
-        (self.limits.stop)() || Instant::now() >= self.deadline
+        self.is_stopped() || self.conditions.budget.is_over()
     }
 
     /// A version with one more patch, explored to its first failure; or why it cannot be built.
     fn build(&self, from: &Version<'a>, candidate: &Candidate, target: &Target<'_, 'a>) -> Result<Result<Version<'a>, String>, Failure> {
-        (self.observer)(Event::Patching(&candidate.title));
+        (self.conditions.observer)(Event::Patching(&candidate.title));
         let mut overlay = from.overlay.clone();
         overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
-        let mut built = self.explored(overlay, self.time(target))?;
+        let mut built = self.explored(overlay, self.bound(target.first))?;
         // The next candidate is a worse one and would need as long, so this one gets the time that is left.
         if let Ok(version) = &mut built
             && version.explored.found.failures.is_empty()
             && !self.is_thorough(&version.explored, target.first)
+            && !self.is_over()
         {
-            let Explored { time, executions, .. } = version.explored;
-            let factor = u32::try_from(target.first.saturating_mul(EFFORT.into()) / executions.max(1)).unwrap_or(u32::MAX);
-            let longer = time.saturating_mul(factor.saturating_add(2)).min(self.deadline.saturating_duration_since(Instant::now()));
-            if longer > time && !self.is_over() {
-                match version.probe.search(self.goal, End::FirstFailure, longer) {
-                    Ok(explored) => version.explored = explored,
-                    Err(failure) => return Ok(Err(unexplored(&failure))),
-                }
+            match version.probe.search(
+                self.goal,
+                End::FirstFailure,
+                self.conditions.budget.until_deadline(target.first.saturating_mul(EFFORT).max(1)),
+            ) {
+                Ok(explored) => version.explored = explored,
+                Err(failure) => return Ok(Err(unexplored(&failure))),
             }
         }
         Ok(built)
@@ -284,23 +282,23 @@ impl<'a> Verifier<'a> {
     /// The version with fewer edits, if it shows no failure that `full` does not. `first` is the latest execution that found one of the
     /// failures which the edits remove.
     pub(super) fn as_good(&self, full: &Version<'a>, overlay: Overlay, first: u64) -> Result<Option<Version<'a>>, Failure> {
-        let time = full.searched().time.clamp(self.round, self.round * EFFORT);
-        let Ok(version) = self.explored(overlay, time)? else { return Ok(None) };
+        let bound = self.bound(first);
+        let Ok(version) = self.explored(overlay, bound)? else { return Ok(None) };
         let known = self.classes(full)?;
         let is_good = self.classes(&version)?.is_subset(&known)
-            && self.is_thorough(self.whole(&version, time)?, first)
+            && self.is_thorough(self.whole(&version, bound)?, first)
             && self.classes(&version)?.is_subset(&known)
             && self.harm(&version, full)?.is_none();
         Ok(is_good.then_some(version))
     }
 
-    fn explored(&self, overlay: Overlay, time: Duration) -> Result<Result<Version<'a>, String>, Failure> {
+    fn explored(&self, overlay: Overlay, bound: Bound) -> Result<Result<Version<'a>, String>, Failure> {
         let probe = self.workspace.compile(&overlay)?.and_then(|subject| {
             let unlinked = |failure: Failure| format!("does not link: {}", failure.what.lines().take(3).collect::<Vec<_>>().join(" "));
-            Probe::build(subject, self.arguments, self.limits, self.observer).map_err(unlinked)
+            Probe::build(subject, self.conditions).map_err(unlinked)
         });
         Ok(probe.and_then(|probe| {
-            let explored = probe.search(self.goal, End::FirstFailure, time);
+            let explored = probe.search(self.goal, End::FirstFailure, bound);
             Ok(Version::new(probe, overlay, explored.map_err(|failure| unexplored(&failure))?))
         }))
     }
@@ -322,7 +320,7 @@ impl<'a> Verifier<'a> {
     }
 
     fn classes_of<'f>(&self, version: &Version<'a>, failures: impl Iterator<Item = &'f FoundFailure>) -> Result<Vec<Class>, Failure> {
-        let program = version.probe.subject().extracted(self.observer)?;
+        let program = version.probe.subject().extracted(self.conditions.observer)?;
         let sites = program.sites();
         let function = |found: &FoundFailure| Some(program.function(sites.get(&found.site?)?.0).name.clone());
         let name = |found: &FoundFailure| {

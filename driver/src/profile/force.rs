@@ -43,6 +43,8 @@ pub struct Forced {
     pub places: usize,
     /// Those at which another thread interleaved it.
     pub interleaved: usize,
+    /// Those that were not tried enough, because the time ran out.
+    pub unfinished: usize,
     /// The pairs that became repairs, each with how the command failed.
     pub implicated: Vec<(String, Ending)>,
     /// A failure that no pair explains, in words.
@@ -133,7 +135,12 @@ impl Runner<'_> {
                 self.ending
             ));
         }
-        Ok(Forced { runs: self.runs, interleaved: self.counts.values().filter(|count| count.interleaved > 0).count(), ..forced })
+        Ok(Forced {
+            runs: self.runs,
+            unfinished: open.len(),
+            interleaved: self.counts.values().filter(|count| count.interleaved > 0).count(),
+            ..forced
+        })
     }
 
     fn count(&self, site: SiteKey) -> Count {

@@ -121,7 +121,10 @@ fn profile_then<T>(
         warn_of_latecomers(&target, observer);
     }
     tally.observations.functions = profiles::sharing(&tally.observations, &program, &tally.conflicting);
-    let stored = store(&target, &tally, observer);
+    let stored = store(&target, &tally, observer).and_then(|processes| match shape {
+        Shape::Direct => project.store_arguments(&options.arguments).map(|()| processes),
+        _ => Ok(processes),
+    });
     let more = stored.is_ok().then(|| then(&task, &tally, time));
     let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
     Ok((Profiled { seed, statuses, steps, tally, fuzzed, program, libraries, path: project.profile_path(), stored }, more))

@@ -1,5 +1,6 @@
 //! A program and the files that atomfix keeps about it.
 
+mod arguments;
 pub(crate) mod captured;
 pub(crate) mod certificate;
 pub(crate) mod constraints;

@@ -1,0 +1,21 @@
+//! What a caller may choose about a search besides a stage's own options. Those types were released with all their fields, and cannot grow.
+
+use model::memory::MemoryModel;
+
+/// The settings of `check_with`, `replay_with`, `fix_with` and `find_and_patch_with`. The default is that of the commands.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct SearchSettings {
+    /// The stores that an atomic load may return. Under sequential consistency, `fix` leaves memory orders as they are.
+    pub memory_model: MemoryModel,
+    /// For `fix` and patches: seeds the searches, and the profile if one is made. `check` has an option of its own.
+    pub seed: u64,
+    /// For `fix` and patches: the executions of one search; by default as many as suit the test's length. `check` has an option of its own.
+    pub max_schedules: Option<u64>,
+}
+
+impl From<MemoryModel> for SearchSettings {
+    fn from(memory_model: MemoryModel) -> Self {
+        Self { memory_model, ..Self::default() }
+    }
+}

@@ -1,0 +1,178 @@
+//! How long the searches of `fix` are. They are bounded by executions, so that one seed gives one result on any machine under any load.
+//!
+//! A *round* is the executions of an ordinary search. It follows from the counts of one traced execution, never from a clock.
+//! Time is only a safety limit, for tests whose work does not show in those counts. The user is told when it ends a search.
+
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+use explorer::target::watch::Explored;
+use model::trace::Record;
+
+use crate::base::event::{Event, Observer};
+use crate::base::settings::SearchSettings;
+
+/// What the gate takes on a 2 GHz Xeon to start an execution by each kind of driver, for a scheduling point, and for any other access or call.
+const RESTORE: Duration = Duration::from_micros(40);
+const FORK: Duration = Duration::from_micros(1500);
+const STEP: Duration = Duration::from_micros(1);
+const RECORD: Duration = Duration::from_nanos(20);
+/// The round of the longest tests.
+const LEAST_ROUND: u64 = 20;
+
+/// The work of a round of `fix`, at those prices.
+const WORK: Duration = Duration::from_secs(4);
+/// Its share of `--timeout`, once the result depends on time anyway. Until then a round may take [`MARGIN`] times as long.
+const SHARES: u32 = 12;
+const MARGIN: u32 = 3;
+
+const OUT_OF_TIME: &str =
+    "a search hit its time limit, so the same seed may give another result\n  help: raise --timeout, or lower --max-schedules";
+
+/// The limits of one search.
+#[derive(Clone, Copy)]
+pub(crate) struct Bound {
+    pub(super) executions: u64,
+    pub(super) time: Duration,
+}
+
+/// The limits of all searches of one command.
+pub(crate) struct Budget<'a> {
+    pub(super) seed: u64,
+    /// The round that the user chose.
+    chosen: Option<u64>,
+    round: Cell<u64>,
+    work: Duration,
+    share: Duration,
+    /// No search begins later.
+    deadline: Instant,
+    has_timed_out: Cell<bool>,
+    observer: Observer<'a>,
+}
+
+/// How the executions of a test are started.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Start {
+    /// From a snapshot that is taken before the first thread is created.
+    Restore,
+    /// In a new process.
+    Fork,
+}
+
+impl<'a> Budget<'a> {
+    /// That of `fix`, whose searches may take `timeout` from now.
+    pub(crate) fn new(settings: SearchSettings, timeout: Duration, observer: Observer<'a>) -> Self {
+        let own = Self::of(WORK, timeout / SHARES, Instant::now() + timeout, observer);
+        Self { seed: settings.seed, chosen: settings.max_schedules, ..own }
+    }
+
+    /// One whose rounds do this `work`, and get this `share` of the time.
+    pub(super) fn of(work: Duration, share: Duration, deadline: Instant, observer: Observer<'a>) -> Self {
+        Self { seed: 0, chosen: None, round: Cell::new(LEAST_ROUND), work, share, deadline, has_timed_out: Cell::new(false), observer }
+    }
+
+    /// Sets the round from the full trace of an execution, which is empty if that was too long to trace.
+    pub(super) fn calibrate(&self, start: Start, trace: &[Record]) {
+        self.round.set(self.chosen.unwrap_or_else(|| round(self.work, start, trace)));
+    }
+
+    pub(crate) fn round(&self) -> Bound {
+        self.executions(self.round.get())
+    }
+
+    pub(crate) fn half_round(&self) -> Bound {
+        self.executions(self.round.get().div_ceil(2))
+    }
+
+    /// So many rounds, or so many executions if that is more.
+    pub(crate) fn at_least(&self, rounds: u64, executions: u64) -> Bound {
+        self.executions(self.round.get().saturating_mul(rounds).max(executions))
+    }
+
+    pub(super) fn executions(&self, executions: u64) -> Bound {
+        let rounds = u32::try_from(executions.div_ceil(self.round.get().max(1))).unwrap_or(u32::MAX);
+        let time = match self.chosen {
+            Some(_) => Duration::MAX,
+            None => self.share.saturating_mul(rounds.saturating_mul(if self.has_timed_out() { 1 } else { MARGIN })),
+        };
+        Bound { executions, time: time.min(self.left()).max(self.share) }
+    }
+
+    /// So many executions, with all the time that is left.
+    pub(crate) fn until_deadline(&self, executions: u64) -> Bound {
+        Bound { executions, time: self.left() }
+    }
+
+    fn left(&self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now())
+    }
+
+    /// Whether the deadline has passed. Ask only before work that is then left undone.
+    pub(crate) fn is_over(&self) -> bool {
+        let is_over = self.left().is_zero();
+        if is_over {
+            self.time_out();
+        }
+        is_over
+    }
+
+    /// Notes how a search ended. `stop` says whether the user ended it.
+    pub(super) fn note(&self, explored: &Explored, stop: fn() -> bool) {
+        if explored.timed_out && !stop() {
+            self.time_out();
+        }
+    }
+
+    pub(super) fn time_out(&self) {
+        if !self.has_timed_out.replace(true) {
+            (self.observer)(Event::Warning(OUT_OF_TIME));
+        }
+    }
+
+    pub(super) fn has_timed_out(&self) -> bool {
+        self.has_timed_out.get()
+    }
+}
+
+/// How many executions like the traced one do this work.
+fn round(work: Duration, start: Start, trace: &[Record]) -> u64 {
+    let is_set_up = |record: &&Record| start == Start::Restore && record.origin().is_none_or(|(thread, _)| thread.index() == 0);
+    let price = |record: &Record| if matches!(record, Record::Step(_)) { STEP } else { RECORD };
+    let each = trace.iter().skip_while(is_set_up).map(price).sum::<Duration>() + if start == Start::Fork { FORK } else { RESTORE };
+    let executions = if trace.is_empty() { 0 } else { work.as_nanos() / each.as_nanos() };
+    u64::try_from(executions).unwrap_or(u64::MAX).max(LEAST_ROUND)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use model::ids::{SiteKey, ThreadId};
+
+    use super::*;
+
+    /// The main thread makes so many calls, and then another takes so many steps.
+    fn trace(calls: usize, steps: u32) -> Vec<Record> {
+        let call = |thread| Record::Call(ThreadId::new(thread), SiteKey(1));
+        std::iter::repeat_n(call(0), calls).chain([call(1)]).chain((0..steps).map(Record::Step)).collect()
+    }
+
+    #[test]
+    fn a_round_is_shorter_for_longer_executions_and_counts_a_set_up_only_where_it_is_repeated() {
+        assert_eq!(round(WORK, Start::Restore, &trace(0, 60)), 39_992);
+        assert_eq!(round(WORK, Start::Restore, &trace(100_000, 60)), 39_992);
+        assert_eq!(round(WORK, Start::Fork, &trace(100_000, 60)), 1123);
+        assert_eq!([trace(0, 1_000_000), Vec::new()].map(|trace| round(WORK, Start::Restore, &trace)), [LEAST_ROUND; 2]);
+    }
+
+    #[test]
+    fn the_time_limit_changes_no_count_and_is_reported_once() {
+        let warnings = RefCell::new(0);
+        let observer = |_: Event<'_>| *warnings.borrow_mut() += 1;
+        let [short, long] = [0, 3600].map(|seconds| Budget::new(SearchSettings::default(), Duration::from_secs(seconds), &observer));
+        [&short, &long].iter().for_each(|budget| budget.calibrate(Start::Restore, &trace(0, 60)));
+        assert_eq!(short.round().executions, long.round().executions);
+        assert_eq!([long.is_over(), short.is_over(), short.is_over()], [false, true, true]);
+        assert_eq!(*warnings.borrow(), 1);
+    }
+}

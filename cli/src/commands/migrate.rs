@@ -34,7 +34,7 @@ pub(crate) struct Arguments {
     /// Require the migrated test to pass this many runs
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
     verify_runs: u32,
-    /// Count a run as failed after this time
+    /// Fail each run of the test that takes longer than this
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
     timeout: Duration,
     /// The program's arguments

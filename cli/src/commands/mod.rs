@@ -12,6 +12,7 @@ mod conflicts;
 mod doctor;
 mod enforce;
 mod fix;
+mod groups;
 mod harden;
 mod infer;
 mod manuals;
@@ -51,14 +52,13 @@ struct CargoLine {
     verbose: bool,
 }
 
-const LONG: &str = "Suppresses atomicity violations in multithreaded C and C++ programs. atomfix learns from test runs which pairs of accesses are \
-atomic, injects locks that enforce them, and explores thread schedules to check the result.";
+const LONG: &str = "Finds concurrency bugs in C, C++ and Rust programs by exploring their thread schedules, and replays them. For C and C++ \
+it also writes source patches, and injects locks that keep atomicity violations from happening.";
 
 const EPILOG: &str = "Example:
   atomfix cc -g -O2 -pthread main.c -o app
-  atomfix profile ./app
-  atomfix harden ./app -o app.hard
-  atomfix check ./app.hard --timeout 60
+  atomfix check ./app
+  atomfix fix ./app --patch app.patch
 
 Exit codes (cc and c++ return the compiler's):
     0  success; no failure found
@@ -96,7 +96,7 @@ enum Command {
     Cargo(cargo::Arguments),
     /// Reproduce a failure from its schedule file
     Replay(replay::Arguments),
-    /// Harden and explore in turns, adding locks and orders until no failure is found
+    /// Repair the failures that exploration finds, with a source patch or in the binary
     Fix(fix::Arguments),
     /// Write the repair as an HTML page, a SARIF log or a source patch
     Report(report::Arguments),
@@ -112,7 +112,7 @@ enum Command {
 
 fn parse() -> Result<(CommandLine, ArgMatches), clap::Error> {
     let Some(words) = cargo::words() else {
-        let given = CommandLine::command().try_get_matches()?;
+        let given = groups::listed(CommandLine::command()).try_get_matches()?;
         return Ok((CommandLine::from_arg_matches(&given)?, given));
     };
     let given = CargoLine::command().try_get_matches_from(words)?;

@@ -3,13 +3,10 @@
 # The `bench` targets reproduce the published numbers, except those that docs/measurements.md marks as by hand.
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
-VERIFY = $${CARGO_TARGET_DIR:-target}/verify
-# The bug patterns, all of which `make test` scores.
-PATTERNS = $(notdir $(patsubst %/,%,$(dir $(wildcard benchmarks/patterns/*/expect.toml))))
-# Those of them that it scores with three seeds, not one.
-THRICE = c11_mutex harmless_writer_erases_pair last_error reader_between_free_and_store unchecked_lost_update
+# Always the whole workspace with one profile: another selection changes the features of dependencies, and builds them again.
+NEXTEST = cargo nextest run --cargo-profile verify --workspace
 
-.PHONY: all setup build demo test test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -28,14 +25,14 @@ test: setup
 	shellcheck .ci/run scripts/*.sh packaging/*.sh fuzz/*.sh
 	cargo clippy --profile verify --workspace --all-targets -- -D warnings
 	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
-	cargo test --profile verify --workspace --no-fail-fast
-	cargo test --release -p atomfix-rt-lock --features loom --test protocol
-	cargo build --profile verify -p atomfix -p atomfix-benchmarks
-	"$(VERIFY)/atomfix-bench" kernels --short --seeds 3 --jobs $$(nproc) $(THRICE)
-	"$(VERIFY)/atomfix-bench" kernels --short --seeds 1 --jobs $$(nproc) $(filter-out $(THRICE),$(PATTERNS))
-	"$(VERIFY)/atomfix-bench" campaign --short
-	"$(VERIFY)/atomfix-bench" random-programs --count 100 --compiled 3
-	"$(VERIFY)/atomfix-bench" real --short --rounds 1 pbzip2 memcached
+	$(NEXTEST)
+	cargo test --profile verify --workspace --doc
+	cargo test --profile verify -p atomfix-rt-lock --features loom --test protocol
+
+# For the edit loop: the tests that .config/nextest.toml selects, or those whose name matches ONLY=REGEX.
+test-quick: setup
+	@scripts/setup.sh --tests
+	$(NEXTEST) $(if $(ONLY),-E 'test(/$(ONLY)/)',--profile quick)
 
 # What `make test` leaves out, since it needs more than stable Rust: the injected locks under Miri (`rustup component add miri rust-src
 # --toolchain nightly`) and their build for aarch64 (`rustup target add aarch64-unknown-linux-gnu`).
@@ -82,7 +79,7 @@ bench-suites: build
 bench-rust: build
 	status=0; for part in bugs suites compared; do "$(RELEASE)/atomfix-bench" rust $$part || status=1; done; exit $$status
 
-# DIR holds SCTBench's programs, already built with `atomfix cc` (docs/measurements.md).
+# DIR holds SCTBench's programs, already built with `atomfix cc` (docs/internals/search-benchmarks.md).
 bench-sct: build
 	"$(RELEASE)/atomfix-bench" sct --dir "$(DIR)"
 	"$(RELEASE)/atomfix-bench" sct-harden --dir "$(DIR)"

@@ -53,6 +53,10 @@ if ! command -v cargo >/dev/null; then
     exit 3
 fi
 
+if [ "${1:-}" = --tests ] && ! cargo nextest --version >/dev/null 2>&1; then
+    cargo install --locked cargo-nextest --version 0.9.143
+fi
+
 # The accessibility checker for the HTML report.
 tools=${CARGO_TARGET_DIR:-target}/tmp
 if [ "${1:-}" = --tests ] && [ ! -e "$tools/node_modules/axe-core/axe.min.js" ]; then

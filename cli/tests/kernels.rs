@@ -8,18 +8,17 @@ use std::path::Path;
 use benchmarks::expect;
 use benchmarks::score::{Settings, score};
 
-fn check(name: &str) {
+pub(crate) fn check(name: &str, settings: &Settings) {
     let kernel = expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0);
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let settings = Settings { plain_runs: 0, ..Settings::default() };
-    let scored = score(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), &settings);
+    let scored = score(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), settings);
     let problems = scored.unwrap_or_else(|error| panic!("{name}: {error:#}")).problems(&kernel);
     assert!(problems.is_empty(), "{name}:\n  {}", problems.join("\n  "));
 }
 
 macro_rules! kernels {
     ($($name:ident),* $(,)?) => {
-        $(#[test] fn $name() { check(stringify!($name)); })*
+        $(#[test] fn $name() { check(stringify!($name), &Settings { plain_runs: 0, ..Settings::default() }); })*
 
         #[test]
         fn every_kernel_is_tested() {

@@ -3,10 +3,12 @@
 mod api;
 mod capture;
 mod check;
+mod fixture;
 mod harden;
 mod kernels;
 mod layers;
 mod paper;
+mod patterns;
 mod plans;
 mod profile;
 mod tidy;

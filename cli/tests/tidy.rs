@@ -147,3 +147,14 @@ fn no_work_is_left_unsaid() {
         .collect();
     check("what does not work yet says so to its user, not in a note", &broken);
 }
+
+#[test]
+fn no_test_file_is_left_out_of_its_executable() {
+    let sources = sources();
+    let is_left_out = |name: &&String| {
+        let Some((package, path)) = name.split_once("/tests/") else { return false };
+        let module = path.strip_suffix("/mod.rs").or(path.strip_suffix(".rs")).filter(|module| *module != "main" && !module.contains('/'));
+        module.zip(sources.get(&format!("{package}/tests/main.rs"))).is_some_and(|(module, main)| !main.contains(&format!("mod {module};")))
+    };
+    check("`tests/main.rs` declares every file beside it", &sources.keys().filter(is_left_out).cloned().collect::<Vec<_>>());
+}

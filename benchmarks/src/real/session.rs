@@ -36,6 +36,18 @@ pub fn forget(program: &Path) -> Result<()> {
     Ok(())
 }
 
+/// The same, but the build cache stays.
+pub(crate) fn forget_results(program: &Path) -> Result<()> {
+    for entry in fs::read_dir(program.with_added_extension("atomfix")).into_iter().flatten() {
+        let path = entry?.path();
+        if !path.ends_with("build") {
+            let removed = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+            removed.with_context(|| path.display().to_string())?;
+        }
+    }
+    Ok(())
+}
+
 /// The plan that `infer` or `harden` wrote for a program.
 pub fn plan(program: &Path) -> Result<Repair> {
     let path = program.with_added_extension("atomfix").join("plan.toml");

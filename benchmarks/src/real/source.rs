@@ -42,6 +42,9 @@ pub fn fetch_upstream(work: &Path, package: &str, version: &str) -> Result<PathB
 
 /// The description of a source package, downloaded with all that it names.
 fn download(folder: &Path, package: &str, version: &str) -> Result<PathBuf> {
+    // apt refuses a second user of its lists, and benchmarks run side by side as tests.
+    let turn = fs::File::open(folder).with_context(|| folder.display().to_string())?;
+    turn.lock()?;
     if !has_source_entries()? {
         add_source_entries()?;
         apt_get(folder, &["update"])?;

@@ -135,7 +135,7 @@ impl User<'_> {
 
     fn trial(&self, seed: u64) -> Result<Trial> {
         let program = self.folder.join("app");
-        session::forget(&program)?;
+        session::forget_results(&program)?;
         let profile = self.atomfix("profile").args(["./app", "--runs", &self.settings.profile_runs.to_string()]);
         profile.args(["--seed", &seed.to_string(), "--"]).args(&self.kernel.expectation.arguments.profile).run()?.succeeded()?;
         self.atomfix("harden").args(["./app", "-o", "app.hard"]).run()?.succeeded()?;

@@ -7,7 +7,9 @@ fn a_stripped_hardened_program_holds_no_bitcode_and_no_build_path() {
     let sandbox = Sandbox::new();
     sandbox.write("other.c", "int formula(int private_input) { return private_input * 7919; }\n");
     sandbox.compile("app.c", LOST_UPDATE, &["other.c"]);
-    sandbox.shell("atomfix profile ./app --runs 5; atomfix harden ./app -o hard; grep -q private_input hard").has(0, &[]);
+    sandbox
+        .shell("atomfix profile ./app --seed 1 --no-experiments --runs 5; atomfix harden ./app -o hard; grep -q private_input hard")
+        .has(0, &[]);
     let hash = blake3::hash(sandbox.read("app.atomfix/certificate.json").as_bytes());
     for strip in ["llvm-strip-22", "strip -g", "strip"] {
         sandbox.shell(&format!("{strip} hard -o shipped; ./shipped")).has(0, &[]);

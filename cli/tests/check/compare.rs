@@ -23,7 +23,7 @@ fn exploration_may_end_at_the_first_failure() {
 fn a_hardened_build_is_explored_beside_its_original() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", LOST_UPDATE, &[]);
-    for arguments in [&["profile", "./app", "--runs", "10"][..], &["harden", "./app", "-o", "app.hard"]] {
+    for arguments in [&["profile", "./app", "--seed", "1", "--runs", "10"][..], &["harden", "./app", "-o", "app.hard"]] {
         let said = sandbox.atomfix(arguments);
         assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     }
@@ -55,7 +55,7 @@ fn a_build_whose_locks_are_all_in_an_archive_is_compared_with_all_of_its_origina
     for arguments in [
         &["cc", "-O1", "-g", "-c", "fill.c", "unused.c", "main.c"][..],
         &["cc", "main.o", "-L.", "-lfill", "-pthread", "-o", "app"],
-        &["profile", "./app", "--runs", "10"],
+        &["profile", "./app", "--seed", "1", "--runs", "10"],
         &["harden", "./app", "-o", "app.hard"],
     ] {
         if arguments.contains(&"-lfill") {
@@ -84,12 +84,16 @@ fn left(source: &str, commands: &str, why: &str) -> String {
 
 #[test]
 fn a_failure_that_is_left_names_the_refusal() {
-    left(LOST_UPDATE, "atomfix profile ./app --runs 5; atomfix harden ./app --support 100000 -o hard", "the plan refused this pair: ");
+    left(
+        LOST_UPDATE,
+        "atomfix profile ./app --seed 1 --runs 5; atomfix harden ./app --support 100000 -o hard",
+        "the plan refused this pair: ",
+    );
 }
 
 #[test]
 fn a_failure_that_is_left_names_the_disabled_lock() {
-    let commands = "atomfix profile ./app --runs 5; atomfix infer ./app
+    let commands = "atomfix profile ./app --seed 1 --runs 5; atomfix infer ./app
         sed 's/enabled = true/enabled = false/' app.atomfix/plan.toml > off.toml; atomfix harden ./app --plan off.toml -o hard";
     left(LOST_UPDATE, commands, "lock0 is disabled in the plan");
 }
@@ -97,14 +101,18 @@ fn a_failure_that_is_left_names_the_disabled_lock() {
 #[test]
 fn a_failure_that_is_left_names_the_pair_that_was_not_profiled() {
     let source = LOST_UPDATE.replace("main(void) {", "main(int count, char **words) { if (count > 1) return fill;");
-    left(&source, "atomfix profile ./app --runs 2 -- skip; atomfix harden ./app -o hard", "the pair was never observed in the profile");
+    left(
+        &source,
+        "atomfix profile ./app --seed 1 --runs 2 -- skip; atomfix harden ./app -o hard",
+        "the pair was never observed in the profile",
+    );
 }
 
 #[test]
 fn a_failure_that_is_left_names_the_wait_inside_the_pair() {
     let source = LOST_UPDATE.replace("at = fill;", "at = fill; if (slow) usleep(1);").replace("int fill;", "int fill, slow;");
     let source = source.replace("main(void) {", "main(int count, char **words) { slow = count == 1;");
-    let said = left(&source, "atomfix profile ./app --runs 5 -- fast; atomfix harden ./app -o hard", "lock0 ");
+    let said = left(&source, "atomfix profile ./app --seed 1 --runs 5 -- fast; atomfix harden ./app -o hard", "lock0 ");
     assert!(said.lines().any(|line| line.contains("not protected") && line.contains("wait at app.c:7")), "{said}");
 }
 
@@ -112,6 +120,7 @@ fn a_failure_that_is_left_names_the_wait_inside_the_pair() {
 fn a_pair_inside_the_cpp_library_is_explained_at_the_calls() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", &format!("#include <atomic>\n{}", LOST_UPDATE.replace("int fill", "std::atomic<int> fill")), &[]);
-    let said = sandbox.shell("atomfix profile ./app --runs 5; atomfix harden ./app --support 100000 -o hard; atomfix check ./hard");
+    let said =
+        sandbox.shell("atomfix profile ./app --seed 1 --runs 5; atomfix harden ./app --support 100000 -o hard; atomfix check ./hard");
     said.has(1, &["at app.cpp:8:", "not protected: the plan refused this pair"]);
 }

@@ -17,7 +17,11 @@ const PLAN: &str = "app.atomfix/plan.toml";
 fn project() -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", LOST_UPDATE, &[]);
-    sandbox.shell("atomfix profile ./app --runs 5; atomfix infer ./app; atomfix check ./app --checkpoint saved -- ''").has(1, &[]);
+    sandbox
+        .shell(
+            "atomfix profile ./app --seed 1 --no-experiments --runs 5; atomfix infer ./app; atomfix check ./app --checkpoint saved -- ''",
+        )
+        .has(1, &[]);
     sandbox
 }
 
@@ -112,7 +116,7 @@ fn no_result_replaces_a_file_of_the_user() {
         "check ./app --json new --junit ./new",
         "check ./app --strategy predict --save-trace app.c",
         "test ./app --html app.c",
-        "profile ./app --expect input --json input",
+        "profile ./app --seed 1 --no-experiments --expect input --json input",
         "infer ./app --json p.prop",
         "harden ./app -o new --json new",
         "enforce ./app --property rules -o new --json rules",

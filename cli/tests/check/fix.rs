@@ -4,7 +4,7 @@ use crate::check::sandbox::{LOST_UPDATE, Sandbox};
 
 const HEAD: &str = "#include <assert.h>\n#include <pthread.h>\n#include <semaphore.h>\n#include <stdio.h>\n#include <unistd.h>\n";
 /// So long that no search of a test is cut short.
-const FIX: &str = "atomfix fix ./app -o fixed --timeout 1200";
+const FIX: &str = "atomfix fix ./app -o fixed";
 const REPAIRED: &str = "fixed: no failure found (complete search)";
 
 fn kernel(name: &str) -> Sandbox {
@@ -19,7 +19,7 @@ fn unprofiled(code: &str, end: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     let main = "int main(int count, char **v) { if (v[1]) return 0; pthread_t t; pthread_create(&t, 0, run, 0); two(); pthread_join(t, 0);";
     sandbox.compile("app.c", &format!("{HEAD}{code}\nvoid *run(void *p) {{ one(); return p; }}\n{main} {end} }}"), &[]);
-    sandbox.shell("atomfix profile ./app --runs 1 -- skip").has(0, &[]);
+    sandbox.shell("atomfix profile ./app --seed 1 --runs 1 -- skip").has(0, &[]);
     sandbox
 }
 

@@ -113,14 +113,14 @@ int main(void) {
 }
 ";
 
-const FIX: &str = "atomfix fix ./app -o fixed --timeout 1200 && atomfix infer ./app";
+const FIX: &str = "atomfix fix ./app -o fixed && atomfix infer ./app";
 const TAKES: &str = "by taking the program's mutex";
 
 #[test]
 fn only_the_method_that_forgot_the_mutex_takes_it() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", LOG, &[]);
-    sandbox.shell("atomfix profile ./app --runs 100 && atomfix harden ./app -o fixed").has(0, &["1 repair, always on", TAKES]);
+    sandbox.shell("atomfix profile ./app --seed 1 --runs 100 && atomfix harden ./app -o fixed").has(0, &["1 repair, always on", TAKES]);
     let plan = sandbox.read("app.atomfix/plan.toml");
     let repair = plan.split("[[lock]]").find(|lock| lock.contains("class = \"repair\"")).expect("a repair");
     let operations = repair.split_once("[[lock.operation]]").expect("operations").1.split("[[refused]]").next().expect("text");
@@ -201,5 +201,5 @@ int main() { auto *node = new List<long>::Node(); std::thread t(List<long>::add,
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &[]);
-    sandbox.shell("atomfix profile ./app --runs 2; atomfix infer ./app").has(0, &["protects List<long>::Node.count"]);
+    sandbox.shell("atomfix profile ./app --seed 1 --runs 2; atomfix infer ./app").has(0, &["protects List<long>::Node.count"]);
 }

@@ -2,14 +2,13 @@
 
 use std::path::Path;
 
-use benchmarks::expect::{self, Verdict};
 use serde_json::Value;
 
 use crate::check::sandbox::{LOST_UPDATE, Sandbox, compiled};
 
 /// The patch for the failure that `check` finds, which must repair the program.
 #[track_caller]
-fn repaired(sandbox: &Sandbox, compile: &str, arguments: &str) -> String {
+pub(super) fn repaired(sandbox: &Sandbox, compile: &str, arguments: &str) -> String {
     let script = format!(
         "atomfix {compile} -g -O1 -pthread -o app; atomfix check ./app --until-failure -- {arguments} || :; atomfix report ./app -o app.patch
         patch --binary -p1 <app.patch; atomfix {compile} -Wall -Werror -pthread -o patched; atomfix check ./patched -- {arguments}"
@@ -18,39 +17,36 @@ fn repaired(sandbox: &Sandbox, compile: &str, arguments: &str) -> String {
     sandbox.read("app.patch")
 }
 
-#[test]
-fn every_kernel_that_hardening_repairs_has_a_short_verified_patch() {
-    for kernel in expect::kernels().expect("kernels").iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed) {
-        let (sandbox, name) = (Sandbox::new(), format!("{}.{}", kernel.name, kernel.source.extension().expect("a suffix").display()));
-        sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
-        let compile = format!("{} {name}", if name.ends_with(".c") { "cc" } else { "c++" });
-        let patch = repaired(&sandbox, &compile, &kernel.expectation.arguments.check.join(" "));
-        assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
-    }
-}
-
 /// Two threads call `add(1)`, and `total()` must then be 2.
 const MAIN: &str = "#include <assert.h>\n#include <pthread.h>\nvoid add(int);\nint total(void);
 static void *run(void *p) { add(1); return p; }
 int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, run, 0);\n  add(1);\n  pthread_join(t, 0);\n  assert(total() == 2);\n}\n";
 
 #[test]
-fn each_shape_of_c_gets_its_mechanism_with_the_line_ends_of_its_file() {
+fn each_shape_of_c_gets_its_mechanism_with_the_line_ends_and_byte_order_mark_of_its_file() {
     let mutex = "static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\n#define TAKE(x) pthread_mutex_lock(&x)\n#define DROP(x) pthread_mutex_unlock(&x)";
     for (declared, body, expected) in [
         ("", "n += k;", "+static _Atomic int n;\r\n"),
         ("", "if (k)\n    n = n * 1 + k; // counted\n  else\n    n--;", "+  if (k) {\r\n+    pthread_mutex_lock(&n_lock);\r\n"),
         ("", "int old = n;\n  if (old > 5)\n    return;\n  n = old + k;", "+    pthread_mutex_unlock(&n_lock);\r\n     return;"),
+        (
+            "",
+            "switch (k) {\n  case 1:\n    n = n * 1 + k;\n    break;\n  case 2:\n    return;\n  }",
+            "+    pthread_mutex_unlock(&n_lock);\r\n     break;",
+        ),
+        ("", "switch (k) { case 1: if (++n) break; case 2: return; }", "+static _Atomic int n;\r\n"),
         ("#define STORE_AND_LEAVE(v) n = v; return", "int old = n;\n  STORE_AND_LEAVE(old + k);", "+  add_locked(k);\r\n"),
         (mutex, "TAKE(m);\n  int old = n;\n  DROP(m);\n  n = old + k;", "+  n = old + k;\r\n   DROP(m);\r\n"),
     ] {
         let sandbox = Sandbox::new();
         sandbox.write("main.c", MAIN);
-        let source =
-            format!("#include <pthread.h>\nstatic int n;\n{declared}\nint total(void) {{ return n; }}\nvoid add(int k) {{\n  {body}\n}}\n");
+        let source = format!(
+            "\u{feff}#include <pthread.h>\nstatic int n;\n{declared}\nint total(void) {{ return n; }}\nvoid add(int k) {{\n  {body}\n}}\n"
+        );
         sandbox.write("add one.c", source.replace('\n', "\r\n"));
         let patch = repaired(&sandbox, "cc main.c 'add one.c'", "");
         assert!(patch.contains(expected), "{patch}");
+        assert!(sandbox.read("add one.c").starts_with('\u{feff}'), "the byte-order mark stays first");
     }
 }
 
@@ -219,7 +215,7 @@ int main() { std::thread other(ensure); ensure(); other.join(); }
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &[]);
-    sandbox.shell("atomfix fix ./app --patch app.patch --timeout 1200").has(0, &["verified patches for 1 of 1 bug", "ensure"]);
+    sandbox.shell("atomfix fix ./app --patch app.patch").has(0, &["verified patches for 1 of 1 bug", "ensure"]);
 }
 
 #[test]
@@ -240,8 +236,7 @@ fn a_patch_calls_a_search_complete_only_if_check_does() {
             format!("{clock}static int n;\nint total(void) {{ return n; }}\nvoid add(int k) {{\n  time(0);\n  n += k;\n}}\n"),
         );
         let compile = format!("atomfix cc -g {more} main.c add.c -pthread -o app");
-        let script =
-            format!("{compile}; atomfix fix ./app --patch app.patch --timeout 1200; patch -p1 <app.patch; {compile}; atomfix check ./app");
+        let script = format!("{compile}; atomfix fix ./app --patch app.patch; patch -p1 <app.patch; {compile}; atomfix check ./app");
         sandbox.shell(&script).has(0, &[&format!("no failure found ({search} search)")]);
         assert!(sandbox.read("app.patch").replace('\n', " ").contains(&format!(" {search} search of")), "{}", sandbox.read("app.patch"));
     }
@@ -261,7 +256,7 @@ fn each_bug_gets_its_patch_and_one_without_costs_no_other_its_own() {
     let one = ["verified patches for 1 of 2 bugs", "not patched: misuse"];
     for (join, exit, texts) in [("pthread_join(t, 0)", 0, both), ("pthread_exit(0)", 1, one)] {
         let sandbox = compiled(&TWO_BUGS.replace("JOIN", join));
-        sandbox.shell("atomfix fix ./app --patch app.patch --timeout 1200 -v").has(exit, &texts);
+        sandbox.shell("atomfix fix ./app --patch app.patch -v").has(exit, &texts);
         assert!(sandbox.read("app.patch").contains("+  pthread_mutex_lock(&m);\n   n++;\n+  pthread_mutex_unlock(&m);\n"));
     }
 }
@@ -276,9 +271,7 @@ static void lock(void) { pthread_mutex_lock(&m); }\nstatic void unlock(void) { p
 int total(void) {\n  lock();\n  int seen = n;\n  unlock();\n  return seen;\n}
 void add(int k) {\n  lock();\n  int old = n;\n  unlock();\n  lock();\n  n = old + k;\n  unlock();\n}\n";
     sandbox.write("add.c", source);
-    sandbox
-        .shell("clang-22 -c main.c; atomfix cc -g add.c main.o -pthread -o app; atomfix fix ./app --patch app.patch --timeout 1200")
-        .has(0, &[]);
+    sandbox.shell("clang-22 -c main.c; atomfix cc -g add.c main.o -pthread -o app; atomfix fix ./app --patch app.patch").has(0, &[]);
     assert!(sandbox.read("app.patch").contains("   int old = n;\n-  unlock();\n-  lock();\n"), "{}", sandbox.read("app.patch"));
 }
 
@@ -294,9 +287,7 @@ fn failures_with_one_cause_are_one_bug() {
 #[test]
 fn a_read_only_file_is_patched_with_a_warning_and_stays_as_it_is() {
     let sandbox = compiled(LOST_UPDATE);
-    sandbox
-        .shell("chmod a-w app.c; atomfix fix ./app --patch app.patch --timeout 1200 2>&1")
-        .has(0, &["app.c: read-only", "Make fill atomic"]);
+    sandbox.shell("chmod a-w app.c; atomfix fix ./app --patch app.patch 2>&1").has(0, &["app.c: read-only", "Make fill atomic"]);
     assert_eq!(sandbox.read("app.c"), LOST_UPDATE);
 }
 
@@ -304,7 +295,7 @@ fn a_read_only_file_is_patched_with_a_warning_and_stays_as_it_is() {
 fn fix_writes_the_patch_in_one_command_and_reports_carry_it() {
     let sandbox = Sandbox::new();
     sandbox.write("app.c", LOST_UPDATE);
-    let script = "top=$PWD; mkdir .git out; cd out; atomfix cc -g $top/app.c -o app; atomfix fix ./app --patch ../app.patch --timeout 1200
+    let script = "top=$PWD; mkdir .git out; cd out; atomfix cc -g $top/app.c -o app; atomfix fix ./app --patch ../app.patch
         atomfix report ./app -o ../log.sarif; atomfix report ./app -o ../page.html; patch --dry-run -p1 -d .. <../app.patch";
     sandbox.shell(script).has(0, &["Make fill atomic", "checking file app.c"]);
     assert_eq!(sandbox.read("app.c"), LOST_UPDATE);
@@ -326,5 +317,31 @@ fn a_bug_without_a_patch_has_its_reason_and_its_lines() {
         let sandbox = compiled(&format!("{head}{LOST_UPDATE}"));
         let said = sandbox.shell(&format!("atomfix check ./app --until-failure >/dev/null || :; {then} atomfix report ./app -o app.diff"));
         said.has(0, &["app.diff is empty: no patch was verified", reason, "look at app.c:8"]);
+    }
+}
+
+#[test]
+fn an_include_goes_behind_the_byte_order_mark() {
+    let sandbox = Sandbox::new();
+    sandbox.write("main.c", MAIN);
+    sandbox.write("add.c", "\u{feff}static int n;\nint total(void) { return n; }\nvoid add(int k) {\n  n = n * 1 + k;\n}");
+    assert!(repaired(&sandbox, "cc main.c add.c", "").contains("#include <pthread.h>"));
+    assert_eq!(sandbox.read("add.c").rfind('\u{feff}'), Some(0));
+}
+
+/// Loses an update, which it does not notice, and needs an argument.
+const NEEDS_ARGUMENT: &str = "#include <pthread.h>\n#include <stdio.h>\nint n;\nvoid *work(void *p) {\n  n++;\n  return p;\n}
+int main(int count, char **words) {\n  if (count != 3) return !!fopen(\"misused\", \"w\");
+  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  work(0);\n  pthread_join(t, 0);\n}\n";
+
+#[test]
+fn a_patch_is_verified_with_the_arguments_of_the_profile_and_is_the_plan_where_they_are_unknown() {
+    for (forget, said) in [("", "verified patches for 1 of 1 bug"), ("rm app.atomfix/arguments;", "arguments are not known")] {
+        let sandbox = compiled(NEEDS_ARGUMENT);
+        let script = "atomfix profile ./app --seed 1 --no-experiments -- '' 'a b'; atomfix harden ./app -o hard;";
+        sandbox
+            .shell(&format!("{script} {forget} atomfix report ./app -o app.patch; patch -p1 <app.patch"))
+            .has(0, &[said, "patching file"]);
+        assert!(!sandbox.path("misused").exists(), "the program ran without its arguments");
     }
 }

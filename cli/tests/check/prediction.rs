@@ -62,7 +62,7 @@ fn the_default_search_predicts_on_long_executions_and_harden_protects_what_it_fo
     sandbox.shell("atomfix check ./app --until-failure --max-schedules 20 -- 6000").has(1, &["executions are long", "implicate 1 pair"]);
     sandbox.atomfix(&["replay", &sandbox.schedules()[0]]).has(1, &["tickets == 2"]);
     sandbox
-        .shell("atomfix profile ./app -- 6000; atomfix harden ./app -o hard --max-overhead 0; cat app.atomfix/plan.toml")
+        .shell("atomfix profile ./app --seed 1 -- 6000; atomfix harden ./app -o hard --max-overhead 0; cat app.atomfix/plan.toml")
         .has(0, &["implicated"]);
     sandbox.shell("atomfix check ./hard --strategy predict -- 100").has(0, &["1 failure no longer found"]);
 }
@@ -72,7 +72,7 @@ fn units_can_come_from_the_profile() {
     let sandbox = compiled(LOST_UPDATE);
     let command = "atomfix check ./app --strategy penelope --units profile";
     sandbox.shell(command).has(2, &["atomfix profile"]);
-    sandbox.shell(&format!("atomfix profile ./app --runs 2; {command}")).has(1, &["implicate 1 pair"]);
+    sandbox.shell(&format!("atomfix profile ./app --seed 1 --runs 2; {command}")).has(1, &["implicate 1 pair"]);
 }
 
 #[test]

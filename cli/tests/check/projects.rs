@@ -32,8 +32,10 @@ fn project(build: &str) -> Sandbox {
 fn a_hardened_library_is_a_drop_in_that_protects_a_foreign_host() {
     let sandbox = project(SHARED);
     sandbox.shell("atomfix check ./unit -- 1").has(1, &["count.c:2"]);
-    sandbox.shell("atomfix profile ./unit --runs 3 -- 1; atomfix infer libcount.so; rm -r *.atomfix").has(0, &["protects n"]);
-    let script = "gcc product.c libcount.so -Wl,-rpath,'$ORIGIN' -o host; atomfix profile libcount.so -- ./host 1
+    sandbox
+        .shell("atomfix profile ./unit --seed 1 --no-experiments --runs 3 -- 1; atomfix infer libcount.so; rm -r *.atomfix")
+        .has(0, &["protects n"]);
+    let script = "gcc product.c libcount.so -Wl,-rpath,'$ORIGIN' -o host; atomfix profile libcount.so --seed 1 --no-experiments -- ./host 1
         face() { nm -Dj --defined-only libcount.so; readelf -d libcount.so | grep SONAME; }
         face >before; atomfix harden libcount.so -o hard.so; mv hard.so libcount.so; face | diff before -
         ATOMFIX_OPTIONS=stats=1 ./host 20000; atomfix check ./unit --require-complete -- 1";
@@ -47,7 +49,7 @@ fn plugins_are_explored_and_work_hardened_side_by_side() {
     let host = CLIENT.replace("void bump(void); int total(void)", "#include <dlfcn.h>\nvoid (*bump)(void); int (*total)(void)");
     sandbox.compile("app.c", &host.replace("turns =", load).replace("2 * turns", "2 * turns + 1"), &[]);
     sandbox.shell("atomfix check ./app -- 1 ./one.so").has(1, &["count.c:2"]);
-    let script = "atomfix profile one.so -- ./app 1 ./one.so; atomfix harden one.so -o a.so; cp a.so b.so; ./app 20000 ./a.so ./b.so";
+    let script = "atomfix profile one.so --seed 1 --no-experiments -- ./app 1 ./one.so; atomfix harden one.so -o a.so; cp a.so b.so; ./app 20000 ./a.so ./b.so";
     sandbox.shell(script).has(0, &["protects n"]);
 }
 
@@ -55,7 +57,7 @@ fn plugins_are_explored_and_work_hardened_side_by_side() {
 fn a_profile_hardens_other_programs_and_names_what_an_edit_costs() {
     let build = "atomfix cc -g -c count.c; atomfix cc unit.c count.o -o unit; atomfix cc product.c count.o -o product";
     let sandbox = project(build);
-    let script = "for machine in one two; do atomfix profile ./unit --runs 3 -- 1; mv unit.atomfix $machine; done
+    let script = "for machine in one two; do atomfix profile ./unit --seed 1 --no-experiments --runs 3 -- 1; mv unit.atomfix $machine; done
         atomfix harden ./product --profile one --profile two -o hard; atomfix check ./hard -- 1";
     sandbox.shell(script).has(0, &["1 failure gone"]);
     sandbox.write("count.c", LIBRARY.replace("old + 1", "old + 2; n--"));
@@ -75,7 +77,7 @@ fn cmake_installs_what_ctest_taught_although_one_test_fails() {
     let sandbox =
         project(&format!("echo '{lists}' >CMakeLists.txt; CC='atomfix cc' cmake -B 'b d' -DAtomfix_DIR='{modules}'; cmake --build 'b d'"));
     sandbox.shell("cmake --install 'b d' --prefix out").has(1, &["there is no profile", "NOT"]);
-    let script = "atomfix profile --project 'b d' -- ctest --test-dir 'b d'; cmake --install 'b d' --prefix out
+    let script = "atomfix profile --project 'b d' --seed 1 --no-experiments -- ctest --test-dir 'b d'; cmake --install 'b d' --prefix out
         atomfix check out/bin/product --require-complete -- 1; DESTDIR=staged cmake --install 'b d' --prefix /usr --strip
         rm -r 'b d'; staged/usr/bin/unit 20000";
     sandbox.shell(script).has(0, &["Hardening: ", "1 failure gone"]);
@@ -91,7 +93,7 @@ fn cmake_replaces_no_other_file_of_the_same_name() {
     let modules = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging");
     let sandbox = project(&format!(
         "echo '{lists}' >CMakeLists.txt; CC='atomfix cc' cmake -B b -DAtomfix_DIR='{modules}'; cmake --build b
-        atomfix profile --project b --runs 1 -- b/unit 1; cmake --install b --prefix out --strip"
+        atomfix profile --project b --seed 1 --runs 1 -- b/unit 1; cmake --install b --prefix out --strip"
     ));
     let is_hardened = ["input", "output"].map(|kind| capture::is_hardened(&sandbox.path(&format!("out/{kind}/libfile.so"))));
     assert_eq!(is_hardened, [true, false]);
@@ -105,14 +107,16 @@ fn libtool_wrappers_are_followed() {
         autoreconf -i; ./configure CC='atomfix cc'; make",
     );
     sandbox.shell("atomfix check ./unit -- 1").has(1, &["count.c:2"]);
-    sandbox.shell("atomfix profile --project . -- ./unit 1; atomfix harden libcount.la -o hard.so").has(0, &["protects n"]);
+    sandbox
+        .shell("atomfix profile --project . --seed 1 --no-experiments -- ./unit 1; atomfix harden libcount.la -o hard.so")
+        .has(0, &["protects n"]);
 }
 
 #[test]
 fn a_killed_project_profile_leaves_every_file_as_it_was() {
-    let script = "sha1sum unit libcount.so >sums; atomfix profile --project . -- sh -c 'touch started; sleep 5' >/dev/null 2>&1 &
+    let script = "sha1sum unit libcount.so >sums; atomfix profile --project . --seed 1 --no-experiments -- sh -c 'touch started; sleep 5' >/dev/null 2>&1 &
         until [ -e started ]; do sleep 0.1; done; sha1sum -c sums || echo swapped; kill -KILL $!
-        until sha1sum --status -c sums; do sleep 0.1; done; atomfix profile --project . -- ./unit 1";
+        until sha1sum --status -c sums; do sleep 0.1; done; atomfix profile --project . --seed 1 --no-experiments -- ./unit 1";
     project(SHARED).shell(script).has(0, &["swapped"]);
 }
 
@@ -121,14 +125,16 @@ fn a_moved_build_tree_works_and_a_library_of_another_build_is_refused() {
     let sandbox = project(
         "mkdir a; cd a; atomfix cc -fPIC -c ../count.c; atomfix cc -shared count.o -o lib.so; atomfix cc ../unit.c count.o -o unit",
     );
-    sandbox.shell("atomfix profile a/unit --runs 3 -- 1; mv a b; atomfix harden b/unit -o hard").has(0, &["protects n"]);
+    sandbox
+        .shell("atomfix profile a/unit --seed 1 --no-experiments --runs 3 -- 1; mv a b; atomfix harden b/unit -o hard")
+        .has(0, &["protects n"]);
     sandbox.shell("cd b; atomfix cc -O2 -fPIC -c ../count.c; atomfix harden lib.so --profile unit -o hard.so").has(2, &["count.o"]);
 }
 
 #[test]
 fn a_server_that_is_shut_down_keeps_what_it_taught() {
     let sandbox = project("sed -i 's/assert(total.*);/pause();/' unit.c; atomfix cc -g unit.c count.c -o server");
-    sandbox.shell("atomfix profile ./server --duration 2 -- 1; atomfix infer ./server").has(0, &["protects n"]);
+    sandbox.shell("atomfix profile ./server --seed 1 --duration 2 -- 1; atomfix infer ./server").has(0, &["protects n"]);
 }
 
 #[test]
@@ -159,5 +165,7 @@ fn failed_expectations_are_told_apart() {
 #[test]
 fn a_process_that_is_killed_as_it_starts_is_no_full_disk() {
     let command = "./unit 1; for folder in build-tree.atomfix/recordings/*/recordings; do : >$folder/killed.recording; done";
-    project(SHARED).shell(&format!("atomfix profile --project . -- sh -c '{command}'")).has(0, &["3 runs passed"]);
+    project(SHARED)
+        .shell(&format!("atomfix profile --project . --seed 1 --no-experiments -- sh -c '{command}'"))
+        .has(0, &["3 runs passed"]);
 }

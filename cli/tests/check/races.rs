@@ -80,7 +80,7 @@ fn synchronized_programs_have_no_races() {
 fn a_failure_names_the_pair_that_no_passing_run_interleaved() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", LOST_UPDATE, &[]);
-    assert_eq!(sandbox.atomfix(&["profile", "./app", "--runs", "10"]).code, 0);
+    assert_eq!(sandbox.atomfix(&["profile", "./app", "--seed", "1", "--no-experiments", "--runs", "10"]).code, 0);
     let said = sandbox.atomfix(&["check", "./app", "--json", "result.json"]);
     assert_eq!(said.code, 1, "{}{}", said.out, said.err);
     let report: Value = serde_json::from_str(&sandbox.read("result.json")).expect("JSON");
@@ -143,7 +143,7 @@ int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)1); work(0); p
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", source, &[]);
-    let said = sandbox.shell("atomfix profile ./app --runs 4; atomfix infer ./app").has(0, &[]);
+    let said = sandbox.shell("atomfix profile ./app --seed 1 --no-experiments --runs 4; atomfix infer ./app").has(0, &[]);
     assert!(!said.out.contains("data race"), "{}", said.out);
 }
 
@@ -163,5 +163,5 @@ int main(void) {
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", source, &[]);
-    sandbox.shell("atomfix profile ./app --runs 5").has(0, &["5 runs passed"]);
+    sandbox.shell("atomfix profile ./app --seed 1 --no-experiments --runs 5").has(0, &["5 runs passed"]);
 }

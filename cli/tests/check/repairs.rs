@@ -49,9 +49,9 @@ fn a_pair_is_a_precaution_until_an_experiment_makes_it_fail() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", SPLIT, &[]);
     let harden = "atomfix harden ./app -o hard; atomfix check ./hard";
-    let said = sandbox.shell(&format!("atomfix profile ./app -- plenty; {harden}"));
+    let said = sandbox.shell(&format!("atomfix profile ./app --seed 1 -- plenty; {harden}"));
     assert!(!said.has(0, &["experiments: no failure", "1 precaution,", "only precautions keep out assert"]).out.contains("always on"));
-    let said = sandbox.shell(&format!("atomfix profile ./app --runs 50; {harden}"));
+    let said = sandbox.shell(&format!("atomfix profile ./app --seed 1 --runs 50; {harden}"));
     let said = said.has(0, &["the repairs exclude it", "1 repair, always on", "by keeping the program's mutex", "1 failure gone"]);
     assert!(!said.out.contains("only precautions"), "{}", said.out);
 }
@@ -64,7 +64,7 @@ fn a_repair_lies_in_the_library_and_reaches_its_other_users() {
     let build = "atomfix cc -g -fPIC -shared -Wl,-soname,libslot.so slot.c -o libslot.so
         atomfix cc -g -pthread -DPAUSE=20000 main.c -L. -lslot -Wl,-rpath,$PWD -o test
         atomfix cc -g -pthread -DPAUSE=1000 main.c -L. -lslot -Wl,-rpath,$PWD -o user";
-    sandbox.shell(&format!("{build}; atomfix fix ./test -o fixed --timeout 1200")).has(0, &["hardened as fixed.libs/libslot.so"]);
+    sandbox.shell(&format!("{build}; atomfix fix ./test -o fixed")).has(0, &["hardened as fixed.libs/libslot.so"]);
     assert!(!sandbox.path("test.atomfix/constraints.toml").exists());
     sandbox.shell("atomfix check ./user").has(1, &["use-after-free"]);
     sandbox.shell("LD_LIBRARY_PATH=fixed.libs atomfix check ./user").has(0, &["1 failure"]);
@@ -78,9 +78,7 @@ fn a_library_is_repaired_and_patched_under_a_command() {
     sandbox.write("main.c", SLOT_USER);
     let build = "atomfix cc -g -fPIC -shared -Wl,-soname,libslot.so slot.c -o libslot.so; mkdir dist; cp libslot.so dist/other.so
         atomfix cc -g -pthread -DPAUSE=20000 main.c -L. -lslot -Wl,-rpath,$PWD -o test";
-    sandbox
-        .shell(&format!("{build}; atomfix fix libslot.so -o dist/libslot.so --patch slot.patch --timeout 1200 -- ./test"))
-        .has(0, &["+++ b/slot.c"]);
+    sandbox.shell(&format!("{build}; atomfix fix libslot.so -o dist/libslot.so --patch slot.patch -- ./test")).has(0, &["+++ b/slot.c"]);
     sandbox.shell("LD_LIBRARY_PATH=dist atomfix check ./test").has(0, &["1 failure gone"]);
     sandbox.shell("atomfix fix libslot.so -o out.so").has(2, &["cannot run by itself"]);
     sandbox.shell("atomfix fix libslot.so -o out.so -- sh -c ./test").has(2, &["sh: not a program built with `atomfix cc`"]);
@@ -96,7 +94,7 @@ fn the_repairs_of_a_unit_test_reach_a_program_with_the_same_code() {
     let build = "atomfix cc -g -c slot.c
         atomfix cc -g -pthread -DPAUSE=20000 main.c slot.o -o unit
         atomfix cc -g -pthread -DPAUSE=1000 main.c slot.o -o server";
-    sandbox.shell(&format!("{build}; atomfix fix ./unit -o fixed --timeout 1200")).has(0, &["added: "]);
+    sandbox.shell(&format!("{build}; atomfix fix ./unit -o fixed")).has(0, &["added: "]);
     let said = sandbox.shell("atomfix harden ./server --profile unit.atomfix -o hard; atomfix check ./hard").has(0, &["1 failure gone"]);
     assert!(!said.out.contains("only precautions"), "{}", said.out);
 }
@@ -106,7 +104,7 @@ fn fix_leaves_what_the_settings_ignore() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", LOST_UPDATE, &[]);
     sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"fill\"\n");
-    sandbox.shell("atomfix fix ./app -o fixed --timeout 1200").has(1, &["1 failure left"]);
+    sandbox.shell("atomfix fix ./app -o fixed").has(1, &["1 failure left"]);
     assert!(!sandbox.read("app.atomfix/plan.toml").contains("[[lock]]") && !sandbox.path("app.atomfix/constraints.toml").exists());
 }
 
@@ -133,7 +131,7 @@ int main() { std::thread one(work), other(work); one.join(); other.join(); asser
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &[]);
-    let said = sandbox.shell("atomfix profile ./app --no-experiments && atomfix infer ./app").has(0, &["20 runs passed"]);
+    let said = sandbox.shell("atomfix profile ./app --seed 1 --no-experiments && atomfix infer ./app").has(0, &["20 runs passed"]);
     assert!(!said.out.contains("data race") && !said.out.contains("always on"), "{}", said.out);
 }
 
@@ -150,8 +148,9 @@ fn served(check: &str) -> Sandbox {
 fn under_a_command_a_pair_whose_interleaving_fails_it_becomes_a_repair() {
     for target in ["./app --swap", "--project ."] {
         let sandbox = served("test $(cat count) = 8");
-        let said =
-            sandbox.shell(&format!("cp app before; atomfix profile {target} -- sh test.sh; cmp app before; atomfix harden ./app -o hard"));
+        let said = sandbox.shell(&format!(
+            "cp app before; atomfix profile {target} --seed 1 -- sh test.sh; cmp app before; atomfix harden ./app -o hard"
+        ));
         said.has(
             0,
             &["repair: from app.c:12 (increment) to app.c:15 (increment), against a failure (exit status 1)", "1 repair, always on"],
@@ -164,7 +163,7 @@ fn under_a_command_no_pair_is_blamed_for_what_the_test_overlooks_or_does_by_itse
     for (check, expected) in
         [("true", "no pair fails the command (threads were interleaved at 1 of"), ("mkdir once", "also fails without pauses")]
     {
-        let said = served(check).shell("atomfix profile ./app --swap -- sh test.sh; atomfix harden ./app -o hard");
+        let said = served(check).shell("atomfix profile ./app --seed 1 --swap -- sh test.sh; atomfix harden ./app -o hard");
         let said = said.has(0, &[expected, "1 precaution"]);
         assert!(!said.out.contains("always on") && said.out.matches("tested").count() == 1, "{}", said.out);
     }
@@ -179,8 +178,7 @@ int main(int count, char **v) {\n  pthread_t t, u;\n  pthread_create(&t, 0, othe
   pthread_join(t, 0);\n  pthread_join(u, 0);\n  return count - 1;\n}\n";
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", source, &[]);
-    let script =
-        "atomfix profile ./app --runs 2 --swap -- sh -c 'if mkdir once; then ./app; else ./app rare; fi'; atomfix harden ./app -v -o hard";
+    let script = "atomfix profile ./app --seed 1 --runs 2 --swap -- sh -c 'if mkdir once; then ./app; else ./app rare; fi'; atomfix harden ./app -v -o hard";
     sandbox.shell(script).has(0, &["1 run passed, 1 failed", "app.c:7 .. app.c:8 (work)"]);
 }
 
@@ -192,7 +190,7 @@ int main(void) {\n  pthread_t t;\n  length = 9;\n  pthread_create(&t, 0, flush, 
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", source, &[]);
     let said = sandbox
-        .shell("atomfix profile ./app; atomfix harden ./app -v -o hard")
+        .shell("atomfix profile ./app --seed 1; atomfix harden ./app -v -o hard")
         .has(0, &["1 repair, always on", "app.c:5 .. app.c:6 (flush)"]);
     assert!(!said.out.contains("paused beyond"), "{}", said.out);
 }

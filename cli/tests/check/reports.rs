@@ -30,7 +30,7 @@ int main(void) {
 fn fixed(source: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.compile("a <b>.c", source, &[]);
-    sandbox.shell("atomfix fix ./app -o fixed --timeout 1200").has(0, &[]);
+    sandbox.shell("atomfix fix ./app -o fixed").has(0, &[]);
     sandbox
 }
 
@@ -90,7 +90,9 @@ fn a_report_says_what_it_lacks_and_overwrites_no_input() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", SOURCE, &[]);
     sandbox.shell("atomfix report ./app -o page").has(2, &["there is no plan to report on"]);
-    sandbox.shell("atomfix profile ./app --runs 3; atomfix infer ./app; atomfix report ./app -o app.c").has(2, &["would overwrite"]);
+    sandbox
+        .shell("atomfix profile ./app --seed 1 --no-experiments --runs 3; atomfix infer ./app; atomfix report ./app -o app.c")
+        .has(2, &["would overwrite"]);
     let said = sandbox.shell("rm app.c; atomfix report ./app -o page; cat page");
     said.has(0, &["1 source file left out, such as app.c", "app.c is not shown", "Neither build was explored"]);
 }

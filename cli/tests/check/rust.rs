@@ -49,7 +49,7 @@ fn a_pair_of_the_users_gets_a_lock_and_a_weak_order_a_patch() {
     let said = sandbox.shell("atomfix check ./app").has(1, &["panicked: overdrawn", "interleaved pair: t", "at app.rs:13"]);
     assert!(!said.out.contains("/rustc/"), "{said:?}");
     sandbox.shell("atomfix replay app.atomfix/schedules/original-1-assert.schedule --gdb").has(1, &["stopped after step"]);
-    sandbox.shell("atomfix profile ./app").has(0, &[]);
+    sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
     let said = sandbox.shell("atomfix fix ./app -o fixed --patch lock.patch");
     let said = said.has(1, &["(complete search); 1 failure gone", "app.rs:11 .. app.rs:13 (app::withdraw)", "hold one guard across"]);
     assert!(!said.out.contains("/rustc/") && !said.out.contains("possible deadlock") && !said.out.contains("given up"), "{said:?}");

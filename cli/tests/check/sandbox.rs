@@ -8,7 +8,7 @@ use model::report::{CheckResult, Report};
 use tempfile::TempDir;
 
 /// Seconds after which a command counts as hung.
-const LIMIT: &str = "120";
+const LIMIT: &str = "300";
 
 /// Two threads add one each, without a lock; the second is late in nearly every plain run.
 pub(crate) const LOST_UPDATE: &str = "#include <assert.h>

@@ -15,7 +15,7 @@ int main(void) { pthread_t t; pthread_create(&t, 0, work, &t); work(0); pthread_
 fn profiled() -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", SOURCE, &[]);
-    sandbox.shell("atomfix profile ./app --runs 5").has(0, &[]);
+    sandbox.shell("atomfix profile ./app --seed 1 --no-experiments --runs 5").has(0, &[]);
     sandbox
 }
 
@@ -73,7 +73,7 @@ fn an_option_without_effect_says_so() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", SOURCE, &[]);
     for (line, warning) in [
-        ("profile ./app --runs 2 --no-experiments --set-support 2", "--set-support has no effect without --paper"),
+        ("profile ./app --seed 1 --runs 2 --no-experiments --set-support 2", "--set-support has no effect without --paper"),
         ("infer ./app --no-opt loops", "--no-opt loops has no effect"),
         ("harden ./app -o hard --plan app.atomfix/plan.toml --confidence 60", "--confidence has no effect with --plan"),
     ] {

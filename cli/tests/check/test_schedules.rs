@@ -1,10 +1,9 @@
 //! `atomfix/test.h`: its language and errors on real threads, in frameworks, under `check`, and in a hardened build.
 
-use std::sync::LazyLock;
-
 use model::report::Report;
 
 use crate::check::sandbox::{LOST_UPDATE, Said, Sandbox};
+use crate::fixture;
 
 pub(crate) const TOP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 pub(crate) const INCLUDE: &str = concat!("-I", env!("CARGO_MANIFEST_DIR"), "/../include");
@@ -33,16 +32,14 @@ const LANGUAGE: [(&str, &str, &str); 15] = [
 
 /// Runs `letters.c`, built by GCC.
 fn letters(mode: &str, schedule: &str, scripts: &str) -> Said {
-    const BUILT: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/letters");
-    static BUILD: LazyLock<Said> = LazyLock::new(|| {
-        Sandbox::new()
-            .shell(&format!("gcc -O1 {STRICT} -DATOMFIX_TEST '{INCLUDE}' '{TOP}/cli/tests/schedules/letters.c' -o '{BUILT}'"))
-            .has(0, &[])
+    let folder = fixture::shared("letters", |folder| {
+        let (source, folder) = (format!("{TOP}/cli/tests/schedules/letters.c"), folder.display());
+        Sandbox::new().shell(&format!("gcc -O1 {STRICT} -DATOMFIX_TEST '{INCLUDE}' '{source}' -o '{folder}/letters'")).has(0, &[]);
     });
-    LazyLock::force(&BUILD);
+    let built = folder.join("letters").display().to_string();
     // Only a script that spins is meant to time out.
     let timeout = format!("ATOMFIX_SCHEDULE_TIMEOUT_MS={}", if scripts.ends_with('y') { 50 } else { 60_000 });
-    Sandbox::new().run("env", &[&timeout, BUILT, mode, schedule].into_iter().chain(scripts.split(' ')).collect::<Vec<_>>())
+    Sandbox::new().run("env", &[&*timeout, &built, mode, schedule].into_iter().chain(scripts.split(' ')).collect::<Vec<_>>())
 }
 
 #[test]
@@ -156,7 +153,9 @@ fn a_hardened_build_keeps_its_schedule_and_locks_only_the_program() {
         .replace("append(NULL);", "ready = 1; ATOMFIX_EVENT(\"ready\"); append(NULL);");
     sandbox.compile("main.c", &format!("#include <atomfix/test.h>\nstatic int ready;\n{source}"), &[INCLUDE, "-DATOMFIX_TEST"]);
     sandbox.atomfix(&["check", "./app"]).has(1, &["fill == 2"]);
-    sandbox.shell("atomfix profile ./app; atomfix harden ./app -o hard; ./hard; atomfix check ./hard").has(0, &[]);
+    sandbox
+        .shell("atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard; ./hard; atomfix check ./hard")
+        .has(0, &[]);
     assert!(!sandbox.read("app.atomfix/plan.toml").contains("monitor"));
 }
 

@@ -186,7 +186,7 @@ fn a_freed_address_is_handed_out_again() {
 fn a_failure_is_not_gone_from_a_build_that_was_explored_with_other_input() {
     let sandbox = compiled(&LOST_UPDATE.replace("main(void) {", "main(int argc, char **argv) {\n  if (argc > 1) return 0;"));
     sandbox.write("atomfix.toml", "[[ignore]]\nvariable = 'fill'\n");
-    let script = "atomfix profile ./app --runs 2; atomfix harden ./app -o app.hard; atomfix check ./app.hard -- alone
+    let script = "atomfix profile ./app --seed 1 --runs 2; atomfix harden ./app -o app.hard; atomfix check ./app.hard -- alone
                   atomfix check ./app || true; atomfix report ./app.hard -o out.sarif";
     sandbox.shell(script).has(0, &[]);
     let log = sandbox.read("out.sarif");

@@ -102,7 +102,7 @@ fn what_is_missing_is_named() {
         ("exec \"$ATOMFIX\" harden ./app -o .", ".: cannot write: it is a folder"),
         ("exec \"$ATOMFIX\" check ./app --json nowhere/a.json", "nowhere/a.json: cannot write: there is no folder nowhere"),
         (
-            "echo 'int main(void) {}' > s.c; \"$ATOMFIX\" cc -static s.c -o fixed; exec \"$ATOMFIX\" profile ./fixed",
+            "echo 'int main(void) {}' > s.c; \"$ATOMFIX\" cc -static s.c -o fixed; exec \"$ATOMFIX\" profile ./fixed --seed 1",
             "fixed: a static executable",
         ),
         ("ln -s app other; exec \"$ATOMFIX\" harden ./app -o other", "the output would overwrite the program itself"),

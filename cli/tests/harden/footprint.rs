@@ -78,7 +78,7 @@ fn a_library_exports_nothing_more() {
 fn a_program_of_cpp_exports_nothing_more() {
     let folder = folder();
     let text = r#""$ATOMFIX" c++ -g -O2 -pthread monitor.cpp -o app -rdynamic -fuse-ld=lld -Wl,-z,now
-"$ATOMFIX" profile ./app --runs 10 --seed 1; locks ./app app.hard; ./app.hard"#;
+"$ATOMFIX" profile ./app --no-experiments --runs 10 --seed 1; locks ./app app.hard; ./app.hard"#;
     script(folder.path(), text);
     assert_eq!(compare(&folder.path().join("app"), &folder.path().join("app.hard")), BTreeSet::new());
 }

@@ -3,8 +3,7 @@
 //! Their lost updates would become atomic instructions, which need no runtime, so each plan is applied with ordinary locks.
 
 use std::fs;
-use std::path::Path;
-use std::sync::OnceLock;
+use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
@@ -22,13 +21,13 @@ locks() {
 program() {
   name=$1; shift
   "$ATOMFIX" cc -w -g -O2 -pthread "$name.c" -o app "$@"
-  "$ATOMFIX" profile ./app --runs 10 --seed 1 >&2
+  "$ATOMFIX" profile ./app --no-experiments --runs 10 --seed 1 >&2
   locks ./app app.hard
 }
 library() {
   "$ATOMFIX" cc -g -O2 -fPIC -shared plugin.c -o libplugin.so "$@"
   "$ATOMFIX" cc -g -O2 -pthread test.c -o test -L. -lplugin -Wl,-rpath,"$PWD" $TEST_FLAGS
-  "$ATOMFIX" profile --project . --runs 10 --seed 1 -- ./test >&2
+  "$ATOMFIX" profile --project . --no-experiments --runs 10 --seed 1 -- ./test >&2
   mkdir hard
   locks ./libplugin.so hard/libplugin.so
 }
@@ -43,11 +42,15 @@ same() {
 /// A folder with all the programs.
 pub(crate) fn folder() -> TempDir {
     let folder = tempfile::tempdir().expect("a temporary folder");
+    copy_programs(folder.path());
+    folder
+}
+
+fn copy_programs(folder: &Path) {
     for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/harm")).expect("a folder") {
         let entry = entry.expect("an entry");
-        fs::copy(entry.path(), folder.path().join(entry.file_name())).expect("a copy");
+        fs::copy(entry.path(), folder.join(entry.file_name())).expect("a copy");
     }
-    folder
 }
 
 /// What a script prints, which must succeed.
@@ -64,14 +67,11 @@ fn check(text: &str, expected: &str) {
 }
 
 /// The folder of `plugin.c`, built and hardened once.
-pub(crate) fn plugin() -> &'static Path {
-    static MADE: OnceLock<TempDir> = OnceLock::new();
-    let made = MADE.get_or_init(|| {
-        let folder = folder();
-        script(folder.path(), "library -Wl,-z,relro,-z,now");
-        folder
-    });
-    made.path()
+pub(crate) fn plugin() -> PathBuf {
+    crate::fixture::shared("plugin", |folder| {
+        copy_programs(folder);
+        script(folder, "library -Wl,-z,relro,-z,now");
+    })
 }
 
 /// Runs a host with the hardened plugin and more arguments.

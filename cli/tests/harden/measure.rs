@@ -45,6 +45,6 @@ fn the_status_of_a_main_that_returns_nothing_is_no_failure() {
     let source = "#include <unistd.h>\nint x;\nint seven(void) { return 7; }\nvoid main(void) { x = 1; usleep(60000); seven(); }\n";
     fs::write(sandbox.path("old.c"), source).expect("a file");
     sandbox.succeed("cc -g -w old.c -o old");
-    sandbox.succeed("profile ./old --runs 2");
+    sandbox.succeed("profile ./old --seed 1 --runs 2");
     assert!(sandbox.succeed("harden ./old -o old.hard --measure").contains("measured overhead: "));
 }

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::sync::OnceLock;
 
 use tempfile::TempDir;
 
@@ -14,16 +13,13 @@ const LIMIT: &str = "120";
 const FILES: [&str; 3] = ["app", "app.atomfix/profile", "app.atomfix/plan.toml"];
 
 /// Built, profiled, inferred: one lock with one pair.
-fn project() -> &'static TempDir {
-    static MADE: OnceLock<TempDir> = OnceLock::new();
-    MADE.get_or_init(|| {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+fn project() -> PathBuf {
+    crate::fixture::shared("lost_update", |folder| {
         let kernel = Path::new(env!("CARGO_MANIFEST_DIR")).join("../benchmarks/programs/lost_update/main.c");
-        fs::copy(kernel, folder.path().join("main.c")).expect("a kernel of the benchmarks");
-        for arguments in ["cc -g main.c -o app -pthread", "profile ./app --runs 10 --seed 1", "infer ./app"] {
-            succeed(folder.path(), arguments);
+        fs::copy(kernel, folder.join("main.c")).expect("a kernel of the benchmarks");
+        for arguments in ["cc -g main.c -o app -pthread", "profile ./app --no-experiments --runs 10 --seed 1", "infer ./app"] {
+            succeed(folder, arguments);
         }
-        folder
     })
 }
 
@@ -65,7 +61,7 @@ impl Sandbox {
         let folder = tempfile::tempdir().expect("a temporary folder");
         fs::create_dir(folder.path().join("app.atomfix")).expect("a folder");
         for file in FILES {
-            fs::copy(project().path().join(file), folder.path().join(file)).expect("a copy");
+            fs::copy(project().join(file), folder.path().join(file)).expect("a copy");
         }
         Self { folder }
     }
@@ -95,14 +91,24 @@ impl Sandbox {
     #[track_caller]
     pub(crate) fn check_untouched(&self, expected: &[&str]) {
         for file in FILES {
-            let same = fs::read(self.path(file)).ok() == fs::read(project().path().join(file)).ok();
+            let same = fs::read(self.path(file)).ok() == fs::read(project().join(file)).ok();
             assert!(same, "{file} is not what it was");
         }
         for folder in ["", "app.atomfix"] {
             for entry in fs::read_dir(self.path(folder)).expect("a folder") {
                 let name = entry.expect("an entry").file_name().to_string_lossy().into_owned();
                 // Folders of the project may be made, empty or with whole files.
-                let known = ["app", "app.atomfix", "profile", "plan.toml", "certificate.json", "certificate.txt", "build", "recordings"];
+                let known = [
+                    "app",
+                    "app.atomfix",
+                    "arguments",
+                    "profile",
+                    "plan.toml",
+                    "certificate.json",
+                    "certificate.txt",
+                    "build",
+                    "recordings",
+                ];
                 let known = known.contains(&name.as_str());
                 assert!(known || expected.contains(&name.as_str()), "{folder}/{name} was left");
             }

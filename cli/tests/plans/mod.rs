@@ -12,7 +12,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::OnceLock;
 
 use benchmarks::campaign::counters;
 use benchmarks::door::Door;
@@ -37,9 +36,11 @@ static pthread_t start(void *(*body)(void *)) {
 }
 ";
 
-fn archive() -> &'static Path {
-    static ARCHIVE: OnceLock<PathBuf> = OnceLock::new();
-    ARCHIVE.get_or_init(|| benchmarks::archive::lock(Path::new(env!("CARGO_TARGET_TMPDIR"))).expect("the archive builds"))
+fn archive() -> PathBuf {
+    let folder = crate::fixture::shared("archive", |folder| {
+        fs::rename(benchmarks::archive::lock(folder).expect("the archive builds"), folder.join("lock.a")).expect("a file");
+    });
+    folder.join("lock.a")
 }
 
 fn run(folder: &Path, program: &str, arguments: &[&str], environment: &[(&str, &str)]) -> (i32, String, String) {
@@ -55,7 +56,7 @@ fn compile(folder: &Path, source: &str, more: &[&str]) -> Door {
     let arguments = [&["cc", "-O1", "-g", "-pthread", "app.c", "-o", "app"], more].concat();
     let (code, _, errors) = run(folder, env!("CARGO_BIN_EXE_atomfix"), &arguments, &[]);
     assert_eq!(code, 0, "{errors}");
-    Door::open(&folder.join("app"), archive()).expect("a captured program")
+    Door::open(&folder.join("app"), &archive()).expect("a captured program")
 }
 
 /// The plan that the source's comments ask for.

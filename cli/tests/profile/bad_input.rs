@@ -88,7 +88,7 @@ fn a_full_disk_leaves_the_old_profile_as_it_was() {
     sandbox.atomfix(&["profile", "./app", "--runs", "1"]).good();
     let before = sandbox.read("app.atomfix/profile");
     // Writing beyond this limit on the size of files fails, as on a full disk, instead of raising a signal.
-    let script = "trap '' XFSZ; ulimit -f 1; exec \"$ATOMFIX\" profile ./app --runs 1";
+    let script = "trap '' XFSZ; ulimit -f 1; exec \"$ATOMFIX\" profile ./app --seed 1 --runs 1";
     let said = sandbox.shell(script);
     said.refused("no room for the recording of a process");
     assert_eq!(sandbox.read("app.atomfix/profile"), before);

@@ -6,19 +6,19 @@ use crate::profile::sandbox::{SOURCE, Sandbox};
 fn a_redirected_file_reaches_every_run() {
     let sandbox = Sandbox::new();
     sandbox.write("input", "ab");
-    sandbox.shell("\"$ATOMFIX\" profile ./app --runs 3 --no-experiments -- copy < input").good();
+    sandbox.shell("\"$ATOMFIX\" profile ./app --seed 1 --runs 3 --no-experiments -- copy < input").good();
     assert_eq!(sandbox.read("log"), b"ab".repeat(4), "three runs and the uninstrumented one");
-    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --runs 3 -- copy < input").good();
+    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --seed 1 --runs 3 -- copy < input").good();
     let log = sandbox.read("log");
     assert!(log.len() > 8 && log.starts_with(&b"ab".repeat(5)), "the experiments read it too");
-    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --runs 2 --swap -- ./app copy < input").good();
+    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --seed 1 --runs 2 --swap -- ./app copy < input").good();
     assert_eq!(sandbox.read("log"), b"ab".repeat(2));
 }
 
 #[test]
 fn an_open_pipe_is_not_waited_for_and_data_in_it_is_reported() {
     let sandbox = Sandbox::new();
-    let profile = "\"$ATOMFIX\" profile ./app --runs 1 -- copy <&3";
+    let profile = "\"$ATOMFIX\" profile ./app --seed 1 --runs 1 -- copy <&3";
     assert_eq!(sandbox.shell(&format!("mkfifo pipe; exec 3<> pipe; {profile}")).good().err, "");
     let said = sandbox.shell(&format!("exec 3<> pipe; echo data >&3; {profile}")).good();
     assert!(said.err.contains("standard input is a pipe"), "{}", said.err);
@@ -27,7 +27,7 @@ fn an_open_pipe_is_not_waited_for_and_data_in_it_is_reported() {
 #[test]
 fn concurrent_commands_lose_no_run() {
     let sandbox = Sandbox::new();
-    let said = sandbox.shell("for n in 1 2 3 4; do \"$ATOMFIX\" profile ./app --runs 2 & done; wait").good();
+    let said = sandbox.shell("for n in 1 2 3 4; do \"$ATOMFIX\" profile ./app --seed 1 --runs 2 & done; wait").good();
     assert_eq!((sandbox.profile().runs.len(), said.err.as_str()), (8, ""));
     sandbox.check_original();
 }
@@ -35,7 +35,7 @@ fn concurrent_commands_lose_no_run() {
 #[test]
 fn a_closed_output_loses_no_run() {
     let sandbox = Sandbox::new();
-    let said = sandbox.shell("for reader in 'head -1' true; do \"$ATOMFIX\" profile ./app --runs 2 | $reader; done").good();
+    let said = sandbox.shell("for reader in 'head -1' true; do \"$ATOMFIX\" profile ./app --seed 1 --runs 2 | $reader; done").good();
     assert_eq!((sandbox.profile().runs.len(), said.err.as_str()), (4, ""));
     sandbox.check_original();
 }
@@ -46,9 +46,9 @@ fn a_program_keeps_its_allocator() {
     let mixed = SOURCE.replace("  both();\n", "  both(); free(mallocx(8, 0)); dallocx(realloc(calloc(1, 8), 99), 0);\n");
     sandbox.write("other.c", format!("#include <jemalloc/jemalloc.h>\n{mixed}"));
     sandbox.atomfix(&["cc", "other.c", "-o", "other", "-pthread", "-ljemalloc"]).good();
-    sandbox.atomfix(&["profile", "./other", "--runs", "2", "--", "fork"]).good();
+    sandbox.atomfix(&["profile", "./other", "--seed", "1", "--runs", "2", "--", "fork"]).good();
     assert_eq!(sandbox.profile_of("other").runs.len(), 4);
-    sandbox.atomfix(&["profile", "./other", "--runs", "1", "--", "stale"]).refused("1 use after free");
+    sandbox.atomfix(&["profile", "./other", "--seed", "1", "--runs", "1", "--", "stale"]).refused("1 use after free");
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn threads_with_the_smallest_stack_are_recorded() {
     let small = "pthread_attr_t a; pthread_attr_init(&a); if (pthread_attr_setstacksize(&a, 16384)) abort(); pthread_create(&t, &a,";
     sandbox.write("small.c", SOURCE.replace("pthread_create(&t, NULL,", small));
     sandbox.atomfix(&["cc", "small.c", "-o", "small", "-pthread"]).good();
-    let said = sandbox.atomfix(&["profile", "./small", "--runs", "2"]).good();
+    let said = sandbox.atomfix(&["profile", "./small", "--seed", "1", "--runs", "2"]).good();
     assert!(said.out.contains("2 runs passed") && said.out.contains("2 conflicting accesses"), "{}", said.out);
 }
 
@@ -83,6 +83,6 @@ int main(void) {
     sandbox.write("writer.c", source);
     sandbox.shell("\"$ATOMFIX\" cc -g -pthread writer.c -o writer && ./writer").good();
     let plain = sandbox.read("out");
-    sandbox.shell("\"$ATOMFIX\" profile ./writer --runs 3 | grep experiments").good();
+    sandbox.shell("\"$ATOMFIX\" profile ./writer --seed 1 --runs 3 | grep experiments").good();
     assert_eq!(sandbox.read("out"), plain);
 }

@@ -10,12 +10,12 @@ use crate::profile::sandbox::Sandbox;
 #[test]
 fn each_passing_run_is_merged_and_the_seed_is_printed() {
     let sandbox = Sandbox::new();
-    let said = sandbox.atomfix(&["profile", "./app", "--runs", "3", "--seed", "7"]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--no-experiments", "--runs", "3", "--seed", "7"]).good();
     assert!(said.out.starts_with("seed 7: 3 runs passed, 0 failed\n"), "{}", said.out);
     assert_eq!(said.err, "");
     let seeds: BTreeSet<u64> = sandbox.profile().runs.values().map(|run| run.seed).collect();
     assert_eq!(seeds, BTreeSet::from([7, 8, 9]));
-    sandbox.atomfix(&["profile", "./app", "--runs", "2"]).good();
+    sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "2"]).good();
     assert_eq!(sandbox.profile().runs.len(), 5);
     sandbox.check_original();
 }
@@ -74,7 +74,7 @@ int main(void) {
     let sandbox = Sandbox::new();
     sandbox.write("rare.c", SOURCE);
     sandbox.atomfix(&["cc", "-g", "rare.c", "-o", "rare", "-pthread"]).good();
-    let said = sandbox.atomfix(&["profile", "./rare", "--runs", "20", "--seed", "1", "--directed"]).good();
+    let said = sandbox.atomfix(&["profile", "./rare", "--no-experiments", "--runs", "20", "--seed", "1", "--directed"]).good();
     let evidence = sandbox.profile_of("rare").evidence();
     let writes = |site| evidence.sites[site].rw.writes();
     let of_stores = evidence.pairs.iter().filter(|(key, _)| writes(&key.first) && writes(&key.second));
@@ -90,7 +90,7 @@ int main(void) {
 #[test]
 fn a_forked_child_is_a_run_of_its_own() {
     let sandbox = Sandbox::new();
-    let said = sandbox.atomfix(&["profile", "./app", "--runs", "1", "--", "fork"]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--", "fork"]).good();
     assert!(said.out.contains("2 processes recorded"), "{}", said.out);
     let profile = sandbox.profile();
     let accesses: Vec<u64> = profile.runs.values().map(|run| run.sites.values().map(|site| site.seen).sum()).collect();
@@ -102,8 +102,8 @@ fn what_a_passing_run_must_print_can_be_given() {
     let sandbox = Sandbox::new();
     sandbox.write("right", "6\n");
     sandbox.write("wrong", "7\n");
-    sandbox.atomfix(&["profile", "./app", "--runs", "2", "--expect", "right"]).good();
-    let said = sandbox.atomfix(&["profile", "./app", "--runs", "2", "--expect", "wrong"]);
+    sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "2", "--expect", "right"]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "2", "--expect", "wrong"]);
     said.refused("0 runs passed, 2 failed (2 unexpected output in line 1)");
     assert_eq!(sandbox.profile().runs.len(), 2);
 }
@@ -132,15 +132,15 @@ fn a_program_is_read_and_instrumented_once() {
         paths.sort();
         paths
     };
-    sandbox.atomfix(&["profile", "./app", "--runs", "1"]).good();
+    sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1"]).good();
     let once = made();
     assert_eq!(once.len(), 2, "an extract and a build: {once:?}");
-    sandbox.atomfix(&["profile", "./app", "--runs", "1"]).good();
+    sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1"]).good();
     assert_eq!(made(), once);
     // The extract is a convenience: a damaged one is made anew, and said to be.
     let extract = &once[0];
     std::fs::write(extract, "no extract").expect("a file");
-    let said = sandbox.atomfix(&["profile", "./app", "--runs", "1"]);
+    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1"]);
     assert!(said.err.contains("damaged, and made anew"), "{}", said.err);
     said.good();
     assert_ne!(std::fs::read(extract).expect("an extract"), b"no extract");
@@ -158,6 +158,6 @@ fn the_status_of_a_main_that_returns_nothing_is_not_looked_at() {
 
 #[test]
 fn a_deadlocked_run_ends_before_its_time_limit() {
-    let said = Sandbox::new().atomfix(&["profile", "./app", "--runs", "1", "--timeout", "3600", "--", "deadlock"]);
+    let said = Sandbox::new().atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--timeout", "3600", "--", "deadlock"]);
     said.refused("0 runs passed, 1 failed (1 deadlocked)");
 }

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::OnceLock;
 
 use model::observation::{OBSERVATIONS, Observations};
 use model::profile::Profile;
@@ -67,14 +66,11 @@ int main(int argc, char **argv) {
 "#;
 
 /// The program, built.
-fn program() -> &'static TempDir {
-    static BUILT: OnceLock<TempDir> = OnceLock::new();
-    BUILT.get_or_init(|| {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        fs::write(folder.path().join("app.c"), SOURCE).expect("a file");
-        let said = finish(timed().args(["cc", "-g", "app.c", "-o", "app", "-pthread"]).current_dir(folder.path()));
+fn program() -> PathBuf {
+    crate::fixture::shared("profiled", |folder| {
+        fs::write(folder.join("app.c"), SOURCE).expect("a file");
+        let said = finish(timed().args(["cc", "-g", "app.c", "-o", "app", "-pthread"]).current_dir(folder));
         assert_eq!(said.code, 0, "{}", said.err);
-        folder
     })
 }
 
@@ -126,7 +122,7 @@ pub(crate) struct Sandbox {
 impl Sandbox {
     pub(crate) fn new() -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        fs::copy(program().path().join("app"), folder.path().join("app")).expect("a copy");
+        fs::copy(program().join("app"), folder.path().join("app")).expect("a copy");
         Self { folder }
     }
 
@@ -183,7 +179,7 @@ impl Sandbox {
     /// Whether the program is what was built, and nothing of a swap is left.
     #[track_caller]
     pub(crate) fn check_original(&self) {
-        let built = fs::read(program().path().join("app")).expect("the program");
+        let built = fs::read(program().join("app")).expect("the program");
         assert!(self.read("app") == built, "the program is not the original");
         assert!(!self.path("app.atomfix/swap.journal").exists() && !self.path("app.atomfix/original").exists());
         let recordings = fs::read_dir(self.path("app.atomfix/recordings")).map_or(0, Iterator::count);

@@ -1,0 +1,62 @@
+//! Every kernel that hardening repairs has a short verified patch.
+
+use std::collections::BTreeSet;
+
+use benchmarks::expect::{self, Verdict};
+
+use crate::check::patches::repaired;
+use crate::check::sandbox::Sandbox;
+
+fn check(name: &str) {
+    let (sandbox, kernel) = (Sandbox::new(), expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0));
+    let name = format!("{name}.{}", kernel.source.extension().expect("a suffix").display());
+    sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
+    let compile = format!("{} {name}", if name.ends_with(".c") { "cc" } else { "c++" });
+    let patch = repaired(&sandbox, &compile, &kernel.expectation.arguments.check.join(" "));
+    assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
+}
+
+macro_rules! kernels {
+    ($($name:ident,)*) => {
+        $(#[test] fn $name() { check(stringify!($name)); })*
+
+        #[test]
+        fn every_kernel_that_hardening_repairs_is_tested() {
+            let repaired = expect::kernels().expect("kernels").into_iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed);
+            assert_eq!(BTreeSet::from([$(stringify!($name).to_owned()),*]), repaired.map(|kernel| kernel.name).collect());
+        }
+    };
+}
+
+kernels! {
+    auth_table,
+    cache_size,
+    cleared_on_input,
+    double_release,
+    dropped_count,
+    event_kind,
+    flag_pair,
+    flag_setters,
+    frame_stamps,
+    freed_behind_lock,
+    freed_in_use,
+    guarded_field,
+    late_bandwidth,
+    log_buffer,
+    log_rotation,
+    lost_update,
+    message_id,
+    packet_text,
+    recycled_node,
+    reset_pointer,
+    resume_file,
+    row_log,
+    shown_query,
+    stopping_driver,
+    tagged_fields,
+    thread_id,
+    twin_counters,
+    two_calls,
+    two_stages,
+    wiped_stats,
+}

@@ -2,10 +2,10 @@
 
 pub(crate) mod call_stack;
 pub(crate) mod created_files;
-pub(crate) mod file_calls;
 pub(crate) mod destroyed_objects;
 pub(crate) mod fault;
 pub(crate) mod fiber;
+pub(crate) mod file_calls;
 pub(crate) mod follower;
 pub(crate) mod freed;
 pub(crate) mod guide;

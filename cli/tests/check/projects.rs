@@ -93,7 +93,7 @@ fn cmake_replaces_no_other_file_of_the_same_name() {
     let modules = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging");
     let sandbox = project(&format!(
         "echo '{lists}' >CMakeLists.txt; CC='atomfix cc' cmake -B b -DAtomfix_DIR='{modules}'; cmake --build b
-        atomfix profile --project b --seed 1 --runs 1 -- b/unit 1; cmake --install b --prefix out --strip"
+        atomfix profile --project b --seed 1 --no-experiments --runs 10 -- b/unit 1; cmake --install b --prefix out --strip"
     ));
     let is_hardened = ["input", "output"].map(|kind| capture::is_hardened(&sandbox.path(&format!("out/{kind}/libfile.so"))));
     assert_eq!(is_hardened, [true, false]);

@@ -15,7 +15,8 @@ pub(super) const BITCODE_SECTION: &str = ".atombc";
 /// Where clang puts its arguments.
 pub(super) const COMMAND_SECTION: &str = ".llvmcmd";
 
-const MAGIC: &[u8] = b"BC\xc0\xde";
+/// How a unit of bitcode begins.
+pub(super) const MAGIC: &[u8] = b"BC\xc0\xde";
 const ENTER_SUBBLOCK: u32 = 1;
 
 /// The units in a file, with or without the renamed section.

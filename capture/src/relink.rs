@@ -23,13 +23,13 @@ use tempfile::NamedTempFile;
 
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::{Cache, Entry};
-use super::files::{archive, fresh, store};
+use super::files::{archive, fresh, read, store, unpack};
 use super::open::{Capture, Part, Piece, Unit};
 use super::record::{
     Giver, HARDENED_SECTION, Hardened, InputKind, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION,
 };
 use super::toolchain::{self, Tool};
-use super::{CaptureError, calls, command, link_arguments, members, own_functions, section, version_script};
+use super::{CaptureError, calls, command, link_arguments, section, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -247,7 +247,7 @@ impl Runtime {
     fn of(objects: Vec<PathBuf>) -> Result<Self, CaptureError> {
         let mut doors = BTreeSet::new();
         for path in &objects {
-            let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.clone(), source })?;
+            let content = read(path)?;
             let object = object::File::parse(&*content)
                 .map_err(|error| CaptureError::DamagedInput { origin: path.display().to_string(), why: error.to_string() })?;
             doors.extend(version_script::defined(&object));
@@ -259,22 +259,6 @@ impl Runtime {
     fn interposed(&self) -> BTreeSet<String> {
         self.doors.iter().filter(|symbol| !symbol.starts_with("__atomfix_")).cloned().collect()
     }
-}
-
-/// The objects of the archives, as files, without the weak definitions that would replace the program's `own`.
-fn unpack(archives: &[PathBuf], own: &BTreeSet<String>, folder: &Path) -> Result<Vec<PathBuf>, CaptureError> {
-    let mut objects = Vec::new();
-    for path in archives {
-        let damaged = |why: String| CaptureError::DamagedInput { origin: path.display().to_string(), why };
-        let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })?;
-        for member in members::read(path, &content).map_err(damaged)? {
-            let content = own_functions::yield_to(&member.content, own).map_err(|error| damaged(error.to_string()))?;
-            let object = fresh(folder, &format!("runtime{}", objects.len()), &member.name)?;
-            store(&object, &content)?;
-            objects.push(object);
-        }
-    }
-    Ok(objects)
 }
 
 /// The linker's arguments for what is added.

@@ -3,7 +3,6 @@
 //! A name that the program or one of its libraries defines is not libc's, and may mean anything: it is neither redirected nor interposed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use object::{Object as _, ObjectSymbol};
@@ -12,8 +11,8 @@ use super::elf::Object;
 use super::interpose::{self, Callers, NEXT};
 use super::prune::prune;
 use super::redirect::{Extent, STAND_IN, redirect};
-use crate::files::{archive, fresh, store};
-use crate::members::{self, Member};
+use crate::files::{archive, fresh, members_of, read, store, unpack};
+use crate::members::Member;
 use crate::open::is_of_the_language;
 use crate::{CaptureError, OutputKind};
 
@@ -29,12 +28,7 @@ struct Static {
 /// The files with which to link an executable from objects that call the lock runtime's hooks themselves, and that runtime's archive.
 /// They are made in `folder`. [`crate::relink`] does the same for a captured program.
 pub fn with_lock_runtime(objects: &[PathBuf], archive: &Path, folder: &Path) -> Result<Vec<PathBuf>, CaptureError> {
-    let mut runtime = Vec::new();
-    for member in members_of(archive, &read(archive)?)? {
-        let path = fresh(folder, "runtime", &member.name)?;
-        store(&path, &member.content)?;
-        runtime.push(path);
-    }
+    let mut runtime = unpack(&[archive.to_owned()], &BTreeSet::new(), folder)?;
     let changed = lead(objects, &mut runtime, OutputKind::Executable, folder)?;
     Ok(objects.iter().map(|object| changed.get(object).unwrap_or(object).clone()).chain(runtime).collect())
 }
@@ -155,12 +149,4 @@ fn write(input: &Path, changed: &Static, folder: &Path) -> Result<PathBuf, Captu
     let path = fresh(folder, "archive", &input.to_string_lossy())?;
     archive(&path, &files, &input.display().to_string())?;
     Ok(path)
-}
-
-fn members_of(path: &Path, content: &[u8]) -> Result<Vec<Member>, CaptureError> {
-    members::read(path, content).map_err(|why| CaptureError::DamagedInput { origin: path.display().to_string(), why })
-}
-
-fn read(path: &Path) -> Result<Vec<u8>, CaptureError> {
-    fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })
 }

@@ -12,9 +12,9 @@ use model::pass::Crates;
 use object::{Object, ObjectSection};
 
 use super::support;
-use crate::bitcode::CLANG_SECTION;
-use crate::files::{archive, fresh, store};
-use crate::members::{self, Member};
+use crate::bitcode::{CLANG_SECTION, MAGIC};
+use crate::files::{archive, fresh, members_of, read, store};
+use crate::members::Member;
 use crate::toolchain::{self, Tool};
 use crate::{CaptureError, command, response};
 
@@ -69,23 +69,15 @@ fn is_needless(argument: &OsStr) -> bool {
         || name.starts_with("libcompiler_builtins-")
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, CaptureError> {
-    fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })
-}
-
 /// Adds an input's bitcode to the crates. Returns a file in `folder` with the rest, if there is any.
 fn native_part(path: &Path, crates: &mut Crates, folder: &Path) -> Result<Option<OsString>, CaptureError> {
     let (content, origin) = (read(path)?, path.display().to_string());
     let is_archive = content.starts_with(b"!<");
-    let members = if is_archive {
-        members::read(path, &content).map_err(|why| CaptureError::DamagedInput { origin: origin.clone(), why })?
-    } else {
-        vec![Member { name: origin.clone(), content }]
-    };
+    let members = if is_archive { members_of(path, &content)? } else { vec![Member { name: origin.clone(), content }] };
     let mut native = Vec::new();
     for (number, Member { name, content }) in members.into_iter().enumerate().filter(|(_, member)| !member.name.starts_with("lib.rmeta")) {
         let embedded = || object::File::parse(&*content).ok()?.section_by_name(CLANG_SECTION)?.data().ok().map(<[u8]>::to_vec);
-        if content.starts_with(b"BC\xc0\xde") {
+        if content.starts_with(MAGIC) {
             crates.own.push(content.into());
         } else if let Some(bitcode) = embedded().filter(|_| name.ends_with(".rcgu.o")) {
             crates.precompiled.push(bitcode.into());

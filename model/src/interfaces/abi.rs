@@ -131,6 +131,8 @@ pub const SCOPE_PIN: Hook = hook("__atomfix_scope_pin", Void, &[Pointer], &[Arch
 /// `scope_take(lock, mutex)`: reserves this mutex of the program until the thread's last scope of `lock` closes, once no other thread holds it.
 /// If the thread holds it itself, this is `SCOPE_PIN`.
 pub const SCOPE_TAKE: Hook = hook("__atomfix_scope_take", Void, &[Pointer, Pointer], &[Archive::Lock, Archive::Gate]);
+/// All bits that glibc sets in the kind of a live mutex. `SCOPE_TAKE` does nothing if the kind has others, as after `destroy`.
+pub const MUTEX_KINDS: u32 = 0x3f3;
 
 /// `order(lock, role)`: performs an `order::Role` on the counter in this entry of the table.
 pub const ORDER: Hook = hook("__atomfix_order", Void, &[Pointer, U32], &[Archive::Lock, Archive::Gate]);

@@ -6,10 +6,9 @@ use core::sync::atomic::{AtomicU32, Ordering};
 use crate::protocol::domain::Domain;
 use crate::protocol::graph::{Blocked, Needed, TO_READ};
 use crate::protocol::hold::Slot;
+use crate::sys::mutex::Mutex;
 
-/// Where `pthread_mutex_t` keeps its owner's number (`__data.__owner`): fixed by glibc's binary interface.
-const MUTEX_OWNER: usize = 8;
-/// Where `pthread_rwlock_t` keeps its writer's (`__data.__cur_writer`).
+/// Where `pthread_rwlock_t` keeps its writer's number (`__data.__cur_writer`): fixed by glibc's binary interface.
 const RWLOCK_WRITER: usize = 24;
 /// Where it keeps its kind (`__data.__flags`), and the kind whose readers queue behind waiting writers.
 const RWLOCK_KIND: usize = 48;
@@ -20,10 +19,11 @@ pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot
     match blocked {
         Blocked::Condition | Blocked::Meet | Blocked::Sleep | Blocked::Poll | Blocked::Stream => return Needed::Unknown,
         Blocked::Join(handle) => every(domain, |slot| domain.thread(slot).handle.load(Ordering::Relaxed) == handle, go),
-        Blocked::Mutex(address) => owner(address + MUTEX_OWNER, go),
+        // SAFETY: a thread is blocked in it, so it is alive.
+        Blocked::Mutex(address) => owner(unsafe { Mutex::at(address) }.owner(), go),
         Blocked::Rwlock(wanted) => {
             let address = wanted & !TO_READ;
-            owner(address + RWLOCK_WRITER, go);
+            owner(field(address + RWLOCK_WRITER), go);
             if wanted == address {
                 every(domain, |slot| domain.thread(slot).is_reading(address), go);
             } else if field(address + RWLOCK_KIND) == PREFERS_WRITERS {
@@ -34,8 +34,7 @@ pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot
     Needed::Threads
 }
 
-fn owner(address: usize, go: &mut dyn FnMut(Slot)) {
-    let tid = field(address);
+fn owner(tid: u32, go: &mut dyn FnMut(Slot)) {
     if tid != 0 {
         crate::process::slot_of(tid).into_iter().for_each(go);
     }

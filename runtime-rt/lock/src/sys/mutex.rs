@@ -11,8 +11,6 @@ const KIND: usize = 16;
 /// Its bits for robust, priority-inheriting and priority-protected mutexes.
 const SPECIAL: u32 = 16 | 32 | PROTECTED;
 const PROTECTED: u32 = 64;
-/// All its bits. A destroyed mutex has others.
-const KINDS: u32 = 0x3f3;
 /// `__spins`, which only adaptive mutexes use, and `__elision`, which all but those may use.
 const SPINS: usize = 20;
 const ELISION: usize = 22;
@@ -63,7 +61,7 @@ impl Mutex {
 
     /// False if it is destroyed, and for most memory that was never initialized.
     pub(crate) fn is_valid(self) -> bool {
-        self.field(KIND) & !KINDS == 0 && (!self.can_be_tried() || self.field(WORD) <= 2)
+        self.field(KIND) & !model::abi::MUTEX_KINDS == 0 && (!self.can_be_tried() || self.field(WORD) <= 2)
     }
 
     /// Whether a lock call is unlikely to wait.

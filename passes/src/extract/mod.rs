@@ -23,7 +23,7 @@ mod registers;
 mod vector;
 
 pub(crate) use collect::{Act, Body, CallPoint, Length, RangePoint, Target, Touch, WIDE, bodies, constant_text, resolve};
-pub(crate) use place::{Places, chain, record_name};
+pub(crate) use place::{LONGEST_CHAIN, Places, chain, record_name};
 pub(crate) use prepare::Calls;
 pub use program::extract;
 pub(crate) use vector::Lanes;

@@ -18,7 +18,7 @@ use super::key::without_number;
 use crate::llvm::{Instruction, Module, Step, Value, ValueKind, demangle};
 
 /// Longer chains exist only in unreachable code, where a pointer may be its own base.
-const LONGEST_CHAIN: usize = 64;
+pub(crate) const LONGEST_CHAIN: usize = 64;
 
 /// Finds the places of one module's accesses.
 pub(crate) struct Places<'m> {

@@ -8,11 +8,8 @@ use model::address::Address;
 use model::ids::NodeId;
 use model::repair::Key;
 
-use crate::extract::{Act, Body, Places, record_name, resolve};
+use crate::extract::{Act, Body, LONGEST_CHAIN, Places, record_name, resolve};
 use crate::llvm::{Function, Instruction, Module, Opcode, Type, Value};
-
-/// Longer chains of pointers exist only in unreachable code.
-const LONGEST_CHAIN: usize = 64;
 
 /// A pointer, and how many bytes behind it the address lies.
 pub(super) type Found<'m> = (Value<'m>, u32);

@@ -81,16 +81,17 @@ pub unsafe extern "C" fn atomfix_plugin_run(
 static OWN: BTreeSet<String> = BTreeSet::new();
 
 fn run(module: Module<'_>, name: &str) -> Result<(), String> {
-    let what = match name {
-        "atomfix-instrument" | "atomfix-instrument<record>" => Rewrite { plan: None, hooks: Some(Hooks::Record), own: &OWN },
-        "atomfix-instrument<gate>" => Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &OWN },
-        "atomfix-inject" => Rewrite { plan: None, hooks: None, own: &OWN },
+    let (plan, hooks) = match name {
+        "atomfix-instrument" | "atomfix-instrument<record>" => (None, Some(Hooks::Record)),
+        "atomfix-instrument<gate>" => (None, Some(Hooks::Gate)),
+        "atomfix-inject" => (Some(read_plan(&module.identifier())?), None),
         other => {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
         }
     };
-    let plan = (name == "atomfix-inject").then(|| read_plan(&module.identifier())).transpose()?;
-    transform_module(module, &Rewrite { plan: plan.as_deref(), ..what }, plan.as_ref(), None).map(drop).map_err(|error| error.to_string())
+    transform_module(module, &Rewrite { plan: plan.as_deref(), hooks, own: &OWN }, plan.as_ref(), None)
+        .map(drop)
+        .map_err(|error| error.to_string())
 }
 
 /// The plan for a module of this name, with every lock an ordinary one that is always on: the rest needs the whole program.

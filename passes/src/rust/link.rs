@@ -34,7 +34,7 @@ pub(crate) fn link(crates: &Crates) -> Result<Vec<u8>, PassError> {
             let is_own = |function: Function<'_>| own.contains(&function.name());
             prune(module, crates, &is_own)?;
             inline_small(module, &is_own)?;
-            lowered.iter().for_each(|primitive| primitives::lower(module, *primitive, &is_own));
+            primitives::lower(module, &lowered, &is_own);
             module.run_passes(SIMPLIFY)?;
             let whole = primitives::wholly_lowered(module, &lowered, &is_own);
             if whole != lowered {

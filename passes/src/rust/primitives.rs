@@ -93,8 +93,8 @@ fn atomics(function: Function<'_>) -> impl Iterator<Item = (Instruction<'_>, Ope
     with_operation.filter(|(_, operation)| *operation != Operation::Fence)
 }
 
-pub(super) fn lower(module: Module<'_>, primitive: Primitive, is_own: &dyn Fn(Function<'_>) -> bool) {
-    if primitive == Primitive::Condvar {
+pub(super) fn lower(module: Module<'_>, primitives: &[Primitive], is_own: &dyn Fn(Function<'_>) -> bool) {
+    if primitives.contains(&Primitive::Condvar) {
         let callers = module.functions().filter(|function| is_own(*function)).collect();
         for (item, to) in CONDVAR.into_iter().filter_map(|(item, name)| Some((item, ours(module, name)?))) {
             item.functions(module).into_iter().for_each(|from| redirect(from, to, &callers));
@@ -102,10 +102,15 @@ pub(super) fn lower(module: Module<'_>, primitive: Primitive, is_own: &dyn Fn(Fu
     }
     for function in module.functions().filter(|function| function.is_defined()) {
         for (instruction, operation) in atomics(function).collect::<Vec<_>>() {
-            let Some(within) = inlining_chain(instruction).into_iter().find(|position| is_in(position, primitive.file())) else { continue };
-            let mut rules = primitive.rules().iter();
-            if let Some(&(_, _, name, found)) = rules.find(|rule| rule.1 == operation && Item(primitive.file(), rule.0).is(&within)) {
-                replace(module, function, instruction, name, found);
+            let chain = inlining_chain(instruction);
+            let rules = primitives.iter().filter_map(|primitive| {
+                let within = chain.iter().find(|position| is_in(position, primitive.file()))?;
+                primitive.rules().iter().find(|rule| rule.1 == operation && Item(primitive.file(), rule.0).is(within))
+            });
+            for &(_, _, name, found) in rules {
+                if replace(module, function, instruction, name, found).is_some() {
+                    break;
+                }
             }
         }
     }

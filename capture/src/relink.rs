@@ -10,7 +10,7 @@
 //! linkers export what a library defines too, unless they are told not to. So the objects are not handed over as an archive, which
 //! `--exclude-libs` would hide, and `version_script` adds the symbols to what hides them.
 //!
-//! The lock runtime defines no function of libc: `calls` leads the program to it.
+//! The lock runtime is linked without its definitions of libc's functions: `calls` leads the program to it.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -6,6 +6,8 @@
 //! What cargo makes holds all of `core`, `alloc` and whatever else the runtime depends on. Each archive is reduced to one object: what
 //! its doors reach, linked together, with every other symbol hidden, so that it neither fills nor meets the program that it goes into.
 //! The doors are weak: a program that defines one of these functions itself, as tinycthread does with C11's, keeps its own.
+//!
+//! The lock archives have a second object, `interposers.c`, so that they also work in a link that `capture` has no part in.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hasher};
@@ -23,7 +25,10 @@ const SHIPPED: [&str; 2] = ["lock", "monitor"];
 const BRANCH_TRACKING: [&str; 2] = ["-Cllvm-args=-x86-indirect-branch-tracking", "-Cllvm-args=-min-jump-table-entries=1000000"];
 
 /// What stand-ins call that a program may lack: C++'s functions, and those of newer versions of glibc.
-const OPTIONAL: [&str; 4] = ["_ZNSt*", "__cxa_guard_acquire", "__isoc23_*", "epoll_pwait2"];
+const OF_CXX: [&str; 2] = ["_ZNSt*", "__cxa_guard_acquire"];
+const NEWER: [&str; 2] = ["__isoc23_*", "epoll_pwait2"];
+
+const INTERPOSERS: &str = "interposers.c";
 
 fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
@@ -37,12 +42,16 @@ fn main() {
         println!("cargo::rerun-if-changed={}", workspace.join(file).display());
     }
     println!("cargo::rerun-if-changed=build.rs");
+    println!("cargo::rerun-if-changed={INTERPOSERS}");
     println!("cargo::rerun-if-env-changed={LLVM}");
     let target = out.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file()).unwrap_or(&out).join("atomfix-archives");
     for (name, package, features) in ARCHIVES {
         let built = build(&workspace, &target, package, features);
         let reduced = out.join(format!("libatomfix_rt_{name}.a"));
-        reduce(&built, &reduced, package);
+        let (object, doors) = (reduced.with_extension("o"), doors(&built));
+        reduce(&built, &doors, &object, package);
+        let interposers = (package == "lock").then(|| interpose(&object, &doors, features));
+        pack([object].into_iter().chain(interposers), &reduced);
         println!("cargo::rustc-env={}_HASH={:016x}", name.to_uppercase(), hash(&reduced));
     }
 }
@@ -90,42 +99,61 @@ fn tool(name: &str) -> Command {
 }
 
 fn run(command: &mut Command) -> String {
-    let output = command.output().unwrap_or_else(|error| panic!("{command:?} does not start (install binutils and llvm-22): {error}"));
+    let output =
+        command.output().unwrap_or_else(|error| panic!("{command:?} does not start (install binutils, clang-22 and llvm-22): {error}"));
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).expect("names of symbols are text")
 }
 
-/// Makes an archive of one object, which has nothing but the doors of `from` and what they need.
-fn reduce(from: &Path, to: &Path, package: &str) {
-    let object = to.with_extension("o");
-    let doors = doors(from);
+/// Makes one object that has nothing but the doors of `from` and what they need.
+fn reduce(from: &Path, doors: &BTreeSet<String>, object: &Path, package: &str) {
     // GNU's linker: LLVM's drops the unwind tables when it leaves sections out of an object.
     run(Command::new("ld.bfd")
         .args(["-r", "--gc-sections", "-o"])
-        .arg(&object)
+        .arg(object)
         .args(["-zibt", "-zshstk"].into_iter().filter(|_| SHIPPED.contains(&package)))
         .args(doors.iter().map(|door| format!("--undefined={door}")))
         .arg(from));
-    let kept = to.with_extension("doors");
-    fs::write(&kept, doors.into_iter().map(|door| door + "\n").collect::<String>()).expect("OUT_DIR can be written");
+    let kept = object.with_extension("doors");
+    fs::write(&kept, doors.iter().map(|door| format!("{door}\n")).collect::<String>()).expect("OUT_DIR can be written");
     // The bitcode of `core` and of the runtime itself has no business in a program.
     run(tool("llvm-objcopy")
         .args(["--strip-debug", "--remove-section=.llvmbc", "--remove-section=.llvmcmd"])
         .arg(format!("--keep-global-symbols={}", kept.display()))
         .arg("--weaken")
-        .arg(&object));
+        .arg(object));
     // Linkers keep one section group of a name, and would give the program's Rust code our empty personality routine.
-    run(tool("llvm-objcopy").arg("--redefine-sym=DW.ref.rust_eh_personality=DW.ref.atomfix_eh_personality").arg(&object));
-    if package == "lock" {
-        let optional = OPTIONAL.map(|name| format!("--weaken-symbol={name}"));
-        run(tool("llvm-objcopy").args(["--wildcard", "--set-symbol-visibility=__atomfix_*=hidden"]).args(optional).arg(&object));
-    }
-    pack(&object, to);
+    run(tool("llvm-objcopy").arg("--redefine-sym=DW.ref.rust_eh_personality=DW.ref.atomfix_eh_personality").arg(object));
 }
 
-fn pack(object: &Path, to: &Path) {
+/// Compiles the object that defines the functions of libc for which the lock `runtime` has stand-ins, and has these call the originals
+/// through it.
+fn interpose(runtime: &Path, doors: &BTreeSet<String>, features: &str) -> PathBuf {
+    let matches = |patterns: &[&str], name: &str| {
+        patterns.iter().any(|pattern| pattern.strip_suffix('*').map_or(name == *pattern, |start| name.starts_with(start)))
+    };
+    // The C++ library is not interposed: it waits in libc.
+    let stood_in_for = doors.iter().filter_map(|door| door.strip_prefix("__atomfix_instead_of_"));
+    let names: Vec<&str> = stood_in_for.filter(|name| !matches(&OF_CXX, name)).collect();
+    let is_library = features == "library";
+    // Injected code in an executable's libraries may call its hooks.
+    let hidden = if is_library { "__atomfix_*" } else { "__atomfix_instead_of_*" };
+    let optional = OF_CXX.iter().chain(&NEWER).map(|name| format!("--weaken-symbol={name}"));
+    run(tool("llvm-objcopy").arg("--wildcard").arg(format!("--set-symbol-visibility={hidden}=hidden")).args(optional).arg(runtime));
+    run(tool("llvm-objcopy").args(names.iter().map(|name| format!("--redefine-sym={name}=__atomfix_next_{name}"))).arg(runtime));
+    let list: String = names.iter().map(|name| format!(" F({name}, {})", u8::from(matches(&NEWER, name)))).collect();
+    let object = runtime.with_extension("interposers.o");
+    run(tool("clang")
+        .args(["-c", "-O2", "-w", "-fPIC", "-fno-builtin", "-fcf-protection", INTERPOSERS, &format!("-DALL(F)={list}")])
+        .args(is_library.then_some("-DLIBRARY"))
+        .arg("-o")
+        .arg(&object));
+    object
+}
+
+fn pack(objects: impl Iterator<Item = PathBuf>, to: &Path) {
     let _ = fs::remove_file(to);
-    run(tool("llvm-ar").arg("qcS").arg(to).arg(object));
+    run(tool("llvm-ar").arg("qcS").arg(to).args(objects));
     run(tool("llvm-ar").arg("s").arg(to));
 }
 

@@ -126,6 +126,22 @@ impl Object {
         symbol
     }
 
+    /// Takes a prefix off the names of the imports that have it.
+    pub(super) fn shorten_imports(&mut self, prefix: &str) {
+        let length = u32::try_from(prefix.len()).expect("a short prefix");
+        for symbol in self.imports().filter_map(|(symbol, name)| name.starts_with(prefix).then_some(symbol)).collect::<Vec<_>>() {
+            let name = &mut self.symbols[symbol].st_name;
+            name.set(LE, name.get(LE) + length);
+        }
+    }
+
+    /// Hides the symbols whose names have a prefix.
+    pub(super) fn hide(&mut self, prefix: &str) {
+        for symbol in self.globals().filter(|&symbol| self.name(symbol).starts_with(prefix)).collect::<Vec<_>>() {
+            self.symbols[symbol].st_other = elf::STV_HIDDEN;
+        }
+    }
+
     /// Points a relocation at another symbol.
     pub(super) fn retarget(&mut self, reference: Reference, symbol: usize) {
         let (entry, _) = pod::from_bytes_mut::<Rela64<LE>>(&mut self.content[reference.at..]).expect("it was read there");

@@ -33,7 +33,7 @@ pub fn with_lock_runtime(objects: &[PathBuf], archive: &Path, folder: &Path) -> 
     Ok(objects.iter().map(|object| changed.get(object).unwrap_or(object).clone()).chain(runtime).collect())
 }
 
-/// If one of the `runtime` objects has stand-ins: changes those objects in place, perhaps adds one, and returns the files that replace
+/// If one of the `runtime` objects has stand-ins: changes those objects in place, replaces their interposers, and returns the files that replace
 /// some of the `inputs`.
 pub(crate) fn lead(
     inputs: &[PathBuf],
@@ -49,6 +49,12 @@ pub(crate) fn lead(
     let found = ours.iter().map(|(_, object)| stand_ins(object)).enumerate().find(|(_, names): &(_, BTreeSet<_>)| !names.is_empty());
     let Some((index, mut names)) = found else { return Ok(BTreeMap::new()) };
     let (path, mut lock) = ours.swap_remove(index);
+    // The archive is made to be linked by hand. Its interposers go, and its stand-ins call their originals themselves.
+    for (interposers, _) in ours.extract_if(.., |(_, object)| object.exports().any(|(_, name)| name.starts_with(NEXT))) {
+        runtime.retain(|path| *path != interposers);
+    }
+    lock.shorten_imports(NEXT);
+    lock.hide("__atomfix_");
 
     let Survey { statics, mut callers, sanitized } = survey(inputs, &mut names)?;
     let (mut wanted, mut changed) = (callers.imports.clone(), BTreeMap::new());

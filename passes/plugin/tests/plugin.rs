@@ -121,3 +121,40 @@ fn clang_and_lld_load_it() {
     let names = tool("llvm-nm-22", folder, &["-D", "--undefined-only", "linked.so"], &[]);
     assert!(String::from_utf8_lossy(&names.stdout).contains("__atomfix_gate_access"));
 }
+
+#[test]
+fn injected_code_that_is_linked_by_hand_gives_its_locks_up_before_waits() {
+    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/by_hand");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (folder, text) = (folder.path(), fs::read_to_string(sources.join("region.c")).expect("readable"));
+    compile(&sources, Path::new("region.c"), &text, &folder.join("region.bc"));
+    let plan = plan(&text, &fs::read(folder.join("region.bc")).expect("bitcode"));
+    for (name, content) in [
+        ("region.bc.plan.toml", toml::to_string(&plan).expect("a plan").as_bytes()),
+        ("table.bc", &passes::inject::lock_table(&plan.plan()).expect("a table")),
+        ("main.c", &fs::read(sources.join("main.c")).expect("readable")),
+        ("lock.a", archives::LOCK.content),
+        ("hidden.a", archives::LOCK_HIDDEN.content),
+    ] {
+        fs::write(folder.join(name), content).expect("written");
+    }
+    let load = format!("-load-pass-plugin={}", plugin().display());
+    run("opt-22", folder, &[&load, "-passes=atomfix-inject", "region.bc", "-o", "locked.bc"], &[]);
+    // The runtime is in the executable, with or without the region, or else in the library.
+    for links in [
+        &["main.c locked.bc table.bc lock.a -o app"][..],
+        &["main.c locked.bc table.bc lock.a -fuse-ld=lld -o app"],
+        &["-shared locked.bc -o region.so", "main.c ./region.so table.bc lock.a -o app"],
+        &["-shared locked.bc table.bc hidden.a -o region.so", "main.c ./region.so -o app"],
+    ] {
+        for link in links {
+            run("clang-22", folder, &["-w", "-fPIC", "-pthread"].into_iter().chain(link.split(' ')).collect::<Vec<_>>(), &[]);
+        }
+        let output = tool("./app", folder, &[], &[("ATOMFIX_OPTIONS", "stats=1")]);
+        let (printed, counted) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        assert!(output.status.success() && printed == "0.5\n1 2 3 4 5 6 7 8 9.5\n", "{links:?}: {output:?}");
+        for cause in ["sleep", "poll", "join", "meet", "condition"] {
+            assert!(counted.contains(&format!("lock0 v0: {cause} 1")), "{links:?}: no {cause} in {counted}");
+        }
+    }
+}

@@ -15,10 +15,11 @@ pub struct Archive {
 pub const RECORD: Archive =
     Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_record.a")), hash: env!("RECORD_HASH") };
 
-/// Injected locks (`harden`). It sees only the calls that `capture::relink` or `capture::with_lock_runtime` redirects to it.
+/// Injected locks (`harden`). Linked as it is, it interposes libc's locks and waits. `capture::relink` and `capture::with_lock_runtime`
+/// redirect the program's calls instead, and keep only what those need.
 pub const LOCK: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock.a")), hash: env!("LOCK_HASH") };
 
-/// The same for a shared library.
+/// The same for a shared library, which exports none of it.
 pub const LOCK_HIDDEN: Archive =
     Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.a")), hash: env!("LOCK_HIDDEN_HASH") };
 

@@ -2,7 +2,8 @@
 //! for another thread or for a peer, this thread's injected locks are given up.
 //!
 //! No symbol of libc is defined here. Relinking points the calls in the program's objects at the stand-ins, drops those that nothing calls,
-//! and interposes the few that shared libraries need (`capture::calls`). Signatures use `usize` for pointers that are only passed on.
+//! and interposes the few that shared libraries need (`capture::calls`). For a link by hand, the archive interposes all of them.
+//! Signatures use `usize` for pointers that are only passed on.
 
 mod define;
 

@@ -26,20 +26,7 @@ pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Resul
     plan.schema = HARDENING_SCHEMA;
     for (id, one) in (0..).map(LockId::new).zip(sought) {
         let accesses = vec![LockedAccess { function: one.function, node: one.node, rw: Rw::Write }];
-        let (variable, pairs, operations, order) = Default::default();
-        plan.locks.push(Lock {
-            id,
-            enabled: true,
-            variable,
-            by: one.by,
-            resumes: false,
-            cost: 0,
-            predicted_ns: 0,
-            pairs,
-            accesses,
-            operations,
-            order,
-        });
+        plan.locks.push(Lock { accesses, ..Lock::empty(id, one.by) });
         plan.terms.entry(id).or_default().address = Some(one.address.clone());
     }
     let failed = unlowered(linked, &plan, cache, |_| true)?;

@@ -38,20 +38,7 @@ pub(crate) fn order(code: &Code<'_>, constraint: &Constraint) -> Option<Lock> {
     };
     let variable = format!("{} before {}", code.text(earlier), then.source);
     order.push(then);
-    let (pairs, accesses, operations) = (Vec::new(), Vec::new(), Vec::new());
-    Some(Lock {
-        id: LockId(0),
-        enabled: true,
-        variable,
-        by: Key::Type,
-        resumes: false,
-        cost: 0,
-        predicted_ns: 0,
-        pairs,
-        accesses,
-        operations,
-        order,
-    })
+    Some(Lock { variable, order, ..Lock::empty(LockId(0), Key::Type) })
 }
 
 fn point(code: &Code<'_>, function: FunctionId, at: At, role: Role) -> OrderPoint {

@@ -243,6 +243,13 @@ pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl Lock {
+    /// An enabled lock that protects nothing yet.
+    #[must_use]
+    pub fn empty(id: LockId, by: Key) -> Self {
+        let (variable, pairs, accesses, operations, order) = Default::default();
+        Self { id, enabled: true, variable, by, resumes: false, cost: 0, predicted_ns: 0, pairs, accesses, operations, order }
+    }
+
     /// The functions that it names, with repeats.
     pub fn functions(&self) -> impl Iterator<Item = FunctionKey> {
         let (pairs, accesses) = (self.pairs.iter().map(|pair| pair.function), self.accesses.iter().map(|access| access.function));

@@ -14,6 +14,7 @@ mod guards;
 mod harm;
 mod measure;
 mod mechanisms;
+mod memory_kinds;
 mod misaligned;
 mod overlap;
 mod released;

@@ -1,6 +1,6 @@
 //! Finds, at a listed access, the address that its lock names (`model::address`).
 //!
-//! The runtime writes to a mutex, so a plan is not trusted: the code must show that the object is alive, and its type that a mutex lies there.
+//! The runtime reads a mutex, so a plan is not trusted: the code must show that the object is alive, and its type that a mutex lies there.
 
 use std::collections::HashSet;
 

@@ -16,8 +16,9 @@ use crate::budget::live::{self, Call};
 use crate::process;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
-use crate::scopes::reserve;
+use crate::protocol::lock::Me;
 use crate::scopes::wait::Wait;
+use crate::scopes::{reserve, stuck};
 use crate::sys::mutex::Mutex;
 
 type Function = unsafe extern "C" fn(usize) -> c_int;
@@ -81,7 +82,7 @@ impl Family {
             return Self::lock_carefully(mutex, self);
         }
         let result = call(self.lock, mutex);
-        if mutex.may_have_hint() { Self::finish_hinted(mutex, result, self) } else { result }
+        if reserve::is_possible(mutex) { Self::finish_hinted(mutex, result, self) } else { result }
     }
 
     /// The mutex comes first, here and below, so that it stays in its register.
@@ -97,8 +98,11 @@ impl Family {
         if result != 0 {
             return result;
         }
-        let Some(me) = process::me().filter(|&me| reserve::is_clear(me, mutex)) else { return Self::finish_unclear(mutex, family) };
-        if me.thread.scopes.state().is_pinned() {
+        let me = process::me();
+        if !reserve::is_clear(me, mutex) {
+            return Self::finish_unclear(mutex, family);
+        }
+        if let Some(me) = me.filter(|me| me.thread.scopes.state().is_pinned()) {
             me.thread.scopes.locked(mutex.address());
         }
         0
@@ -112,7 +116,7 @@ impl Family {
     /// Finishes a locking call that succeeded; `again` repeats it.
     #[inline(always)]
     fn finish_tracked(&self, mutex: Mutex, again: &dyn Fn() -> c_int) -> c_int {
-        let result = if reserve::of_another_thread(mutex).is_some() { self.await_reservations(mutex, again) } else { 0 };
+        let result = if reserve::is_possible(mutex) { self.await_reservations(mutex, again) } else { 0 };
         if let (0, Some(me)) = (result, reserve::pinned()) {
             me.thread.scopes.locked(mutex.address());
         }
@@ -138,8 +142,7 @@ impl Family {
     #[inline(never)]
     pub(super) fn await_reservations(&self, mutex: Mutex, lock: &dyn Fn() -> c_int) -> c_int {
         let mut wait = Wait::default();
-        // A thread that is taking a recursive mutex waits for all its holds, so the later ones must not wait for that thread.
-        while let Some(blocker) = reserve::of_another_thread(mutex).filter(|_| !mutex.is_relocked()) {
+        while let Some(blocker) = reserve::of_another_thread(mutex) {
             let Some(me) = process::me_or_register().filter(|me| me.slot() != blocker.slot) else { break };
             self.unlock(mutex);
             wait.until_released(me, blocker, Entry::reservation(mutex.address()));
@@ -162,13 +165,12 @@ impl Family {
 
 /// After a refusal: waits while the owner may yet stand back for a reservation. Returns whether the call is to be repeated.
 fn outlasts_passing_owner(mutex: Mutex) -> bool {
-    let is_passing = || reserve::may_stand_back(mutex);
-    mutex.may_have_hint()
-        && process::me_or_register().is_some_and(|me| {
-            mutex.owner() != me.thread.tid.load(core::sync::atomic::Ordering::Relaxed)
-                && is_passing()
-                && await_owner(me, mutex, &|| mutex.is_locked() && is_passing()).is_none()
-        })
+    let is_passing = || reserve::may_stand_back(mutex) && stuck::cause(mutex).is_none();
+    let outlasts = |me: Me| {
+        mutex.owner() != me.thread.tid.load(core::sync::atomic::Ordering::Relaxed)
+            && await_owner(me, mutex, &|| mutex.is_locked() && is_passing()).is_none()
+    };
+    reserve::is_possible(mutex) && is_passing() && process::me_or_register().is_some_and(outlasts)
 }
 
 #[cold]

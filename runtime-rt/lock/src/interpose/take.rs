@@ -1,8 +1,8 @@
-//! Takes a mutex of the program for a region that forgot it. The mutex is reserved and never locked, so the hold can be revoked, and
-//! no `trylock` or `destroy` of the program fails because of it.
+//! Takes a mutex of the program for a region that forgot it. The mutex is reserved, and neither locked nor written. So the hold can be revoked,
+//! no `trylock` or `destroy` of the program fails because of it, and the mutex may lie in constant memory.
 //!
-//! The taker writes its hint and then waits until the mutex is unlocked; a locker locks and then reads the hint. Each begins with an
-//! atomic instruction, so one of them sees the other. A holder may replace the hint meanwhile, and the taker then starts again.
+//! The taker joins the `takers` and then waits until the mutex is unlocked; a locker locks and then looks for takers. Each begins with an
+//! atomic instruction, so one of them sees the other. An owner that reserves the mutex as it unlocks goes first, and the taker starts again.
 //! Takers of one mutex go one at a time, by an object lock on its address.
 
 use core::sync::atomic::Ordering;
@@ -10,19 +10,16 @@ use core::sync::atomic::Ordering;
 use super::{begin_lock, end_lock};
 use crate::block::MOMENT;
 use crate::held::{self, HEAD_START};
-use crate::protocol::entry::Entry;
+use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::scopes::hooks::{__atomfix_scope_lock, __atomfix_scope_pin};
-use crate::scopes::reserve::{hint_of, named_by};
 use crate::scopes::wait::{Wait, spin};
+use crate::scopes::{reserve, stuck, takers};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 use crate::sys::mutex::Mutex;
 use crate::{events, inspect, options, process, sys};
-
-/// A stamp that no locker takes for that of an ended reservation.
-const NEVER_STALE: u64 = u64::MAX;
 
 /// `model::abi::SCOPE_TAKE`.
 ///
@@ -46,52 +43,66 @@ pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usiz
     // SAFETY: the caller's lock, and the mode is X.
     unsafe { lock_object(lock, address, model::pair::Mode::X as u32) };
     let mut wait = Wait::default();
-    while let Err(cause) = attempt(me, lock, mutex, &mut wait) {
-        if let Some(cause) = cause {
-            lock.count(cause);
-            return events::note(lock, scopes.label(lock), cause);
+    loop {
+        match reserve::hinted(me, mutex).map_or_else(|| attempt(me, lock, mutex), Outcome::Behind) {
+            Outcome::Taken => return,
+            Outcome::BesideOwner(cause) => {
+                lock.count(cause);
+                return events::note(lock, scopes.label(lock), cause);
+            }
+            Outcome::Behind(blocker) => wait.until_released(me, blocker, Entry::reservation(address)),
+            Outcome::Revoked => {}
         }
     }
 }
 
-/// Reserves the mutex. If not, says why this region must go without it, or else it is to be tried again.
-fn attempt(me: Me, lock: &'static Lock, mutex: Mutex, wait: &mut Wait) -> Result<(), Option<Cause>> {
-    let (scopes, wanted, own) = (&me.thread.scopes, Entry::reservation(mutex.address()), hint_of(me));
+/// The result of one attempt.
+enum Outcome {
+    Taken,
+    /// It is reserved, but its owner keeps it too.
+    BesideOwner(Cause),
+    /// Another thread has reserved it.
+    Behind(Blocker),
+    /// The reservation ended during the wait for the owner.
+    Revoked,
+}
+
+fn attempt(me: Me, lock: &'static Lock, mutex: Mutex) -> Outcome {
+    let (scopes, wanted) = (&me.thread.scopes, Entry::reservation(mutex.address()));
     let state = scopes.state();
     scopes.begin();
     let (state, index) = held::allocate(me, state, lock);
     scopes.cell(index).store(wanted.0, Ordering::Release);
     scopes.commit(state);
-    mutex.stamp().into_iter().for_each(|stamp| stamp.store(NEVER_STALE, Ordering::Relaxed));
-    let replaced = mutex.spare().swap(own, Ordering::SeqCst);
-    let other = named_by(replaced).filter(|&slot| slot != me.slot());
-    let earlier = other.and_then(|slot| me.domain.thread(slot).scopes.blocker(slot, wanted));
-    let mut cause = None;
-    if earlier.is_some() {
-        let _ = mutex.spare().compare_exchange(own, replaced, Ordering::SeqCst, Ordering::Relaxed);
-    } else {
-        cause = if mutex.is_locked() { await_owner(me, mutex, &|| mutex.is_locked()) } else { None };
-        if cause.is_some() {
-            // Left there, it would delay every `trylock` for as long as this owner stays.
-            let _ = mutex.spare().compare_exchange(own, 0, Ordering::SeqCst, Ordering::Relaxed);
-        }
-        let is_intact =
-            mutex.spare().load(Ordering::Acquire) == own && mutex.stamp().is_none_or(|stamp| stamp.load(Ordering::Relaxed) == NEVER_STALE);
-        if cause.is_none() && is_intact {
-            return Ok(());
-        }
+    let taker = takers::join(me.slot(), wanted);
+    let cause = if taker.is_none() && mutex.is_locked() { outlast_owner(me, mutex) } else { None };
+    let earlier = taker.or_else(|| reserve::hinted(me, mutex));
+    if earlier.is_none() && scopes.entry(index).covers(wanted) {
+        return cause.map_or(Outcome::Taken, Outcome::BesideOwner);
     }
     scopes.commit(scopes.state().without(index));
     held::release(me, index);
-    earlier.into_iter().for_each(|blocker| wait.until_released(me, blocker, wanted));
-    Err(cause)
+    earlier.map_or(Outcome::Revoked, Outcome::Behind)
 }
 
-/// Waits for as long as the mutex's owner is in the way. An owner cannot be made to unlock, so the wait ends, with the cause, where a hold
-/// would be revoked.
+/// Waits until the mutex is unlocked, or says why not.
+#[cold]
+fn outlast_owner(me: Me, mutex: Mutex) -> Option<Cause> {
+    let is_in_the_way = || mutex.is_locked() && stuck::cause(mutex).is_none();
+    if is_in_the_way()
+        && let Some((owner, cause)) = await_owner(me, mutex, &is_in_the_way)
+    {
+        stuck::give_up_on(owner, cause);
+        return Some(cause);
+    }
+    stuck::cause(mutex).filter(|_| mutex.is_locked())
+}
+
+/// Waits for as long as the mutex's owner is in the way. An owner cannot be made to unlock, so the wait ends where a hold would be revoked,
+/// with the owner and the cause.
 #[cold]
 #[inline(never)]
-pub(super) fn await_owner(me: Me, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool) -> Option<Cause> {
+pub(super) fn await_owner(me: Me, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool) -> Option<(u32, Cause)> {
     if spin(&|| !is_in_the_way()) {
         return None;
     }
@@ -103,16 +114,19 @@ pub(super) fn await_owner(me: Me, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool
         if owner != watched {
             (watched, cpu, since, inspections, was_cycle) = (owner, cpu_of(owner).unwrap_or(Nanoseconds(0)), now(), 0, false);
         }
-        let fate = process::slot_of(owner).filter(|_| owner != 0).map_or(Fate::Runs, |slot| fate(me.domain, slot, me.slot()));
+        let slot = process::slot_of(owner).filter(|_| owner != 0);
+        let fate = slot.map_or(Fate::Runs, |slot| fate(me.domain, slot, me.slot()));
         // One reading of the graph may be out of date.
         cause = (was_cycle && fate == Fate::Cycle).then_some(Cause::Cycle);
         was_cycle = fate == Fate::Cycle;
         if now().since(since) >= options::inspection() {
             (since, inspections) = (now(), inspections + 1);
+            // A thread without a record does not show its waits.
+            let fate = if slot.is_none() && sys::thread::sleeps(owner) { Fate::Blocked } else { fate };
             cause = cause.or(inspect::judge(owner, fate, inspections, cpu));
         }
         sys::futex::nap(Nanoseconds(now().since(began).0 / 4).clamp(HEAD_START, MOMENT));
     }
     end_lock(shown);
-    cause.filter(|_| is_in_the_way())
+    cause.filter(|_| is_in_the_way()).map(|cause| (watched, cause))
 }

@@ -272,6 +272,11 @@ impl Scopes {
         State(USED).used().map(|index| Blocker { slot, index, entry: self.entry(index) }).find(|found| found.entry.covers(rival))
     }
 
+    /// Any thread: the reservations. `slot` is this record's.
+    pub fn reservations(&self, slot: Slot) -> impl Iterator<Item = Blocker> {
+        State(USED).used().map(move |index| Blocker { slot, index, entry: self.entry(index) }).filter(|found| found.entry.is_reservation())
+    }
+
     /// Whether the thread has `wanted` for `lock`.
     #[inline(always)]
     #[must_use]

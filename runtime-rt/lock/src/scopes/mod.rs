@@ -4,3 +4,5 @@ pub(crate) mod wait;
 
 pub mod hooks;
 pub(crate) mod reserve;
+pub(crate) mod stuck;
+pub(crate) mod takers;

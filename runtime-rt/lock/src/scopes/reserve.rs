@@ -1,14 +1,15 @@
 //! Reservations of the program's mutexes.
 //!
-//! A reservation is an entry in its thread's record. The mutex carries only a hint that names this thread, and the hint is read and
-//! written while the mutex is held, or as `interpose::take` describes. So ending a reservation never touches the mutex, which may be gone, and a locker checks a
-//! cache line that it already has. A stale hint is cleared by the next thread that locks the mutex.
+//! A reservation is an entry in its thread's record. The mutex carries only a hint that names this thread, and the hint is written only
+//! while the mutex is held. So ending a reservation never touches the mutex, which may be gone, and a locker checks a cache line that it
+//! already has. A stale hint is cleared by the next thread that locks the mutex. A thread that reserves without locking is in `takers`.
 //!
 //! Most hints are stale, and reading the record that one names costs both threads a cache miss. So a hint comes with a stamp, the time
 //! on its author's own clock, and a locker remembers up to which time that thread's reservations have ended.
 
 use core::sync::atomic::Ordering;
 
+use super::{stuck, takers};
 use crate::held;
 use crate::process::{self, DOMAIN};
 use crate::protocol::entry::{Blocker, Entry};
@@ -31,16 +32,43 @@ pub(crate) fn pinned() -> Option<Me> {
     process::me().filter(|me| me.thread.scopes.state().is_pinned())
 }
 
-/// Another thread's reservation of a mutex that this thread has just locked.
-#[inline(always)]
+/// Another thread's reservation of a mutex that this thread has just locked. None counts if it held the mutex already: a taker waits for all
+/// holds of a recursive mutex.
+#[inline(never)]
 pub(crate) fn of_another_thread(mutex: Mutex) -> Option<Blocker> {
-    let slot = named_by(mutex.spare().load(Ordering::Acquire))?;
-    if process::me().is_some_and(|me| me.slot() == slot) { None } else { look_up(mutex, slot) }
+    if mutex.is_relocked() {
+        return None;
+    }
+    stuck::locked(mutex);
+    let me = process::me().map(Me::slot);
+    let hinted = named_by(mutex.spare().load(Ordering::Acquire)).filter(|&slot| Some(slot) != me);
+    hinted.and_then(|slot| look_up(mutex, slot)).or_else(|| taker(mutex, me))
+}
+
+/// The reservation of a taker. This thread will stand back for it, which a hint tells those who meanwhile fail to lock the mutex.
+fn taker(mutex: Mutex, me: Option<Slot>) -> Option<Blocker> {
+    loop {
+        let found = takers::find(mutex, me)?;
+        let hint = mutex.spare().load(Ordering::Relaxed);
+        if hint != 0 && named_by(hint).is_none_or(|slot| look_up(mutex, slot).is_some()) {
+            return Some(found);
+        }
+        mutex.spare().swap(hint_of(found.slot), Ordering::SeqCst);
+        if let Some(blocker) = look_up(mutex, found.slot) {
+            return Some(blocker);
+        }
+    }
+}
+
+/// The reservation of another thread that the hint names. It only reads the mutex, which this thread need not hold.
+pub(crate) fn hinted(me: Me, mutex: Mutex) -> Option<Blocker> {
+    let slot = named_by(mutex.spare().load(Ordering::Acquire)).filter(|&slot| slot != me.slot())?;
+    DOMAIN.thread(slot).scopes.blocker(slot, Entry::reservation(mutex.address()))
 }
 
 /// The thread that a hint names, if this runtime wrote it.
 #[inline(always)]
-pub(crate) fn named_by(hint: u16) -> Option<Slot> {
+fn named_by(hint: u16) -> Option<Slot> {
     Some(hint ^ author()).filter(|&hint| hint < OF_LIBRARY)?.checked_sub(1).map(Slot).filter(|slot| u32::from(slot.0) < DOMAIN.end())
 }
 
@@ -48,19 +76,32 @@ pub(crate) fn named_by(hint: u16) -> Option<Slot> {
 /// or is the thread that it names.
 pub(crate) fn may_stand_back(mutex: Mutex) -> bool {
     let owner = mutex.owner();
-    named_by(mutex.spare().load(Ordering::Acquire))
-        .is_some_and(|slot| owner == 0 || owner != DOMAIN.thread(slot).tid.load(Ordering::Relaxed))
+    let is_another = |slot: Slot| owner == 0 || owner != DOMAIN.thread(slot).tid.load(Ordering::Relaxed);
+    takers::find(mutex, None).is_some_and(|taker| is_another(taker.slot))
+        || named_by(mutex.spare().load(Ordering::SeqCst)).is_some_and(is_another)
 }
 
-/// The hint that names this thread.
+/// False if no thread has reserved a mutex. It reads one word of the mutex, and one that is written once.
 #[inline(always)]
-pub(crate) fn hint_of(me: Me) -> u16 {
-    (me.slot().0 + 1) | author()
+pub(crate) fn is_possible(mutex: Mutex) -> bool {
+    mutex.may_have_hint() || takers::exist()
 }
 
-/// Whether this thread can tell from the mutex alone, which it has just locked, that no other one has reserved it.
+/// The hint that names a thread.
 #[inline(always)]
-pub(crate) fn is_clear(me: Me, mutex: Mutex) -> bool {
+fn hint_of(slot: Slot) -> u16 {
+    (slot.0 + 1) | author()
+}
+
+/// Whether this thread can tell without another's record that no other one has reserved a mutex, which it has just locked.
+#[inline(always)]
+pub(crate) fn is_clear(me: Option<Me>, mutex: Mutex) -> bool {
+    let is_taken = takers::exist() && (stuck::is_listed(mutex) || takers::may_have(mutex));
+    !is_taken && me.map_or_else(|| !mutex.may_have_hint(), |me| has_no_live_hint(me, mutex))
+}
+
+#[inline(always)]
+fn has_no_live_hint(me: Me, mutex: Mutex) -> bool {
     let hint = mutex.spare().load(Ordering::Relaxed);
     let slot = Slot((hint ^ author()).wrapping_sub(1));
     if hint == 0 || slot == me.slot() {
@@ -114,7 +155,7 @@ pub(crate) fn before_simple_unlock(me: Me, mutex: Mutex) -> bool {
 
 #[inline(always)]
 fn leave_hint(me: Me, mutex: Mutex) {
-    mutex.spare().store(hint_of(me), Ordering::Relaxed);
+    mutex.spare().store(hint_of(me.slot()), Ordering::Relaxed);
     if let Some(stamp) = mutex.stamp() {
         stamp.store(me.thread.scopes.now().0, Ordering::Relaxed);
     }

@@ -15,7 +15,7 @@ static void *takes(void *unused) {
 int main(void) {
   CHECK(!sem_init(&done, 0, 0) && !pthread_mutex_lock(&mutex));
   finish(start(takes, 0));
-  CHECK(!sem_wait(&done));
+  CHECK(!sem_wait(&done) && !pthread_mutex_unlock(&mutex) && !pthread_mutex_lock(&mutex));
   pthread_t second = start(takes, 0);
   CHECK(!sem_wait(&done) && !pthread_mutex_unlock(&mutex));
   finish(second);

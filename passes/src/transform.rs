@@ -14,8 +14,8 @@ use model::repair::Repair;
 use crate::extract::{self, Body, Calls};
 use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
 use crate::instrument::{
-    Bare, Declared, WaysOut, add_frame, begin_locks, cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses,
-    quiet_functions, takes_several, unhook_locals, use_sized_hooks,
+    Bare, Declared, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_ways_out, enter, inline_hooks, instrument_nodes, look_once,
+    private_addresses, quiet_functions, takes_several, unhook_locals, use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -80,6 +80,7 @@ pub(crate) fn rewrite_unit(
         if what.hooks == Some(Hooks::Gate) {
             unhook_locals(module)?;
             use_sized_hooks(module);
+            bind_hooks_early(module);
             module.verify()?;
         }
         Ok(Transformed { bitcode: module.bitcode(), ..done })

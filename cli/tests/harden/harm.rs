@@ -170,3 +170,12 @@ fn a_thread_in_seccomps_strict_mode_is_not_killed() {
 fn a_program_whose_ifunc_resolver_calls_a_helper_is_profiled_and_hardened() {
     check("program ifunc_helper; ./app.hard", "");
 }
+
+#[test]
+fn a_library_whose_ifunc_resolvers_call_helpers_is_profiled_checked_and_hardened() {
+    let text = r#"library resolving.c cpu_level.c; ./test
+"$ATOMFIX" profile ./test --runs 3 --seed 1 --no-experiments >&2
+"$ATOMFIX" check ./test >&2 || echo "original: $?"
+cp hard/libplugin.so .; ./test; "$ATOMFIX" check ./test >&2"#;
+    check(text, "original: 1\n");
+}

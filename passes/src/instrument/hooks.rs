@@ -2,7 +2,20 @@
 
 use model::abi::{Hook, Type as AbiType};
 
-use crate::llvm::{Module, Signature, Type, Value};
+use crate::llvm::{Function, Module, Signature, Type, Value};
+
+/// Whether a module may go into a shared library, while the runtime of its hooks is in the executable.
+pub(super) fn may_be_shared(module: Module<'_>) -> bool {
+    module.has_flag("PIC Level") && !module.has_flag("PIE Level")
+}
+
+/// Has a library call its hooks through the global offset table, which is filled before its ifunc resolvers run. Its PLT may not be.
+pub(crate) fn bind_hooks_early(module: Module<'_>) {
+    let is_hook = |function: &Function<'_>| !function.is_defined() && function.name().starts_with("__atomfix_");
+    if may_be_shared(module) {
+        module.functions().filter(is_hook).for_each(|hook| hook.add(module, "nonlazybind"));
+    }
+}
 
 /// Declares hooks as they are needed.
 #[derive(Clone, Copy)]

@@ -8,6 +8,7 @@ use std::collections::HashMap;
 
 use model::abi;
 
+use super::hooks::may_be_shared;
 use crate::PassError;
 use crate::llvm::{Builder, Function, Instruction, Module, Signature, Value};
 
@@ -33,8 +34,8 @@ pub(crate) fn inline_hooks(module: Module<'_>) -> Result<(), PassError> {
     if HOOKS.iter().all(|(hook, _)| module.function(hook.name).is_none()) {
         return Ok(());
     }
-    if module.has_flag("PIC Level") && !module.has_flag("PIE Level") {
-        // It may go into a shared library, while the recorder is in the executable. Lazy binding would not preserve all registers.
+    if may_be_shared(module) {
+        // Lazy binding would not preserve all registers.
         let text = SHORT_WAYS.replace("external dso_local", "external").replace("localexec", "initialexec");
         module.link_text(&text.replace("cold nounwind", "cold nounwind nonlazybind"))?;
     } else {

@@ -368,7 +368,8 @@ extern "C" fn range(address: *const u8, length: u64, kind: u32, site: u64, met: 
 }
 
 fn string_length(address: *const u8) -> u64 {
-    if address.is_null() {
+    // A thread that is not recorded may be in an ifunc resolver, where libc cannot be called yet.
+    if address.is_null() || current().is_none() {
         return 0;
     }
     // SAFETY: instrumentation passes a string that the program is about to read, or has just written.

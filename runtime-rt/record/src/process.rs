@@ -211,14 +211,14 @@ fn keeping_errno<R>(act: impl FnOnce() -> R) -> R {
 
 #[cold]
 fn register() -> Option<(&'static Recorder, &'static Local)> {
+    // An ifunc resolver runs before the settings can be known. That of a library runs even before this file can call libc.
+    if STATE.load(Ordering::Acquire) == 0 && !sys::has_environment() {
+        return None;
+    }
     keeping_errno(register_thread)
 }
 
 fn register_thread() -> Option<(&'static Recorder, &'static Local)> {
-    // An ifunc resolver runs before libc has its environment, and so before the settings can be known.
-    if STATE.load(Ordering::Acquire) == 0 && !sys::has_environment() {
-        return None;
-    }
     // While this runs, events of this thread (allocations, above all) are not recorded.
     sys::set_thread_word((&raw const OFF).cast_mut().cast());
     let recorder = begin()?;

@@ -385,6 +385,8 @@ pub(crate) fn has_environment() -> bool {
     unsafe extern "C" {
         static mut environ: *const *const core::ffi::c_char;
     }
+    // Until this file is relocated the variable's address is null, which the compiler would rule out.
+    let variable = core::hint::black_box(&raw const environ);
     // SAFETY: libc's variable is always readable.
-    !unsafe { environ }.is_null()
+    !variable.is_null() && !unsafe { variable.read() }.is_null()
 }

@@ -39,10 +39,10 @@ mod record;
 mod relink;
 mod version_script;
 
-pub use calls::with_lock_runtime;
+pub use calls::{Bypass, Route, with_lock_runtime};
 pub use command::{c_to_bitcode, compile_c};
 pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};
 pub use recompile::{preprocess, recompile, recompile_with_warnings};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
-pub use relink::{Relink, relink, relink_cached};
+pub use relink::{Relink, bypasses, relink, relink_cached};

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use rayon::prelude::*;
-use tempfile::NamedTempFile;
+use tempfile::{NamedTempFile, TempDir};
 
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::{Cache, Entry};
@@ -29,7 +29,7 @@ use super::record::{
     Giver, HARDENED_SECTION, Hardened, InputKind, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION,
 };
 use super::toolchain::{self, Tool};
-use super::{CaptureError, calls, command, link_arguments, section, version_script};
+use super::{Bypass, CaptureError, calls, command, link_arguments, section, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ pub fn relink(capture: &Capture, relink: &Relink) -> Result<(), CaptureError> {
 pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) -> Result<(), CaptureError> {
     assert_eq!(capture.units.len(), relink.bitcode.len(), "one entry for each unit");
     claim(&relink.out)?;
-    let temporary = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
+    let temporary = temporary()?;
     let clang = toolchain::find(Tool::Clang)?;
     let objects = compile_units(capture, relink, cache, &clang, temporary.path())?;
     let mut extra = compile_extras(relink, &clang, temporary.path())?;
@@ -91,6 +91,18 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
         record(capture, hardened, &program)?;
     }
     publish(&program, &relink.out)
+}
+
+/// The calls on mutexes that the lock runtime does not see in a hardened build of this program: in the file `hardened`, or else in any that
+/// [`relink`] would make.
+pub fn bypasses(capture: &Capture, hardened: Option<&Path>) -> Result<Vec<Bypass>, CaptureError> {
+    let temporary = temporary()?;
+    let kept = replacements(capture, &vec![None; capture.units.len()], temporary.path())?;
+    calls::bypasses(&callers(capture, &kept).into_iter().flatten().collect::<Vec<_>>(), capture.record.output, hardened)
+}
+
+fn temporary() -> Result<TempDir, CaptureError> {
+    tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })
 }
 
 /// Fails if the output cannot be written: told before the work begins, and leaving nothing there while it goes on.
@@ -210,6 +222,17 @@ fn piece_file(capture: &Capture, piece: &Piece, objects: &[Option<PathBuf>], fol
     Ok(path)
 }
 
+/// For each input of the record: its file, if it may call or define what the lock runtime stands in for.
+fn callers(capture: &Capture, replaced: &[Option<PathBuf>]) -> Vec<Option<PathBuf>> {
+    let record = &capture.record;
+    let paths = record.inputs.iter().zip(replaced).map(|(input, new)| {
+        let is_sanitizer = input.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(calls::SANITIZER));
+        let counts = input.giver == Giver::User || input.kind == InputKind::Shared || is_sanitizer;
+        counts.then(|| new.clone().unwrap_or_else(|| record.absolute(&input.path))).filter(|path| path.exists())
+    });
+    paths.collect()
+}
+
 /// Has the user's inputs and the further modules call the lock runtime, if that is among the `runtime` objects.
 fn lead_calls(
     capture: &Capture,
@@ -218,15 +241,9 @@ fn lead_calls(
     runtime: &mut Vec<PathBuf>,
     folder: &Path,
 ) -> Result<(), CaptureError> {
-    let record = &capture.record;
-    let paths = record.inputs.iter().zip(&*replaced).map(|(input, new)| {
-        let is_sanitizer = input.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(calls::SANITIZER));
-        let counts = input.giver == Giver::User || input.kind == InputKind::Shared || is_sanitizer;
-        counts.then(|| new.clone().unwrap_or_else(|| record.absolute(&input.path)))
-    });
-    let paths: Vec<Option<PathBuf>> = paths.collect();
-    let inputs: Vec<PathBuf> = paths.iter().flatten().chain(&*extra).filter(|path| path.exists()).cloned().collect();
-    let changed = calls::lead(&inputs, runtime, record.output, folder)?;
+    let paths = callers(capture, replaced);
+    let inputs: Vec<PathBuf> = paths.iter().flatten().chain(&*extra).cloned().collect();
+    let changed = calls::lead(&inputs, runtime, capture.record.output, folder)?;
     for (place, path) in replaced.iter_mut().zip(paths) {
         *place = path.and_then(|path| changed.get(&path)).cloned().or(place.take());
     }

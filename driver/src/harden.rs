@@ -14,7 +14,7 @@ use crate::base::stdin;
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
-use crate::build::{mechanisms, variant};
+use crate::build::{mechanisms, reliance, variant};
 use crate::infer::{self, Decision, Inferred, Inputs};
 use crate::measure::{Overhead, Workload, measure};
 use crate::project::captured::refuse_to_overwrite;
@@ -132,8 +132,10 @@ fn inject(
         plan: project::plan_text(&plan),
         certificate: Some(certificate_hash.clone()),
     };
+    reliance::refuse_void(&project.program, &linked.capture, &plan)?;
     observer(Event::Building);
     let operations = variant::hardened(linked, &plan, Some(origin), &project.cache(), output)?;
+    reliance::verify(output, &linked.capture, &plan, observer)?;
     let certificate_path = certificate::store(project, &plan, certificate)?;
     let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
     Ok(Hardened {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
-use inference::decide::{self, Decided, Locator, Proposal, Sought};
+use inference::decide::{self, Decided, MutexCalls, Proposal, Sought, Target};
 use inference::{Optimization, Statistics, repair};
 use model::certificate::Certificate;
 use model::constraint::Constraint;
@@ -21,6 +21,7 @@ use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::mechanisms::{locate, settle_mechanisms};
+use crate::build::reliance::mutex_calls;
 use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::settings::Settings;
@@ -113,7 +114,7 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
     let Inputs { program, observations, .. } = &inputs;
     if !inputs.paper {
         let sites = sites_at(program, place, |_| true)?;
-        return inputs.locating(|locator| readable(&decide::explain(program, observations, &inputs.options(&[]), locator, &sites)));
+        return inputs.locating(|target| readable(&decide::explain_for(program, observations, &inputs.options(&[]), target, &sites)));
     }
     let inferred = inputs.by_paper();
     Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
@@ -158,6 +159,7 @@ pub(crate) struct Inputs {
     build: String,
     linked: Linked,
     cache: Cache,
+    mutex_calls: MutexCalls,
     /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.
     pub(crate) paper: bool,
 }
@@ -204,6 +206,7 @@ impl Inputs {
             build: linked.capture.build.clone(),
             linked: linked.clone(),
             cache: project.cache(),
+            mutex_calls: mutex_calls(&linked.capture)?,
             program,
             observations,
             settings,
@@ -228,11 +231,11 @@ impl Inputs {
     }
 
     /// Runs inference with the passes at hand for its questions.
-    fn locating<T>(&self, run: impl FnOnce(Locator<'_>) -> T) -> Result<T, Failure> {
+    fn locating<T>(&self, run: impl FnOnce(Target<'_>) -> T) -> Result<T, Failure> {
         let failed = Cell::new(None);
-        let result = run(&|sought: &[Sought]| {
-            locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default()
-        });
+        let locator =
+            |sought: &[Sought]| locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default();
+        let result = run(Target::new(&locator, self.mutex_calls));
         failed.into_inner().map_or(Ok(result), Err)
     }
 
@@ -282,7 +285,7 @@ impl Inputs {
             (Repair::from(inferred.plan).into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
             let decision =
-                self.locating(|locator| decide::infer(&self.program, &self.observations, &self.build, &self.options(more), locator))?;
+                self.locating(|target| decide::infer_for(&self.program, &self.observations, &self.build, &self.options(more), target))?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
             (decision.plan, decision.certificate, findings, statistics, unused)

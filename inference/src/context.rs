@@ -7,7 +7,7 @@ use model::ids::VariableId;
 use model::observation::Observations;
 use model::program::{Call, Program};
 
-use crate::locate::{Locator, NOWHERE};
+use crate::locate::{Locator, MutexCalls, NOWHERE};
 use crate::observed::code::{Code, Point};
 use crate::observed::execution::Execution;
 use crate::observed::operands::Operands;
@@ -20,6 +20,7 @@ use crate::pointers::points_to::PointsTo;
 pub(crate) struct Context<'a> {
     pub(crate) options: &'a Options,
     pub(crate) locator: Locator<'a>,
+    pub(crate) mutex_calls: MutexCalls,
     pub(crate) code: Code<'a>,
     pub(crate) totals: Totals,
     pub(crate) execution: Execution,
@@ -42,7 +43,7 @@ impl<'a> Context<'a> {
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
-        Self { options, locator: NOWHERE, code, totals, execution, operands, shared, callbacks, constrained }
+        Self { options, locator: NOWHERE, mutex_calls: MutexCalls::Seen, code, totals, execution, operands, shared, callbacks, constrained }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

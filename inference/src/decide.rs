@@ -13,7 +13,7 @@ use model::repair::Repair;
 use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
 use crate::context::Context;
-pub use crate::locate::{Locator, NOWHERE, Sought};
+pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
 use crate::locks::select::{Chosen, select};
 pub use crate::options::Options;
 use crate::pairs::candidate::Candidate;
@@ -54,7 +54,13 @@ pub struct Proposal {
 /// Infers a plan for `build` of `program`, and has the checker certify what it can.
 #[must_use]
 pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options, locator: Locator<'_>) -> Decided {
-    with_locks(program, observations, (options, locator), |context, loops, locks, candidates| {
+    infer_for(program, observations, build, options, Target::new(locator, MutexCalls::Seen))
+}
+
+/// The same for a build in which some mechanisms may not work.
+#[must_use]
+pub fn infer_for(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
+    with_locks(program, observations, (options, target), |context, loops, locks, candidates| {
         let mut plan = emit::plan(context, locks, candidates, build);
         let certificate = certify(context.code.program, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
@@ -89,7 +95,13 @@ fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) ->
 /// Says for each site why it has a lock or none.
 #[must_use]
 pub fn explain(program: &Program, observations: &Observations, options: &Options, locator: Locator<'_>, sites: &[SiteKey]) -> String {
-    with_locks(program, observations, (options, locator), |context, _, locks, candidates| {
+    explain_for(program, observations, options, Target::new(locator, MutexCalls::Seen), sites)
+}
+
+/// The same for the plan of [`infer_for`].
+#[must_use]
+pub fn explain_for(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
+    with_locks(program, observations, (options, target), |context, _, locks, candidates| {
         sites.iter().map(|&site| crate::plan::explain::explain(context, locks, candidates, site)).collect()
     })
 }
@@ -124,11 +136,11 @@ pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
 fn with_locks<T>(
     program: &Program,
     observations: &Observations,
-    (options, locator): (&Options, Locator<'_>),
+    (options, Target { locator, mutex_calls }): (&Options, Target<'_>),
     report: impl FnOnce(&Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
 ) -> T {
     let (program, points_to) = analyzed(program);
-    let context = Context { locator, ..Context::of(&program, &points_to, observations, options) };
+    let context = Context { locator, mutex_calls, ..Context::of(&program, &points_to, observations, options) };
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);
     let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);

@@ -1,4 +1,5 @@
-//! What inference asks of the passes: whether a node can compute the address of a mutex or of an object.
+//! What inference must know of the build: whether a node can compute the address of a mutex or of an object, and whether the lock runtime
+//! sees the program's mutexes.
 
 use model::address::Address;
 use model::ids::{FunctionKey, NodeId};
@@ -23,3 +24,31 @@ pub type Locator<'a> = &'a dyn Fn(&[Sought]) -> Vec<bool>;
 
 /// Finds nothing, so no lock names an address.
 pub const NOWHERE: Locator<'static> = &|_| Vec::new();
+
+/// Whether all calls on the program's mutexes reach the lock runtime.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MutexCalls {
+    /// They do.
+    Seen,
+    /// Some may not, so no lock keeps or takes a mutex.
+    Unseen,
+}
+
+/// What the passes and the link can do for a plan.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct Target<'a> {
+    /// Which addresses can be had.
+    pub locator: Locator<'a>,
+    /// Whether mutexes can be reserved.
+    pub mutex_calls: MutexCalls,
+}
+
+impl<'a> Target<'a> {
+    /// A target with these two.
+    #[must_use]
+    pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
+        Self { locator, mutex_calls }
+    }
+}

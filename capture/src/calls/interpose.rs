@@ -6,30 +6,14 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use super::redirect::STAND_IN;
+use super::redirect::{MUTEX_CALLS, STAND_IN};
 use crate::{CaptureError, command};
 
 /// The start of the symbol by which the runtime calls the original of an interposed function.
 pub(super) const NEXT: &str = "__atomfix_next_";
 
-const CONTROL: [&str; 16] = [
-    "pthread_mutex_lock",
-    "pthread_mutex_trylock",
-    "pthread_mutex_timedlock",
-    "pthread_mutex_clocklock",
-    "pthread_mutex_unlock",
-    "pthread_cond_wait",
-    "pthread_cond_timedwait",
-    "pthread_cond_clockwait",
-    "pthread_join",
-    "sem_wait",
-    "longjmp",
-    "_longjmp",
-    "siglongjmp",
-    "__longjmp_chk",
-    "prctl",
-    "syscall",
-];
+/// Beside the POSIX functions of mutexes and conditions.
+const CONTROL: [&str; 8] = ["pthread_join", "sem_wait", "longjmp", "_longjmp", "siglongjmp", "__longjmp_chk", "prctl", "syscall"];
 
 /// What the streams of C++ wait in.
 const STREAMS: [&str; 8] = ["read", "write", "writev", "getc", "fread", "putc", "fwrite", "fflush"];
@@ -65,7 +49,8 @@ impl Callers {
         let has_streams = self.imports.iter().any(|name| OF_STREAMS.iter().any(|part| name.contains(part)));
         let all = self.has_unknown_libraries();
         let is_called = |name: &str| self.of_libraries.contains(name) || self.addresses.contains(name);
-        let control = CONTROL.into_iter().filter(|name| all || waits_in_cxx || is_called(name));
+        let posix = MUTEX_CALLS.into_iter().filter(|name| name.starts_with("pthread_"));
+        let control = posix.chain(CONTROL).filter(|name| all || waits_in_cxx || is_called(name));
         let streams = STREAMS.into_iter().filter(|name| all || has_streams || is_called(name));
         control.chain(streams).filter(|name| stand_ins.contains(*name)).map(str::to_owned).collect()
     }

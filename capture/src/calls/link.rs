@@ -1,29 +1,15 @@
 //! Redirects all inputs of one link, and fits the lock runtime to them.
-//!
-//! A name that the program or one of its libraries defines is not libc's, and may mean anything: it is neither redirected nor interposed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use object::{Object as _, ObjectSymbol};
-
 use super::elf::Object;
-use super::interpose::{self, Callers, NEXT};
+use super::interpose::{self, NEXT};
 use super::prune::prune;
 use super::redirect::{Extent, STAND_IN, redirect};
-use crate::files::{archive, fresh, members_of, read, store, unpack};
-use crate::members::Member;
-use crate::open::is_of_the_language;
+use super::survey::{Static, Survey};
+use crate::files::{archive, fresh, read, store, unpack};
 use crate::{CaptureError, OutputKind};
-
-/// How the files of sanitizer runtimes begin.
-pub(crate) const SANITIZER: &str = "libclang_rt.";
-
-/// An object or a static archive of the program.
-struct Static {
-    is_archive: bool,
-    members: Vec<Member>,
-}
 
 /// The files with which to link an executable from objects that call the lock runtime's hooks themselves, and that runtime's archive.
 /// They are made in `folder`. [`crate::relink`] does the same for a captured program.
@@ -56,9 +42,9 @@ pub(crate) fn lead(
     lock.shorten_imports(NEXT);
     lock.hide("__atomfix_");
 
-    let Survey { statics, mut callers, sanitized } = survey(inputs, &mut names)?;
-    let (mut wanted, mut changed) = (callers.imports.clone(), BTreeMap::new());
-    for (number, (input, mut file)) in statics.into_iter().enumerate() {
+    let mut survey = Survey::of(inputs, &mut names)?;
+    let (mut wanted, mut changed) = (survey.callers.imports.clone(), BTreeMap::new());
+    for (number, (input, mut file)) in std::mem::take(&mut survey.statics).into_iter().enumerate() {
         let mut is_changed = false;
         for member in &mut file.members {
             let Some(mut object) = Object::parse(&member.content) else { continue };
@@ -67,7 +53,7 @@ pub(crate) fn lead(
                 (member.content, is_changed) = (object.into_bytes(), true);
             }
             wanted.extend(done.targets);
-            callers.addresses.extend(done.addresses);
+            survey.callers.addresses.extend(done.addresses);
         }
         if is_changed {
             changed.insert(input.clone(), write(input, &file, &folder.join(format!("calls{number}")))?);
@@ -77,10 +63,9 @@ pub(crate) fn lead(
         wanted.extend(redirect(&mut object, &names, STAND_IN, Extent::All).targets);
         store(&path, &object.into_bytes())?;
     }
-    let mut interposed = callers.interposed(&names);
-    interposed.retain(|name| !sanitized.contains(name));
-    if output == OutputKind::Executable && (callers.has_libraries() || !interposed.is_empty()) {
-        let (object, called) = interpose::compile(&interposed, &callers, folder)?;
+    let interposed = survey.interposed(&names);
+    if output == OutputKind::Executable && (survey.callers.has_libraries() || !interposed.is_empty()) {
+        let (object, called) = interpose::compile(&interposed, &survey.callers, folder)?;
         redirect(&mut lock, &interposed, NEXT, Extent::All);
         wanted.extend(called);
         runtime.insert(0, object);
@@ -88,57 +73,6 @@ pub(crate) fn lead(
     prune(&mut lock, &wanted);
     store(&path, &lock.into_bytes())?;
     Ok(changed)
-}
-
-/// What the inputs of a link hold.
-#[derive(Default)]
-struct Survey<'i> {
-    statics: BTreeMap<&'i PathBuf, Static>,
-    callers: Callers,
-    /// What a sanitizer interposes. Stand-ins call its functions.
-    sanitized: BTreeSet<String>,
-}
-
-/// Reads the inputs, and removes from `names` what they define.
-fn survey<'i>(inputs: &'i [PathBuf], names: &mut BTreeSet<String>) -> Result<Survey<'i>, CaptureError> {
-    let mut survey = Survey::default();
-    for input in inputs.iter().collect::<BTreeSet<_>>() {
-        let name = input.file_name().unwrap_or_default().to_string_lossy();
-        if is_of_the_language(&name) {
-            continue;
-        }
-        let content = read(input)?;
-        let is_archive = content.starts_with(b"!<");
-        if let Some(library) = object::File::parse(&*content).ok().filter(|file| file.kind() == object::ObjectKind::Dynamic) {
-            for (is_import, name) in library.dynamic_symbols().filter_map(|symbol| Some((symbol.is_undefined(), symbol.name().ok()?))) {
-                if is_import {
-                    survey.callers.of_libraries.insert(name.to_owned());
-                } else {
-                    yield_name(names, name);
-                }
-            }
-            continue;
-        }
-        let members = if is_archive { members_of(input, &content)? } else { vec![Member { name: name.to_string(), content }] };
-        let objects = members.iter().filter_map(|member| Object::parse(&member.content));
-        if name.starts_with(SANITIZER) {
-            objects.for_each(|object| survey.sanitized.extend(object.exports().map(|(_, name)| name.to_owned())));
-            continue;
-        }
-        for object in objects {
-            object.exports().for_each(|(_, name)| yield_name(names, name));
-            survey.callers.imports.extend(object.imports().map(|(_, name)| name.to_owned()));
-        }
-        survey.statics.insert(input, Static { is_archive, members });
-    }
-    Ok(survey)
-}
-
-/// Leaves a name to the file that defines or wraps it. Those of the C++ library mean the same, whichever file has them.
-fn yield_name(names: &mut BTreeSet<String>, name: &str) {
-    if !name.starts_with("_Z") && !name.starts_with("__cxa_") {
-        names.remove(name.strip_prefix("__wrap_").unwrap_or(name));
-    }
 }
 
 /// Writes the changed form of an input, under its name.

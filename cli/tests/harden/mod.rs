@@ -4,6 +4,7 @@
 
 mod bad_input;
 mod blocking;
+mod bypasses;
 mod certificate;
 mod containers;
 mod early;

@@ -22,6 +22,7 @@ use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::build::extracted::extracted;
 use crate::build::recorded::outputs;
+use crate::build::reliance;
 use crate::build::runtime::Runtime;
 use crate::build::variant::Instrumented;
 use crate::project::linked::{self, Linked};
@@ -75,6 +76,7 @@ impl Subject {
         for Linked { path, capture } in subject.linked.iter().rev() {
             if let Some(hardened) = &capture.record.hardened {
                 let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", path.display()), &capture.build)?;
+                reliance::verify(path, capture, &plan, observer)?;
                 subject.plan = subject.plan.into_iter().chain([plan]).reduce(joined);
             }
         }

@@ -5,6 +5,7 @@ pub(crate) mod gated;
 pub(crate) mod mechanisms;
 pub(crate) mod monitors;
 pub(crate) mod recorded;
+pub(crate) mod reliance;
 pub(crate) mod runtime;
 pub(crate) mod rust;
 mod sanitizers;

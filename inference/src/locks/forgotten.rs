@@ -13,6 +13,7 @@ use model::repair::Key;
 use super::group::Group;
 use super::mutexes::Mutexes;
 use super::nesting::Nesting;
+use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::{Candidate, Region, Unit};
 use crate::policy::LONGEST_REGION_NS;
@@ -36,6 +37,7 @@ impl<'a> Forgotten<'a> {
         let is_constraint = group.candidates.iter().any(|&n| candidates[n].unit == Unit::Constraint);
         let evidence: Vec<Point> = match group.key {
             Key::Mutex => Vec::new(),
+            _ if nesting.context.mutex_calls != MutexCalls::Seen => Vec::new(),
             _ if is_constraint && !group.regions.iter().all(Region::is_single) => Vec::new(),
             _ if is_constraint => group.regions.iter().map(head).collect(),
             _ => group.accesses().filter(|&point| nesting.context.execution.at(point).ran).collect(),

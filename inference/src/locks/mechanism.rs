@@ -12,6 +12,7 @@ use model::repair::{Key, Risk};
 
 use super::group::Group;
 use crate::context::Context;
+use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::{Candidate, Region, Unit};
 use crate::policy::SCALAR_BYTES;
@@ -23,13 +24,14 @@ pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> 
     );
     // Rust's mutex has no room for a reservation.
     let is_rust = |name: &String| name.starts_with(model::rust::PRIMITIVE);
-    let can_reserve = !context
-        .code
-        .program
-        .functions
-        .iter()
-        .flat_map(|function| &function.nodes)
-        .any(|node| matches!(&node.kind, NodeKind::Call(call) if matches!(&call.callee, Callee::Direct(name) if is_rust(name))));
+    let can_reserve = context.mutex_calls == MutexCalls::Seen
+        && !context
+            .code
+            .program
+            .functions
+            .iter()
+            .flat_map(|function| &function.nodes)
+            .any(|node| matches!(&node.kind, NodeKind::Call(call) if matches!(&call.callee, Callee::Direct(name) if is_rust(name))));
     let key = |candidate: &Candidate| match candidate.unit {
         Unit::Constraint => Key::Type,
         _ if can_reserve && splits_critical_section(context, candidate, &other_locks) => Key::Mutex,

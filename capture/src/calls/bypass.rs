@@ -1,0 +1,117 @@
+//! The calls on mutexes that do not reach the lock runtime. A reservation keeps no such call out, so a repair that relies on it is void.
+//!
+//! Not seen: a function that is looked up with `dlsym`, and libraries that only other libraries need.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use object::{Object as _, ObjectSymbol};
+
+use super::elf::Object;
+use super::redirect::{Extent, MUTEX_CALLS, STAND_IN, redirect};
+use super::survey::{Claim, Survey};
+use crate::bitcode::MAGIC;
+use crate::files::read;
+use crate::{CaptureError, OutputKind};
+
+/// A function of mutexes or conditions, some calls of which the lock runtime does not see.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Bypass {
+    /// Its name.
+    pub function: &'static str,
+    /// How they get past.
+    pub route: Route,
+}
+
+/// How calls get past the lock runtime.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Route {
+    /// This input has a wrapper of the function, for the linker's `--wrap`.
+    Wrapped(String),
+    /// This input has a function of that name.
+    Defined(String),
+    /// The file takes the function's address, and does not interpose it.
+    Pointer,
+    /// A shared library calls the function, and the file does not interpose it.
+    Library,
+    /// This input is bitcode that the linker compiles, so its calls are not known.
+    Bitcode(String),
+}
+
+/// The functions of C11, each with that of POSIX on which a program may build its own.
+const BUILT_ON: [(&str, &str); 6] = [
+    ("mtx_lock", "pthread_mutex_lock"),
+    ("mtx_trylock", "pthread_mutex_trylock"),
+    ("mtx_timedlock", "pthread_mutex_timedlock"),
+    ("mtx_unlock", "pthread_mutex_unlock"),
+    ("cnd_wait", "pthread_cond_wait"),
+    ("cnd_timedwait", "pthread_cond_timedwait"),
+];
+
+impl Bypass {
+    /// Whether they are the file's own calls. The others may well be on mutexes that its plan does not concern.
+    #[must_use]
+    pub fn is_own(&self) -> bool {
+        !matches!(self.route, Route::Library | Route::Bitcode(_))
+    }
+
+    /// Whether the function waits for a condition.
+    #[must_use]
+    pub fn is_wait(&self) -> bool {
+        model::external::lookup(self.function).is_some_and(|known| matches!(known.sync, Some((model::external::SyncOp::Wait, _))))
+    }
+}
+
+impl fmt::Display for Bypass {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let function = self.function;
+        match &self.route {
+            Route::Wrapped(input) => write!(f, "{input} wraps {function}"),
+            Route::Defined(input) => write!(f, "{input} has its own {function}"),
+            Route::Pointer => write!(f, "{function} is called through a pointer"),
+            Route::Library => write!(f, "a shared library calls {function}"),
+            Route::Bitcode(input) => write!(f, "{input} is compiled by the linker, and may call {function}"),
+        }
+    }
+}
+
+/// The bypasses in a link of these inputs. If it has been made, the `linked` file itself says what it interposes.
+pub(crate) fn bypasses(inputs: &[PathBuf], output: OutputKind, linked: Option<&Path>) -> Result<Vec<Bypass>, CaptureError> {
+    let mut names = MUTEX_CALLS.map(str::to_owned).into();
+    let mut survey = Survey::of(inputs, &mut names)?;
+    let mut found = Vec::new();
+    for member in survey.statics.values().flat_map(|file| &file.members) {
+        if let Some(mut object) = Object::parse(&member.content) {
+            survey.callers.addresses.extend(redirect(&mut object, &names, STAND_IN, Extent::Calls).addresses);
+        } else if member.content.starts_with(MAGIC) {
+            found.push(Bypass { function: MUTEX_CALLS[0], route: Route::Bitcode(member.name.clone()) });
+        }
+    }
+    let is_executable = output == OutputKind::Executable;
+    let planned = if is_executable { survey.interposed(&names) } else { BTreeSet::new() };
+    let interposed = linked.map_or_else(|| Ok(planned.clone()), |file| Ok::<_, CaptureError>(&exports(file)? - &survey.sanitized))?;
+    for function in MUTEX_CALLS {
+        let forwards = |claim: &Claim| {
+            (is_executable || !claim.is_shared) && BUILT_ON.iter().any(|(own, posix)| *own == function && claim.imports.contains(*posix))
+        };
+        let route = match survey.claims.get(function) {
+            Some(claim) if !claim.wraps => (!forwards(claim)).then(|| Route::Defined(claim.input.clone())),
+            _ if interposed.contains(function) => None,
+            Some(claim) => Some(Route::Wrapped(claim.input.clone())),
+            None if survey.callers.addresses.contains(function) => Some(Route::Pointer),
+            None => (survey.callers.of_libraries.contains(function) || planned.contains(function)).then_some(Route::Library),
+        };
+        found.extend(route.map(|route| Bypass { function, route }));
+    }
+    Ok(found)
+}
+
+/// What a linked file defines for the loader.
+fn exports(path: &Path) -> Result<BTreeSet<String>, CaptureError> {
+    let content = read(path)?;
+    let file = object::File::parse(&*content).map_err(|_| CaptureError::NotElf { path: path.to_owned() })?;
+    Ok(file.dynamic_symbols().filter(ObjectSymbol::is_definition).filter_map(|symbol| symbol.name().ok().map(str::to_owned)).collect())
+}

@@ -1,0 +1,52 @@
+//! A lock by mutex, or one that resumes after a wait, works only if the program's calls on its mutexes reach the lock runtime.
+//!
+//! The gate sees calls that the runtime does not, so exploration cannot tell. The link is asked instead.
+
+use std::path::Path;
+
+use capture::{Bypass, Capture};
+use inference::decide::MutexCalls;
+use model::hardening::Hardening;
+use model::repair::{Key, Lock};
+
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+
+/// Whether a plan for this program can rely on these calls.
+pub(crate) fn mutex_calls(capture: &Capture) -> Result<MutexCalls, Failure> {
+    Ok(if capture::bypasses(capture, None)?.is_empty() { MutexCalls::Seen } else { MutexCalls::Unseen })
+}
+
+/// Refuses a plan that would be void in a hardened build of `program`.
+pub(crate) fn refuse_void(program: &Path, capture: &Capture, plan: &Hardening) -> Result<(), Failure> {
+    judge(program, plan, || capture::bypasses(capture, None), &|_| ())
+}
+
+/// Refuses a `hardened` file in which its plan is void, and warns if it may be.
+pub(crate) fn verify(hardened: &Path, capture: &Capture, plan: &Hardening, observer: Observer<'_>) -> Result<(), Failure> {
+    judge(hardened, plan, || capture::bypasses(capture, Some(hardened)), observer)
+}
+
+fn judge(
+    file: &Path,
+    plan: &Hardening,
+    bypasses: impl FnOnce() -> Result<Vec<Bypass>, capture::CaptureError>,
+    observer: Observer<'_>,
+) -> Result<(), Failure> {
+    let relying: Vec<&Lock> = plan.locks.iter().filter(|lock| lock.enabled && (lock.by == Key::Mutex || lock.resumes)).collect();
+    if relying.is_empty() {
+        return Ok(());
+    }
+    let missed = |bypass: Bypass| Some((*relying.iter().find(|lock| lock.by == Key::Mutex || bypass.is_wait())?, bypass));
+    let Some((lock, bypass)) = bypasses()?.into_iter().filter_map(missed).min_by_key(|(_, bypass)| !bypass.is_own()) else { return Ok(()) };
+    let what = format!("{}: {} ({}) relies on calls that the lock runtime does not see: {bypass}", file.display(), lock.id, lock.variable);
+    if !bypass.is_own() {
+        observer(Event::Warning(&format!("{what}; the lock does not keep these calls out, although `check` assumes so")));
+        return Ok(());
+    }
+    let next = match lock.by {
+        Key::Mutex => "harden the original without --plan, which chooses another mechanism",
+        _ => "switch the lock off in the plan with 'enabled = false', and apply that with `harden --plan`",
+    };
+    Err(Failure::usage(what, next))
+}

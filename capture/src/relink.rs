@@ -10,7 +10,7 @@
 //! linkers export what a library defines too, unless they are told not to. So the objects are not handed over as an archive, which
 //! `--exclude-libs` would hide, and `version_script` adds the symbols to what hides them.
 //!
-//! The lock runtime defines no function of libc: `calls` leads the program to it.
+//! The lock runtime is linked without its definitions of libc's functions: `calls` leads the program to it.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,17 +19,17 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use rayon::prelude::*;
-use tempfile::NamedTempFile;
+use tempfile::{NamedTempFile, TempDir};
 
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::{Cache, Entry};
-use super::files::{archive, fresh, store};
+use super::files::{archive, fresh, read, store, unpack};
 use super::open::{Capture, Part, Piece, Unit};
 use super::record::{
     Giver, HARDENED_SECTION, Hardened, InputKind, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION,
 };
 use super::toolchain::{self, Tool};
-use super::{CaptureError, calls, command, link_arguments, members, own_functions, section, version_script};
+use super::{Bypass, CaptureError, calls, command, link_arguments, section, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ pub fn relink(capture: &Capture, relink: &Relink) -> Result<(), CaptureError> {
 pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) -> Result<(), CaptureError> {
     assert_eq!(capture.units.len(), relink.bitcode.len(), "one entry for each unit");
     claim(&relink.out)?;
-    let temporary = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
+    let temporary = temporary()?;
     let clang = toolchain::find(Tool::Clang)?;
     let objects = compile_units(capture, relink, cache, &clang, temporary.path())?;
     let mut extra = compile_extras(relink, &clang, temporary.path())?;
@@ -91,6 +91,18 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
         record(capture, hardened, &program)?;
     }
     publish(&program, &relink.out)
+}
+
+/// The calls on mutexes that the lock runtime does not see in a hardened build of this program: in the file `hardened`, or else in any that
+/// [`relink`] would make.
+pub fn bypasses(capture: &Capture, hardened: Option<&Path>) -> Result<Vec<Bypass>, CaptureError> {
+    let temporary = temporary()?;
+    let kept = replacements(capture, &vec![None; capture.units.len()], temporary.path())?;
+    calls::bypasses(&callers(capture, &kept).into_iter().flatten().collect::<Vec<_>>(), capture.record.output, hardened)
+}
+
+fn temporary() -> Result<TempDir, CaptureError> {
+    tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })
 }
 
 /// Fails if the output cannot be written: told before the work begins, and leaving nothing there while it goes on.
@@ -210,6 +222,17 @@ fn piece_file(capture: &Capture, piece: &Piece, objects: &[Option<PathBuf>], fol
     Ok(path)
 }
 
+/// For each input of the record: its file, if it may call or define what the lock runtime stands in for.
+fn callers(capture: &Capture, replaced: &[Option<PathBuf>]) -> Vec<Option<PathBuf>> {
+    let record = &capture.record;
+    let paths = record.inputs.iter().zip(replaced).map(|(input, new)| {
+        let is_sanitizer = input.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(calls::SANITIZER));
+        let counts = input.giver == Giver::User || input.kind == InputKind::Shared || is_sanitizer;
+        counts.then(|| new.clone().unwrap_or_else(|| record.absolute(&input.path))).filter(|path| path.exists())
+    });
+    paths.collect()
+}
+
 /// Has the user's inputs and the further modules call the lock runtime, if that is among the `runtime` objects.
 fn lead_calls(
     capture: &Capture,
@@ -218,15 +241,9 @@ fn lead_calls(
     runtime: &mut Vec<PathBuf>,
     folder: &Path,
 ) -> Result<(), CaptureError> {
-    let record = &capture.record;
-    let paths = record.inputs.iter().zip(&*replaced).map(|(input, new)| {
-        let is_sanitizer = input.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(calls::SANITIZER));
-        let counts = input.giver == Giver::User || input.kind == InputKind::Shared || is_sanitizer;
-        counts.then(|| new.clone().unwrap_or_else(|| record.absolute(&input.path)))
-    });
-    let paths: Vec<Option<PathBuf>> = paths.collect();
-    let inputs: Vec<PathBuf> = paths.iter().flatten().chain(&*extra).filter(|path| path.exists()).cloned().collect();
-    let changed = calls::lead(&inputs, runtime, record.output, folder)?;
+    let paths = callers(capture, replaced);
+    let inputs: Vec<PathBuf> = paths.iter().flatten().chain(&*extra).cloned().collect();
+    let changed = calls::lead(&inputs, runtime, capture.record.output, folder)?;
     for (place, path) in replaced.iter_mut().zip(paths) {
         *place = path.and_then(|path| changed.get(&path)).cloned().or(place.take());
     }
@@ -247,7 +264,7 @@ impl Runtime {
     fn of(objects: Vec<PathBuf>) -> Result<Self, CaptureError> {
         let mut doors = BTreeSet::new();
         for path in &objects {
-            let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.clone(), source })?;
+            let content = read(path)?;
             let object = object::File::parse(&*content)
                 .map_err(|error| CaptureError::DamagedInput { origin: path.display().to_string(), why: error.to_string() })?;
             doors.extend(version_script::defined(&object));
@@ -259,22 +276,6 @@ impl Runtime {
     fn interposed(&self) -> BTreeSet<String> {
         self.doors.iter().filter(|symbol| !symbol.starts_with("__atomfix_")).cloned().collect()
     }
-}
-
-/// The objects of the archives, as files, without the weak definitions that would replace the program's `own`.
-fn unpack(archives: &[PathBuf], own: &BTreeSet<String>, folder: &Path) -> Result<Vec<PathBuf>, CaptureError> {
-    let mut objects = Vec::new();
-    for path in archives {
-        let damaged = |why: String| CaptureError::DamagedInput { origin: path.display().to_string(), why };
-        let content = fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })?;
-        for member in members::read(path, &content).map_err(damaged)? {
-            let content = own_functions::yield_to(&member.content, own).map_err(|error| damaged(error.to_string()))?;
-            let object = fresh(folder, &format!("runtime{}", objects.len()), &member.name)?;
-            store(&object, &content)?;
-            objects.push(object);
-        }
-    }
-    Ok(objects)
 }
 
 /// The linker's arguments for what is added.

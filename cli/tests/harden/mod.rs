@@ -4,6 +4,7 @@
 
 mod bad_input;
 mod blocking;
+mod bypasses;
 mod certificate;
 mod containers;
 mod early;
@@ -14,6 +15,7 @@ mod guards;
 mod harm;
 mod measure;
 mod mechanisms;
+mod memory_kinds;
 mod misaligned;
 mod overlap;
 mod released;

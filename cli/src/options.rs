@@ -21,7 +21,7 @@ pub(crate) struct Choices {
     /// Read settings from this file [default: the nearest atomfix.toml]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Spend at most this share of the run time on locks, on the riskiest pairs first [default: 5]
+    /// Pause precautions that add more than this to the run time; repairs are always on [default: 5]
     #[arg(long, value_name = "PERCENT", value_parser = percent, conflicts_with = "paper")]
     max_overhead: Option<f64>,
     /// Use the paper's rules: one interleaving in a passing run drops a pair, and only certified pairs are enforced

@@ -9,8 +9,8 @@ use inference::decide::{self, Decided, Locator, Proposal, Sought};
 use inference::{Optimization, Statistics, repair};
 use model::certificate::Certificate;
 use model::constraint::Constraint;
-use model::hardening::Hardening;
-use model::ids::SiteKey;
+use model::hardening::{Hardening, Mechanism};
+use model::ids::{LockId, SiteKey};
 use model::observation::{Observations, Outcome};
 use model::program::{Call, Callee, Node, NodeKind, Program, Uncovered};
 use model::repair::Repair;
@@ -35,7 +35,7 @@ pub struct Options {
     pub profiles: Vec<PathBuf>,
     /// The settings file; by default the nearest `atomfix.toml`.
     pub config: Option<PathBuf>,
-    /// The time budget in percent; by default that of the settings, or else of `repair`.
+    /// The run-time budget of the precautions in percent; by default that of the settings, or else of `repair`.
     pub max_overhead: Option<f64>,
     /// Thresholds and optimizations.
     pub repair: repair::Options,
@@ -292,7 +292,10 @@ impl Inputs {
         }
         plan.blocking.clone_from(&self.blocking);
         plan.memory_orders.clone_from(&self.memory_orders);
+        let mut unlowered: Vec<LockId> = plan.terms.keys().copied().filter(|&lock| plan.mechanism(lock) == Mechanism::Atomic).collect();
         settle_mechanisms(&self.linked, &mut plan, &self.cache)?;
+        unlowered.retain(|&lock| plan.mechanism(lock) != Mechanism::Atomic);
+        certificate = decide::reclassify(&self.program, &mut plan, &unlowered).unwrap_or(certificate);
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.
         certificate.refused = plan.plan().refused;

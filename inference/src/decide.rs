@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use model::certificate::{Certificate, LockTitle};
 use model::constraint::Constraint;
-use model::hardening::Hardening;
-use model::ids::SiteKey;
+use model::hardening::{Class, Hardening};
+use model::ids::{LockId, SiteKey};
 use model::observation::Observations;
 use model::program::Program;
-use model::repair::Repair;
+use model::repair::{Repair, Risk};
 
 use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
@@ -104,6 +104,15 @@ pub fn lock_order(program: &Program, repair: &Repair) -> Vec<[LockTitle; 2]> {
 #[must_use]
 pub fn check(program: &Program, plan: &Hardening) -> Certificate {
     judge_hardening(&analyzed(program).0, plan).0
+}
+
+/// Classifies the locks anew that were meant to be atomic instructions and cannot be: those that no failure asks for become precautions.
+/// Returns the new certificate if the plan has changed.
+pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId]) -> Option<Certificate> {
+    let is_demonstrated = |lock: &LockId| plan.locks[lock.index()].pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
+    let demoted: Vec<LockId> = unlowered.iter().copied().filter(|lock| !is_demonstrated(lock)).collect();
+    demoted.iter().for_each(|&lock| plan.terms.entry(lock).or_default().class = Class::Precaution);
+    (!demoted.is_empty()).then(|| certify(&analyzed(program).0, plan))
 }
 
 /// Gives each pair the tier that the checker finds.

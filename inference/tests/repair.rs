@@ -5,10 +5,10 @@ use crate::support::{Case, operations, parse, site};
 use inference::decide;
 use inference::repair::{Options, check};
 use model::constraint::{Constraint, Region};
-use model::hardening::Hardening;
-use model::ids::RunId;
+use model::hardening::{Class, Hardening, Mechanism};
+use model::ids::{LockId, RunId};
 use model::observation::Outcome::{Failed, Perturbed, Undisturbed};
-use model::observation::{Link, Observations, Observed};
+use model::observation::{Baseline, Link, Observations, Observed};
 use model::program::{Callee, NodeKind};
 use model::repair::{Repair, Tier};
 
@@ -132,26 +132,22 @@ fn a_field_and_a_global_that_are_used_together_share_a_lock() {
 }
 
 #[test]
-fn a_field_is_locked_by_object_unless_the_profile_shows_one_instance_to_be_hot() {
+fn a_field_is_locked_by_object_however_hot_one_instance_is() {
     let text = "fn f\n1: read T.8 -> 2\n2: - -> 3\n3: write T.8 -> 4\n4: return\npair f 1 3 X\n";
     let case = scalars(text);
     expect(&case, &[run(&case)], &["T::+8 1..3 Object Race certified"]);
     let case = scalars(&format!("{text}ran f 1 50000"));
     let mut observed = run(&case);
-    expect(&case, &[observed.clone()], &["T::+8 1..3 Object Race certified"]);
     observed.activity.entry(site("f", 1)).or_default().migrated = 50_000;
-    expect(&case, &[observed], &["T::+8: over the time budget"]);
+    expect(&case, &[observed], &["T::+8 1..3 Object Race certified"]);
 }
 
 #[test]
-fn one_budget_pays_for_cheap_pairs_first_and_for_implicated_ones_always() {
+fn without_a_budget_only_repairs_are_left() {
     let case = parse(&format!("{INCREMENT}fn g\n1: read y -> 2\n2: write y -> 3\n3: return\npair g 1 2 X\nran f 1 1000000"));
-    let plan = expect(&case, &[run(&case)], &["y 1..2 Type Race certified", "x: over the time budget"]);
-    assert!(plan.predicted_overhead() < Some(5.0));
-    assert_eq!(repair(&case, &[run(&case)], &Options { max_overhead: 1000.0, ..Options::default() }).refused, []);
-    assert_eq!(repair(&case, &[run(&case)], &Options { max_overhead: 0.0, ..Options::default() }).locks, []);
-    let plan = repair(&case, &[run(&case), interleaved(&case, Failed, key("f", 1, 2), ("f", 2), 1)], &Options::default());
-    assert!(plan.refused.is_empty() && plan.predicted_overhead() > Some(5.0), "{:?}", outcome(&plan));
+    let runs = [run(&case), interleaved(&case, Failed, key("f", 1, 2), ("f", 2), 1)];
+    let plan = repair(&case, &runs, &Options { max_overhead: 0.0, ..Options::default() });
+    assert_eq!(outcome(&plan), ["x 1..2 Type Implicated certified", "y: over the time budget"]);
 }
 
 #[test]
@@ -166,8 +162,7 @@ fn a_mutex_that_a_call_may_leak_puts_no_lock_around_an_event_loop() {
     let case = parse(
         "fn f\n1: read x -> 2\n2: lock m -> 3\n3: unlock m -> 4\n4: write x -> 5\n5: return\npair f 1 4 X
          fn leak\n1: lock m -> 2\n2: - -> 3 4\n3: unlock m -> 4\n4: return
-         fn events\n1: - -> 2 3 4\n2: call leak -> 1\n3: call f -> 1\n4: return
-         fn hot\n1: read y -> 2\n2: write y -> 3\n3: return\npair hot 1 2 X\nran hot 1 1000000",
+         fn events\n1: - -> 2 3 4\n2: call leak -> 1\n3: call f -> 1\n4: return",
     );
     let plan = repair(&case, &[run(&case)], &Options::default());
     assert_eq!(operations(&case, &plan.plan()), ["f before 1: x acquire X", "f 4->5: x release 1"]);
@@ -221,16 +216,80 @@ fn the_check_before_a_racing_update_belongs_to_its_repair() {
 }
 
 #[test]
-fn a_race_across_a_callback_is_a_precaution() {
-    let text = |between: &str| format!("fn f\n1: read x -> 2\n2: {between} -> 3\n3: write x -> 4\n4: return\npair f 1 3 X");
-    assert_eq!(classes(&parse(&text("-")), &Options::default()), ["repair Lock Type: 1..3 certified"]);
-    assert_eq!(classes(&parse(&text("icall t")), &Options::default()), ["precaution Lock Type: 1..3 certified"]);
+fn a_harmful_race_that_needs_a_lock_of_ours_is_a_precaution_until_a_failure_shows_it() {
+    let case = scalars("fn f\n1: read x -> 2\n2: - -> 3\n3: write x -> 4\n4: return\npair f 1 3 X");
+    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Type: 1..3 certified"]);
+    let options = Options { implicated: [[site("f", 1), site("f", 3)]].into(), ..Options::default() };
+    assert_eq!(classes(&case, &options), ["repair Lock Type: 1..3 certified"]);
 }
 
 #[test]
-fn races_beyond_the_budget_become_precautions() {
-    let case = scalars(&format!("{INCREMENT}ran f 1 30000\n{}ran g 1 30000", INCREMENT.replace('x', "y").replace(" f", " g")));
-    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Type: 1..2 certified", "repair Atomic Type: 1..2 certified"]);
+fn a_harmful_race_shares_no_lock_with_weaker_evidence() {
+    let text = |between: &str| {
+        format!(
+            "fn f\n1: read x -> 2\n2: {between} -> 3\n3: write x -> 4\n4: return\npair f 1 3 X
+             fn g\n1: read x -> 2\n2: read x -> 3\n3: return\npair g 1 2 X"
+        )
+    };
+    let apart = ["precaution Lock Type: 1..2 certified", "precaution Lock Type: 1..3 certified"];
+    assert_eq!(classes(&parse(&text("-")), &Options::default()), apart);
+    // Across a callback a race is not wrong on its face.
+    assert_eq!(classes(&parse(&text("icall t")), &Options::default()).len(), 1);
+}
+
+#[test]
+fn a_cold_precaution_shares_no_lock_with_a_hot_one() {
+    let text = |count: u32| {
+        format!(
+            "fn f\n1: read x -> 2\n2: read x -> 3\n3: return\npair f 1 2 X\nran f 1 {count}
+             fn g\n1: read x -> 2\n2: - -> 3\n3: read x -> 4\n4: return\npair g 1 3 X\nfn h\n1: write x -> 2\n2: return"
+        )
+    };
+    assert_eq!(classes(&parse(&text(10)), &Options::default()), ["precaution Lock Type: 1..2 certified, 1..3 certified"]);
+    let apart = ["precaution Lock Type: 1..2 certified", "precaution Lock Type: 1..3 certified"];
+    assert_eq!(classes(&parse(&text(1_000_000)), &Options::default()), apart);
+}
+
+#[test]
+fn a_lost_update_gets_its_instruction_however_hot_it_is_and_however_long_the_test_took() {
+    for (count, cpu_ns) in [(1, 1_000), (100_000_000, 1_000), (100_000_000, 1_000_000_000_000)] {
+        let case = scalars(&format!("{INCREMENT}ran f 1 {count}"));
+        let observed = Observed { baseline: Some(Baseline { cpu_ns, wall_ns: cpu_ns }), ..run(&case) };
+        let plan = hardening(&case, &[observed], &Options::default());
+        let terms: Vec<_> = plan.terms.values().map(|terms| (terms.class, terms.mechanism)).collect();
+        assert_eq!((terms, plan.refused.len()), (vec![(Class::Repair, Mechanism::Atomic)], 0));
+    }
+}
+
+#[test]
+fn an_update_that_cannot_be_an_instruction_is_a_repair_only_after_a_failure() {
+    let case = scalars(INCREMENT);
+    for (implicated, class) in [(None, Class::Precaution), (Some([site("f", 1), site("f", 2)]), Class::Repair)] {
+        let mut plan = hardening(&case, &[run(&case)], &Options { implicated: implicated.into_iter().collect(), ..Options::default() });
+        let certificate = decide::reclassify(&case.program, &mut plan, &[LockId(0)]);
+        assert_eq!((plan.class(LockId(0)), certificate.map(|new| new.checked)), (class, implicated.is_none().then_some(true)));
+    }
+}
+
+/// `x++`, a node, and then two more accesses.
+fn update_and(between: &str, [third, fourth]: [&str; 2]) -> Case {
+    scalars(&format!(
+        "fn f\n1: read x -> 2\n2: write x -> 3\n3: {between} -> 4\n4: {third}\n5: {fourth} -> 6\n6: return
+         pair f 1 2 X\npair f 2 4 X\npair f 4 5 X"
+    ))
+}
+
+#[test]
+fn an_update_and_the_wrap_around_after_it_are_one_repair() {
+    let case = update_and("-", ["read x -> 5 6", "write x"]);
+    assert_eq!(classes(&case, &Options::default()), ["repair Lock Type: 1..2 certified, 2..4 certified, 4..5 certified"]);
+}
+
+#[test]
+fn a_chain_makes_no_lock_of_two_updates_nor_one_over_unknown_code() {
+    let repairs = |case: Case| Vec::from_iter(classes(&case, &Options::default()).into_iter().filter(|lock| lock.starts_with("repair")));
+    assert_eq!(repairs(update_and("-", ["read x -> 5", "write x"])), ["repair Atomic Type: 1..2 certified, 4..5 certified"]);
+    assert_eq!(repairs(update_and("icall t", ["read x -> 5 6", "write x"])), ["repair Atomic Type: 1..2 certified"]);
 }
 
 #[test]
@@ -276,14 +335,14 @@ fn no_precaution_reaches_from_an_update_over_a_callback() {
 }
 
 #[test]
-fn a_pair_across_its_own_mutex_is_refused_if_the_hoist_is_hot() {
+fn a_pair_across_its_own_mutex_is_hoisted_even_if_that_is_hot() {
     let case = parse(
         "fn f\n1: read x -> 2\n2: lock m -> 3\n3: write x -> 4\n4: unlock m -> 5\n5: return\nheld f 3 m\npair f 1 3 X
          fn g\n1: lock m -> 2\n2: write y -> 3\n3: - -> 4 5\n4: write x -> 5\n5: unlock m -> 6\n6: return
          held g 2 m\nheld g 4 m\nran g 2 1000000",
     );
-    let plan = expect(&case, &[run(&case)], &["x: over the time budget"]);
-    assert!(plan.refused[0].why.contains("before a busy mutex"), "{}", plan.refused[0].why);
+    let plan = expect(&case, &[run(&case)], &["x 1..3 Type Race certified"]);
+    assert!(operations(&case, &plan.plan()).contains(&"g before 1: x acquire X".to_owned()));
 }
 
 #[test]

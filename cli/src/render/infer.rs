@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use driver::infer::{Inferred, Options, Planned};
 use driver::wording::{counted, not_covered, pasted, readable, span};
-use inference::repair::{DEFAULT_OVERHEAD, UNNOTICED_NS};
+use inference::repair::DEFAULT_OVERHEAD;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
 use model::plan::confidence;
 use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
@@ -14,6 +14,8 @@ use super::Detail;
 
 /// Entries of each list that are shown without `-v`.
 const SHOWN: usize = 3;
+/// The costs of a shorter run are given as times, and not as shares of it.
+const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
 pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detail: Detail) {
@@ -36,7 +38,7 @@ pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> 
     lines.extend(overhead(plan));
     for class in [Class::Repair, Class::Precaution] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();
-        locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
+        locks.sort_by_key(|lock| (lock.pairs.iter().filter_map(|pair| pair.risk).min(), Reverse(lock.predicted_ns)));
         lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
         lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
     }
@@ -112,7 +114,7 @@ fn share_line(share: &Share) -> String {
 
 /// Whether the profiled run is long enough for shares of it to mean something.
 fn is_timed(plan: &Repair) -> bool {
-    plan.baseline_ns as f64 * DEFAULT_OVERHEAD / 100.0 >= UNNOTICED_NS
+    plan.baseline_ns >= LEAST_TIMED_NS
 }
 
 fn cost(plan: &Repair, nanoseconds: u64) -> String {
@@ -122,13 +124,18 @@ fn cost(plan: &Repair, nanoseconds: u64) -> String {
     }
 }
 
-fn overhead(plan: &Repair) -> Option<String> {
+fn overhead(plan: &Hardening) -> Option<String> {
     let caveat = if is_timed(plan) {
         ""
     } else {
         " (the profiled runs are too short to predict a percentage; `harden --measure` times a real workload)"
     };
-    (plan.baseline_ns > 0 && !plan.locks.is_empty()).then(|| format!("predicted overhead: {}{caveat}", cost(plan, plan.predicted_ns())))
+    let whole = cost(plan, plan.predicted_ns());
+    let costs = match plan.of_class(Class::Precaution).next() {
+        Some(_) => format!("{} with the precautions paused, {whole} with all on", cost(plan, plan.repairs().predicted_ns())),
+        None => whole,
+    };
+    (plan.baseline_ns > 0 && !plan.locks.is_empty()).then(|| format!("predicted overhead: {costs}{caveat}"))
 }
 
 fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {

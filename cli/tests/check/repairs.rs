@@ -183,7 +183,7 @@ int main(int count, char **v) {\n  pthread_t t, u;\n  pthread_create(&t, 0, othe
 }
 
 #[test]
-fn a_racing_read_and_a_callee_that_reads_again_before_it_writes_are_one_repair() {
+fn a_racing_read_and_a_callee_that_reads_again_before_it_writes_share_the_lock_of_harmful_races() {
     let source = "#include <pthread.h>\nstatic long length, sent;\nstatic void consume(long n) { length = n < length ? length - n : 0; }
 static void *flush(void *p) {\n  long n = length;\n  consume(n);\n  return (void *)n;\n}
 int main(void) {\n  pthread_t t;\n  length = 9;\n  pthread_create(&t, 0, flush, 0);\n  sent = (long)flush(0);\n  return pthread_join(t, 0);\n}\n";
@@ -191,6 +191,6 @@ int main(void) {\n  pthread_t t;\n  length = 9;\n  pthread_create(&t, 0, flush, 
     sandbox.compile("app.c", source, &[]);
     let said = sandbox
         .shell("atomfix profile ./app --seed 1; atomfix harden ./app -v -o hard")
-        .has(0, &["1 repair, always on", "app.c:5 .. app.c:6 (flush)"]);
-    assert!(!said.out.contains("paused beyond"), "{}", said.out);
+        .has(0, &["with 1 lock", "app.c:3 (consume)", "app.c:5 .. app.c:6 (flush)"]);
+    assert!(!said.out.contains("always on"), "{}", said.out);
 }

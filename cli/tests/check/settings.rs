@@ -29,8 +29,8 @@ fn each_setting_decides_what_is_locked() {
         ("[[ignore]]\ntype = 'cache'", "hits"),
         ("\u{feff}[[ignore]]\r\nvariable = 'hits'\r\n", "cache.size"),
         ("blocking = ['getppid']", "cache.size"),
-        ("max-overhead = 0", ""),
-        ("max-overhead = 0\n[[require]]\nvariable = 'hits'", "hits"),
+        ("max-overhead = 0", "cache.size"),
+        ("max-overhead = 0\n[[require]]\nvariable = 'hits'", "cache.size hits"),
     ] {
         sandbox.write("atomfix.toml", settings);
         let said = sandbox.shell("atomfix infer ./app -v").has(0, &[]);

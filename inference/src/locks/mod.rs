@@ -18,6 +18,10 @@ mod addressed;
 
 mod order;
 
+mod repairs;
+
+mod precautions;
+
 mod place;
 
 pub(super) mod select;

@@ -1,7 +1,7 @@
 //! An average passing run: how often each node runs, how long it takes without instrumentation, whom it calls, and whether it waits.
 //!
-//! Time in uninstrumented code was measured. The rest of the baseline is spread evenly over the executed nodes, and a call is charged
-//! its callees' average, as in gprof.
+//! Time in uninstrumented code was measured, and the fastest run counts, since load only adds time. Every other node takes a fixed time,
+//! and a call is charged its callees' average, as in gprof. The baseline is only reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,8 +17,8 @@ use super::code::{Code, Point};
 use super::totals::Totals;
 use crate::base::sets::Set;
 
-/// Nanoseconds of one node where no baseline tells, and the range that a baseline may make of it.
-const NODE_NS: (f64, f64, f64) = (0.7, 0.2, 3.0);
+/// Nanoseconds of one node.
+const NODE_NS: f64 = 1.0;
 /// A call that may block counts as at most so much processor time. Its measured time includes waiting, and the peer that it woke.
 const SYSTEM_CALL_NS: f64 = 4_000.0;
 
@@ -51,7 +51,7 @@ pub(crate) struct Behavior {
 struct Sum {
     activity: Activity,
     accesses: u64,
-    gaps: Vec<u64>,
+    least_gap: Option<u64>,
 }
 
 /// The program in an average run.
@@ -65,18 +65,14 @@ pub(crate) struct Execution {
     pub(crate) events: f64,
     /// Critical sections of the program's own locks.
     pub(crate) sections: f64,
-    /// How many processes a run of the workload has. All other figures are of an average process.
-    pub(crate) processes: f64,
 }
 
 impl Execution {
     pub(crate) fn of(code: &Code<'_>, observations: &Observations, totals: &Totals) -> Self {
         let passing: Vec<&Observed> = observations.runs.values().filter(|run| run.outcome != Outcome::Failed).collect();
         let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
-        let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).collect();
-        let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
         let mut execution =
-            Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
+            Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0 };
         let entries: BTreeMap<SiteKey, Point> =
             code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
         let work = execution.count(code, &entries, &passing);
@@ -108,9 +104,9 @@ impl Execution {
         let mut sums: BTreeMap<Point, Sum> = BTreeMap::new();
         for run in passing {
             for (point, more) in run.activity.iter().filter_map(|(key, activity)| Some((point(key)?, activity))) {
-                let Sum { activity, gaps, .. } = sums.entry(point).or_default();
+                let Sum { activity, least_gap, .. } = sums.entry(point).or_default();
                 activity.add(more);
-                gaps.extend((more.gap_ns > 0).then_some(more.gap_ns));
+                *least_gap = least_gap.iter().copied().chain((more.gap_ns > 0).then_some(more.gap_ns)).min();
             }
             for (point, site) in run.run.sites.iter().filter_map(|(key, site)| Some((code.point(*key)?, site))) {
                 sums.entry(point).or_default().accesses += site.seen;
@@ -122,14 +118,13 @@ impl Execution {
             }
         }
         let mut work = BTreeMap::new();
-        for (point, Sum { activity, accesses, mut gaps }) in sums {
+        for (point, Sum { activity, accesses, least_gap }) in sums {
             let recorded = if activity.ran > 0 { activity.ran } else { accesses };
             let each = |count: u64| count as f64 / recorded.max(1) as f64;
             work.insert(point, each(accesses));
-            gaps.sort_unstable();
             let node = self.at_mut(point);
             node.count = (recorded + activity.skipped) as f64 / passing.len() as f64;
-            node.time = gaps.get(gaps.len().saturating_sub(1) / 2).map_or(0.0, |&gap| (gap - 1) as f64);
+            node.time = least_gap.map_or(0.0, |gap| (gap - 1) as f64);
             (node.waits, node.migrates) = (each(activity.waited), (activity.migrated as f64 / accesses.max(1) as f64).min(1.0));
             (node.ran, node.spun, node.threaded) = (true, activity.spun, activity.threaded);
             node.callees.values_mut().for_each(|entries| *entries /= recorded.max(1) as f64);
@@ -184,17 +179,15 @@ impl Execution {
         };
         let measured: f64 = points.iter().map(busy).sum();
         self.events = points.iter().map(|point| self.at(*point).count * weight(point)).sum();
-        let (mut unit, least, most) = NODE_NS;
         if let Some(baselines) = passing.iter().map(|run| run.baseline).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()) {
             self.cpu_ns = baselines.iter().map(|baseline| baseline.cpu_ns as f64).sum::<f64>() / baselines.len() as f64;
             self.wall_ns = baselines.iter().map(|baseline| baseline.wall_ns as f64).sum::<f64>() / baselines.len() as f64;
-            unit = ((self.cpu_ns - measured) / self.events.max(1.0)).clamp(least, most);
         } else {
-            self.cpu_ns = measured + self.events * unit;
+            self.cpu_ns = measured + self.events * NODE_NS;
             self.wall_ns = self.cpu_ns / 2.0;
         }
         for point in points {
-            self.at_mut(point).time += unit * weight(&point);
+            self.at_mut(point).time += NODE_NS * weight(&point);
             let locks =
                 code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock, _))));
             self.at_mut(point).sections = f64::from(u8::from(locks));

@@ -52,10 +52,8 @@ pub(crate) enum Refusal {
     SpansJob,
     /// In how many passing runs.
     Excused(usize),
-    /// The predicted overhead in percent.
-    OverBudget(f64),
-    /// Its lock must be taken before a mutex of the program everywhere, and that is over budget.
-    HoistOverBudget,
+    /// It would be a precaution, and those may cost nothing.
+    NoBudget,
     /// Lock operations in one run.
     OverVariableBudget(f64),
     Threshold(&'static str),
@@ -172,6 +170,11 @@ impl Candidate {
         !self.is_written_at(context, self.head()) && (self.precedes_update || self.is_written_at(context, self.tail()))
     }
 
+    /// Whether a failure or the user asks for it.
+    pub(crate) fn is_demonstrated(&self) -> bool {
+        self.risk.ignores_budget()
+    }
+
     /// Whether it is a data race that is wrong on its face: plain memory is read and then written, by the program or in a library call.
     /// Across a callback it takes a failure to justify a lock that is always on.
     pub(crate) fn is_harmful_race(&self, context: &Context<'_>) -> bool {
@@ -218,10 +221,7 @@ impl fmt::Display for Refusal {
             Self::SpansIterations => f.write_str("it spans iterations of a loop, so it is not one unit of work"),
             Self::SpansJob => f.write_str("it encloses work that threads do in parallel"),
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),
-            Self::OverBudget(percent) => write!(f, "over the time budget: its lock would add {percent:.2}% (--max-overhead)"),
-            Self::HoistOverBudget => {
-                f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")
-            }
+            Self::NoBudget => f.write_str("over the time budget: it is no repair, and --max-overhead 0 allows no precaution"),
             Self::OverVariableBudget(count) => write!(f, "over budget: {count:.0} lock operations a run on its variable (--budget)"),
             Self::Ignored => f.write_str("atomfix.toml says to ignore it"),
             Self::Threshold(option) => write!(f, "it is below the threshold of {option}"),

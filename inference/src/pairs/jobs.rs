@@ -3,6 +3,8 @@
 //! A worker takes a job, does it, and reports it done. A lock over that would pause in production, and with it the other pairs of its
 //! variables; under exploration it would hide the jobs' overlap. An experiment can still make such a pair a repair.
 
+use std::collections::BTreeSet;
+
 use model::external::{Blocking, is_quick};
 use model::operation::is_standard_library;
 use model::repair::Risk;
@@ -35,6 +37,23 @@ fn work(context: &Context<'_>, point: Point) -> Work {
         Some(name) if !code.calls.is_defined(name) && (is_quick(name) || call.blocking == Some(Blocking::Descriptor)) => Work::Library,
         Some(_) => Work::Code,
     }
+}
+
+/// The executed nodes that may take any time: loops, synchronization, callbacks, I/O and unknown code, and the calls that lead to these.
+pub(super) fn open_ended(context: &Context<'_>) -> BTreeSet<Point> {
+    let (code, ran) = (&context.code, |point: Point| context.execution.at(point).ran);
+    let is_open = |&point: &Point| match (code.call(point), work(context, point)) {
+        (None, Work::Code) => code.loops(point.0)[&point.1].iter().any(|node| ran((point.0, node))),
+        (None, _) => false,
+        (Some(call), Work::None) => ran(point) && call.sync.is_some(),
+        (Some(call), Work::Library) => call.blocking.is_some(),
+        (Some(_), Work::Code) => {
+            context.execution.at(point).recursive || code.callee(point).is_none_or(|name| !code.calls.is_defined(name))
+        }
+        (Some(_), Work::Callback) => true,
+    };
+    let functions = code.functions().filter(|&function| code.points(function).any(ran));
+    context.execution.with_callers(functions.flat_map(|function| code.points(function)).filter(is_open))
 }
 
 /// Whether nothing but accesses and locks lies between the ends.

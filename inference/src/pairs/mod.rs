@@ -8,6 +8,8 @@ pub(super) mod region;
 
 mod jobs;
 
+pub(super) mod chains;
+
 pub(super) mod verdict;
 
 pub(super) mod ruled;

@@ -71,8 +71,8 @@ fn subjects(count: usize) -> impl Iterator<Item = Subject> {
 }
 
 impl Subject {
-    fn inferred(&self, max_overhead: f64) -> Repair {
-        observed::repair(&self.case, &[observed::run(&self.case)], &Options { max_overhead, ..Options::default() })
+    fn inferred(&self) -> Repair {
+        observed::repair(&self.case, &[observed::run(&self.case)], &Options::default())
     }
 
     /// The plan, and those in which the locks by type have another key. So the tests do not depend on which keys inference chooses.
@@ -156,8 +156,8 @@ fn mutated(subject: &Subject, plan: &Repair) -> Vec<Repair> {
 #[test]
 fn inferred_plans_keep_their_pairs_and_only_guarded_locks_are_revoked() {
     let mut explored = Explored::default();
-    for (subject, max_overhead) in subjects(100).zip([1000.0, Options::default().max_overhead, 0.01].into_iter().cycle()) {
-        for plan in subject.with_each_key(subject.inferred(max_overhead)).iter().filter(|plan| subject.is_accepted(plan)) {
+    for subject in subjects(100) {
+        for plan in subject.with_each_key(subject.inferred()).iter().filter(|plan| subject.is_accepted(plan)) {
             subject.assert_safe(plan, &mut explored);
         }
     }
@@ -168,7 +168,7 @@ fn inferred_plans_keep_their_pairs_and_only_guarded_locks_are_revoked() {
 fn the_checker_accepts_no_broken_mutant() {
     let (mut explored, mut rejected) = (Explored::default(), Vec::new());
     for subject in subjects(15) {
-        for plan in subject.with_each_key(subject.inferred(1000.0)) {
+        for plan in subject.with_each_key(subject.inferred()) {
             for mutant in mutated(&subject, &plan) {
                 if subject.is_accepted(&mutant) {
                     subject.assert_safe(&mutant, &mut explored);

@@ -1,0 +1,103 @@
+//! Which pairs are repairs. Evidence and the mechanism decide, and never a count or a time.
+//!
+//! | Evidence | A repair if |
+//! |---|---|
+//! | a failure, or a rule | always |
+//! | a harmful data race | an atomic instruction or the program's own mutex fits it: that costs what the fix in the source costs |
+//! | it chains with a repair | the chain has a harmful race or a failure that no atomic instruction excludes |
+
+use std::collections::BTreeSet;
+
+use model::ids::FunctionId;
+use model::repair::{Key, Risk};
+
+use super::addressed::addressed;
+use super::group::Group;
+use super::grow::Locks;
+use super::mechanism::{is_atomic, is_free};
+use super::mutexes::Mutexes;
+use super::nesting::Nesting;
+use super::order::resolve;
+use crate::pairs::candidate::{Candidate, Region};
+use crate::pairs::chains::Chain;
+
+/// The locks that are always on.
+#[derive(Default)]
+pub(super) struct Repairs {
+    /// Those that are atomic instructions.
+    pub(super) atomic: Vec<Group>,
+    /// The others.
+    pub(super) locks: Vec<Group>,
+}
+
+/// The repairs, in lock order.
+pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
+    let context = nesting.context;
+    let is_suspect = |one: &Candidate| one.region.is_ok() && (one.is_demonstrated() || one.is_harmful_race(context));
+    let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_suspect(&candidates[n])).collect();
+    if suspects.is_empty() {
+        return Repairs::default();
+    }
+    let mutexes = Mutexes::of(nesting);
+    let repairs_of = |wanted: &BTreeSet<usize>| {
+        let mut locks = Locks::new(context, candidates, keys);
+        locks.add(wanted, (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()));
+        let (atomic, others) = locks.into_groups().into_iter().partition(|group| is_atomic(context, group));
+        Repairs { atomic, locks: addressed(nesting, &mutexes, candidates, others) }
+    };
+
+    let of_all = repairs_of(&suspects);
+    let (by_mutex, none) = (of_all.by_mutex(), Locks::new(context, candidates, keys));
+    let updates: BTreeSet<usize> = suspects.iter().copied().filter(|&n| is_atomic(context, &none.alone(n))).collect();
+    let mut wanted = suspects.clone();
+    wanted.retain(|n| candidates[*n].is_demonstrated() || updates.contains(n) || by_mutex.contains(n));
+    let (under_mutex, others): (Vec<&Chain>, Vec<&Chain>) = chains.iter().partition(|chain| !chain.is_disjoint(&by_mutex));
+    for chain in others {
+        if !chain.is_disjoint(&wanted) && chain.intersection(&suspects).any(|n| !updates.contains(n)) {
+            wanted.extend(chain);
+        }
+    }
+    let mut found = if wanted == suspects { of_all } else { repairs_of(&wanted) };
+
+    // A function that forgets a mutex takes it for all its races on the same data, as a guard in the source would. Neither that nor a
+    // chain is worth the loss of the mutex as the mechanism.
+    let beside = found.locks.iter().filter(|group| group.takes_mutex()).flat_map(|group| beside(nesting, candidates, group)).collect();
+    for more in [beside, under_mutex.into_iter().flatten().copied().collect::<BTreeSet<usize>>()] {
+        let by_mutex = found.by_mutex();
+        if !more.is_subset(&by_mutex) {
+            let wider = repairs_of(&(&wanted | &more));
+            if wider.by_mutex().is_superset(&(&by_mutex | &more)) {
+                (found, wanted) = (wider, &wanted | &more);
+            }
+        }
+    }
+
+    for group in &mut found.atomic {
+        group.key = Key::Type;
+        group.usage.retain(|&point, _| !is_free(context, point));
+    }
+    Repairs { locks: resolve(nesting, found.locks, &[]), ..found }
+}
+
+impl Repairs {
+    /// The candidates that take or keep a mutex of the program.
+    fn by_mutex(&self) -> BTreeSet<usize> {
+        self.locks.iter().filter(|group| group.key == Key::Mutex).flat_map(|group| &group.candidates).copied().collect()
+    }
+}
+
+/// The races in the functions that take a lock's mutex, as far as they share variables with it or with each other.
+fn beside(nesting: &Nesting<'_>, candidates: &[Candidate], group: &Group) -> BTreeSet<usize> {
+    let functions: BTreeSet<FunctionId> = group.accesses().map(|(function, _)| function).collect();
+    let is_plain = |region: &Region| !region.points().any(|point| nesting.context.callbacks.contains(&point));
+    let fits =
+        |one: &Candidate| one.risk == Risk::Race && functions.contains(&one.frontier.function) && one.region.as_ref().is_ok_and(is_plain);
+    let (mut left, mut found): (Vec<usize>, BTreeSet<usize>) =
+        ((0..candidates.len()).filter(|&n| fits(&candidates[n])).collect(), BTreeSet::new());
+    let mut variables: BTreeSet<_> = group.variables.keys().copied().collect();
+    while let Some(at) = left.iter().position(|&n| !candidates[n].variables.is_disjoint(&variables)) {
+        variables.extend(&candidates[left[at]].variables);
+        found.insert(left.swap_remove(at));
+    }
+    found
+}

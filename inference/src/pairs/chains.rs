@@ -1,0 +1,36 @@
+//! Racing pairs that follow each other on one variable, as in `use(turn); turn++; if (turn == n) turn = 0`. They are one operation.
+//!
+//! A chain may become a repair without a failure of each pair, so it ends where an always-on lock would cover open-ended work.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use petgraph::unionfind::UnionFind;
+
+use super::candidate::{Candidate, Region, Unit};
+use super::jobs::open_ended;
+use crate::context::Context;
+
+/// Candidates by number, each of which has an end in common with another.
+pub(crate) type Chain = BTreeSet<usize>;
+
+/// The chains of two or more pairs.
+pub(crate) fn chains(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Chain> {
+    let open_ended = open_ended(context);
+    let is_link = |pair: &Candidate| {
+        let is_brief = |region: &Region| pair.is_demonstrated() || !region.points().any(|point| open_ended.contains(&point));
+        let races = pair.sites().any(|site| context.shared.conflicts(site).races);
+        pair.unit == Unit::Address && races && pair.region.as_ref().is_ok_and(is_brief)
+    };
+    let links: Vec<usize> = (0..candidates.len()).filter(|&n| is_link(&candidates[n])).collect();
+    let (mut sets, mut first_at) = (UnionFind::new(candidates.len()), BTreeMap::new());
+    for &n in &links {
+        for end in [candidates[n].head(), candidates[n].tail()] {
+            sets.union(n, *first_at.entry((end, &candidates[n].variables)).or_insert(n));
+        }
+    }
+    let mut found: BTreeMap<usize, Chain> = BTreeMap::new();
+    for n in links {
+        found.entry(sets.find(n)).or_default().insert(n);
+    }
+    found.into_values().filter(|chain| chain.len() > 1).collect()
+}

@@ -4,13 +4,14 @@ use crate::support::observed::{interleaved, key, repair, run};
 use crate::support::{Case, operations, parse, site};
 use inference::decide;
 use inference::repair::{Options, check};
+use model::address::Address;
 use model::constraint::{Constraint, Region};
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{LockId, RunId};
 use model::observation::Outcome::{Failed, Perturbed, Undisturbed};
 use model::observation::{Baseline, Link, Observations, Observed};
-use model::program::{Callee, NodeKind};
-use model::repair::{Repair, Tier};
+use model::program::{Callee, NodeKind, Place};
+use model::repair::{Key, Repair, Tier};
 
 /// Each enforced pair with its lock's key, its risk and tier; then each refused one with the first words of the reason.
 fn outcome(plan: &Repair) -> Vec<String> {
@@ -319,6 +320,35 @@ fn a_reservation_that_closes_a_cycle_of_mutexes_is_guarded() {
     assert_eq!(classes(&parse(split), &Options::default()), ["precaution Lock Mutex: 2..7 certified"]);
     let nested = "fn g\n1: lock n -> 2\n2: lock m -> 3\n3: unlock m -> 4\n4: unlock n -> 5\n5: return";
     assert_eq!(classes(&parse(&format!("{split}{nested}")), &Options::default()), ["precaution Lock Mutex: 2..7 guarded"]);
+}
+
+/// The tiers of a case's pairs if each lock takes a global mutex, in the plan's order.
+fn tiers_when_taking(text: &str, mutexes: &[&str]) -> Vec<Tier> {
+    let case = parse(text);
+    let mut plan = hardening(&case, &[run(&case)], &Options::default());
+    assert_eq!(plan.locks.len(), mutexes.len());
+    for (n, name) in mutexes.iter().enumerate() {
+        plan.locks[n].by = Key::Mutex;
+        plan.terms.entry(LockId::new(n)).or_default().address = Address::of(&Place::Global { name: (*name).to_owned(), offset: 0 });
+    }
+    inference::check::judge_hardening(&case.program, &plan).1
+}
+
+const N_THEN_M: &str = "fn nested\n1: lock n -> 2\n2: lock m -> 3\n3: unlock m -> 4\n4: unlock n -> 5\n5: return\n";
+
+#[test]
+fn a_taken_mutex_without_a_name_may_be_any_on_a_cycle() {
+    let text = format!("{N_THEN_M}fn f\n1: read x -> 2\n2: lock n -> 3\n3: unlock n -> 4\n4: write x -> 5\n5: return\npair f 1 4 X");
+    assert_eq!(["n", "m", "unknown"].map(|mutex| tiers_when_taking(&text, &[mutex])[0]), [Tier::Certified, Tier::Guarded, Tier::Guarded]);
+}
+
+#[test]
+fn a_mutex_that_is_taken_within_another_take_is_ordered_after_it() {
+    let text = format!(
+        "{N_THEN_M}fn f\n1: read x -> 2\n2: call g -> 3\n3: write x -> 4\n4: return\npair f 1 3 X
+         fn g\n1: read y -> 2\n2: write y -> 3\n3: return\npair g 1 2 X"
+    );
+    assert_eq!([["n", "m"], ["m", "n"]].map(|mutexes| tiers_when_taking(&text, &mutexes)[0]), [Tier::Certified, Tier::Guarded]);
 }
 
 #[test]

@@ -361,11 +361,11 @@ impl Effects {
         Name(u32::try_from(number).expect("fewer than 2^32 locks"))
     }
 
-    /// The locks of the program that may lie at an address: the one of that name, or else all that are locked through a bare pointer.
+    /// The locks of the program that may lie at an address: the one of that name, or else any. A mutex that is locked through a pointer
+    /// may have no name, or that of another which the same code locks.
     pub(super) fn names_at(&self, address: &Address) -> Vec<Name> {
         let named = self.names.iter().find(|place| Address::of(place).as_ref() == Some(address));
-        let unnamed = self.names.iter().filter(|place| named.is_none() && matches!(place, Place::Pointer { .. }));
-        named.into_iter().chain(unnamed).map(|place| self.number(place)).collect()
+        self.names.iter().filter(|place| named.is_none_or(|named| named == *place)).map(|place| self.number(place)).collect()
     }
 
     /// What people call a lock of the program.

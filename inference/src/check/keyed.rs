@@ -41,7 +41,12 @@ pub(super) fn entangled(
         nested.iter().filter(|(held, taken)| !is_scope(held) && !is_scope(taken)).map(|&edge| (edge, None)).collect();
     for lock in &keyed {
         let own = AnyLock::Injected(lock.id);
-        let inner: Vec<AnyLock> = nested.iter().filter(|(held, taken)| *held == own && !is_scope(taken)).map(|&(_, taken)| taken).collect();
+        let within = || nested.iter().filter(|(held, _)| *held == own).map(|&(_, taken)| taken);
+        let mut inner: Vec<AnyLock> = within().filter(|taken| !is_scope(taken)).collect();
+        // A scope within this lock stands for the mutex that it takes.
+        let scopes = keyed.iter().filter(|other| other.by == Key::Mutex && within().any(|taken| taken == AnyLock::Injected(other.id)));
+        let taken = scopes.filter_map(|other| address(other)).filter(|taken| Some(taken) != address(lock).as_ref());
+        inner.extend(taken.flat_map(|taken| effects.names_at(&taken)).map(AnyLock::Program));
         let (mutexes, mut more) = (address(lock).map(|address| effects.names_at(&address)).unwrap_or_default(), Vec::<Edge>::new());
         for (f, at) in lock.accesses.iter().filter_map(|access| Some((*functions.get(&access.function)?, access.node))) {
             let function = &program.functions[f];

@@ -16,6 +16,7 @@ mod compare;
 mod ends;
 mod enforce;
 mod environment;
+mod evidence;
 mod files;
 mod fix;
 mod injected;

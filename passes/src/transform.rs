@@ -14,8 +14,8 @@ use model::repair::Repair;
 use crate::extract::{self, Body, Calls};
 use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
 use crate::instrument::{
-    Bare, Declared, WaysOut, add_frame, begin_locks, cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses,
-    quiet_functions, takes_several, unhook_locals, use_sized_hooks,
+    Bare, Declared, OwnLocals, WaysOut, add_frame, begin_locks, cover_suspensions, cover_ways_out, enter, inline_hooks, instrument_nodes,
+    look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals, unhook_locals, use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -108,7 +108,10 @@ pub(crate) fn transform_module(
         Some(plan) => operations_of(terms.and_then(inject::beside_atomics).as_ref().unwrap_or(plan), terms, &bodies)?,
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
-    let private = private_addresses(&bodies);
+    let mut private = private_addresses(&bodies);
+    if hooks != Some(Hooks::Gate) {
+        private.extend(uncaptured_locals(&bodies));
+    }
     let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own };
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };
     done.operations += strengthened.iter().sum::<usize>() as u64;
@@ -128,6 +131,7 @@ pub(crate) fn transform_module(
             locking.push(body.function);
         }
         let events = Inserter::begin(module, body.function, &joins, hooks)?;
+        let own_locals = OwnLocals::of(body.function);
         if open {
             let glances = if hooks.is_none() && events.is_none() && atomics.len() == 0 { Glances::Yes } else { Glances::No };
             change(module, (body, planned, &waits), hooks, glances, &bare)?;
@@ -139,6 +143,7 @@ pub(crate) fn transform_module(
         if let Some(plan) = terms.filter(|plan| hooks.is_none() && planned.len() > 0 && inject::has_switches(plan)) {
             inject::add_switches(module, body.function, planned, plan);
         }
+        own_locals.into_iter().for_each(|locals| locals.keep_others_on_stack(module));
     }
     leaves.realign(module);
     if what.hooks.is_some() {
@@ -233,6 +238,7 @@ fn change<'m>(
         // Instrumentation may have replaced calls, and its own frames end on every way out.
         let spared = if hooks.is_none() { inject::calls_outside_regions(body, planned) } else { Vec::new() };
         let ways = WaysOut { leave: record, unwind: locks, locks: several };
+        cover_suspensions(body, ways, frame, &builder, declared);
         module.sparing(spared, || cover_ways_out(body.function, ways, frame, &builder, declared));
     }
     Ok(())

@@ -13,6 +13,7 @@ mod causality;
 mod changes;
 mod cluster;
 mod compare;
+mod coroutines;
 mod ends;
 mod enforce;
 mod environment;

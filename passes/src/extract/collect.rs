@@ -1,7 +1,7 @@
 //! Collecting: each body's nodes, in program order, with handles to their instructions. This is the one numbering that
 //! extraction, instrumentation and injection share; nothing is changed here.
 //!
-//! Node 0 is the entry block's. Site ordinals count the nodes that have a site.
+//! Node 0 is the entry block's. Site ordinals count the nodes that have a site; the steps of a coroutine come last.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,6 +12,7 @@ use model::external::{self, External, Range, format, formatted};
 use model::ids::{FunctionKey, NodeId, SiteKey};
 use model::pair::Rw;
 
+use super::coroutine::{SUSPEND, Step};
 use super::key::Hasher;
 use super::prepare::{Refusal, prepare};
 use super::privacy::Privacy;
@@ -85,7 +86,7 @@ pub(crate) enum Target<'m> {
     External(Value<'m>),
     Indirect,
     Assembly,
-    /// A memory intrinsic, named without its types.
+    /// A memory intrinsic, named without its types, or a suspension.
     Intrinsic(&'static str),
 }
 
@@ -145,11 +146,11 @@ pub(crate) fn bodies(module: Module<'_>) -> Result<Vec<Body<'_>>, PassError> {
 
 fn collect<'m>(body: &mut Body<'m>, privacy: &mut Privacy<'m>) {
     let mut first: HashMap<Block<'m>, NodeId> = HashMap::new();
-    let mut sites = 0;
+    let (mut sites, mut steps) = (Vec::new(), Vec::new());
     privacy.enter(body.function);
     for block in body.function.blocks() {
         first.insert(block, NodeId::new(body.points.len()));
-        push(body, block, Act::Block, None);
+        push(body, block, Act::Block);
         for instruction in block.instructions() {
             let act = match act(instruction, privacy) {
                 Ok(Some(act)) => act,
@@ -159,18 +160,22 @@ fn collect<'m>(body: &mut Body<'m>, privacy: &mut Privacy<'m>) {
                     continue;
                 }
             };
-            let site = matches!(act, Act::Access(_) | Act::Call(_)).then(|| {
-                sites += 1;
-                SiteKey::of(body.key, sites - 1)
-            });
-            push(body, block, act, site);
+            match &act {
+                Act::Call(call) if Step::of(call.instruction).is_some() => steps.push(body.points.len()),
+                Act::Access(_) | Act::Call(_) => sites.push(body.points.len()),
+                Act::Block | Act::Return(_) | Act::Stop(_) => {}
+            }
+            push(body, block, act);
         }
+    }
+    for (ordinal, index) in (0..).zip(sites.into_iter().chain(steps)) {
+        body.points[index].site = Some(SiteKey::of(body.key, ordinal));
     }
     connect(body, &first);
 }
 
-fn push<'m>(body: &mut Body<'m>, block: Block<'m>, act: Act<'m>, site: Option<SiteKey>) {
-    body.points.push(Point { block, act, site, successors: Vec::new() });
+fn push<'m>(body: &mut Body<'m>, block: Block<'m>, act: Act<'m>) {
+    body.points.push(Point { block, act, site: None, successors: Vec::new() });
 }
 
 /// Within a block to the next node; from its last node to the blocks behind its terminator.
@@ -218,7 +223,10 @@ fn act<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<Op
 
 fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<Option<Act<'m>>, Skip> {
     let called = resolve(instruction.called());
+    let step = Step::of(instruction);
     let (target, external) = match called.as_function() {
+        _ if let Some(wrapper) = step.and_then(Step::wrapper) => (Target::Defined(wrapper), None),
+        _ if step == Some(Step::Suspend) => (Target::Intrinsic(SUSPEND), None),
         Some(function) if function.is_intrinsic() && draws_numbers(&function.name()) => (Target::Assembly, None),
         Some(function) if function.is_intrinsic() => {
             let name = function.name();

@@ -13,6 +13,7 @@ use model::pointer::{Called, Flow, Pointers};
 use model::program::Place;
 
 use super::collect::{Act, Body, resolve};
+use super::coroutine::Step;
 use super::place::Places;
 use crate::llvm::{Function, Instruction, Module, Opcode, Type, Value, ValueKind};
 
@@ -187,8 +188,11 @@ impl<'a, 'm> Flows<'a, 'm> {
     }
 
     fn call(&mut self, call: Instruction<'m>, result: Option<PointerId>, site: Option<SiteKey>) {
-        let called = resolve(call.called());
-        let arguments = call.arguments();
+        let (mut called, mut arguments) = (resolve(call.called()), call.arguments());
+        if let Some(wrapper) = Step::of(call).and_then(Step::wrapper) {
+            called = wrapper.into();
+            arguments.pop();
+        }
         let callee = match called.as_function() {
             Some(function) if function.is_intrinsic() => return self.intrinsic(&function.name(), &arguments, result),
             Some(_) => Called::Named(self.places.symbol(called)),

@@ -57,9 +57,6 @@ fn refusal<'m>(function: Function<'m>, resolvers: &HashSet<Value<'m>>) -> Option
     if resolvers.contains(&function.into()) {
         return harmed("it resolves an ifunc");
     }
-    if function.is_coroutine() {
-        return allows("it is a coroutine");
-    }
     if function.calls_returning_twice() {
         return allows(if pushes_cleanup(function) {
             "it uses `pthread_cleanup_push`, which is a setjmp in C that is compiled without -fexceptions"
@@ -95,10 +92,14 @@ fn statement(called: Value<'_>) -> Option<Statement> {
     Some(Statement { text: called.assembly()?, constraints: called.assembly_constraints()? })
 }
 
-/// Runs `sroa` on all functions but those that are left alone. LLVM passes over `optnone`, so these get it for the time.
+/// Runs `sroa` on all functions but those that are left alone, and coroutines, whose keys in stored schedules would change.
+/// LLVM passes over `optnone`, so these get it for the time.
 fn promote<'m>(module: Module<'m>, functions: &[Prepared<'m>]) -> Result<(), PassError> {
-    let shielded: Vec<Function<'m>> =
-        functions.iter().filter(|f| f.refused.is_some() && !f.function.has("optnone")).map(|f| f.function).collect();
+    let shielded: Vec<Function<'m>> = functions
+        .iter()
+        .filter(|f| (f.refused.is_some() || f.function.is_coroutine()) && !f.function.has("optnone"))
+        .map(|f| f.function)
+        .collect();
     for function in &shielded {
         function.add(module, "optnone");
     }

@@ -8,6 +8,7 @@ use model::operation::is_standard_library;
 use model::program::{Access, Call, Callee, Function, Gap, Module as ProgramModule, Node, NodeKind, Place, Uncovered};
 
 use super::collect::{Act, Body, CallPoint, Length, Point, RangePoint, Target, bodies, resolve};
+use super::coroutine::Step;
 use super::counted::counted;
 use super::place::Places;
 use super::pointer::{self, Flows};
@@ -136,6 +137,7 @@ fn call<'m>(call: &CallPoint<'m>, site: SiteKey, places: &Places<'m>, flows: &mu
         sync(external, call.instruction, &mut place)
     });
     let blocking = call.external.and_then(|external| blocking(external, call.instruction));
+    let blocking = blocking.or(Step::of(call.instruction).is_some_and(Step::leaves).then_some(Blocking::Peer));
     Call { callee, accesses, sync, blocking, calls_back: Vec::new() }
 }
 

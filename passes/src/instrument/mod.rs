@@ -2,7 +2,7 @@
 //! declares them, `frame` gives each activation its identity, `access` surrounds accesses and calls, `handed` finds what
 //! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
 //! for exploration, `several` knows functions that may try for ever, `locals` removes the gate's hooks where inlining shows that they are needless,
-//! `sized` makes the others cheaper. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
+//! `sized` makes the others cheaper, `suspensions` divides a coroutine into activations. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
 
 mod access;
 mod assembly;
@@ -19,6 +19,7 @@ mod several;
 mod signature;
 mod sized;
 mod spin;
+mod suspensions;
 
 pub(crate) use access::{Bare, behind, instrument_nodes};
 pub(crate) use escape::private_addresses;
@@ -31,3 +32,4 @@ pub(crate) use quiet::quiet_functions;
 pub(crate) use several::takes_several;
 pub(crate) use sized::use_sized_hooks;
 pub(crate) use spin::look_once;
+pub(crate) use suspensions::{OwnLocals, cover_suspensions, uncaptured_locals};

@@ -70,6 +70,20 @@ impl<'m> Instruction<'m> {
         llvm!(core::LLVMSetOrdering(self.raw, ordering));
     }
 
+    /// Makes a load or store volatile.
+    pub(crate) fn make_volatile(self) {
+        llvm!(core::LLVMSetVolatile(self.raw, 1));
+    }
+
+    /// Keeps a coroutine's alloca on the stack of the thread that runs it. Its contents do not outlast a suspension.
+    pub(crate) fn keep_on_stack(self, module: Module<'m>) {
+        // SAFETY: the context is alive, and the name is a readable range of the given length.
+        let kind = unsafe { core::LLVMGetMDKindIDInContext(module.context, c"coro.outside.frame".as_ptr(), 18) };
+        let empty = llvm!(core::LLVMMDNodeInContext2(module.context, std::ptr::null_mut(), 0));
+        let empty = llvm!(core::LLVMMetadataAsValue(module.context, empty));
+        llvm!(core::LLVMSetMetadata(self.raw, kind, empty));
+    }
+
     /// Has a call call another function of the same type.
     pub(crate) fn redirect(self, callee: Signature<'m>) {
         self.set_operand(Value::from(self).operand_count() - 1, callee.function);

@@ -142,12 +142,11 @@ impl Weaver {
         let (pointcut, function) = (events.first()?.pointcut, body.function);
         let has_tail_call =
             || function.instructions().any(|one| at.is_none_or(|at| at == one) && one.opcode() == Opcode::LLVMCall && one.is_musttail());
-        let has_no_end = || (at.is_none() && function.is_coroutine()) || has_tail_call();
         let needs_end = events.iter().any(|event| event.when == When::After);
-        if let Some(refusal) = body.refused.filter(|refusal| refusal.calls == Calls::Harmful || (needs_end && has_no_end())) {
-            self.found()
-                .errors
-                .insert((pointcut, format!("`{}` cannot have this event: {}", Names::of(&function.name()).plain, refusal.why)));
+        let refusal = body.refused.filter(|refusal| refusal.calls == Calls::Harmful || (needs_end && has_tail_call()));
+        let has_no_end = needs_end && at.is_none() && function.is_coroutine();
+        if let Some(why) = refusal.map(|refusal| refusal.why).or(has_no_end.then_some("it is a coroutine")) {
+            self.found().errors.insert((pointcut, format!("`{}` cannot have this event: {why}", Names::of(&function.name()).plain)));
             return None;
         }
         let place = at.map_or_else(|| function.position(), |at| source_of(Some(at), function).0.swap_remove(0));

@@ -23,13 +23,7 @@ pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> 
     );
     // Rust's mutex has no room for a reservation.
     let is_rust = |name: &String| name.starts_with(model::rust::PRIMITIVE);
-    let can_reserve = !context
-        .code
-        .program
-        .functions
-        .iter()
-        .flat_map(|function| &function.nodes)
-        .any(|node| matches!(&node.kind, NodeKind::Call(call) if matches!(&call.callee, Callee::Direct(name) if is_rust(name))));
+    let can_reserve = context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if is_rust(name))).is_empty();
     let key = |candidate: &Candidate| match candidate.unit {
         Unit::Constraint => Key::Type,
         _ if can_reserve && splits_critical_section(context, candidate, &other_locks) => Key::Mutex,

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use driver::harden::Options;
 use driver::measure::Workload;
 
+use super::stored::Stored;
 use crate::options::{Choices, Json};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
@@ -30,6 +31,8 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     plan: Option<PathBuf>,
     #[command(flatten)]
+    stored: Stored,
+    #[command(flatten)]
     json: Json,
     /// The workload of --measure: the program's arguments; with --swap, a command and its arguments
     #[arg(last = true, value_name = "WORKLOAD", requires = "measure")]
@@ -50,6 +53,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let interrupt = arguments.measure.then(interruption::catch).transpose()?;
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
     let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
+    if options.plan.is_none() {
+        arguments.stored.repair(&options.infer)?;
+    }
     let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
     let plan = driver::infer::plan_in(&options.output)?;
     arguments.json.write(|| render::json::hardened(&options, &hardened, &plan))?;

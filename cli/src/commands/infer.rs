@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use super::stored::Stored;
 use crate::options::{Choices, Json};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
@@ -25,6 +26,8 @@ pub(crate) struct Arguments {
     #[arg(long)]
     stats: bool,
     #[command(flatten)]
+    stored: Stored,
+    #[command(flatten)]
     json: Json,
     #[command(flatten)]
     choices: Choices,
@@ -37,6 +40,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if let Some(place) = &arguments.explain {
         print!("{}", progress::shown(|observer| driver::infer::explain(&options, place, observer))?);
     } else {
+        arguments.stored.repair(&options)?;
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
         let plan = driver::infer::plan_in(&planned.plan_path)?;
         arguments.json.write(|| render::json::planned(&options, &planned, &plan))?;

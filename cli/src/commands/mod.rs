@@ -21,6 +21,7 @@ mod profile;
 mod replay;
 mod report;
 mod same_link;
+mod stored;
 mod test;
 
 use std::process::ExitCode;

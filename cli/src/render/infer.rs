@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use driver::fix::Repaired;
 use driver::infer::{Inferred, Options, Planned};
 use driver::wording::{counted, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
@@ -27,6 +28,18 @@ pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detai
         pasted(&options.program),
         pasted(hardened.as_ref())
     );
+}
+
+/// Prints what the stored failures have led to, if anything.
+pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, left, .. }: &Repaired) {
+    let repairs = [("", added), (", not verified by a search", unverified)].into_iter().flat_map(|(caveat, list)| {
+        list.iter().map(move |repair| format!("  repair{caveat}: {}, against {}\n", repair.summary, repair.failure))
+    });
+    let left = left.iter().map(|failure| format!("  not repaired: {failure}; try `atomfix fix {} -o OUT`\n", pasted(&options.program)));
+    let lines: String = repairs.chain(left).collect();
+    if !lines.is_empty() {
+        print!("stored failures:\n{lines}");
+    }
 }
 
 /// What was inferred. The plan has it in full.

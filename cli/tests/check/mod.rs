@@ -42,6 +42,7 @@ mod rust;
 mod sandbox;
 mod seeds;
 mod settings;
+mod stored;
 mod suites;
 mod test_schedules;
 mod trust;

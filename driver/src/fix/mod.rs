@@ -20,6 +20,10 @@ mod search;
 
 mod experiments;
 
+mod blame;
+
+mod stored;
+
 mod stage;
 
 pub(crate) mod probe;
@@ -31,3 +35,4 @@ pub use compat::fix_in;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
 pub use stage::{Fixed, fix, fix_with};
+pub use stored::{Repaired, repair_stored};

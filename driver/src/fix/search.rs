@@ -113,7 +113,7 @@ impl Goal {
     }
 
     /// Why a failure is not even tried.
-    fn declines(self, kind: FailureKind) -> Option<Unrepaired> {
+    pub(super) fn declines(self, kind: FailureKind) -> Option<Unrepaired> {
         use FailureKind::{DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
         match kind {
             FailureKind::StepLimit => Some(Unrepaired::Endless),

@@ -5,6 +5,7 @@ pub(crate) mod captured;
 pub(crate) mod certificate;
 pub(crate) mod constraints;
 mod entries;
+pub(crate) mod failures;
 mod folder;
 mod implicated;
 pub(crate) mod linked;

@@ -268,6 +268,7 @@ impl<'a> Trial<'a> {
         if !explored.found.failures.is_empty() {
             // Storing the schedules reports what went wrong here.
             let _ = std::fs::create_dir_all(folder);
+            self.program.subject.project.store_surroundings(&self.folder(), &self.case.surroundings)?;
         }
         // To be stopped at the end of its share of the time is a test's ordinary end.
         if std::mem::take(&mut explored.timed_out) {

@@ -1,0 +1,22 @@
+//! The step before `infer` and `harden`: failures that `check` and `test` have stored become repairs.
+
+use crate::render;
+use crate::terminal::progress;
+
+/// The option that turns it off.
+#[derive(clap::Args)]
+pub(crate) struct Stored {
+    /// Do not run the program to repair the failures that `check` and `test` have stored
+    #[arg(long)]
+    no_experiments: bool,
+}
+
+impl Stored {
+    /// Stores the repairs, and prints them.
+    pub(super) fn repair(&self, options: &driver::infer::Options) -> anyhow::Result<()> {
+        if !self.no_experiments {
+            render::infer::show_repaired(options, &progress::shown(|observer| driver::fix::repair_stored(options, || false, observer))?);
+        }
+        Ok(())
+    }
+}

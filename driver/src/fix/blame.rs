@@ -1,0 +1,63 @@
+//! Blames a pair for a failure that a short search does not find, and so cannot verify a repair for.
+//!
+//! Only the best proposal counts, and only if it is a pair of the profile: one that is open at the critical step, in a cycle of conflicts.
+
+use explorer::target::watch::Explored;
+use inference::remedy::UserCode;
+use model::hardening::Class;
+use model::ids::{SiteKey, fnv1a};
+
+use super::parts::Part;
+use super::proposals;
+use super::search::Goal;
+use super::trial::Trial;
+use crate::base::error::Failure;
+use crate::build::sources::Sources;
+use crate::project::constraints::Stored;
+
+/// What became of a failure.
+pub(super) enum Blame {
+    /// This constraint was stored.
+    Stored(Stored),
+    /// A repair excludes its schedule already.
+    Repaired,
+    /// No pair explains it.
+    NoPair,
+}
+
+/// Stores a constraint against the failure of a replay, which is called `title`. Libraries come first.
+pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, title: &str) -> Result<Blame, Failure> {
+    let found = &replayed.found.failures[0];
+    for part in parts.iter().filter(|_| Goal::Atomicity.declines(found.kind).is_none()) {
+        let (code, stored) = (UserCode::of(&part.inputs.program), part.project.constraints()?);
+        let [locks, _] = proposals::propose(original, &code, (found, replayed.habits), &[])?;
+        let proposals = part.inputs.proposals(locks);
+        if proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint)) {
+            return Ok(Blame::Repaired);
+        }
+        let Some(best) = proposals.into_iter().next().filter(|best| !best.pairs.is_empty()) else { continue };
+        let repaired = repaired_pairs(part, &stored)?;
+        if best.pairs.iter().all(|pair| repaired.contains(pair)) {
+            return Ok(Blame::Repaired);
+        }
+        let text = original.schedule(replayed, found, &Sources::of(&original.subject, original.conditions.observer));
+        let (summary, schedule) =
+            (proposals::summary(&code, &best.constraint), format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes())));
+        let entry = Stored { summary, failure: title.to_owned(), schedule, as_pairs: true, enforce: best.constraint };
+        part.store(stored, [(&entry, text.as_str())].into_iter())?;
+        return Ok(Blame::Stored(entry));
+    }
+    Ok(Blame::NoPair)
+}
+
+/// The frontiers of the pairs that are repairs with these constraints.
+fn repaired_pairs(part: &Part, stored: &[Stored]) -> Result<Vec<[SiteKey; 2]>, Failure> {
+    let new: Vec<&Stored> = stored.iter().filter(|known| !part.inputs.constraints.contains(known)).collect();
+    let (plan, functions) = (part.inputs.infer_with(&new)?.plan, &part.inputs.program.functions);
+    let pairs = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs);
+    let frontiers = pairs.filter_map(|pair| {
+        let function = functions.iter().find(|function| function.key == pair.function)?;
+        Some([function.node(pair.head).site?, function.node(pair.tail).site?])
+    });
+    Ok(frontiers.collect())
+}

@@ -1,0 +1,196 @@
+//! Makes repairs of the failures that `check` and `test` have stored for a build, before its plan is inferred.
+//!
+//! A failing schedule interleaves many pairs, and only a search shows which of them matters. So the test is explored as in the experiments of
+//! `profile`, until its repairs exclude every failure. Where that search is too short to find a stored failure, `blame` reads its schedule.
+//! Not handled: schedules of hardened builds, data races as such, and failures that need an order or stronger memory orders.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use explorer::target::page::C11;
+use explorer::target::setup::End;
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Explored;
+use model::report::{Build, FailureKind};
+use model::schedule::Schedule;
+
+use super::blame::{Blame, blame};
+use super::budget::Budget;
+use super::parts::{Part, parts};
+use super::search::{Goal, Locks, Problem, Search, in_part};
+use super::trial::{Conditions, Trial, limits};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::wording::pasted;
+use crate::build::gated::Subject;
+use crate::check::exploration::{self, is_failure};
+use crate::check::memory::misses_store;
+use crate::project::constraints::Justified;
+use crate::project::failures::StoredFailure;
+use crate::project::{Project, profiles};
+use crate::{infer, replay};
+
+/// The work of one exploration, at the prices of [`Budget`], and its share of the time.
+const WORK: Duration = Duration::from_secs(1);
+const SHARE: Duration = Duration::from_secs(10);
+/// The time for all searches of one test, and the builds between them.
+const TIME: Duration = Duration::from_secs(120);
+
+/// The result of [`repair_stored`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Repaired {
+    /// The constraints that were stored, and with which a search no longer finds their failures.
+    pub added: Vec<Justified>,
+    /// Those that were stored for a failure that only its own schedule shows. They exclude that schedule.
+    pub unverified: Vec<Justified>,
+    /// The failures that no repair excludes.
+    pub left: Vec<String>,
+}
+
+/// The stored failures of one way to run the program.
+struct Test {
+    surroundings: Surroundings,
+    arguments: Vec<String>,
+    failures: Vec<(StoredFailure, Schedule)>,
+}
+
+/// Stores a constraint for each atomicity violation that a stored schedule of the program shows, or one of a program whose profile the
+/// options name. This runs the program, once for each new failure and profile. Trouble with that is a warning, and the next call tries again.
+///
+/// `stop` is polled; `true` ends the searches and keeps what they have shown.
+pub fn repair_stored(options: &infer::Options, stop: fn() -> bool, observer: Observer<'_>) -> Result<Repaired, Failure> {
+    let (own, mut done) = (Project::open(&options.program, observer)?, Repaired::default());
+    let others = profiles::owners(&own, &options.profiles).into_iter().filter(|other| other.program.is_file());
+    let others = others.map(|other| (infer::Options { config: options.config.clone(), ..infer::Options::new(&other.program) }, other));
+    for (options, project) in others.chain([(options.clone(), own)]) {
+        let has_profile = !options.paper && (project.is_profiled() || !options.profiles.is_empty());
+        // Inference reports what is wrong with the program or its files.
+        for test in has_profile.then(|| tests(&project, observer).ok()).flatten().unwrap_or_default().iter().take_while(|_| !stop()) {
+            if let Err(failure) = test.surroundings.enter(|| repair(&options, test, stop, observer, &mut done)) {
+                observer(Event::Warning(&format!("{}: it makes no repair: {}", test.failures[0].0.path.display(), failure.what)));
+            }
+        }
+    }
+    Ok(done)
+}
+
+/// The new failures of this build that a lock might exclude, and that no constraint was stored for.
+fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure> {
+    let class = |schedule: &Schedule| {
+        schedule
+            .failure
+            .as_ref()
+            .map(|failure| (schedule.build.clone(), schedule.arguments.clone(), failure.kind, failure.location.clone()))
+    };
+    let justifications = project.fixed_failures().into_iter().filter_map(|path| replay::read(&path).ok());
+    let (known, mut tests): (Vec<_>, Vec<Test>) = (justifications.map(|schedule| class(&schedule)).collect(), Vec::new());
+    for stored in project.new_failures() {
+        let Ok(schedule) = replay::read(&stored.path) else { continue };
+        let is_harm =
+            schedule.failure.as_ref().is_some_and(|failure| !matches!(failure.kind, FailureKind::StepLimit | FailureKind::DataRace));
+        if !is_harm || known.contains(&class(&schedule)) {
+            continue;
+        }
+        let arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
+        let open = || Subject::open(&project.program, &arguments, &|_| ());
+        let subject = stored.surroundings.clone().unwrap_or_default().enter(open)?;
+        if subject.plan.is_some() || subject.identity(Build::Original) != schedule.build {
+            continue;
+        }
+        let Some(surroundings) = stored.surroundings.clone() else {
+            let (path, program) = (stored.path.display(), pasted(&project.program));
+            observer(Event::Warning(&format!(
+                "{path}: it makes no repair, since it is not known how its test is started\n  help: run `atomfix test` on {program} again"
+            )));
+            continue;
+        };
+        match tests.iter_mut().find(|test| test.surroundings == surroundings && test.arguments == schedule.arguments) {
+            Some(test) => test.failures.push((stored, schedule)),
+            None => tests.push(Test { surroundings, arguments: schedule.arguments.clone(), failures: vec![(stored, schedule)] }),
+        }
+    }
+    Ok(tests)
+}
+
+fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: Observer<'_>, done: &mut Repaired) -> Result<(), Failure> {
+    // Inference gives the warnings about these files.
+    let quiet = &|event: Event<'_>| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer);
+    let absolute = test.surroundings.folder.as_ref().and_then(|_| std::path::absolute(&options.program).ok());
+    let program = absolute.as_ref().unwrap_or(&options.program);
+    let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
+    let subject = Subject::open(program, &arguments, quiet)?;
+    let parts = parts(&subject, options, quiet)?;
+    let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
+    if parts.iter().any(|part| part.inputs.paper) {
+        return Ok(());
+    }
+    subject.gated(Build::Original, quiet)?;
+    let budget = &Budget::of(WORK, SHARE, Instant::now() + TIME, quiet);
+    let conditions = Conditions { arguments: &arguments, limits: limits(SHARE, stop), budget, observer: quiet };
+    let (original, mut seen, mut replayed) = (Trial::build(subject, Build::Original, conditions)?, Vec::new(), Vec::new());
+    for (stored, schedule) in &test.failures {
+        match reproduce(&original, schedule, &stored.path)? {
+            Some(again) => {
+                seen.push(stored);
+                replayed.extend(Some(again).filter(|again| again.habits & C11 == 0 || !misses_store(&again.found.failures[0])));
+            }
+            None => observer(Event::Warning(&format!(
+                "{}: it makes no repair, since it does not fail here\n  help: use the folder and the input with which it was found, or delete it",
+                stored.path.display()
+            ))),
+        }
+    }
+    if !replayed.is_empty() {
+        exclude(&original, &parts, &replayed, done)?;
+    }
+    if budget.has_timed_out() {
+        observer(Event::Warning("a search for the repair of a stored failure hit its time limit; `atomfix fix` searches for longer"));
+    }
+    seen.into_iter().filter(|_| !stop()).try_for_each(|stored| original.subject.project.mark_seen(stored))
+}
+
+/// An execution that fails as its schedule says, with that failure alone.
+fn reproduce(original: &Trial<'_>, schedule: &Schedule, path: &Path) -> Result<Option<Explored>, Failure> {
+    let (setup, recorded) = (replay::setup(schedule, path)?, schedule.failure.as_ref());
+    let mut replayed = exploration::run(&original.task(&setup))?;
+    replayed.found.failures.retain(|found| recorded.is_some_and(|recorded| recorded.kind == found.kind));
+    let Some(found) = replayed.found.failures.first_mut().filter(|_| replayed.found.divergence.is_none()) else { return Ok(None) };
+    (found.minimized, found.critical) = (setup.replay, recorded.and_then(|recorded| recorded.critical));
+    Ok(Some(replayed))
+}
+
+/// Stores the constraints that exclude these failures.
+fn exclude(original: &Trial<'_>, parts: &[Part], replayed: &[Explored], done: &mut Repaired) -> Result<(), Failure> {
+    let (conditions, output) = (original.conditions, &*original.subject.program);
+    original.calibrate()?;
+    let before = original.search(End::Strategy, conditions.budget.round())?;
+    let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, before: (&before, &[]), output, conditions });
+    let mut searched: Vec<String> =
+        before.found.failures.iter().filter(|found| is_failure(found)).map(|found| search.title(found)).collect();
+    if !searched.is_empty() {
+        let mut best =
+            search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
+        search.grow(&mut best)?;
+        search.prune(&mut best)?;
+        let added = search.successful(&best);
+        for (n, part) in parts.iter().enumerate() {
+            part.store(part.project.constraints()?, in_part(&added, n))?;
+        }
+        searched.extend(best.failures().map(|found| search.title(found)).chain(added.iter().map(|added| added.entry.failure.clone())));
+        done.left.extend(best.failures().map(|found| search.title(found)));
+        done.added.extend(added.into_iter().map(|added| added.entry.into()));
+    }
+    for replayed in replayed {
+        let title = search.title(&replayed.found.failures[0]);
+        if !searched.contains(&title) {
+            match blame(original, parts, replayed, &title)? {
+                Blame::Stored(entry) => done.unverified.push(entry.into()),
+                Blame::Repaired => {}
+                Blame::NoPair => done.left.push(title),
+            }
+        }
+    }
+    Ok(())
+}

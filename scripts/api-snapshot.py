@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
-"""Writes cli/tests/api/released.rs.in: Rust that compiles only while the public API of every release still holds.
+"""Writes cli/tests/api/RELEASE.rs.in: Rust that compiles only while the public API of one release still holds.
 
-Usage: api-snapshot.py NAME=FOLDER... > cli/tests/api/released.rs.in, with the oldest release first. Each folder has the rustdoc JSON
-(format 57) of one release, as this writes it to target/doc in a checkout:
+Usage: api-snapshot.py RELEASE FOLDER, and then include the new file in cli/tests/api/mod.rs. The folder has the rustdoc JSON (format 57)
+of that release, as this writes it to target/doc in a checkout:
 
     RUSTC_BOOTSTRAP=1 RUSTDOCFLAGS='-Zunstable-options --output-format json' cargo doc --workspace --no-deps --lib
 
-Each line uses one item at one path. Where two releases differ in the fields, variants or traits of a type, the later one counts.
+Each line uses one item at one path. Lines that the file of another release has are left out, so earlier releases need not be built again.
 A signature with a type that the test cannot name, such as one of most third-party crates, is checked only for its path.
 """
 import json
 import sys
 from pathlib import Path
 
+SNAPSHOTS = Path(__file__).resolve().parent.parent / "cli/tests/api"
 # By library name, the name that cli/Cargo.toml gives it.
 CRATES = "archives benchmarks capture driver explorer inference model monitors passes predictor profiler properties report".split()
 STD = {"core", "alloc", "std"}
@@ -268,20 +269,22 @@ def uses(release, doc, item, path):
 
 
 def main():
-    lines, releases = {}, [argument.split("=") for argument in sys.argv[1:]]
-    for _, folder in releases:
-        release = Release(folder)
-        for doc, item, path in release.items:
-            for key, code in uses(release, doc, item, path):
-                try:
-                    text = code()
-                except Unnameable:
-                    text = f"use {path} as _;" if key == path else f"fn f() {{ let _ = {key}; }}"
-                # Every signature must hold, but a type has one shape.
-                lines[key, text if "::" in key.removeprefix(path) or kind(item)[0] == "function" else ""] = text
-    print(f"// Written by scripts/api-snapshot.py from the releases {', '.join(name for name, _ in releases)}. Do not edit.")
-    for _, text in sorted(lines.items()):
-        print(f"const _: () = {{ {text} }};".replace("f<>(", "f(").replace("<>(", "("))
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    name, folder = sys.argv[1:]
+    release, output, lines = Release(folder), SNAPSHOTS / f"{name}.rs.in", set()
+    if missing := sorted(set(CRATES) - set(release.docs)):
+        sys.exit(f"{folder}: no rustdoc JSON of {', '.join(missing)}")
+    for doc, item, path in release.items:
+        for key, code in uses(release, doc, item, path):
+            try:
+                text = code()
+            except Unnameable:
+                text = f"use {path} as _;" if key == path else f"fn f() {{ let _ = {key}; }}"
+            lines.add((key, f"const _: () = {{ {text} }};\n".replace("f<>(", "f(").replace("<>(", "(")))
+    known = {line for file in SNAPSHOTS.glob("*.rs.in") if file != output for line in file.read_text().splitlines(keepends=True)}
+    head = f"// Written by scripts/api-snapshot.py from the release {name}, without the lines of earlier ones. Do not edit.\n"
+    output.write_text(head + "".join(line for _, line in sorted(lines) if line not in known))
 
 
 main()

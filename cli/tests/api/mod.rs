@@ -4,4 +4,6 @@
 //! To mend a failure, restore the item in its crate's `compat` module.
 #![allow(warnings, clippy::all, clippy::pedantic, clippy::nursery, reason = "generated code that is never run")]
 
-include!("released.rs.in");
+// The first file also has the release before it, 3439b30.
+include!("74368fe.rs.in");
+include!("6b490c0e.rs.in");

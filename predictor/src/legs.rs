@@ -1,9 +1,15 @@
 //! Turns an order of events into the legs of a direction.
 
-use model::prediction::direction::Leg;
+use model::prediction::direction::{Direction, Leg};
 use model::trace::Operation;
 
 use crate::execution::{EventId, Execution};
+
+/// The direction that repeats an execution. It names no address, so it holds wherever the program's memory lies.
+#[must_use]
+pub fn repetition(execution: &Execution) -> Direction {
+    Direction { legs: legs(execution, 0..execution.length()), ..Direction::default() }
+}
 
 /// The leg that ends with an event.
 pub(crate) fn leg(execution: &Execution, at: EventId) -> Leg {

@@ -18,3 +18,5 @@ pub mod fuzzer;
 pub mod causal;
 
 pub mod traps;
+
+pub use legs::repetition;

@@ -64,9 +64,8 @@ impl Search<'_, '_> {
     /// Ends when an observation of each kind has brought nothing new.
     fn rounds(&mut self) -> Result<(), Failure> {
         if let Some(path) = &self.options.trace {
-            let execution = traces::load(path, self.runs.launcher.subject)?;
-            self.runs.launcher.setup.shared = execution.accessed().collect::<BTreeSet<_>>().into_iter().collect();
-            self.runs.longest = execution.length() as u64;
+            let saved = traces::load(path, self.runs.launcher.subject)?;
+            let Some(execution) = self.runs.repeat(&saved)? else { return Ok(()) };
             return self.try_best(&execution, usize::MAX).map(drop);
         }
         let (mut round, mut fruitless) = (0, 0);

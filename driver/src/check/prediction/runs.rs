@@ -7,9 +7,10 @@ use explorer::target::found::FoundFailure;
 use explorer::target::setup::{End, MostSteps, Sequel};
 use explorer::target::watch::{Explored, Progress};
 use model::event::Range;
-use model::prediction::direction::Direction;
+use model::prediction::direction::{Adherence, Direction};
 use model::program::Program;
 use model::report::FailureKind;
+use predictor::execution::Execution;
 
 use super::launcher::{Launcher, Run};
 use crate::base::error::Failure;
@@ -60,13 +61,37 @@ impl<'a> Runs<'a> {
     pub(super) fn observe(&mut self, direction: Direction) -> Result<Run, Failure> {
         let mut run = self.launcher.launch(direction, Sequel::Nothing)?;
         self.count(&mut run)?;
+        self.learn(&run);
+        Ok(run)
+    }
+
+    /// Traces a saved execution again. Its addresses are of no use: they move with the runtime that a release links, and with the size of
+    /// the environment. The repetition counts as a schedule only if it fails.
+    pub(super) fn repeat(&mut self, saved: &Execution) -> Result<Option<Execution>, Failure> {
+        self.longest = saved.length() as u64;
+        let direction = Direction { traced: true, patience: self.patience(), ..predictor::repetition(saved) };
+        // The gate repeats an execution until its trace has all its shared accesses.
+        let end = std::mem::replace(&mut self.launcher.setup.end, End::Strategy);
+        let run = self.launcher.launch(direction, Sequel::Nothing);
+        self.launcher.setup.end = end;
+        let mut run = run?;
+        if !run.explored.found.failures.is_empty() {
+            self.count(&mut run)?;
+        }
+        self.learn(&run);
+        if run.execution.is_some() && run.adherence != Adherence::Followed {
+            self.remark("the program did not follow the saved trace, so predictions are made from the schedule that it took".to_owned());
+        }
+        Ok(run.execution)
+    }
+
+    fn learn(&mut self, run: &Run) {
         let setup = &mut self.launcher.setup;
         if run.execution.is_some() {
             setup.shared.clone_from(&run.explored.found.shared);
         }
-        (setup.habits, setup.threads) = (self.sum.habits, self.sum.threads);
+        (setup.habits, setup.threads) = (self.sum.habits | run.explored.habits, self.sum.threads.max(run.explored.threads));
         self.longest = self.longest.max(run.explored.steps);
-        Ok(run)
     }
 
     /// Adds an execution to the sum. Returns whether it failed in a new way.

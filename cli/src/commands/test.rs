@@ -127,10 +127,11 @@ impl Search {
             Status::Passed => outcome.checked.as_ref().is_some_and(|checked| checked.result.complete),
             status => status == Status::Skipped,
         };
+        let has_hung = |outcome: &Outcome| outcome.checked.as_ref().is_some_and(|checked| checked.explored.has_hung());
         Ok(match () {
             () if !tested.bugs.is_empty() => Exit::Found,
             () if interruption::requested() => Exit::Interrupted,
-            () if !tested.outcomes.iter().any(is_explored) => Exit::Incomplete,
+            () if !tested.outcomes.iter().any(is_explored) || tested.outcomes.iter().any(has_hung) => Exit::Incomplete,
             () if self.require_complete && !tested.outcomes.iter().all(is_settled) => Exit::Incomplete,
             () => Exit::Clean,
         }

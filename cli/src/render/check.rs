@@ -49,6 +49,7 @@ pub(super) fn verdict(build: &CheckedBuild) -> String {
     let verdict = match result.failures.len() {
         0 if result.complete => "no failure found (complete search)".to_owned(),
         0 if result.schedules == result.cut => "no result: no schedule ran to its end".to_owned(),
+        0 if build.explored.has_hung() => "inconclusive: an execution hung".to_owned(),
         0 => "no failure found (incomplete search)".to_owned(),
         count if bugs < count => format!("{} found, likely of {}", counted(count, "failure"), counted(bugs, "bug")),
         count => format!("{} found", counted(count, "failure")),

@@ -16,7 +16,7 @@ pub(crate) enum Exit {
     Usage = 2,
     /// The toolchain is missing or failed.
     Toolchain = 3,
-    /// Nothing found, but no schedule ran to its end; or the search is incomplete and `--require-complete` was given.
+    /// Nothing found, but an execution hung or no schedule ran to its end; or the search is incomplete and `--require-complete` was given.
     Incomplete = 4,
     /// Nothing found until the user wanted it to end: what a shell says of Ctrl-C.
     Interrupted = 130,

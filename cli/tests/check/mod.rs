@@ -20,6 +20,7 @@ mod environment;
 mod evidence;
 mod files;
 mod fix;
+mod hangs;
 mod injected;
 mod kernel_patches;
 mod libraries;

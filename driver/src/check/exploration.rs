@@ -169,8 +169,7 @@ pub(crate) fn conclude_in(folder: &Path, task: &Task<'_>, strategy: String, expl
         });
     }
     let counts = explored.counts;
-    let covered =
-        explored.found.coverage.filter(|&covered| missed::can_claim(explored, covered) && !explored.found.failures.iter().any(is_hung));
+    let covered = explored.found.coverage.filter(|&covered| missed::can_claim(explored, covered) && !explored.has_hung());
     let coverage = covered.unwrap_or(Coverage::Partial(counts.schedules));
     let seconds = explored.time.as_secs_f64();
     let blind_spots = blind_spots(task, explored);
@@ -296,22 +295,18 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
     notes
 }
 
-/// Whether executions ended so because nothing moved in them for too long: what would have followed is not known. The other limits name what there
-/// was too much of.
-fn is_hung(found: &FoundFailure) -> bool {
-    found.kind == FailureKind::StepLimit && !["steps", "threads"].iter().any(|limited| found.message.contains(limited))
-}
-
 /// What the limits of an execution kept from being known.
 fn limits(explored: &Explored) -> Vec<String> {
     let reached = explored.found.failures.iter().filter(|found| found.kind == FailureKind::StepLimit);
-    if explored.counts.schedules > 0 && reached.clone().map(|found| found.count).sum::<u64>() == explored.counts.schedules {
+    if explored.counts.schedules > 0 && reached.map(|found| found.count).sum::<u64>() == explored.counts.schedules {
         let help = "use a smaller test, or raise `--max-steps` or `--step-timeout`";
         return vec![format!("every schedule hit a limit: the program never ends, or runs too long to be explored: {help}")];
     }
     let mut notes = Vec::new();
-    if reached.clone().any(is_hung) {
-        notes.push("an execution that takes no step within `--step-timeout` is given up".to_owned());
+    if explored.has_hung() {
+        notes.push(
+            "an execution took no step within `--step-timeout` and was given up; raise that limit if the program is only slow".to_owned(),
+        );
     }
     if explored.counts.cut > 0 {
         notes.push(format!(

@@ -7,7 +7,7 @@ use std::time::Duration;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{C11, ENDED_AT_WEAK, EVERY_STORE, UNTIL_WEAK, WEAK_ORDERS};
+use explorer::target::page::{C11, ENDED_AT_WEAK, EVERY_STORE, HUNG, UNTIL_WEAK, WEAK_ORDERS};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::memory::MemoryModel;
@@ -110,6 +110,7 @@ fn together(mut sequential: Explored, mut weak: Explored) -> Explored {
         weak.timed_out &= sequential.timed_out;
         return weak;
     }
+    sequential.notes |= weak.notes & HUNG;
     let is_known =
         |found: &FoundFailure| sequential.found.failures.iter().any(|known| (known.kind, known.site) == (found.kind, found.site));
     let further = weak.found.failures.iter().filter(|found| is_failure(found) && !is_known(found)).count();

@@ -169,12 +169,14 @@ impl<'a> Trial<'a> {
 
     /// The verdict on a test in which no search has found a bug.
     pub(super) fn finish(&mut self) -> Judged {
-        if let Some(timing) = self.timing.take().map(Portable::unpack) {
+        let searched = self.searched.take().map(Portable::unpack);
+        let has_hung = searched.as_ref().is_some_and(Explored::has_hung);
+        if let Some(timing) = self.timing.take().map(Portable::unpack).filter(|_| !has_hung) {
             let cause = if keeps_step(&timing.explored) { "threads keep in step for ever" } else { "a sleep or a timeout ends early" };
             let summary = format!("only if {cause}: {}", headline(&timing));
             return Ok(Some(self.outcome(Status::Timing, summary, Some(timing))));
         }
-        let Some(searched) = self.searched.take().map(Portable::unpack) else {
+        let Some(searched) = searched else {
             return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
         };
         let limit = searched.found.failures.first().map(|found| found.message.clone());
@@ -186,6 +188,9 @@ impl<'a> Trial<'a> {
                 (Status::Inconclusive, format!("an execution has over {steps} steps; no failure in the beginnings of {begun}{next}"))
             }
             (0, _) => (Status::Inconclusive, limit.unwrap_or_else(|| self.unfinished("a schedule ended"))),
+            _ if has_hung => {
+                (Status::Inconclusive, format!("an execution took no step within --step-timeout; {} ended", counted(ended, "schedule")))
+            }
             _ if result.complete => (Status::Passed, format!("{}, complete", counted(ended, "schedule"))),
             (_, 0) => (Status::Passed, counted(ended, "schedule")),
             (_, cut) => (Status::Passed, format!("{}; {cut} more hit a limit", counted(ended, "schedule"))),

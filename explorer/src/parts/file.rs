@@ -378,7 +378,7 @@ impl<'a> Reader<'a> {
             }
         }
         explored.found = Found::from_text(&found);
-        Some(explored)
+        Some(super::released::upgraded(explored))
     }
 
     fn read_numbers(&mut self) -> Option<Explored> {

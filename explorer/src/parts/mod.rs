@@ -16,5 +16,6 @@ pub mod file;
 pub mod id;
 mod inherited;
 pub mod pool;
+mod released;
 pub mod task;
 pub mod total;

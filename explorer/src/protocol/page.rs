@@ -375,6 +375,8 @@ pub const WEAK_ORDERS: u64 = 1 << 40;
 pub const ENDED_AT_WEAK: u64 = 1 << 41;
 /// A further bit, under [`C11`]: something was named that the model cannot follow, so the search is incomplete.
 pub const UNFOLLOWED: u64 = 1 << 42;
+/// A further bit: an execution was given up because it took no step within the time limit.
+pub const HUNG: u64 = 1 << 43;
 
 #[cfg(test)]
 mod tests {

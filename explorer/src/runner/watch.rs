@@ -16,7 +16,7 @@ use super::process::{Orders, Program, Target, interrupt, kill, memory_file, outp
 use crate::guided::Guidance;
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, Unable};
-use crate::protocol::page::{EarlyEnd, Phase, Word};
+use crate::protocol::page::{EarlyEnd, HUNG, Phase, Word};
 use crate::protocol::setup::{Setup, parked};
 
 /// How long to wait.
@@ -87,6 +87,12 @@ impl Explored {
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.counts.failed > 0 || self.found.failures.iter().any(|found| found.kind == FailureKind::DataRace)
+    }
+
+    /// Whether an execution took no step within [`Limits::step`]. It may never end, or only be slow.
+    #[must_use]
+    pub fn has_hung(&self) -> bool {
+        self.notes & HUNG != 0 || self.ending == Ending::Stuck
     }
 }
 

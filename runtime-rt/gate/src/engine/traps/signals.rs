@@ -5,7 +5,7 @@
 use alloc::string::String;
 use core::ffi::c_void;
 
-use explorer::target::page::{Note, Word};
+use explorer::target::page::{self, Note, Word};
 use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 
@@ -130,8 +130,9 @@ pub(crate) fn end_hanging(engine: &Engine) -> ! {
     engine.leave_for_good(Stop::Failed(hung(Some(engine.current()), site)))
 }
 
-/// That nothing moved.
+/// That nothing moved. The page notes it too.
 pub(crate) fn hung(thread: Option<ThreadId>, site: Option<SiteKey>) -> Failed {
+    control::note_bit(page::HUNG);
     let message = match control::get(Word::Asleep) {
         _ if control::get(Word::AwaitsOutside) != 0 => {
             "the program waits for something outside of it, which did not come within the time limit"

@@ -114,9 +114,8 @@ pub(super) fn show_search(build: &CheckedBuild, told: &[String], detail: Detail)
     if detail == Detail::Full {
         show_statistics(build);
     }
-    // Which driver ran changes only the speed.
     let notes: Vec<_> =
-        result.notes.iter().filter(|note| detail == Detail::Full || !(note.starts_with("driver ") || told.contains(note))).collect();
+        if detail == Detail::Full { result.notes.iter().collect() } else { build.caveats().filter(|note| !told.contains(note)).collect() };
     for note in notes.iter().take(detail.room(NOTES_SHOWN)) {
         say(&format!("  note: {note}\n"));
     }

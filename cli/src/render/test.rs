@@ -73,5 +73,5 @@ fn show_failure(outcome: &Outcome, index: usize, detail: Detail) {
     let Some((checked, replay)) = outcome.checked.as_ref().zip(outcome.replay(index)) else { return };
     say(&failure::explained(checked, index, detail));
     // A command that changes its folder needs whole paths.
-    println!("  to reproduce: {}", if replay.starts_with("env ") { replay } else { relative(&replay) });
+    println!("  to reproduce: {}", if outcome.replays_elsewhere() { replay } else { relative(&replay) });
 }

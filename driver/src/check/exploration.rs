@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT, UNFOLLOWED};
 use explorer::target::setup::{MostSteps, Sequel, Setup};
@@ -255,14 +256,21 @@ pub(crate) fn location(found: &FoundFailure, sources: &Sources<'_>) -> String {
     found.location.clone().or_else(position).unwrap_or_else(|| "?".to_owned())
 }
 
+fn names_driver(remark: &str) -> bool {
+    matches!(Remark::read(remark), Some(Remark::Driver(_)))
+}
+
+/// The note that names the driver. Of several, the last is the one that the result comes from.
+pub(super) fn driver_note(explored: &Explored) -> Option<&String> {
+    explored.found.remarks.iter().rfind(|remark| names_driver(remark))
+}
+
 /// From how many executions on it is said that they are not counted: fewer take no time.
 const MANY_GIVEN_UP: u64 = 1000;
 
 fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<String> {
-    // Of several drivers, the last is the one that the result comes from.
-    let (drivers, mut notes): (Vec<_>, Vec<_>) = explored.found.remarks.iter().cloned().partition(|remark| remark.starts_with("driver "));
-    notes = notes.iter().map(|remark| sources.resolve(remark)).collect();
-    notes.extend(drivers.into_iter().next_back());
+    let remarks = explored.found.remarks.iter().filter(|remark| !names_driver(remark));
+    let mut notes: Vec<String> = remarks.map(|remark| sources.resolve(remark)).chain(driver_note(explored).cloned()).collect();
     notes.extend(NOTES.iter().filter(|(note, _)| explored.notes & note.bit() != 0).map(|(_, text)| (*text).to_owned()));
     notes.extend(explored.early_ends.iter().map(|end| early_end(end, task)));
     notes.extend(explored.found.divergence.as_ref().map(|text| format!("the program is not deterministic: {text}")));

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use explorer::target::detail::Remark;
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{C11, ENDED_AT_WEAK, EVERY_STORE, HUNG, UNTIL_WEAK, WEAK_ORDERS};
 use explorer::target::setup::{End, Setup};
@@ -121,6 +122,7 @@ fn together(mut sequential: Explored, mut weak: Explored) -> Explored {
         count => counted(count, "further failure"),
     };
     sequential.found.remarks.push(format!("{SHARE} {schedules} with `--memory-model c11`, and found {found}"));
-    sequential.found.remarks.extend(weak.found.remarks.into_iter().filter(|remark| remark.starts_with("the memory model")));
+    let is_unfollowed = |remark: &String| matches!(Remark::read(remark), Some(Remark::Unfollowed(_)));
+    sequential.found.remarks.extend(weak.found.remarks.into_iter().filter(is_unfollowed));
     sequential
 }

@@ -7,7 +7,7 @@ use report::{Finding, Search};
 use serde::{Deserialize, Serialize};
 
 use super::diagnosis::{Critical, Diagnosis, Step};
-use super::exploration::Task;
+use super::exploration::{Task, driver_note};
 use crate::base::error::Failure;
 use crate::base::wording::{pasted, readable};
 use crate::build::gated::Subject;
@@ -30,6 +30,12 @@ pub struct CheckedBuild {
 }
 
 impl CheckedBuild {
+    /// The notes that qualify its verdict: all but that of the driver, which changes only the speed.
+    pub fn caveats(&self) -> impl Iterator<Item = &String> {
+        let driver = driver_note(&self.explored);
+        self.result.notes.iter().filter(move |&note| Some(note) != driver)
+    }
+
     /// What reports show of it.
     #[must_use]
     pub fn summary(&self) -> Search {
@@ -40,7 +46,7 @@ impl CheckedBuild {
             coverage: compare::coverage(result),
             complete: result.complete,
             seconds: result.seconds,
-            notes: result.notes.iter().filter(|note| !note.starts_with("driver ")).map(|note| readable(note)).collect(),
+            notes: self.caveats().map(|note| readable(note)).collect(),
             outcomes: result
                 .outcomes
                 .iter()

@@ -63,6 +63,12 @@ impl Outcome {
         Some((command, patch))
     }
 
+    /// Whether the command of [`Self::replay`] sets the test's own folder or variables.
+    #[must_use]
+    pub fn replays_elsewhere(&self) -> bool {
+        self.case.cargo_folder.is_none() && !self.prefix().is_empty()
+    }
+
     /// The command that reproduces its failure with this index.
     #[must_use]
     pub fn replay(&self, failure: usize) -> Option<String> {

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{Note, TIMELY};
 use explorer::target::setup::{End, Setup};
@@ -264,8 +265,8 @@ impl<'a> Trial<'a> {
     }
 
     fn skips_itself(&self, found: &FoundFailure) -> bool {
-        let status = found.message.rsplit(' ').next().and_then(|number| number.parse().ok());
-        found.kind == FailureKind::ExitStatus && status.is_some_and(|status| [self.case.skip_status, SKIP_STATUS].contains(&status))
+        let skips = |Exited(status)| [self.case.skip_status, SKIP_STATUS].contains(&status);
+        found.kind == FailureKind::ExitStatus && Exited::read(&found.message).is_some_and(skips)
     }
 
     /// Stores the schedules in a folder, and finds their source positions.

@@ -1,4 +1,5 @@
-//! The details of a failure that `atomfix` acts on. Checkpoints and `FoundFailure` hold details as text, so this is their one writer and reader.
+//! The lines of a result that `atomfix` acts on: details, remarks and an exit status. `Found` holds them as text, so this is their one
+//! writer and reader. Checkpoints store that text: a line that is reworded here must still be read in its old form.
 
 use core::fmt;
 
@@ -40,6 +41,57 @@ impl fmt::Display for Detail<'_> {
     }
 }
 
+/// A line of `Found::remarks` that is treated apart from the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Remark<'a> {
+    /// The driver that runs the executions from here on, and why.
+    Driver(&'a str),
+    /// What the C11 model cannot follow.
+    Unfollowed(&'a str),
+}
+
+const DRIVER: &str = "driver ";
+const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats what comes after it as sequentially consistent"];
+
+impl<'a> Remark<'a> {
+    /// `None` for any other line.
+    #[must_use]
+    pub fn read(line: &'a str) -> Option<Self> {
+        let unfollowed = || line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1]);
+        line.strip_prefix(DRIVER).map(Self::Driver).or_else(|| unfollowed().map(Self::Unfollowed))
+    }
+}
+
+impl fmt::Display for Remark<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Driver(which) => write!(f, "{DRIVER}{which}"),
+            Self::Unfollowed(what) => write!(f, "{}{what}{}", UNFOLLOWED[0], UNFOLLOWED[1]),
+        }
+    }
+}
+
+/// The message of a failure of the kind `ExitStatus`: the status that the program ended with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Exited(pub i32);
+
+const EXITED: &str = "the program ended with exit status ";
+
+impl Exited {
+    /// `None` for any other message.
+    #[must_use]
+    pub fn read(message: &str) -> Option<Self> {
+        message.strip_prefix(EXITED)?.parse().ok().map(Self)
+    }
+}
+
+impl fmt::Display for Exited {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{EXITED}{}", self.0)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use alloc::string::ToString;
@@ -52,5 +104,18 @@ mod tests {
             assert_eq!(Detail::read(&detail.to_string()), Some(detail));
         }
         assert_eq!(["t0 waits for the end of t1", "step limit: 3"].map(Detail::read), [None, None]);
+    }
+
+    #[test]
+    fn remarks_and_statuses_read_back_also_as_the_releases_wrote_them() {
+        for remark in [Remark::Driver("restore"), Remark::Unfollowed("a futex")] {
+            assert_eq!(Remark::read(&remark.to_string()), Some(remark));
+        }
+        assert_eq!(Exited::read(&Exited(3).to_string()), Some(Exited(3)));
+        assert_eq!(
+            ["driver fork: asked for", "3 executions had outputs"].map(Remark::read),
+            [Some(Remark::Driver("fork: asked for")), None]
+        );
+        assert_eq!(["the program ended with exit status 77", "signal 77"].map(Exited::read), [Some(Exited(77)), None]);
     }
 }

@@ -377,6 +377,8 @@ pub const ENDED_AT_WEAK: u64 = 1 << 41;
 pub const UNFOLLOWED: u64 = 1 << 42;
 /// A further bit: an execution was given up because it took no step within the time limit.
 pub const HUNG: u64 = 1 << 43;
+/// A further bit: the search has ended because its executions are long, as `Request::UntilLong` asks.
+pub const ENDED_AT_LONG: u64 = 1 << 44;
 
 #[cfg(test)]
 mod tests {

@@ -4,10 +4,11 @@ use explorer::parts::campaign::WHOLE;
 use explorer::parts::total::total;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use explorer::target::page::ENDED_AT_LONG;
 use explorer::target::setup::{End, MostSteps};
 use explorer::target::watch::{Explored, Requested};
 use model::pair::Atomicity;
-use model::prediction::direction::{Direction, LONG_REMARK, LONG_STEPS, Request};
+use model::prediction::direction::{Direction, LONG_STEPS, Request};
 use model::report::FailureKind;
 use predictor::candidates::{self, Code};
 
@@ -56,7 +57,7 @@ pub(crate) fn portfolio(task: &Task<'_>) -> Result<Joined, Failure> {
         return Ok(Joined { explored: exploration::run(task)?, saved: Ok(()) });
     }
     let mut first = until_long(task)?;
-    if !first.found.remarks.iter().any(|remark| remark == LONG_REMARK) {
+    if first.notes & ENDED_AT_LONG == 0 {
         return Ok(Joined { explored: first, saved: Ok(()) });
     }
     first.found.failures.retain(|failure| failure.kind != FailureKind::StepLimit);

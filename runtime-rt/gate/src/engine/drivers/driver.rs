@@ -1,13 +1,16 @@
 //! Which driver starts executions: chosen by what the machine can do and the program does.
 
+use alloc::string::ToString;
+
 use explorer::strategy::Strategy;
+use explorer::target::detail::Remark;
 use explorer::target::page::{Note, Word};
 use explorer::target::setup::Driver;
 
 use super::{exec, fork, restore};
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::execution::{lenders, prefix};
-use crate::engine::host::control::{self, remark};
+use crate::engine::host::control;
 use crate::engine::host::{arena, descriptors};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::created_files::Fate;
@@ -56,9 +59,13 @@ fn needs_fresh_process(engine: &Engine) -> Option<&'static str> {
     shared.then_some("the program shares memory with other processes before main")
 }
 
+fn announce(driver: &str) {
+    control::remark(&Remark::Driver(driver).to_string());
+}
+
 fn begin_exec(why: &str) -> InUse {
     control::set(Word::Driver, 3);
-    remark(&alloc::format!("driver exec: {why}"));
+    announce(&alloc::format!("exec: {why}"));
     InUse::Exec
 }
 
@@ -72,7 +79,7 @@ fn choose(engine: &Engine, wish: Driver) -> InUse {
         Driver::Auto | Driver::Restore => match begin_restore(engine) {
             Ok(()) => {
                 control::set(Word::Driver, 2);
-                remark(if wish == Driver::Restore { "driver restore: asked for" } else { "driver restore" });
+                announce(if wish == Driver::Restore { "restore: asked for" } else { "restore" });
                 InUse::Restore
             }
             Err(why) => begin_fork(why),
@@ -82,7 +89,7 @@ fn choose(engine: &Engine, wish: Driver) -> InUse {
 
 fn begin_fork(why: &str) -> InUse {
     control::set(Word::Driver, 1);
-    remark(&alloc::format!("driver fork: {why}"));
+    announce(&alloc::format!("fork: {why}"));
     InUse::Fork
 }
 

@@ -2,9 +2,11 @@
 //! shared arena. The strategy lives there too, so that nothing is sent.
 
 use alloc::boxed::Box;
+use alloc::string::ToString;
 use core::cell::RefCell;
 
 use explorer::strategy::Strategy;
+use explorer::target::detail::Exited;
 use explorer::target::page::{Phase, Word};
 use model::report::FailureKind;
 
@@ -93,6 +95,6 @@ fn died(engine: &Engine, status: i32) -> Failed {
         }
         return Failed::new(FailureKind::Signal, thread, site, &crate::engine::host::failure::message(signal, None));
     }
-    let message = alloc::format!("the program ended with exit status {}", libc::WEXITSTATUS(status));
+    let message = Exited(libc::WEXITSTATUS(status)).to_string();
     Failed::new(FailureKind::ExitStatus, thread, site, &message)
 }

@@ -3,10 +3,12 @@
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
+use alloc::string::ToString;
 use core::ffi::c_void;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
+use explorer::target::detail::Exited;
 use explorer::target::page::{Note, Word};
 use explorer::threads::MAX_THREADS;
 use model::event::{Event, EventKind};
@@ -366,7 +368,7 @@ fn ended(engine: &Engine, thread: ThreadId, stop: Stop) -> Box<Ended> {
         Stop::Exited(panic::STATUS) if let Some(failed) = panic::failure() => Ended::Failed(failed),
         Stop::Exited(status) => {
             let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
-            let message = alloc::format!("the program ended with exit status {}", status & 0xff);
+            let message = Exited(status & 0xff).to_string();
             Ended::Failed(Failed::new(FailureKind::ExitStatus, Some(thread), site, &message))
         }
         Stop::Failed(failed) => Ended::Failed(failed),

@@ -8,7 +8,7 @@ use core::cell::{Cell, RefCell};
 
 use explorer::memory::{Action, Atomic, Choices, Missed};
 use explorer::races::TooWeak;
-use explorer::target::detail::Detail;
+use explorer::target::detail::{Detail, Remark};
 use explorer::target::page::{C11, EVERY_STORE, UNFOLLOWED, Word};
 use explorer::target::setup::{Sequel, Setup};
 use model::ids::{SiteKey, ThreadId};
@@ -56,10 +56,7 @@ impl Engine {
         control::note_bit(UNFOLLOWED);
         let ran = self.suspend();
         if self.memory.named.borrow_mut().insert(place) {
-            control::remark(&format!(
-                "the memory model cannot follow {} and treats what comes after it as sequentially consistent",
-                what()
-            ));
+            control::remark(&Remark::Unfollowed(&what()).to_string());
         }
         self.go_on(ran);
     }

@@ -14,7 +14,7 @@ use explorer::strategy::reads_from::ReadsFrom;
 use explorer::strategy::replay::{Discipline, Replay, What};
 use explorer::strategy::{Ending, Outcome, Strategy};
 use explorer::target::found::{Interleaved, TakenStep, class_text, most_steps_text, range_text};
-use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_WEAK, Phase, UNTIL_WEAK, WEAK_ORDERS, Word};
+use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_LONG, ENDED_AT_WEAK, Phase, UNTIL_WEAK, WEAK_ORDERS, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
@@ -262,6 +262,7 @@ fn leave_to_prediction(engine: &Engine) -> bool {
     let is_long = engine.search.stops_if_long.get() && engine.recorder.borrow().steps.len() > LONG_STEPS;
     let leaves = is_long && control::get(Word::Threads) > 1 && control::get(Word::Executions) < limit::SOON;
     if leaves {
+        control::note_bit(ENDED_AT_LONG);
         control::remark(LONG_REMARK);
     }
     leaves

@@ -114,11 +114,28 @@ pub fn replay_in(options: &Options, model: MemoryModel, observer: Observer<'_>) 
 
 /// As [`replay()`], unless the schedule needs a weaker memory model than that of the settings.
 pub fn replay_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    let schedule = read(&options.schedule)?;
+    attempt(options, settings, observer).map_err(|(Refusal::Schedule(failure) | Refusal::Other(failure))| failure)
+}
+
+/// Why there was no replay.
+pub(crate) enum Refusal {
+    /// The schedule is damaged or of another build, so a new search would help.
+    Schedule(Failure),
+    Other(Failure),
+}
+
+impl From<Failure> for Refusal {
+    fn from(failure: Failure) -> Self {
+        Self::Other(failure)
+    }
+}
+
+pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Refusal> {
+    let schedule = read(&options.schedule).map_err(Refusal::Schedule)?;
     let is_c11 = schedule.habits & C11 != 0;
     if is_c11 && settings.memory_model == MemoryModel::Sequential {
         let what = format!("{}: this is a schedule of the C11 memory model", options.schedule.display());
-        return Err(Failure::usage(what, "leave out --memory-model"));
+        return Err(Failure::usage(what, "leave out --memory-model").into());
     }
     let program = options.program.clone().unwrap_or_else(|| PathBuf::from(&schedule.program));
     let program_arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
@@ -130,7 +147,7 @@ pub fn replay_with(options: &Options, settings: SearchSettings, observer: Observ
     let age = if subject.identity(schedule.variant) == schedule.build { Age::Current } else { Age::OfAnotherBuild };
     let sources = Sources::of(&subject, observer);
     let gated = subject.gated(schedule.variant, observer)?;
-    let setup = setup(&schedule, &options.schedule)?;
+    let setup = setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?;
     let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
     let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, observer };
     let explored = exploration::run(&task)?;
@@ -159,9 +176,9 @@ pub fn replay_with(options: &Options, settings: SearchSettings, observer: Observ
     })
 }
 
-fn stale(options: &Options, program: &Path, how: &str) -> Failure {
+fn stale(options: &Options, program: &Path, how: &str) -> Refusal {
     let what = format!("{}: this is a schedule of another build of {}{how}", options.schedule.display(), program.display());
-    Failure::usage(what, format!("find schedules of this build with `atomfix check {}`", pasted(program)))
+    Refusal::Schedule(Failure::usage(what, format!("find schedules of this build with `atomfix check {}`", pasted(program))))
 }
 
 pub(crate) fn read(path: &Path) -> Result<Schedule, Failure> {

@@ -8,14 +8,14 @@ use std::time::Duration;
 use anyhow::Context;
 use driver::cargo::{Filter, Goal};
 use driver::{Event, Failure};
-use model::memory::MemoryModel;
 
 use super::cargo_selection::Selection;
 use super::{replay, test};
 use crate::options;
-use crate::render::Detail;
 use crate::render::paths::relative;
+use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
+use crate::terminal::progress;
 
 /// The name of the link to atomfix that cargo looks for.
 const LINK: &str = "cargo-atomfix";
@@ -120,13 +120,8 @@ fn run_tests(Test { filter, arguments, search, selection }: Test, atomfix: &Path
 fn run_replay(Replay { schedule, step_timeout, gdb }: Replay, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
     let binary = driver::cargo::rebuild(&schedule, atomfix, &warn)?;
     let options = driver::replay::Options { schedule, program: Some(binary.path), step_timeout };
-    let replayed = binary.surroundings.enter(|| replay::replayed(&options, MemoryModel::Auto, detail)).map_err(|failure| {
-        if failure.next.contains("`atomfix check") {
-            Failure { next: "run `cargo atomfix test` again".to_owned(), ..failure }
-        } else {
-            failure
-        }
-    })?;
+    let replayed = binary.surroundings.enter(|| progress::shown(|observer| driver::cargo::replay(&options, observer)))?;
+    render::replay::show(&replayed, detail);
     let exit = replay::exit(&replayed)?;
     if gdb {
         binary.surroundings.enter(|| crate::terminal::debugger::run(&replayed))?;

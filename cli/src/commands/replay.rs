@@ -47,19 +47,14 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if arguments.emit_test {
         return emit_test(&options);
     }
-    let replayed = replayed(&options, arguments.memory_model.unwrap_or_default(), detail)?;
+    let settings = arguments.memory_model.unwrap_or_default().into();
+    let replayed = progress::shown(|observer| driver::replay::replay_with(&options, settings, observer))?;
+    render::replay::show(&replayed, detail);
     let exit = exit(&replayed)?;
     if arguments.gdb {
         debugger::run(&replayed)?;
     }
     Ok(exit.into())
-}
-
-/// Replays, and shows the result.
-pub(super) fn replayed(options: &Options, model: MemoryModel, detail: Detail) -> Result<Replayed, Failure> {
-    let replayed = progress::shown(|observer| driver::replay::replay_with(options, model.into(), observer))?;
-    render::replay::show(&replayed, detail);
-    Ok(replayed)
 }
 
 pub(super) fn exit(replayed: &Replayed) -> Result<Exit, Failure> {

@@ -29,5 +29,5 @@ pub use filter::Filter;
 pub use listing::test;
 pub use options::{Goal, Options};
 pub use runner::{RUNNER, describe_run};
-pub use stage::{Built, build, rebuild};
+pub use stage::{Built, build, rebuild, replay};
 pub use toolchain::describe_toolchain;

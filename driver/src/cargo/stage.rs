@@ -14,7 +14,8 @@ use super::runner::Run;
 use super::workspace::{self, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
-use crate::replay;
+use crate::base::settings::SearchSettings;
+use crate::replay::{self, Refusal, Replayed};
 
 /// The result of [`build`].
 #[derive(Clone, Debug)]
@@ -60,13 +61,25 @@ pub fn build(options: &Options, atomfix: &Path, observer: Observer<'_>) -> Resul
 
 /// Brings the binary of a schedule up to date, with the options that built it.
 pub fn rebuild(schedule: &Path, atomfix: &Path, observer: Observer<'_>) -> Result<Binary, Failure> {
-    let (program, name) = (replay::read(schedule)?.program, schedule.display());
+    let (program, name) = (replay::read(schedule).map_err(test_again)?.program, schedule.display());
     let recipe = Recipe::of(program.as_ref()).filter(|recipe| recipe.options.folder.is_dir()).ok_or_else(|| {
         let what = format!("{name}: its program {program} is gone, or `cargo atomfix` did not build it");
         Failure::usage(what, "run `cargo atomfix test` again, or use `atomfix replay` for another program")
     })?;
     let binary = build(&recipe.options, atomfix, observer)?.binaries.into_iter().find(|binary| recipe.makes(binary));
     binary.ok_or_else(|| Failure::usage(format!("{name}: cargo no longer builds {program}"), "run `cargo atomfix test` again"))
+}
+
+/// As [`replay::replay`], for the binary that [`rebuild`] returns and within its surroundings. Its advice names cargo's commands.
+pub fn replay(options: &replay::Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
+    replay::attempt(options, SearchSettings::default(), observer).map_err(|refusal| match refusal {
+        Refusal::Schedule(failure) => test_again(failure),
+        Refusal::Other(failure) => failure,
+    })
+}
+
+fn test_again(failure: Failure) -> Failure {
+    Failure { next: "run `cargo atomfix test` again".to_owned(), ..failure }
 }
 
 /// Lets `cargo test` start our runner for each binary.

@@ -479,7 +479,7 @@ int main(void) {
     sandbox.compile("app.c", source, &[]);
     let said = sandbox.atomfix(&["check", "./app", "--max-schedules", "1000", "--until-failure"]);
     assert_eq!(said.code, 1, "{}{}", said.out, said.err);
-    assert!(said.out.contains("failure: livelock: threads try for ever: each goes on, and none gets anywhere"), "{}", said.out);
+    assert!(said.out.contains("failure: livelock: threads retry forever: each runs, but none makes progress"), "{}", said.out);
     let [schedule] = &sandbox.schedules()[..] else { panic!("one failure") };
     let text = sandbox.read(schedule);
     let steps: usize = text.lines().find_map(|line| line.strip_prefix("steps ")?.parse().ok()).expect("how many steps");

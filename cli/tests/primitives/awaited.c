@@ -1,7 +1,7 @@
 // A thread that goes round until another has written: not enabled in between, so plans must not count on its turns.
-// case main: pass | livelock a thread spins on something that nobody is left to change
-// case thread: 0 | 1 | livelock a thread spins on something that nobody is left to change
-// case both: pass | livelock a thread spins on something that nobody is left to change
+// case main: pass | livelock a thread spins on a value that no other thread can change
+// case thread: 0 | 1 | livelock a thread spins on a value that no other thread can change
+// case both: pass | livelock a thread spins on a value that no other thread can change
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 // Signals that find a thread waiting, or about to: what it waits for, and the end of its time, may come before or after.
-// case read: 1 4 | deadlock-condition a thread waits in a system call for what nobody is left to do
+// case read: 1 4 | deadlock-condition a thread waits in a system call that no other thread can complete
 // case futex: 4 1 | 4 2 | 110 1 | 110 2
 // case poll: 0 0 | 0 1 | 1 1 | 4 1
 // case receive: 4 1 | 11 0 | 11 1
 // case retake: 0 0
-// case compete: 0 4 | 4 0 | deadlock-condition a thread waits for a signal that nobody is left to give
+// case compete: 0 4 | 4 0 | deadlock-condition a thread waits for a signal that no other thread can give
 // case detached: 0 1 | 4 1
 // case mask: 0 0 | 0 1
 #define _GNU_SOURCE

@@ -1,7 +1,7 @@
 // Writers for whom there is room, but not for so much: the kernel says that they need not wait, and they do.
 // case counter: 1
 // case datagrams: 1
-// case stuck: deadlock-condition a thread waits in a system call for what nobody is left to do
+// case stuck: deadlock-condition a thread waits in a system call that no other thread can complete
 // case late: 0 | 1
 #define _GNU_SOURCE
 #include <pthread.h>

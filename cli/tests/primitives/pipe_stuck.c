@@ -1,5 +1,5 @@
 // Nobody writes, and the writing end stays open.
-// outcomes: deadlock-condition a thread waits in a system call for what nobody is left to do
+// outcomes: deadlock-condition a thread waits in a system call that no other thread can complete
 #include <pthread.h>
 #include <unistd.h>
 static void *idle(void *unused) { return unused; }

@@ -10,8 +10,8 @@
 // case semaphore: pass
 // case semaphore-late: late | pass
 // case semaphore-zero: pass
-// case stuck: deadlock-condition a thread waits in a system call for what nobody is left to do
-// case several: deadlock-condition a thread waits in a system call for what nobody is left to do | pass
+// case stuck: deadlock-condition a thread waits in a system call that no other thread can complete
+// case several: deadlock-condition a thread waits in a system call that no other thread can complete | pass
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

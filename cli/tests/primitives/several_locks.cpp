@@ -11,9 +11,9 @@
 // note three: std::lock and std::scoped_lock: executions that back off forever
 // case awaited: 2
 // note awaited: std::lock and std::scoped_lock: executions that back off forever
-// case own: 2 | livelock threads try for ever: each goes on, and none gets anywhere
-// case partly: 2 | livelock threads try for ever: each goes on, and none gets anywhere
-// case tried: 2 | livelock threads try for ever: each goes on, and none gets anywhere
+// case own: 2 | livelock threads retry forever: each runs, but none makes progress
+// case partly: 2 | livelock threads retry forever: each runs, but none makes progress
+// case tried: 2 | livelock threads retry forever: each runs, but none makes progress
 // case stuck: deadlock-self a thread waits for a lock that it holds itself
 #include <atomic>
 #include <cstdio>

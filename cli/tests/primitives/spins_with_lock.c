@@ -1,6 +1,6 @@
 // Who spins with a lock that it holds all the time goes in a circle too: others go on, and who cannot, for the lock, waits for ever.
 // case flag: pass
-// case needed: pass | livelock a thread spins on something that nobody is left to change
+// case needed: pass | livelock a thread spins on a value that no other thread can change
 #include <pthread.h>
 #include <sched.h>
 #include <stdatomic.h>

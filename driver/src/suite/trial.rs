@@ -241,7 +241,7 @@ impl<'a> Trial<'a> {
             Doubt::Model => format!("{}: {failure}", plain::SUSPECT),
             Doubt::Unconfirmed => format!("every explored schedule fails, and a plain run did not end within --step-timeout: {failure}"),
             Doubt::Leftovers => format!("a schedule that passed fails now, so a run has changed files, ports or the like: {failure}"),
-            Doubt::MayBeLeft => format!("threads go round, and it is not known whether they must keep in step for that: {failure}"),
+            Doubt::MayBeLeft => format!("it is not known whether this livelock needs threads to keep in step: {failure}"),
             Doubt::NotRepeated => format!("a failure does not come again with its schedule, so it has a cause outside: {failure}"),
         };
         Ok(Some(self.outcome(if is_believed { Status::Failed } else { Status::Inconclusive }, summary, Some(checked))))

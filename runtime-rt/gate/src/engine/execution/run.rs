@@ -404,12 +404,12 @@ fn livelock(engine: &Engine, &Round { first, took: threads, .. }: &Round) -> Fai
     let place = |thread: ThreadId| steps().filter(|step| step.thread == thread).filter_map(|step| step.event.site).min();
     let at = |thread: ThreadId| place(thread).map_or_else(String::new, |site| alloc::format!(" at {site}"));
     let message = if threads.len() == 1 {
-        "a thread tries for ever, and nobody else can go on"
+        "a thread retries forever, and no other thread can run"
     } else {
-        "threads try for ever: each goes on, and none gets anywhere"
+        "threads retry forever: each runs, but none makes progress"
     };
     let failed = Failed::new(FailureKind::Livelock, threads.first(), threads.first().and_then(place), message);
-    Failed { details: threads.iter().map(|thread| alloc::format!("{thread} goes round{}", at(thread))).collect(), ..failed }
+    Failed { details: threads.iter().map(|thread| alloc::format!("{thread} loops{}", at(thread))).collect(), ..failed }
 }
 
 /// The place is where most steps were: the same failure, wherever the execution was cut.

@@ -146,7 +146,7 @@ pub(crate) fn deadlock(model: &Model) -> Failed {
     } else if let Some(thread) = cycle {
         (FailureKind::DeadlockLock, Some(thread), "threads wait for locks in a cycle")
     } else if let Some(thread) = spinner {
-        (FailureKind::Livelock, Some(thread), "a thread spins on something that nobody is left to change")
+        (FailureKind::Livelock, Some(thread), "a thread spins on a value that no other thread can change")
     } else if let Some(thread) = asks(|ask| matches!(ask, Ask::AwaitSignal { .. })) {
         // Whoever waits for a signal may be meant to get one from outside: that says most of what the program waits for.
         (
@@ -157,11 +157,11 @@ pub(crate) fn deadlock(model: &Model) -> Failed {
     } else if peers.is_some_and(|thread| signalled_in_vain(model, thread)) {
         (FailureKind::LostWakeUp, peers, "a thread waits for a signal that came before the wait")
     } else if peers.is_some_and(|thread| matches!(model.threads[thread.index()].request.ask, Ask::Call { .. })) {
-        (FailureKind::DeadlockCondition, peers, "a thread waits in a system call for what nobody is left to do")
+        (FailureKind::DeadlockCondition, peers, "a thread waits in a system call that no other thread can complete")
     } else if peers.is_some() {
-        (FailureKind::DeadlockCondition, peers, "a thread waits for a signal that nobody is left to give")
+        (FailureKind::DeadlockCondition, peers, "a thread waits for a signal that no other thread can give")
     } else if let Some(thread) = asks(|ask| !matches!(ask, Ask::Join { .. } | Ask::TimedJoin { .. })) {
-        (FailureKind::DeadlockLock, Some(thread), "a thread waits for a lock that nobody is left to release")
+        (FailureKind::DeadlockLock, Some(thread), "a thread waits for a lock that no other thread can release")
     } else {
         (FailureKind::DeadlockJoin, waiting.first().copied(), "threads wait for each other's end")
     };

@@ -121,6 +121,11 @@ pub(crate) fn is_failure(found: &FoundFailure) -> bool {
     found.kind != FailureKind::StepLimit
 }
 
+/// Whether that is so in any execution.
+pub(crate) fn fails(explored: &Explored) -> bool {
+    explored.found.failures.iter().any(is_failure)
+}
+
 /// How many schedules hit a limit.
 pub(crate) fn cut(explored: &Explored) -> u64 {
     let limited = explored.found.failures.iter().filter(|found| !is_failure(found)).map(|found| found.count);

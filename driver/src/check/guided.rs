@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 use explorer::guided::{Guidance, Keep, MOST_SITES, Order, Priority, Reach, Site};
 use explorer::parts::total::nothing;
 use explorer::strategy::config::Name;
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{self, Ending, Explored, Limits};
+use explorer::target::setup::End;
+use explorer::target::watch::{self, Ending, Explored};
 use model::ids::SiteKey;
 use model::report::{CheckResult, Coverage};
 
+use super::budget::{Budget, Stage};
 use super::exploration::{self, Task};
 use super::marking::{self, Code, Impacted};
 use super::options::{Guide, Options};
 use super::parts::{self, Joined};
-use super::sequence::{self, followed_by};
+use super::sequence::followed_by;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::counted;
@@ -103,8 +104,9 @@ impl<'a> Passes<'a> {
         }
         let mut done = nothing();
         for &pass in &self.passes {
-            let (setup, limits) = self.remaining(task, &done);
-            done = followed_by(&done, self.run_pass(pass, &Task { setup: &setup, limits, ..*task })?);
+            let left = self.remaining(task, &done);
+            let share = if pass.is_final() { left } else { left.share(Stage::Guided) };
+            done = followed_by(&done, share.spend(task, |task| self.run_pass(pass, task))?);
             if pass.is_final() || is_over(task, &done) {
                 return Ok(Joined { explored: done, saved: Ok(()) });
             }
@@ -119,24 +121,19 @@ impl<'a> Passes<'a> {
                     .push(format!("the search of atomic blocks was not enough ({why}); the portfolio went on without --trust"));
             }
         }
-        let (setup, limits) = self.remaining(task, &done);
-        let Joined { explored, saved } = ordinary(&Task { setup: &setup, limits, ..*task })?;
+        let Joined { explored, saved } = self.remaining(task, &done).spend(task, ordinary)?;
         Ok(Joined { explored: followed_by(&done, explored), saved })
     }
 
-    /// The setup and limits, less what was used. Checkpoints must agree on the number of executions, so with them it stays.
-    fn remaining(&self, task: &Task<'_>, done: &Explored) -> (Setup, Limits) {
-        let (setup, limits) = sequence::remaining(task, done);
-        (if self.options.checkpoint.is_none() && self.options.cluster.is_none() { setup } else { task.setup.clone() }, limits)
+    /// The limits, less what was used. Checkpoints must agree on the number of executions, so with them it stays.
+    fn remaining(&self, task: &Task<'_>, done: &Explored) -> Budget {
+        let whole = Budget::of(task);
+        if self.options.checkpoint.is_none() && self.options.cluster.is_none() { whole.less(done) } else { whole.after(done.time) }
     }
 
     fn run_pass(&self, pass: Pass, task: &Task<'_>) -> Result<Explored, Failure> {
-        let (mut setup, mut limits, guide) = (task.setup.clone(), task.limits, &self.options.guide);
+        let (mut setup, guide) = (task.setup.clone(), &self.options.guide);
         let (config, keep) = (&mut setup.strategy, if guide.changed_since.is_some() { guide.heuristic.keep } else { Keep::Basic });
-        if !pass.is_final() {
-            limits.whole = limits.whole.map(|whole| whole / 2);
-            config.executions = config.executions.map(|most| most.div_ceil(2));
-        }
         let priority = match pass {
             Pass::Changes => {
                 (config.name, config.executions) = (Name::Unpruned, Some(config.executions.unwrap_or(u64::MAX).min(PRIORITIZED)));
@@ -147,7 +144,7 @@ impl<'a> Passes<'a> {
         };
         let program = task.subject.name(task.gated.build).display().to_string();
         let (process, guidance) = (task.subject.process(task.gated, task.arguments), Guidance { priority, sites: self.sites.clone() });
-        let explored = watch::guided(&process, &setup, &guidance, limits, &mut |progress| {
+        let explored = watch::guided(&process, &setup, &guidance, task.limits, &mut |progress| {
             (task.observer)(Event::Exploring { program: &program, progress })
         });
         exploration::judge(&program, explored.map_err(|error| exploration::cannot_run(&program, &error))?)
@@ -187,6 +184,7 @@ fn choose(options: &Options) -> Result<Vec<Pass>, Failure> {
 fn is_over(task: &Task<'_>, done: &Explored) -> bool {
     (task.limits.stop)()
         || (task.setup.end == End::FirstFailure && done.has_failed())
+        || (done.timed_out && Budget::of(task).has_safety_limit())
         || (done.ending != Ending::Ended && !done.timed_out)
         || done.found.coverage == Some(Coverage::Blocks)
 }

@@ -10,22 +10,15 @@ use explorer::target::detail::Remark;
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{C11, ENDED_AT_WEAK, EVERY_STORE, HUNG, UNTIL_WEAK, WEAK_ORDERS};
 use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
 
-use super::exploration::{self, Task, is_failure};
+use super::budget::{Budget, Stage};
+use super::exploration::{self, Task, fails, is_failure};
 use super::parts::Joined;
 use super::prediction;
 use crate::base::error::Failure;
 use crate::base::wording::counted;
-
-/// The share is this part of the limits.
-const PART: u32 = 4;
-/// Its limits where the search has none.
-const EXECUTIONS: u64 = 50_000;
-const TIME: Duration = Duration::from_secs(10);
-/// The portfolio's opening.
-const LEAST_SEQUENTIAL: u64 = 1000;
 
 /// A setup in the C11 model, if that is the one asked for.
 pub(crate) fn in_model(setup: Setup, model: MemoryModel) -> Setup {
@@ -46,11 +39,8 @@ fn has_share(setup: &Setup, model: MemoryModel) -> bool {
     model == MemoryModel::Auto && setup.strategy.name == Name::Portfolio && !setup.reads_from
 }
 
-fn fails(explored: &Explored) -> bool {
-    explored.found.failures.iter().any(is_failure)
-}
-
-/// Explores in one process, as the setup says. The share comes first, since the search may never end.
+/// Explores in one process, as the setup says. The share comes first, since the search may never end; but last if time is
+/// only a safety limit, so that it can have what the search leaves.
 pub(crate) fn portfolio(task: &Task<'_>, model: MemoryModel) -> Result<Joined, Failure> {
     if task.setup.habits & C11 != 0 {
         // Prediction knows only the order of steps.
@@ -59,11 +49,14 @@ pub(crate) fn portfolio(task: &Task<'_>, model: MemoryModel) -> Result<Joined, F
     if !has_share(task.setup, model) {
         return prediction::portfolio(task);
     }
+    if Budget::of(task).has_safety_limit() {
+        return followed_by_share(task, model, prediction::portfolio(task)?);
+    }
     let first = prediction::portfolio(&Task { setup: &Setup { habits: task.setup.habits | UNTIL_WEAK, ..task.setup.clone() }, ..*task })?;
     if first.explored.notes & ENDED_AT_WEAK == 0 {
         return followed_by_share(task, model, first);
     }
-    let weak = share(task)?;
+    let weak = share(task, first.explored.time)?;
     if (task.limits.stop)() {
         return Ok(Joined { explored: weak, saved: Ok(()) });
     }
@@ -71,8 +64,7 @@ pub(crate) fn portfolio(task: &Task<'_>, model: MemoryModel) -> Result<Joined, F
         let explored = Some(without_weak_memory(task, &weak)?).filter(fails).unwrap_or(weak);
         return Ok(Joined { explored, saved: Ok(()) });
     }
-    let limits = Limits { whole: task.limits.whole.map(|whole| whole.saturating_sub(first.explored.time)), ..task.limits };
-    let sequential = prediction::portfolio(&Task { limits, ..*task })?;
+    let sequential = Budget::of(task).after(first.explored.time).spend(task, prediction::portfolio)?;
     Ok(Joined { explored: together(sequential.explored, weak), ..sequential })
 }
 
@@ -81,24 +73,20 @@ pub(crate) fn followed_by_share(task: &Task<'_>, model: MemoryModel, done: Joine
     if !has_share(task.setup, model) || done.explored.notes & WEAK_ORDERS == 0 || fails(&done.explored) || (task.limits.stop)() {
         return Ok(done);
     }
-    Ok(Joined { explored: together(done.explored, share(task)?), ..done })
+    let weak = share(task, done.explored.time)?;
+    let ran_out = Budget::of(task).has_safety_limit() && (done.explored.timed_out || weak.timed_out);
+    let both = together(done.explored, weak);
+    Ok(Joined { explored: Explored { timed_out: both.timed_out || ran_out, ..both }, ..done })
 }
 
 /// A short search in the sequential model. A missed store may stand for a plain interleaving, which is easier to understand.
 fn without_weak_memory(task: &Task<'_>, weak: &Explored) -> Result<Explored, Failure> {
-    let mut setup = task.setup.clone();
-    let executions = weak.counts.schedules.saturating_mul(PART.into()).max(LEAST_SEQUENTIAL);
-    setup.strategy.executions = Some(setup.strategy.executions.map_or(executions, |most| most.min(executions)));
-    let whole = Some(task.limits.whole.unwrap_or(TIME));
-    exploration::run(&Task { setup: &setup, limits: Limits { whole, ..task.limits }, ..*task })
+    Budget::of(task).share(Stage::Recheck { schedules: weak.counts.schedules }).spend(task, exploration::run)
 }
 
-fn share(task: &Task<'_>) -> Result<Explored, Failure> {
-    let mut setup = in_model(task.setup.clone(), MemoryModel::C11);
-    let executions = setup.strategy.executions.map(|most| most.div_ceil(PART.into()));
-    setup.strategy.executions = executions.or(task.limits.whole.is_none().then_some(EXECUTIONS));
-    let whole = task.limits.whole.map(|whole| whole / PART).or(executions.is_none().then_some(TIME));
-    exploration::run(&Task { setup: &setup, limits: Limits { whole, ..task.limits }, ..*task })
+fn share(task: &Task<'_>, used: Duration) -> Result<Explored, Failure> {
+    let setup = in_model(task.setup.clone(), MemoryModel::C11);
+    Budget::of(task).share(Stage::WeakMemory { used }).spend(&Task { setup: &setup, ..*task }, exploration::run)
 }
 
 /// One result. The schedules of a result are of one model, so failures that need no weak memory come first.

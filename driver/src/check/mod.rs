@@ -1,6 +1,7 @@
 //! Explores the thread schedules of a program; for a hardened program, those of its original too.
 
 pub(crate) mod array;
+pub(crate) mod budget;
 pub(crate) mod callers;
 mod causes;
 mod cluster;

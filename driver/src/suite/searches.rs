@@ -7,18 +7,17 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::target::setup::{MostSteps, Setup};
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
 use model::prediction::direction::LONG_STEPS;
 
 use crate::base::error::Failure;
-use crate::check::exploration::{self, Task, is_failure};
+use crate::check::budget::{Budget, Stage};
+use crate::check::exploration::{self, Task, fails};
 use crate::check::memory;
 use crate::check::parts::Joined;
 use crate::check::sequence::followed_by;
 
-/// The executions of the first search by DPOR.
-const FEW: u64 = 100;
 /// A longer schedule could not be replayed.
 pub(super) const MOST_STEPS: u64 = 2_000_000;
 /// Each try to reach the end of an execution has at most so many times the steps of the one before.
@@ -50,10 +49,11 @@ impl Length {
 /// Searches within the limits of a task of the portfolio, and learns the length.
 pub(super) fn search(task: &Task<'_>, model: MemoryModel, length: &mut Length) -> Result<Explored, Failure> {
     let (begin, time) = (Instant::now(), task.limits.whole.unwrap_or(Duration::MAX));
+    let whole = Budget::of(task);
     let first = match *length {
         Length::Short => {
             *length = Length::Ordinary;
-            let first = run(task, Name::Dpor, Some(FEW), task.setup.steps, time / 2)?;
+            let first = whole.share(Stage::Opening).spend(task, |task| run(task, Name::Dpor, task.setup.steps))?;
             if first.found.coverage.is_some_and(|covered| covered.is_complete()) && !first.timed_out {
                 return Ok(memory::followed_by_share(task, model, Joined { explored: first, saved: Ok(()) })?.explored);
             }
@@ -62,18 +62,19 @@ pub(super) fn search(task: &Task<'_>, model: MemoryModel, length: &mut Length) -
         Length::Unknown => measure(task, time, length)?,
         _ => None,
     };
-    let left = time.saturating_sub(begin.elapsed());
+    let used = begin.elapsed();
+    let (rest, left) = (whole.after(used), time.saturating_sub(used));
     let later = match (first.as_ref(), *length) {
         (Some(first), _) if fails(first) => None,
         (Some(_), Length::Unknown) => None,
         (Some(_), Length::Takes(one)) if left < one => None,
         (_, Length::Beyond(_, one)) if left < one * MANY => {
             let steps = MostSteps::Number(LONG_STEPS as u64);
-            Some(run(task, Name::Pos, None, steps, left.max(one / MANY))?)
+            Some(rest.at_least(one / MANY).spend(task, |task| run(task, Name::Pos, steps))?)
         }
-        (_, Length::Takes(one)) if left < one * MANY => Some(run(task, Name::Pos, None, MostSteps::Number(MOST_STEPS), left)?),
+        (_, Length::Takes(one)) if left < one * MANY => Some(rest.spend(task, |task| run(task, Name::Pos, MostSteps::Number(MOST_STEPS)))?),
         _ => {
-            let joined = memory::portfolio(&Task { limits: Limits { whole: Some(left), ..task.limits }, ..*task }, model)?;
+            let joined = rest.spend(task, |task| memory::portfolio(task, model))?;
             Some(joined.saved.map(|()| joined.explored)?)
         }
     };
@@ -91,7 +92,8 @@ fn measure(task: &Task<'_>, time: Duration, length: &mut Length) -> Result<Optio
     let (begin, mut steps, mut growth) = (Instant::now(), LONG_STEPS as u64, GROWTH);
     loop {
         steps = MOST_STEPS.min((steps as f64 * growth) as u64);
-        let tried = run(task, Name::Random, Some(1), MostSteps::Number(steps), time.saturating_sub(begin.elapsed()))?;
+        let tried =
+            Budget::of(task).after(begin.elapsed()).at_most(1).spend(task, |task| run(task, Name::Random, MostSteps::Number(steps)))?;
         if fails(&tried) || tried.counts.schedules == 0 {
             return Ok(Some(tried));
         }
@@ -111,11 +113,7 @@ fn measure(task: &Task<'_>, time: Duration, length: &mut Length) -> Result<Optio
     }
 }
 
-fn fails(explored: &Explored) -> bool {
-    explored.found.failures.iter().any(is_failure)
-}
-
-fn run(task: &Task<'_>, name: Name, executions: Option<u64>, steps: MostSteps, time: Duration) -> Result<Explored, Failure> {
-    let setup = Setup { strategy: Config { name, executions, ..task.setup.strategy }, steps, ..task.setup.clone() };
-    exploration::run(&Task { setup: &setup, limits: Limits { whole: Some(time), ..task.limits }, ..*task })
+fn run(task: &Task<'_>, name: Name, steps: MostSteps) -> Result<Explored, Failure> {
+    let setup = Setup { strategy: Config { name, ..task.setup.strategy }, steps, ..task.setup.clone() };
+    exploration::run(&Task { setup: &setup, ..*task })
 }

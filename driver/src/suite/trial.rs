@@ -151,7 +151,7 @@ impl<'a> Trial<'a> {
         let task = self.task(&setup, time);
         let explored = if is_timely { exploration::run(&task)? } else { searches::search(&task, model, &mut length)? };
         self.length = length;
-        if explored.found.failures.iter().any(is_failure) {
+        if exploration::fails(&explored) {
             return match self.judge(explored, Origin::Search, time)? {
                 None => self.search(time.saturating_sub(begin.elapsed()), round),
                 verdict => Ok(verdict),

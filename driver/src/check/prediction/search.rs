@@ -17,12 +17,10 @@ use super::runs::Runs;
 use super::{causal, patterns};
 use crate::base::error::Failure;
 use crate::base::event::Event;
+use crate::check::budget::{Budget, Stage};
 use crate::check::exploration::{self, Task};
 use crate::check::parts::Joined;
-use crate::check::sequence::{followed_by, remaining};
-
-/// The portfolio gives prediction so many quarters of its time and executions.
-const QUARTERS: u32 = 3;
+use crate::check::sequence::followed_by;
 
 /// Searches by one method. An error after the first execution does not cost what was found.
 pub(crate) fn predict(task: &Task<'_>, options: &Prediction, division: Division) -> Result<Joined, Failure> {
@@ -61,21 +59,29 @@ pub(crate) fn portfolio(task: &Task<'_>) -> Result<Joined, Failure> {
         return Ok(Joined { explored: first, saved: Ok(()) });
     }
     first.found.failures.retain(|failure| failure.kind != FailureKind::StepLimit);
-    let (mut setup, mut limits) = remaining(task, &first);
-    setup.strategy.executions = setup.strategy.executions.map(|most| most / 4 * u64::from(QUARTERS));
-    limits.whole = limits.whole.map(|whole| whole / 4 * QUARTERS);
-    let Some((predicted, longest)) = predict_if_finite(&Task { setup: &setup, limits, ..*task })? else {
-        return Ok(Joined { explored: exploration::run(task)?, saved: Ok(()) });
+    let whole = Budget::of(task);
+    let ran_out = |stage: &Explored| (task.limits.stop)() || (whole.has_safety_limit() && stage.timed_out);
+    if ran_out(&first) {
+        return Ok(Joined { explored: Explored { timed_out: true, ..first }, saved: Ok(()) });
+    }
+    let (predicted, longest) = match whole.less(&first).share(Stage::Prediction).spend(task, predict_if_finite)? {
+        Predicted::Tried { joined, longest } => (*joined, longest),
+        Predicted::Nothing { timed_out } => {
+            let explored = exploration::run(task)?;
+            let timed_out = explored.timed_out || (timed_out && whole.has_safety_limit());
+            return Ok(Joined { explored: Explored { timed_out, ..explored }, saved: Ok(()) });
+        }
     };
-    let done = Explored { timed_out: (task.limits.stop)(), ..total([&first, &predicted.explored].into_iter()) };
+    let done = Explored { timed_out: ran_out(&predicted.explored), ..total([&first, &predicted.explored].into_iter()) };
     if done.timed_out || (task.setup.end == End::FirstFailure && done.has_failed()) {
         return Ok(Joined { explored: done, ..predicted });
     }
-    let (mut setup, limits) = remaining(task, &done);
+    let mut setup = task.setup.clone();
     if setup.steps == MostSteps::AsMeasured {
         setup.steps = MostSteps::Number(4 * longest.max(LONG_STEPS as u64));
     }
-    Ok(Joined { explored: followed_by(&done, exploration::run(&Task { setup: &setup, limits, ..*task })?), ..predicted })
+    let rest = whole.less(&done).spend(&Task { setup: &setup, ..*task }, exploration::run)?;
+    Ok(Joined { explored: followed_by(&done, rest), ..predicted })
 }
 
 fn until_long(task: &Task<'_>) -> Result<Explored, Failure> {
@@ -86,15 +92,22 @@ fn until_long(task: &Task<'_>) -> Result<Explored, Failure> {
     exploration::judge(&name, ran.map_err(|error| exploration::cannot_run(&name, &error))?.0)
 }
 
-/// The result, and the steps of the longest execution. `None` if the first does not end: the ordinary search reports that.
-fn predict_if_finite(task: &Task<'_>) -> Result<Option<(Joined, u64)>, Failure> {
+/// What came of the portfolio's prediction.
+enum Predicted {
+    /// Its result, and the steps of the longest execution.
+    Tried { joined: Box<Joined>, longest: u64 },
+    /// Its limits allow no execution, or the first does not end. The ordinary search reports that.
+    Nothing { timed_out: bool },
+}
+
+fn predict_if_finite(task: &Task<'_>) -> Result<Predicted, Failure> {
     let program = task.subject.extracted(task.observer)?;
     let mut runs = Runs::new(task, &program);
     if runs.is_over() || runs.observe(Direction::default())?.explored.counts.cut > 0 {
-        return Ok(None);
+        return Ok(Predicted::Nothing { timed_out: runs.is_out_of_time() });
     }
     let code = Code::of(&program, candidates::Units::Functions);
     let saved = patterns::search(&mut runs, &Method::Mixed.into(), &code, Division { shard: WHOLE, workers: 1 });
     let longest = runs.longest;
-    Ok(Some((Joined { explored: runs.finish(), saved }, longest)))
+    Ok(Predicted::Tried { joined: Box::new(Joined { explored: runs.finish(), saved }), longest })
 }

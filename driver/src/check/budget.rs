@@ -1,0 +1,136 @@
+//! The one schedule by which the stages of a search divide its limits.
+//!
+//! A search that has a bound on executions divides only those. Its time is then a safety limit: each stage may use all that is left, and
+//! one that runs out sets `timed_out` of the whole result. So the result depends on the machine's speed only if it says so.
+
+use std::time::Duration;
+
+use explorer::strategy::config::Config;
+use explorer::target::setup::Setup;
+use explorer::target::watch::{Explored, Limits};
+
+use super::task::Task;
+
+/// The limits of a search, or of one of its stages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Budget {
+    executions: Option<u64>,
+    time: Option<Duration>,
+}
+
+/// A stage that runs beside the ordinary search, which gets what the others leave.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Stage {
+    /// The first schedules of DPOR, after which a small test is often done.
+    Opening,
+    /// A pass of `--changed-since` or `--trust`.
+    Guided,
+    /// Prediction, when executions are long.
+    Prediction,
+    /// The C11 model. It comes on top of the limits, of which the sequential search has used this much time.
+    WeakMemory { used: Duration },
+    /// A sequential search for a failure that the C11 model has found within so many schedules.
+    Recheck { schedules: u64 },
+}
+
+/// The executions of the opening.
+const OPENING: u64 = 100;
+/// The fewest executions of a recheck: those of the portfolio's own opening.
+const LEAST_RECHECK: u64 = 1000;
+/// The limits of a stage that comes on top of a search without any.
+const DEFAULT: Budget = Budget { executions: Some(50_000), time: Some(Duration::from_secs(10)) };
+
+impl Budget {
+    pub(crate) fn of(task: &Task<'_>) -> Self {
+        Self { executions: task.setup.strategy.executions, time: task.limits.whole }
+    }
+
+    /// What a stage gets of it.
+    pub(crate) fn share(self, stage: Stage) -> Self {
+        let is_unlimited = self.executions.is_none() && self.time.is_none();
+        match stage {
+            Stage::Opening => self.part(|most| most.div_ceil(2), |time| time / 2).at_most(OPENING),
+            Stage::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
+            Stage::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
+            Stage::WeakMemory { .. } if is_unlimited => DEFAULT,
+            Stage::WeakMemory { used } => {
+                let unused = |time: Duration| if self.executions.is_some() { time.saturating_sub(used) } else { Duration::ZERO };
+                Self {
+                    executions: self.executions.map(|most| most.div_ceil(4)),
+                    time: self.time.map(|time| unused(time).saturating_add(time / 4)),
+                }
+            }
+            Stage::Recheck { schedules } => Self { time: if is_unlimited { DEFAULT.time } else { self.time }, ..self }
+                .at_most(schedules.saturating_mul(4).max(LEAST_RECHECK)),
+        }
+    }
+
+    fn part(self, of_executions: fn(u64) -> u64, of_time: fn(Duration) -> Duration) -> Self {
+        match self.executions {
+            Some(most) => Self { executions: Some(of_executions(most)), ..self },
+            None => Self { time: self.time.map(of_time), ..self },
+        }
+    }
+
+    /// The same with no more than so many executions.
+    pub(crate) fn at_most(self, executions: u64) -> Self {
+        Self { executions: Some(self.executions.map_or(executions, |most| most.min(executions))), ..self }
+    }
+
+    /// The same with no less than this time.
+    pub(crate) fn at_least(self, least: Duration) -> Self {
+        Self { time: self.time.map(|time| time.max(least)), ..self }
+    }
+
+    /// What a finished stage leaves.
+    pub(crate) fn less(self, done: &Explored) -> Self {
+        Self { executions: self.executions.map(|most| most.saturating_sub(done.counts.executions())), ..self.after(done.time) }
+    }
+
+    /// The same with this much less time.
+    pub(crate) fn after(self, used: Duration) -> Self {
+        Self { time: self.time.map(|time| time.saturating_sub(used)), ..self }
+    }
+
+    /// Whether its time is only a safety limit, so that a stage that runs out of it ends the search.
+    pub(crate) fn has_safety_limit(self) -> bool {
+        self.executions.is_some() && self.time.is_some()
+    }
+
+    /// Has `search` do a task within these limits.
+    pub(crate) fn spend<T>(self, task: &Task<'_>, search: impl FnOnce(&Task<'_>) -> T) -> T {
+        let setup = Setup { strategy: Config { executions: self.executions, ..task.setup.strategy }, ..task.setup.clone() };
+        search(&Task { setup: &setup, limits: Limits { whole: self.time, ..task.limits }, ..*task })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STAGES: [Stage; 5] = [
+        Stage::Opening,
+        Stage::Guided,
+        Stage::Prediction,
+        Stage::WeakMemory { used: Duration::from_secs(20) },
+        Stage::Recheck { schedules: 300 },
+    ];
+
+    /// The executions and seconds of each stage; 0 for no limit.
+    fn shares(executions: Option<u64>, seconds: Option<u64>) -> [(u64, u64); 5] {
+        let whole = Budget { executions, time: seconds.map(Duration::from_secs) };
+        STAGES.map(|stage| whole.share(stage)).map(|share| (share.executions.unwrap_or(0), share.time.unwrap_or_default().as_secs()))
+    }
+
+    #[test]
+    fn without_a_bound_on_executions_the_time_is_divided() {
+        assert_eq!(shares(None, Some(80)), [(100, 40), (0, 40), (0, 60), (0, 20), (1200, 80)]);
+        assert_eq!(shares(None, None), [(100, 0), (0, 0), (0, 0), (50_000, 10), (1200, 10)]);
+    }
+
+    #[test]
+    fn with_a_bound_on_executions_a_stage_has_all_the_time_that_is_left() {
+        assert_eq!(shares(Some(400), Some(80)), [(100, 80), (200, 80), (300, 80), (100, 60 + 20), (400, 80)]);
+        assert_eq!(shares(Some(400), None), [(100, 0), (200, 0), (300, 0), (100, 0), (400, 0)]);
+    }
+}

@@ -4,5 +4,6 @@ pub(crate) mod pace;
 pub(crate) mod pauses;
 pub(crate) mod perturb;
 pub(crate) mod settings;
+mod slot;
 pub(crate) mod trap;
 pub(crate) mod wanted;

@@ -6,14 +6,15 @@
 //! first access that follows no conflicting one gets only a few pauses, from spare time.
 
 use core::ops::Range;
-use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
-use core::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+use core::sync::atomic::AtomicU64;
+use core::sync::atomic::Ordering::Relaxed;
 
 use model::ids::SiteKey;
 use model::pair::Rw;
 use model::pauses::{HEADER, MOST_PLACES, PLACE, TRIGGER};
 
 use super::pace::Pace;
+use super::slot::{Paused, Slot};
 use crate::sys;
 
 /// A paused thread waits in steps of so many nanoseconds.
@@ -27,8 +28,9 @@ const BURST: u64 = 1_000_000_000;
 /// The next pause at a place is due when its arrivals have grown by this part: after an interleaving, and after none.
 const GROWTH: [u64; 2] = [8, 2];
 
-const FREE: usize = 0;
-const BUSY: usize = usize::MAX;
+/// A pause's tag is the number of its place, with this bit if its thread has written, so that a read conflicts too.
+const WRITTEN: u16 = 1 << 15;
+const _: () = assert!(MOST_PLACES <= WRITTEN as usize);
 
 /// A pair's first access. Zeroed, it is none.
 #[derive(Clone, Copy, Debug, Default)]
@@ -56,12 +58,7 @@ pub(crate) struct Pauses {
     not_before: &'static AtomicU64,
     places: &'static [[AtomicU64; PLACE]],
     triggers: &'static [[AtomicU64; TRIGGER]],
-    /// `FREE`; the address for which a thread is paused; or `BUSY`, before and after that.
-    paused: AtomicUsize,
-    /// The number of that thread's place.
-    place: AtomicUsize,
-    /// Whether that thread has written there, so that a read conflicts too.
-    has_written: AtomicBool,
+    slot: Slot,
 }
 
 impl Pauses {
@@ -70,26 +67,22 @@ impl Pauses {
         let ([count, not_before], rest) = words.split_first_chunk::<HEADER>()?;
         let count = usize::try_from(count.load(Relaxed)).ok().filter(|&count| count <= MOST_PLACES)?;
         let (places, triggers) = rest.split_at_checked(count * PLACE)?;
-        let (paused, place, has_written) = (AtomicUsize::new(FREE), AtomicUsize::new(0), AtomicBool::new(false));
-        Some(Self { not_before, places: places.as_chunks().0, triggers: triggers.as_chunks().0, paused, place, has_written })
+        Some(Self { not_before, places: places.as_chunks().0, triggers: triggers.as_chunks().0, slot: Slot::default() })
     }
 
     /// Before a node. Whether the thread may pause there.
     pub(crate) fn arrive(&self, firsts: &mut Firsts, site: SiteKey) -> Option<Arrival> {
         let number = self.places.binary_search_by_key(&site.0, |[own, ..]| own.load(Relaxed)).ok()?;
         let first = core::mem::take(firsts.0.get_mut(number)?);
-        (first.address != FREE).then_some(Arrival { number, first })
+        (first.address != 0).then_some(Arrival { number, first })
     }
 
     /// Before an access. Ends a pause that waits for it.
     pub(crate) fn interleave(&self, bytes: &Range<usize>, rw: Rw) {
-        let paused = self.paused.load(Acquire);
+        let conflicts = |Paused { address, tag }| bytes.contains(&address) && (rw.writes() || tag & WRITTEN != 0);
         // The access may end the process, so it is counted here.
-        if paused != FREE
-            && bytes.contains(&paused)
-            && (rw.writes() || self.has_written.load(Relaxed))
-            && let Some([_, interleaved, ..]) = self.places.get(self.place.load(Relaxed))
-            && self.paused.compare_exchange(paused, BUSY, Relaxed, Relaxed).is_ok()
+        if let Some(paused) = self.slot.end_if(conflicts)
+            && let Some([_, interleaved, ..]) = self.places.get(usize::from(paused.tag & !WRITTEN))
         {
             interleaved.fetch_add(1, Relaxed);
         }
@@ -111,23 +104,19 @@ impl Pauses {
         let Some([_, _, in_vain, arrivals, due]) = self.places.get(number) else { return };
         let tries = usize::try_from(in_vain.load(Relaxed)).unwrap_or(usize::MAX);
         let is_hopeless = !first.is_contended && tries >= PATIENCE.len();
-        if is_hopeless || arrivals.fetch_add(1, Relaxed) < due.load(Relaxed) || self.paused.load(Relaxed) != FREE {
+        if is_hopeless || arrivals.fetch_add(1, Relaxed) < due.load(Relaxed) || !self.slot.is_free() {
             return;
         }
         let start = sys::monotonic_time();
         let reserve = if first.is_contended { 0 } else { BURST };
-        if start < self.not_before.load(Relaxed) + reserve || self.paused.compare_exchange(FREE, BUSY, Acquire, Relaxed).is_err() {
+        let tag = u16::try_from(number).unwrap_or_default() | if first.writes { WRITTEN } else { 0 };
+        if start < self.not_before.load(Relaxed) + reserve || !self.slot.take(Paused { address: first.address, tag }) {
             return;
         }
         pace.never_pause();
-        self.place.store(number, Relaxed);
-        self.has_written.store(first.writes, Relaxed);
-        self.paused.store(first.address, Release);
         let end = start + PATIENCE[tries % PATIENCE.len()];
-        while self.paused.load(Relaxed) != BUSY && sys::monotonic_time() < end {
-            sys::sleep(STEP);
-        }
-        let is_interleaved = self.paused.swap(BUSY, Relaxed) == BUSY;
+        let steps = core::iter::repeat_with(sys::monotonic_time).take_while(|&now| now < end);
+        let is_interleaved = self.slot.wait(steps, || sys::sleep(STEP));
         if is_interleaved {
             sys::sleep(GRACE);
         } else {
@@ -143,7 +132,7 @@ impl Pauses {
     /// Ends the pause of this process. A forked child lacks the paused thread.
     pub(crate) fn end(&self, pace: &Pace) {
         pace.allow_pauses();
-        self.paused.store(FREE, Release);
+        self.slot.free();
     }
 }
 
@@ -173,12 +162,13 @@ mod tests {
 
     #[test]
     fn only_a_conflicting_access_to_the_same_memory_ends_a_pause() {
-        let pauses = table();
-        pauses.paused.store(64, Relaxed);
-        for (bytes, rw, expected) in [(64..68, Rw::Read, 64), (68..72, Rw::Write, 64), (60..68, Rw::Write, BUSY)] {
+        for (tag, bytes, rw, ends) in
+            [(0, 64..68, Rw::Read, 0), (0, 68..72, Rw::Write, 0), (0, 60..68, Rw::Write, 1), (WRITTEN, 64..68, Rw::Read, 1)]
+        {
+            let pauses = table();
+            assert!(pauses.slot.take(Paused { address: 64, tag }));
             pauses.interleave(&bytes, rw);
-            assert_eq!(pauses.paused.load(Relaxed), expected);
+            assert_eq!((pauses.places[0][1].load(Relaxed), pauses.slot.wait(0..0, || ())), (ends, ends == 1));
         }
-        assert_eq!(pauses.places[0][1].load(Relaxed), 1);
     }
 }

@@ -4,12 +4,13 @@
 //! one, or else before its second access. A pause ends by itself, which resolves thrashing.
 
 use core::ops::Range;
+use core::sync::atomic::AtomicU32;
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicU32, AtomicUsize};
 
 use model::ids::SiteKey;
 use model::prediction::trap::{MOST_TRAPS, Trap};
 
+use super::slot::{Paused, Slot};
 use crate::sys;
 
 /// Threads wait in steps of so many nanoseconds.
@@ -21,9 +22,6 @@ const GRACE: u32 = 10;
 /// So many pauses are made for each doubling of a window's occurrences, which spreads them over a long run.
 const PAUSES: u32 = 8;
 
-const FREE: usize = 0;
-const SPRUNG: usize = usize::MAX;
-
 /// For each trap, the address of a thread's first access (0 if it is not armed) and how many locks it held there.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Armed([(usize, usize); MOST_TRAPS]);
@@ -31,8 +29,7 @@ pub(crate) struct Armed([(usize, usize); MOST_TRAPS]);
 #[derive(Debug)]
 struct Set {
     trap: Trap,
-    /// `FREE`, `SPRUNG`, or the address for which a thread is paused.
-    paused: AtomicUsize,
+    slot: Slot,
     windows: AtomicU32,
     early_remotes: AtomicU32,
 }
@@ -41,31 +38,23 @@ struct Set {
 #[derive(Debug, Default)]
 pub(crate) struct Traps([Option<Set>; MOST_TRAPS]);
 
-/// Whether the condition came true in time.
-fn wait(condition: impl Fn() -> bool) -> bool {
-    (0..PATIENCE).take_while(|_| !condition()).for_each(|_| sys::sleep(STEP));
-    condition()
-}
-
 impl Set {
     fn pause(&self, address: usize) {
         let number = self.windows.fetch_add(1, Relaxed);
-        if number.is_multiple_of((number / (2 * PAUSES) + 1).next_power_of_two())
-            && self.paused.compare_exchange(FREE, address, Relaxed, Relaxed).is_ok()
-        {
-            if wait(|| self.paused.load(Relaxed) == SPRUNG) {
+        if number.is_multiple_of((number / (2 * PAUSES) + 1).next_power_of_two()) && self.slot.take(Paused { address, tag: 0 }) {
+            if self.slot.wait(0..PATIENCE, || sys::sleep(STEP)) {
                 sys::sleep(GRACE * STEP);
             }
-            self.paused.store(FREE, Relaxed);
+            self.slot.free();
         }
     }
 
     /// A remote access that comes too early waits for a window, unless its locks might keep the other thread from getting there.
     fn spring(&self, bytes: &Range<usize>, may_wait: bool) {
         if may_wait && self.early_remotes.fetch_add(1, Relaxed) < PAUSES {
-            wait(|| self.paused.load(Relaxed) != FREE);
+            (0..PATIENCE).take_while(|_| self.slot.is_free()).for_each(|_| sys::sleep(STEP));
         }
-        let _ = self.paused.fetch_update(Relaxed, Relaxed, |address| (address != FREE && bytes.contains(&address)).then_some(SPRUNG));
+        self.slot.end_if(|paused| bytes.contains(&paused.address));
     }
 }
 
@@ -73,7 +62,7 @@ impl Traps {
     /// One more, if there is room for it.
     pub(crate) fn add(&mut self, trap: Trap) {
         if let Some(free) = self.0.iter_mut().find(|set| set.is_none()) {
-            *free = Some(Set { trap, paused: AtomicUsize::new(FREE), windows: AtomicU32::new(0), early_remotes: AtomicU32::new(0) });
+            *free = Some(Set { trap, slot: Slot::default(), windows: AtomicU32::new(0), early_remotes: AtomicU32::new(0) });
         }
     }
 

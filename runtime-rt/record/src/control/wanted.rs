@@ -6,28 +6,27 @@
 //! order may cost is bounded for the whole process, and each time in vain halves what is left to the next.
 //! Not handled: orders of more than two accesses.
 
-use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicU32, Ordering};
 
 use model::ids::SiteKey;
 use model::wanted::{MOST_WANTED, Wanted};
 
+use super::slot::{Paused, Slot};
 use crate::memory::shadow::Address;
 use crate::sys;
 
-/// The part of memory that an access is about to touch: its address, and its length in the lowest bits.
+/// The part of memory that an access is about to touch. Its tag is its length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Place(u64);
+struct Place(Paused);
 
 impl Place {
-    const LENGTH: u32 = 16;
-
     fn new(address: Address, length: u32) -> Self {
-        Self((address.0 as u64) << Self::LENGTH | u64::from(length.clamp(1, (1 << Self::LENGTH) - 2)))
+        Self(Paused { address: address.0, tag: u16::try_from(length.max(1)).unwrap_or(u16::MAX) })
     }
 
     fn overlaps(self, other: Self) -> bool {
-        let (start, end) = (|place: Self| place.0 >> Self::LENGTH, |place: Self| (place.0 >> Self::LENGTH) + (place.0 & 0xffff));
-        start(self) < end(other) && start(other) < end(self)
+        let end = |Self(place): Self| place.address + usize::from(place.tag);
+        self.0.address < end(other) && other.0.address < end(self)
     }
 }
 
@@ -35,14 +34,11 @@ impl Place {
 #[derive(Debug)]
 pub(crate) struct Order {
     wanted: Wanted,
-    /// Who is held at the second site: `FREE` nobody; `PASSED` somebody whom another thread's access came before; else somebody at this `Place`.
-    held: AtomicU64,
+    /// The thread that is held at the second site.
+    held: Slot,
     /// How many steps the next thread is held at most.
     patience: AtomicU32,
 }
-
-const FREE: u64 = 0;
-const PASSED: u64 = u64::MAX;
 
 /// How long one step is: the kernel wakes a sleeper some 50 µs late.
 const STEP: u32 = 50_000;
@@ -53,7 +49,7 @@ const GRACE: u32 = 10;
 
 impl Order {
     fn new(wanted: Wanted) -> Self {
-        Self { wanted, held: AtomicU64::new(FREE), patience: AtomicU32::new(PATIENCE) }
+        Self { wanted, held: Slot::default(), patience: AtomicU32::new(PATIENCE) }
     }
 
     /// Before an access at one of the two sites: holds the thread back, by `step` after `step`.
@@ -78,28 +74,21 @@ impl Order {
 
     /// Whether somebody was held at this place, who may now go on, after this thread's access.
     fn pass(&self, place: Place) -> bool {
-        let held = self.held.load(Ordering::Relaxed);
-        let is_met = held != FREE && held != PASSED && Place(held).overlaps(place);
-        is_met && self.held.compare_exchange(held, PASSED, Ordering::Relaxed, Ordering::Relaxed).is_ok()
+        self.held.end_if(|held| Place(held).overlaps(place)).is_some()
     }
 
     fn hold(&self, place: Place, mut step: impl FnMut()) {
         let patience = self.patience.load(Ordering::Relaxed);
-        if patience == 0 || self.held.compare_exchange(FREE, place.0, Ordering::Relaxed, Ordering::Relaxed).is_err() {
+        if patience == 0 || !self.held.take(place.0) {
             return;
         }
-        for _ in 0..patience {
-            step();
-            if self.held.load(Ordering::Relaxed) == PASSED {
-                break;
-            }
-        }
-        if self.held.swap(FREE, Ordering::Relaxed) == PASSED {
+        if self.held.wait(0..patience, &mut step) {
             self.patience.store(0, Ordering::Relaxed);
             (0..GRACE).for_each(|_| step());
         } else {
             self.in_vain();
         }
+        self.held.free();
     }
 
     fn in_vain(&self) {
@@ -142,7 +131,7 @@ impl Orders {
 
     /// In a forked child: who was held is not here.
     pub(crate) fn after_fork(&self) {
-        self.orders.iter().flatten().for_each(|order| order.held.store(FREE, Ordering::Relaxed));
+        self.orders.iter().flatten().for_each(|order| order.held.free());
     }
 }
 
@@ -199,10 +188,11 @@ mod tests {
         let order = order(FIRST, SECOND);
         let steps = held(&order, FIRST, place(8, 8), |step| {
             let at = if step == 2 { 16 } else { 8 };
-            order.held.store(if step == 1 { FREE } else { place(at, 8).0 }, Ordering::Relaxed);
+            order.held.free();
+            assert!(step == 1 || order.held.take(place(at, 8).0));
         });
         assert_eq!(steps, 3, "not one at other memory");
-        assert_eq!(order.held.load(Ordering::Relaxed), PASSED);
+        assert!(order.held.wait(0..0, || ()), "it has ended the pause");
     }
 
     #[test]
@@ -231,7 +221,7 @@ mod tests {
         let mut orders = Orders::default();
         orders.add(Wanted { between: FIRST, second: SECOND });
         let order = orders.of(SECOND).expect("its order");
-        order.held.store(place(8, 8).0, Ordering::Relaxed);
+        assert!(order.held.take(place(8, 8).0));
         orders.after_fork();
         assert_eq!(held(order, FIRST, place(8, 8), |_| ()), PATIENCE);
         assert!(orders.of(SiteKey(3)).is_none() && Orders::default().of(FIRST).is_none());

@@ -2,7 +2,8 @@
 
 use tree_sitter::Node;
 
-use super::place::{callee, descendants, words};
+use super::place::{callee, words};
+use crate::syntax::tree::descendants;
 
 /// In lower case.
 const PURE: [&str; 21] = [

@@ -3,8 +3,8 @@
 use tree_sitter::Node;
 
 use super::outline::{self, Point};
-use super::place::{Place, Shape, Update, ancestors, descendants, function_body, is_constexpr, is_test, word};
-use crate::syntax::tree::{Syntax, children};
+use super::place::{Place, Shape, Update, function_body, is_constexpr, is_test, word};
+use crate::syntax::tree::{Syntax, ancestors, children, descendants};
 
 /// A parsed file.
 pub struct Source {

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use tree_sitter::Node;
 
-use crate::syntax::tree::{children, is_body};
+use crate::syntax::preprocessed::is_word;
+use crate::syntax::tree::{ancestors, descendants, is_body};
 
 /// Longer names are cut, to stay within the limit of the schedule language.
 const LONGEST_WORD: usize = 40;
@@ -90,17 +91,6 @@ impl Place {
     }
 }
 
-/// A node and those around it, innermost first.
-pub(super) fn ancestors(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
-    std::iter::successors(Some(node), Node::parent)
-}
-
-/// A node and those in it, in the order of the text.
-pub(super) fn descendants(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
-    let mut stack = vec![node];
-    std::iter::from_fn(move || stack.pop().inspect(|&next| stack.extend(children(next).into_iter().rev())))
-}
-
 fn is_lambda(body: Node<'_>) -> bool {
     body.parent().is_some_and(|parent| parent.kind() == "lambda_expression")
 }
@@ -119,7 +109,7 @@ fn head<'t>(text: &'t str, body: Node<'_>) -> &'t str {
 }
 
 pub(super) fn words(text: &str) -> impl DoubleEndedIterator<Item = &str> {
-    text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|word| !word.is_empty())
+    text.split(|letter| !is_word(letter)).filter(|word| !word.is_empty())
 }
 
 pub(super) fn is_constexpr(text: &str, body: Node<'_>) -> bool {

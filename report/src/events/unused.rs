@@ -8,8 +8,9 @@ use std::ops::Range;
 use tree_sitter::Node;
 
 use super::effects::has_effects;
-use super::place::{ancestors, descendants, words};
-use crate::syntax::tree::children;
+use super::place::words;
+use crate::syntax::preprocessed::has_word;
+use crate::syntax::tree::{ancestors, children, descendants};
 
 /// Where declarations may be deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +109,7 @@ fn is_function(declaration: Node<'_>) -> bool {
 }
 
 fn mentions(text: &str, node: Node<'_>, name: &str) -> bool {
-    matches!(node.kind(), "identifier" | "type_identifier" | "preproc_arg") && words(&text[node.byte_range()]).any(|word| word == name)
+    matches!(node.kind(), "identifier" | "type_identifier" | "preproc_arg") && has_word(&text[node.byte_range()], name)
 }
 
 fn is_capture(name: Node<'_>) -> bool {

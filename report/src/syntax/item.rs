@@ -5,7 +5,7 @@ use std::ops::Range;
 use tree_sitter::Node;
 
 use super::file::File;
-use super::tree::{children, is_body};
+use super::tree::{ancestors, children, descendants_through, is_body};
 
 const FUNCTIONS: [&str; 2] = ["function_definition", "lambda_expression"];
 pub(crate) const CLASSES: [&str; 2] = ["class_specifier", "struct_specifier"];
@@ -81,7 +81,7 @@ impl<'a> Item<'a> {
 
     /// Itself first.
     pub(crate) fn ancestors(self) -> impl Iterator<Item = Self> {
-        std::iter::successors(Some(self), |item| item.parent())
+        ancestors(self.node).map(move |node| self.to(node))
     }
 
     pub(crate) fn children(self) -> Vec<Self> {
@@ -94,14 +94,7 @@ impl<'a> Item<'a> {
 
     /// Itself and all below it in the order of the text, but for the inside of lambdas.
     pub(crate) fn descendants(self) -> Vec<Self> {
-        let (mut found, mut work) = (Vec::new(), vec![self]);
-        while let Some(item) = work.pop() {
-            found.push(item);
-            if item == self || !item.is("lambda_expression") {
-                work.extend(item.children().into_iter().rev());
-            }
-        }
-        found
+        descendants_through(self.node, |node| node == self.node || node.kind() != "lambda_expression").map(|node| self.to(node)).collect()
     }
 
     /// The later children of its parent.

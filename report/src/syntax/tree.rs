@@ -65,3 +65,25 @@ pub(crate) fn is_body(node: &Node<'_>) -> bool {
 pub(crate) fn children(node: Node<'_>) -> Vec<Node<'_>> {
     node.named_children(&mut node.walk()).filter(|child| child.kind() != "comment").collect()
 }
+
+/// A node and those around it, innermost first.
+pub(crate) fn ancestors(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
+    std::iter::successors(Some(node), Node::parent)
+}
+
+/// A node and those in it, in the order of the text.
+pub(crate) fn descendants(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
+    descendants_through(node, |_| true)
+}
+
+/// The same without the inside of the nodes that are not to be entered.
+pub(crate) fn descendants_through<'a>(node: Node<'a>, enters: impl Fn(Node<'a>) -> bool) -> impl Iterator<Item = Node<'a>> {
+    let mut stack = vec![node];
+    std::iter::from_fn(move || {
+        let next = stack.pop()?;
+        if enters(next) {
+            stack.extend(children(next).into_iter().rev());
+        }
+        Some(next)
+    })
+}

@@ -6,12 +6,12 @@ use model::ids::fnv1a;
 use model::repair::Risk;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use serde_sarif::sarif::{SCHEMA_URL, Sarif};
 use similar::{DiffOp, DiffTag, TextDiff};
 
 use crate::bugs::{Bug, Diagnosed};
 use crate::input::{Finding, Step, Subject, line_of};
 
+const SCHEMA_URL: &str = "https://schemastore.azurewebsites.net/schemas/json/sarif-2.1.0.json";
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 
 /// The rules that were used, and the results by their fingerprint before it is made unique.
@@ -38,7 +38,10 @@ pub fn sarif_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
     for (search, (level, fate)) in searches {
         for failure in search.failures.iter().filter(|failure| seen.insert((failure.kind, &failure.location))) {
             let text = format!("{}{fate}. To reproduce: {}", failure.message, failure.replay);
-            let mut result = json!({ "level": level, "message": message(&text), "codeFlows": flows(subject, failure) });
+            let mut result = json!({ "level": level, "message": message(&text) });
+            if let Some(flows) = flows(subject, failure) {
+                result["codeFlows"] = flows;
+            }
             if let Some(n) = bugs.extract_if(.., |&mut n| diagnosed.bugs[n].is(failure)).next() {
                 add_bug(subject, diagnosed, n, &mut result);
             }
@@ -61,7 +64,7 @@ pub fn sarif_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
     let rules: Value = log.rules.iter().map(|(id, text)| json!({ "id": id, "shortDescription": { "text": text } })).collect();
     let tool = json!({ "driver": { "name": "atomfix", "version": env!("CARGO_PKG_VERSION"), "rules": rules } });
     let log = json!({ "$schema": SCHEMA_URL, "version": "2.1.0", "runs": [{ "tool": tool, "results": log.results }] });
-    serde_json::from_value::<Sarif>(log).and_then(|typed| serde_json::to_string_pretty(&typed)).expect("the log fits the schema") + "\n"
+    format!("{log:#}\n")
 }
 
 /// A fix is relative to the unpatched files, so it includes the earlier patches that it was verified on.
@@ -143,9 +146,11 @@ fn path<'a>(subject: &'a Subject, file: &'a str) -> &'a str {
 
 /// What has no line is placed in the program itself: viewers refuse a location without a file.
 fn location(subject: &Subject, place: &str) -> Value {
-    let (file, region) =
-        line_of(place).map_or((&*subject.name, None), |(file, line)| (path(subject, file), Some(json!({ "startLine": line }))));
-    json!({ "physicalLocation": { "artifactLocation": { "uri": uri(file) }, "region": region } })
+    let physical = match line_of(place) {
+        Some((file, line)) => json!({ "artifactLocation": { "uri": uri(path(subject, file)) }, "region": { "startLine": line } }),
+        None => json!({ "artifactLocation": { "uri": uri(&subject.name) } }),
+    };
+    json!({ "physicalLocation": physical })
 }
 
 fn uri(file: &str) -> String {

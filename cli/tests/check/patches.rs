@@ -299,7 +299,7 @@ fn fix_writes_the_patch_in_one_command_and_reports_carry_it() {
         atomfix report ./app -o ../log.sarif; atomfix report ./app -o ../page.html; patch --dry-run -p1 -d .. <../app.patch";
     sandbox.shell(script).has(0, &["Make fill atomic", "checking file app.c"]);
     assert_eq!(sandbox.read("app.c"), LOST_UPDATE);
-    let log: Value = serde_json::from_str(&sandbox.read("log.sarif")).expect("JSON");
+    let log: Value = crate::check::reports::sarif(&sandbox.read("log.sarif"));
     let change = &log["runs"][0]["results"][0]["fixes"][0]["artifactChanges"][0];
     assert_eq!(
         [&change["artifactLocation"]["uri"], &change["replacements"][0]["insertedContent"]["text"]],

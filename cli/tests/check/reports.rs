@@ -56,12 +56,31 @@ fn the_page_is_accessible_in_both_themes_and_shows_markup_as_text() {
     }
 }
 
+/// A log, which must fit the schema: nothing is lost on its way through the standard's types.
+pub(crate) fn sarif(text: &str) -> Value {
+    let log: Value = serde_json::from_str(text).expect("JSON");
+    let typed: serde_sarif::sarif::Sarif = serde_json::from_value(log.clone()).expect("SARIF");
+    assert_eq!(serde_json::to_value(typed).expect("JSON"), log);
+    log
+}
+
+#[test]
+fn sarif_without_a_line_or_steps_fits_the_schema() {
+    let (kind, location) = (model::report::FailureKind::Signal, "?".to_owned());
+    let (message, replay, details, timeline) = Default::default();
+    let failures = vec![report::Finding { kind, location, count: 1, message, replay, details, timeline }];
+    let (program, coverage, notes, outcomes) = Default::default();
+    let before = Some(report::Search { program, coverage, notes, outcomes, failures, schedules: 1, complete: false, seconds: 0.0 });
+    let log = sarif(&report::sarif(&report::Subject { name: "app".to_owned(), before, ..report::Subject::default() }));
+    assert_eq!(log["runs"][0]["results"][0]["locations"][0]["physicalLocation"]["artifactLocation"]["uri"], "app");
+}
+
 #[test]
 fn sarif_has_a_flow_for_each_thread_and_fingerprints_that_survive_moved_lines() {
     let [first, moved] = [SOURCE.to_owned(), format!("\n\n{SOURCE}")].map(|source| {
         let sandbox = fixed(&source);
         sandbox.shell("atomfix report ./fixed --format sarif -o log").has(0, &[]);
-        serde_json::from_str::<Value>(&sandbox.read("log")).expect("JSON")["runs"][0]["results"].take()
+        sarif(&sandbox.read("log"))["runs"][0]["results"].take()
     });
     let rules: Vec<_> = first.as_array().expect("results").iter().map(|result| &result["ruleId"]).collect();
     assert_eq!(rules, ["assert", "protected-pair", "unprotected-pair"]);

@@ -1,6 +1,6 @@
 //! The output of `atomfix check --swap`.
 
-use driver::profile::{Options, Profiled, pause};
+use driver::profile::{Options, Positions, Profiled};
 use driver::wording::{counted, pasted};
 
 use super::Detail;
@@ -14,9 +14,10 @@ pub(crate) fn show(options: &Options, Profiled { tally, fuzzed, program, .. }: &
     println!("{}: {verdict}\n  assetfuzzer on real threads: {}", options.program.display(), tally.outcome());
     let (tried, all) = (fuzzed.candidates - fuzzed.left, counted(fuzzed.candidates, "prediction"));
     println!("  note: tried {tried} of {all}; {} were seen to happen", fuzzed.created.len());
+    let positions = Positions::new(program);
     for (ending, traps) in fuzzed.failures.iter().take(detail.room(FAILURES_SHOWN)) {
         println!("\nerror: a directed run failed ({ending})");
-        traps.iter().for_each(|trap| say(&format!("  {}\n", pause(program, trap))));
+        traps.iter().for_each(|trap| say(&format!("  {}\n", positions.pause(trap))));
     }
     show_rest(fuzzed.failures.len().saturating_sub(detail.room(FAILURES_SHOWN)), "more failed run");
     if !tally.failed.is_empty() {

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use driver::fix::Experiments;
-use driver::profile::{Forced, Options, Profiled, Steps, Tally};
+use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
-use model::ids::{FunctionId, NodeId, SiteKey};
+use model::ids::SiteKey;
 use model::observation::Observations;
 use model::operation::is_standard_library;
 use model::pair::Atomicity;
@@ -127,8 +127,8 @@ fn failed_directed(tally: &Tally, program: &Program) -> String {
     if tally.failed_directed == 0 {
         return String::new();
     }
-    let sites = program.sites();
-    let place = |site| readable(&place_of(program, &sites, site));
+    let positions = Positions::new(program);
+    let place = |site| readable(&positions.of(site));
     let line = |order: &Wanted| format!("\n  {} just before {} in another thread", place(order.between), place(order.second));
     let orders: String = tally.failed_orders.iter().map(line).collect();
     let runs = counted(tally.failed_directed, "failed run");
@@ -137,16 +137,12 @@ fn failed_directed(tally: &Tally, program: &Program) -> String {
 
 /// Where memory was used that another thread had freed, a line each.
 fn used_after_free(tally: &Tally, program: &Program) -> String {
-    let sites = program.sites();
+    let positions = Positions::new(program);
     let line = |(&site, &count): (&SiteKey, &u32)| {
-        let (place, processes) = (readable(&place_of(program, &sites, site)), counted(count, "process"));
+        let (place, processes) = (readable(&positions.of(site)), counted(count, "process"));
         format!("note: use after free at {place} in {processes}, counted as failed\n")
     };
     tally.used_after_free.iter().map(line).collect()
-}
-
-fn place_of(program: &Program, sites: &BTreeMap<SiteKey, (FunctionId, NodeId)>, site: SiteKey) -> String {
-    sites.get(&site).map_or_else(|| site.to_string(), |&(function, node)| program.function(function).place_of(node))
 }
 
 /// What was learned, and how much of the program it covers.

@@ -17,7 +17,7 @@ use profiler::run::Ending;
 
 use super::narrow::{Blame, Ran, narrow};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options, ROUNDS};
-use super::positions::positions;
+use super::positions::Positions;
 use super::runs::{Task, run_steered};
 use super::tally::Tally;
 use super::target::Shape;
@@ -189,7 +189,8 @@ impl Runner<'_> {
     }
 
     fn describe(&self, frontiers: &BTreeSet<[SiteKey; 2]>) -> BTreeSet<String> {
-        let ends = frontiers.iter().map(|&frontier| positions(self.task.known.0, frontier));
+        let positions = Positions::new(self.task.known.0);
+        let ends = frontiers.iter().map(|frontier| frontier.map(|site| positions.of(site)));
         ends.map(|[head, tail]| readable(&format!("from {head} to {tail}"))).collect()
     }
 }

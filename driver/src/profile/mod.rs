@@ -20,6 +20,7 @@ pub use force::Forced;
 pub use fuzz::Fuzzed;
 pub use options::{Fuzzing, Options};
 pub(crate) use options::{LEAST_RUNS, LONGEST_ROUND, ROUNDS};
+pub use positions::Positions;
 pub use results::{pause, write_results};
 pub(crate) use runs::{run_plain, statuses};
 pub use stage::{Profiled, profile, profile_and_force};

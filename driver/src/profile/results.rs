@@ -10,7 +10,7 @@ use profiler::run::Ending;
 use report::{Finding, Search};
 
 use super::options::Options;
-use super::positions::positions;
+use super::positions::Positions;
 use super::stage::Profiled;
 use crate::base::error::Failure;
 use crate::base::input;
@@ -21,8 +21,7 @@ const NOTE: &str = "real threads leave no schedule to replay";
 /// Where a directed run paused a thread, in words.
 #[must_use]
 pub fn pause(program: &Program, trap: &Trap) -> String {
-    let [first, second, remote] = positions(program, [trap.first, trap.second, trap.remote]);
-    format!("a thread was paused between {first} and {second} for another at {remote}")
+    Positions::new(program).pause(trap)
 }
 
 /// Writes the result of a profile with directed runs, which took `time`, to the files that are named. A run counts as a schedule.
@@ -69,6 +68,7 @@ pub fn write_results(
 
 /// One for each directed run that failed, and one for each ending of observing runs.
 fn findings(Profiled { tally, fuzzed, program, .. }: &Profiled) -> Vec<Finding> {
+    let positions = Positions::new(program);
     let finding = |ending: Ending, traps: &[Trap], count: usize| Finding {
         kind: match ending {
             Ending::Signal(_) => FailureKind::Signal,
@@ -78,9 +78,9 @@ fn findings(Profiled { tally, fuzzed, program, .. }: &Profiled) -> Vec<Finding> 
             Ending::Passed | Ending::Status(_) | Ending::Interrupted => FailureKind::ExitStatus,
         },
         message: format!("the command failed ({ending})"),
-        location: traps.first().map_or_else(|| "?".to_owned(), |trap| positions(program, [trap.first]).concat()),
+        location: traps.first().map_or_else(|| "?".to_owned(), |trap| positions.of(trap.first)),
         count: count as u64,
-        details: traps.iter().map(|trap| pause(program, trap)).collect(),
+        details: traps.iter().map(|trap| positions.pause(trap)).collect(),
         replay: String::new(),
         timeline: Vec::new(),
     };

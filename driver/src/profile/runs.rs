@@ -47,6 +47,8 @@ pub(super) struct Task<'a> {
     pub(super) observer: Observer<'a>,
     /// What is known before the first run.
     pub(super) known: (&'a Program, &'a Observations),
+    /// The program's [`frees`].
+    pub(super) frees: &'a BTreeSet<SiteKey>,
     /// Whether a command's output is dropped, as a program's is.
     pub(super) is_quiet: bool,
 }
@@ -90,7 +92,7 @@ pub(crate) fn statuses(program: &Program, by_command: bool) -> Statuses {
 pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally, Failure> {
     let runs = steps.counting + steps.watching;
     let mut tally = Tally::default();
-    let (mut adaptation, frees) = (Adaptation::default(), frees(task.known.0));
+    let mut adaptation = Adaptation::default();
     let mut watching = Watching::Nothing;
     let mut search = Search::default();
     let subject = (steps.watching > 0).then(|| Subject::of(task.known.0));
@@ -119,7 +121,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         let Timed { finished, deadlocked, shut_down, .. } = run_once(task, setting)?;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
         let has_passed = finished.ending == Ending::Passed;
-        let observed = |outcome| observe(task.recordings, task.symbols, &frees, outcome);
+        let observed = |outcome| observe(task.recordings, task.symbols, task.frees, outcome);
         let ending = match (task.options.paper, has_passed) {
             (true, false) => finished.ending,
             (true, true) => tally.learn(collect::collect(task.recordings, task.symbols, &tally.watched.sets)?),
@@ -145,7 +147,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
 }
 
 /// The sites at which the program's own code deallocates.
-fn frees(program: &Program) -> BTreeSet<SiteKey> {
+pub(super) fn frees(program: &Program) -> BTreeSet<SiteKey> {
     let nodes = program.functions.iter().flat_map(|function| &function.nodes);
     let frees = nodes.filter(|node| matches!(&node.kind, NodeKind::Call(call) if call.gives_back()));
     frees.filter_map(|node| Some(Effect::Free.of(node.site?))).collect()
@@ -183,7 +185,7 @@ pub(super) fn run_steered(task: &Task<'_>, seed: Seed, steering: &str) -> Result
     let mut setting = record_setting(task.recordings, seed, Watching::Nothing, &[]);
     setting.push(format!(":operations=1:delay=0{steering}"));
     let (ending, mut own) = (run_once(task, setting)?.finished.ending, Tally::default());
-    let ending = own.observe(observe(task.recordings, task.symbols, &frees(task.known.0), Outcome::Failed)?, ending);
+    let ending = own.observe(observe(task.recordings, task.symbols, task.frees, Outcome::Failed)?, ending);
     collect::discard(task.recordings)?;
     Ok((ending, own.observations))
 }

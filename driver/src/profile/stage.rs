@@ -107,6 +107,7 @@ fn profile_then<T>(
         scratch: &scratch,
         observer,
         known: (&program, &profile),
+        frees: &super::runs::frees(&program),
         is_quiet: false,
     };
     let (steps, statuses) = (task.steps(), task.statuses());

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use model::ids::SiteKey;
 use model::observation::Observations;
+use model::program::Program;
 use profiler::guardian::Guardian;
 use profiler::swap::{self, Recovery};
 
@@ -116,37 +117,50 @@ impl Target {
         libraries.chain(self.project.implicated()).collect()
     }
 
-    /// Stores more of them, each beside the profile of its code.
+    /// Whether all goes into one profile. Otherwise a program and each of its libraries have their own.
+    fn has_one_profile(&self) -> bool {
+        self.is_in_place() || self.linked.len() == 1
+    }
+
+    /// The folder that has the profile of one of its files, and the code that this profile is about.
+    fn part(&self, linked: &Linked, observer: Observer<'_>) -> Result<(Project, Program), Failure> {
+        let project = if linked.is_library() { Project::of(&linked.path) } else { self.project.clone() };
+        Ok((project, extracted(&self.project, std::slice::from_ref(linked), observer)?))
+    }
+
+    /// Stores more implicated frontiers, each beside the profile of its code.
     pub(super) fn implicate(&self, frontiers: &BTreeSet<[SiteKey; 2]>, observer: Observer<'_>) -> Result<(), Failure> {
-        if self.is_in_place() || self.linked.len() == 1 {
+        if self.has_one_profile() {
             return self.project.implicate(frontiers.clone());
         }
         for linked in &self.linked {
-            let sites = extracted(&self.project, std::slice::from_ref(linked), observer)?.sites();
+            let (project, code) = self.part(linked, observer)?;
+            let sites = code.sites();
             let own: BTreeSet<[SiteKey; 2]> = frontiers.iter().copied().filter(|[head, _]| sites.contains_key(head)).collect();
             if !own.is_empty() {
-                if linked.is_library() { Project::of(&linked.path) } else { self.project.clone() }.implicate(own)?;
+                project.implicate(own)?;
             }
         }
         Ok(())
     }
 
-    /// Adds runs to the stored profiles: a program and each of its libraries get their own parts. Returns the largest number of processes.
+    /// Adds runs to the stored profiles. Returns the largest number of processes.
     pub(super) fn store(&self, runs: &Observations, observer: Observer<'_>) -> Result<usize, Failure> {
-        if self.is_in_place() || self.linked.len() == 1 {
+        if self.has_one_profile() {
             return self.project.add_to_profile(runs);
         }
         let mut most = 0;
         for linked in &self.linked {
-            let part = profiles::about(runs.clone(), &extracted(&self.project, std::slice::from_ref(linked), observer)?);
-            if !linked.is_library() {
-                most = most.max(self.project.add_to_profile(&part)?);
-            } else if !part.runs.is_empty() {
+            let (project, code) = self.part(linked, observer)?;
+            let own = profiles::about(runs.clone(), &code);
+            if linked.is_library() && own.runs.is_empty() {
+                continue;
+            }
+            match project.add_to_profile(&own) {
+                Ok(processes) => most = most.max(processes),
                 // An installed library's folder may not be ours to write.
-                match Project::of(&linked.path).add_to_profile(&part) {
-                    Ok(processes) => most = most.max(processes),
-                    Err(failure) => observer(Event::Warning(&failure.what)),
-                }
+                Err(failure) if linked.is_library() => observer(Event::Warning(&failure.what)),
+                Err(failure) => return Err(failure),
             }
         }
         Ok(most)

@@ -7,6 +7,8 @@ use std::io::{self, Read};
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
+use model::wire;
+
 use super::error::Failure;
 
 /// The whole content of a file, or of a pipe.
@@ -19,11 +21,9 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
 pub(crate) fn read_framed(path: &Path) -> io::Result<Vec<u8>> {
     refuse_endless(path)?;
     let (mut file, mut bytes) = (fs::File::open(path)?, Vec::new());
-    file.by_ref().take(32).read_to_end(&mut bytes)?;
-    if let Some((b"atomfix\0", rest)) = bytes.split_first_chunk()
-        && let Some(&length) = rest.get(8..).and_then(<[u8]>::first_chunk)
-    {
-        file.take(u64::from_le_bytes(length).saturating_add(1)).read_to_end(&mut bytes)?;
+    file.by_ref().take(wire::HEADER as u64).read_to_end(&mut bytes)?;
+    if let Some(length) = wire::body_length(&bytes) {
+        file.take(length.saturating_add(1)).read_to_end(&mut bytes)?;
     }
     Ok(bytes)
 }
@@ -99,7 +99,7 @@ pub(crate) fn scratch() -> Result<tempfile::TempDir, Failure> {
 
 /// Writes a file that the user named, whole or not at all.
 pub fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
-    model::wire::write_atomically(path, content)
+    wire::write_atomically(path, content)
         .map_err(|error| Failure::usage(format!("{}: cannot write: {error}", path.display()), help_to_write(&error)))
 }
 

@@ -18,7 +18,8 @@ use core::fmt;
 use crate::base::ids::fnv1a;
 
 const MAGIC: &[u8; 8] = b"atomfix\0";
-const HEADER: usize = 32;
+/// The bytes before the body.
+pub const HEADER: usize = 32;
 
 /// What a file holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,6 +89,13 @@ pub fn frame(kind: Kind, body: &[u8]) -> Vec<u8> {
     bytes
 }
 
+/// The length of the body that a header announces; `None` if the bytes do not begin with a whole header.
+#[must_use]
+pub fn body_length(bytes: &[u8]) -> Option<u64> {
+    let header = bytes.first_chunk::<HEADER>().filter(|header| header.starts_with(MAGIC))?;
+    Some(u64::from_le_bytes(header.as_chunks().0[2]))
+}
+
 /// The body of a framed file.
 pub fn unframe(kind: Kind, bytes: &[u8]) -> Result<&[u8], Damage> {
     let (header, body) = bytes.split_at_checked(HEADER).ok_or(if bytes.starts_with(MAGIC) || MAGIC.starts_with(bytes) {
@@ -95,22 +103,19 @@ pub fn unframe(kind: Kind, bytes: &[u8]) -> Result<&[u8], Damage> {
     } else {
         Damage::Foreign
     })?;
-    let word = |at: usize| u64::from_le_bytes(header[at..at + 8].try_into().expect("eight bytes"));
     let tag: [u8; 4] = header[8..12].try_into().expect("four bytes");
     let version = u32::from_le_bytes(header[12..16].try_into().expect("four bytes"));
-    if &header[..8] != MAGIC {
-        return Err(Damage::Foreign);
-    }
+    let length = body_length(header).ok_or(Damage::Foreign)?;
     if tag != kind.tag {
         return Err(Damage::OtherKind { found: tag });
     }
     if version != kind.version {
         return Err(Damage::OtherVersion { found: version });
     }
-    if (body.len() as u64) < word(16) {
+    if (body.len() as u64) < length {
         return Err(Damage::Truncated { offset: bytes.len() });
     }
-    if body.len() as u64 != word(16) || fnv1a(body) != word(24) {
+    if body.len() as u64 != length || fnv1a(body).to_le_bytes() != header[24..] {
         return Err(Damage::Corrupt { offset: HEADER });
     }
     Ok(body)

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use model::certificate::Certificate;
 use model::hardening::{Class, Hardening};
 use model::plan::PLAN_SCHEMA;
+use model::program::Program;
 use model::repair::Repair;
 
 use crate::base::error::Failure;
@@ -72,7 +73,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     let linked = Linked::open(&project.program)?;
     linked.refuse_monitored()?;
     if let Some(path) = &options.plan {
-        let (plan, certificate) = named_plan(&project, &linked, path, observer)?;
+        let (plan, certificate) = named_plan(&project, &linked, path, || extracted(&project, std::slice::from_ref(&linked), observer))?;
         return inject(&project, &linked, plan, &certificate, &options.output, observer);
     }
     let (inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
@@ -155,10 +156,10 @@ pub(crate) fn named_plan(
     project: &Project,
     linked: &Linked,
     path: &Path,
-    observer: Observer<'_>,
+    extract: impl FnOnce() -> Result<Program, Failure>,
 ) -> Result<(Hardening, Certificate), Failure> {
     let (plan, text) = project::read_plan(path, &linked.capture.build)?;
-    let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
+    let mut program = extract()?;
     let _ = program.mark_blocking(&plan.blocking);
     let certificate = match plan.schema {
         PLAN_SCHEMA => inference::check_plan(&program, &project.profile()?.evidence(), &plan.plan()),

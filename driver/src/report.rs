@@ -14,6 +14,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::base::wording::{counted, pasted, readable};
+use crate::build::extracted::extracted;
 use crate::build::gated::{Subject, joined};
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
@@ -107,8 +108,11 @@ impl From<Diagnosed> for Reported {
 fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(report::Subject, Diagnosed), Failure> {
     let mut subject = Subject::open_any(&options.program, &[], observer)?;
     let (project, own) = (&subject.project, subject.own());
+    let mut program = subject.extracted(observer)?;
     if own.capture.record.hardened.is_none() && project.plan_path().exists() {
-        let (plan, _) = named_plan(project, own, &project.plan_path(), observer)?;
+        // A plan is checked against its own file's code, without the libraries.
+        let code = || if subject.linked.len() == 1 { Ok(program.clone()) } else { extracted(project, std::slice::from_ref(own), observer) };
+        let (plan, _) = named_plan(project, own, &project.plan_path(), code)?;
         subject.plan = [plan].into_iter().chain(subject.plan).reduce(joined);
     }
     let before = summary::last(&subject, Build::Original);
@@ -116,9 +120,8 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(rep
         let what = format!("{}: there is no plan to report on", options.program.display());
         return Err(Failure::usage(what, format!("run `atomfix fix {} -o OUT`, or `profile` and `harden`", pasted(&options.program))));
     }
-    let (mut program, plan) = (subject.extracted(observer)?, subject.plan.clone().unwrap_or_default());
+    let (sources, plan) = (Sources::of_extracted(&subject, &program, observer), subject.plan.clone().unwrap_or_default());
     let _ = program.mark_blocking(&plan.blocking);
-    let sources = Sources::of(&subject, observer);
     let named = |name: &str| LockTitle::Program(readable(&sources.resolve(&name.replace(" *", " at "))));
     let title = |lock| if let LockTitle::Program(name) = &lock { named(name) } else { lock };
     let mut diagnosed = Diagnosed::default();

@@ -42,6 +42,11 @@ impl<'a> Sources<'a> {
         Self { subject, observer, sites: OnceCell::new(), orders: OnceCell::new() }
     }
 
+    /// The same for a caller that has extracted the subject's program.
+    pub(crate) fn of_extracted(subject: &'a Subject, program: &Program, observer: Observer<'a>) -> Self {
+        Self { sites: sites_of(program).into(), ..Self::of(subject, observer) }
+    }
+
     fn site(&self, site: SiteKey) -> Option<&Site> {
         self.sites.get_or_init(|| sites(self.subject, self.observer)).get(&site)
     }
@@ -107,6 +112,10 @@ fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
         observer(Event::Warning(&format!("source positions are not available: {failure}")));
         Program::default()
     });
+    sites_of(&program)
+}
+
+fn sites_of(program: &Program) -> BTreeMap<SiteKey, Site> {
     let mut sites = BTreeMap::new();
     let functions = (0..).map(FunctionId).zip(&program.functions);
     for (id, function, node) in functions.flat_map(|(id, function)| function.nodes.iter().map(move |node| (id, function, node))) {
@@ -114,7 +123,7 @@ fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
             let position = (!node.source.0.is_empty()).then(|| node.source.to_string());
             sites.entry(site).or_insert_with(|| Site {
                 position,
-                variable: variable(&program, node),
+                variable: variable(program, node),
                 gives_back: gives_back(node),
                 in_library: is_standard_library(&function.name),
                 function: id,

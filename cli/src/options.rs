@@ -130,6 +130,12 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
     seconds.filter(|seconds| !seconds.is_zero()).ok_or_else(|| "not a number of seconds above 0".to_owned())
 }
 
+/// The default of `--step-timeout`, as the help shows it.
+pub(crate) fn step_timeout() -> &'static str {
+    static SECONDS: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| driver::check::STEP_TIMEOUT.as_secs_f64().to_string());
+    &SECONDS
+}
+
 /// Reads `I/N`.
 pub(crate) fn shard(text: &str) -> Result<Shard, String> {
     let numbers = text.split_once('/').and_then(|(index, of)| Some((index.parse::<u32>().ok()?, of.parse::<u32>().ok()?)));

@@ -22,6 +22,7 @@ use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
+use crate::check::STEP_TIMEOUT;
 use crate::check::callers::Callers;
 use crate::check::exploration::{self, Task};
 use crate::check::missed::missed_stores;
@@ -40,7 +41,7 @@ pub struct Options {
 impl Options {
     /// The defaults of `atomfix replay SCHEDULE`.
     pub fn new(schedule: impl Into<PathBuf>) -> Self {
-        Self { schedule: schedule.into(), program: None, step_timeout: Duration::from_secs(10) }
+        Self { schedule: schedule.into(), program: None, step_timeout: STEP_TIMEOUT }
     }
 }
 

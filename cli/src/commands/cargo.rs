@@ -62,7 +62,7 @@ struct Replay {
     /// A schedule file written by `cargo atomfix test`
     schedule: PathBuf,
     /// Report the execution as hung after this time without a step
-    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
+    #[arg(long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
     step_timeout: Duration,
     /// Replay again in gdb, and stop at the critical step
     #[arg(long)]

@@ -67,7 +67,7 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "Limits", long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     max_steps: Option<u64>,
     /// Give an execution up after this time without a step
-    #[arg(help_heading = "Limits", long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
+    #[arg(help_heading = "Limits", long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
     step_timeout: Duration,
 
     /// Report data races as failures

@@ -28,7 +28,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     program: Option<PathBuf>,
     /// Report the execution as hung after this time without a step
-    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
+    #[arg(long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
     step_timeout: Duration,
     /// Refuse a schedule that needs a weaker memory model than this one: sc or c11 [default: the schedule's own]
     #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]

@@ -45,7 +45,7 @@ pub(super) struct Search {
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
     timeout: Duration,
     /// Give an execution up after this time without a step
-    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = options::seconds)]
+    #[arg(long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
     step_timeout: Duration,
     /// Run N tests at a time
     #[arg(short = 'j', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1024))]

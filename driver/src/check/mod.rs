@@ -29,7 +29,7 @@ mod unprotected;
 pub use compat::check_in;
 pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};
 pub use marking::Heuristic;
-pub use options::{Cluster, Guide, Job, Options};
+pub use options::{Cluster, Guide, Job, Options, STEP_TIMEOUT};
 pub use prediction::{Method, Prediction, Units};
 pub use stage::{Checked, check, check_with};
 pub use summary::CheckedBuild;

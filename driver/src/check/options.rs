@@ -15,6 +15,9 @@ use super::prediction::{Method, Prediction};
 use crate::base::error::Failure;
 use crate::project::captured::refuse_unwritable;
 
+/// How long an execution may go without a step, unless the caller says otherwise.
+pub const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// The options of [`check`](super::check).
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -141,7 +144,7 @@ impl Options {
             max_schedules: None,
             timeout: None,
             until_failure: false,
-            step_timeout: Duration::from_secs(10),
+            step_timeout: STEP_TIMEOUT,
             max_steps: None,
             spurious: false,
             races: false,

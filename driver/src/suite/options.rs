@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::check::{Cluster, Job};
+use crate::check::{Cluster, Job, STEP_TIMEOUT};
 
 /// The options of [`test()`](super::test).
 #[derive(Clone, Debug)]
@@ -52,7 +52,7 @@ impl Options {
             arguments: Vec::new(),
             filters: Vec::new(),
             timeout: Duration::from_secs(60),
-            step_timeout: Duration::from_secs(10),
+            step_timeout: STEP_TIMEOUT,
             jobs: 1,
             cluster: None,
             seed: 0,

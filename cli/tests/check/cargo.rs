@@ -9,7 +9,7 @@ use crate::check::suites::statuses;
 const EMPTY: &str = "--- Cargo.toml\n[package]\nname = 'empty'\nedition = '2024'\n--- src/lib.rs\n";
 
 /// The files of a text in which a line `--- PATH` begins each, and cargo's link to atomfix in `bin`.
-fn unpacked(files: &str) -> Sandbox {
+pub(crate) fn unpacked(files: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     for (name, text) in files.split("--- ").filter_map(|file| file.split_once('\n')) {
         fs::create_dir_all(sandbox.path(name).parent().expect("a folder")).expect("a folder in the sandbox");
@@ -24,7 +24,7 @@ fn unpacked(files: &str) -> Sandbox {
 }
 
 /// Runs a script without the settings of the cargo that runs this test. Cargo looks in its own folder first, unless that is on `PATH`.
-fn shell(sandbox: &Sandbox, script: &str) -> Said {
+pub(crate) fn shell(sandbox: &Sandbox, script: &str) -> Said {
     let path = format!("'{}':$PATH:${{CARGO_HOME:-$HOME/.cargo}}/bin", sandbox.path("bin").display());
     sandbox.shell(&format!("unset CARGO CARGO_TARGET_DIR CARGO_BUILD_TARGET RUSTC RUSTFLAGS\nPATH={path}\n{script}"))
 }

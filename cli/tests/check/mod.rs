@@ -37,6 +37,8 @@ mod primitives;
 mod projects;
 mod races;
 mod released;
+mod released_repairs;
+mod released_traces;
 mod repairs;
 mod reports;
 mod rust;

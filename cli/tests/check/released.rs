@@ -1,14 +1,16 @@
-//! The commands on files that the releases wrote for `golden/app.c`, each in a folder of its name. Never regenerate them.
+//! Checkpoints and schedules that the releases wrote for the programs in `golden/`, each in a folder of its name. Never regenerate them.
 
 use std::fs;
 
 use explorer::parts::file::{self, EXPLORATION};
 use model::wire::{frame, unframe};
 
+use crate::check::cargo;
+use crate::check::hangs::HANGS_SOMETIMES;
 use crate::check::sandbox::{Sandbox, check, compiled, report};
 
-const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/check/golden");
-const RELEASES: [&str; 2] = ["3439b30", "74368fe"];
+pub(crate) const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/check/golden");
+const RELEASES: [&str; 3] = ["3439b30", "74368fe", "6b490c0e"];
 
 /// The program, and a checkpoint `own` of it.
 fn program() -> Sandbox {
@@ -71,11 +73,52 @@ fn shards_of_a_release_are_merged_also_with_new_ones() {
 }
 
 #[test]
-fn schedules_are_replayed_and_implicated_pairs_enforced() {
+fn a_checkpoint_with_a_hang_does_not_pass() {
+    let sandbox = compiled(HANGS_SOMETIMES);
+    check(&sandbox, "--strategy pairs --max-schedules 1 --checkpoint own");
+    adopt(&sandbox, "6b490c0e", "hang");
+    sandbox
+        .shell("atomfix check ./app --strategy dpor --checkpoint hang")
+        .has(4, &["an execution hung", "another release of atomfix finished"]);
+}
+
+#[test]
+fn schedules_replay_to_their_failures() {
     let sandbox = compiled(include_str!("golden/app.c"));
     for release in RELEASES {
-        sandbox.shell(&format!("atomfix replay '{GOLDEN}/{release}/assert.schedule'")).has(1, &["x == 5"]);
+        sandbox.shell(&format!("atomfix replay '{GOLDEN}/{release}/assert.schedule'")).has(1, &["the same failure", "x == 5"]);
     }
-    sandbox.shell("atomfix profile ./app --runs 2 --seed 1 --no-experiments").has(0, &[]);
-    sandbox.shell(&format!("cp -r '{GOLDEN}/74368fe/implicated' app.atomfix; atomfix infer ./app")).has(0, &["implicated by failing runs"]);
+    let weak = compiled(include_str!("golden/orders.c"));
+    weak.shell(&format!("atomfix replay '{GOLDEN}/6b490c0e/c11.schedule'")).has(1, &["the same failure", "a || b"]);
+}
+
+/// How many schedules `test` took to find the failure of a suite's only test. Its search begins with one that passes.
+fn schedules_until_failure(sandbox: &Sandbox) -> u64 {
+    let report: serde_json::Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+    assert_eq!(report["tests"][0]["status"], "failed", "{report}");
+    report["tests"][0]["result"]["schedules"].as_u64().expect("a count")
+}
+
+#[test]
+fn a_schedule_that_test_stored_fails_the_next_run_without_a_search() {
+    let sandbox = compiled(include_str!("golden/app.c"));
+    sandbox
+        .shell(&format!("mkdir app.atomfix; cp -r '{GOLDEN}/6b490c0e/tests' app.atomfix; atomfix test ./app --json out.json"))
+        .has(1, &["x == 5"]);
+    assert_eq!(schedules_until_failure(&sandbox), 1);
+}
+
+/// The schedule counts the accesses of the standard library, which copies the program's path. So it belongs to Rust 1.95.0, and to a target
+/// folder whose name is as long as the one that it was made in.
+#[test]
+fn a_schedule_that_cargo_atomfix_stored_fails_the_next_run_without_a_search() {
+    let sandbox = cargo::unpacked(include_str!("golden/counter.txt"));
+    let target = tempfile::Builder::new().prefix("").rand_bytes("golden/target".len()).tempdir_in("/tmp").expect("a folder");
+    let script = format!(
+        "export CARGO_TARGET_DIR='{}'; mkdir $CARGO_TARGET_DIR/atomfix
+         cp -r '{GOLDEN}/6b490c0e/cargo-tests' $CARGO_TARGET_DIR/atomfix/tests; cargo atomfix test --json out.json",
+        target.path().display()
+    );
+    cargo::shell(&sandbox, &script).has(1, &["an update is lost"]);
+    assert_eq!(schedules_until_failure(&sandbox), 1);
 }

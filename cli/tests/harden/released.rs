@@ -29,6 +29,13 @@ fn for_build(folder: &Path, text: &str) -> String {
     text.replace(plan["build"].as_str().expect("a build"), &capture::open(&folder.join("app")).expect("a program").build)
 }
 
+/// The original fails, and no schedule of `hard` does.
+#[track_caller]
+fn assert_repaired(folder: &Path) {
+    let said = succeed(folder, "check ./hard --require-complete");
+    assert!(said.contains("1 failure gone"), "{said}");
+}
+
 #[test]
 fn an_old_profile_gives_the_same_plan_and_is_kept_whole_when_extended() {
     let project = project();
@@ -42,7 +49,7 @@ fn an_old_profile_gives_the_same_plan_and_is_kept_whole_when_extended() {
     assert_eq!(extended.runs.len(), 6);
     assert_eq!(postcard::to_stdvec(&extended.paper).expect("it encodes"), unframe(PROFILE, OLD_PROFILE).expect("framed"));
     succeed(folder, "harden ./app -o hard");
-    succeed(folder, "check ./hard --require-complete");
+    assert_repaired(folder);
 }
 
 #[test]
@@ -57,18 +64,21 @@ fn an_old_plan_is_applied_and_its_certificate_keeps_every_field() {
     for (field, value) in old["results"][0].as_object().expect("a certificate") {
         assert_eq!(&new["results"][0][field], value, "{field}");
     }
-    succeed(folder, "check ./hard --require-complete");
+    assert_repaired(folder);
 }
 
+/// A plan of schema 2 has no classes, so its locks are repairs. That of schema 3 has one lock of each class.
 #[test]
-fn a_plan_without_classes_is_applied_unchanged_with_every_lock_a_repair() {
-    let project = project();
-    let (folder, text) = (project.path(), for_build(project.path(), include_str!("golden/plan-2.toml")));
-    fs::write(folder.join("old.toml"), &text).expect("a file");
-    succeed(folder, "harden ./app -o hard --plan old.toml");
-    assert_eq!(capture::open(&folder.join("hard")).expect("a program").record.hardened.expect("a plan").plan, text);
-    assert!(fs::read_to_string(folder.join("app.atomfix/certificate.txt")).expect("a file").contains("as a repair"));
-    succeed(folder, "check ./hard --require-complete");
+fn plans_of_the_default_engine_are_applied_unchanged() {
+    for plan in [include_str!("golden/plan-2.toml"), include_str!("golden/plan-3.toml")] {
+        let project = project();
+        let (folder, text) = (project.path(), for_build(project.path(), plan));
+        fs::write(folder.join("old.toml"), &text).expect("a file");
+        succeed(folder, "harden ./app -o hard --plan old.toml");
+        assert_eq!(capture::open(&folder.join("hard")).expect("a program").record.hardened.expect("a plan").plan, text);
+        assert!(fs::read_to_string(folder.join("app.atomfix/certificate.txt")).expect("a file").contains("as a repair"));
+        assert_repaired(folder);
+    }
 }
 
 #[test]
@@ -79,5 +89,15 @@ fn a_profile_by_operation_and_its_constraints_are_still_enforced() {
     assert!(succeed(folder, "infer ./app").contains("race-free, can be interleaved: 3 enforced"));
     fs::write(folder.join("app.atomfix/constraints.toml"), include_str!("golden/constraints-1.toml")).expect("a file");
     assert!(succeed(folder, "harden ./app -o hard --support 100000").contains("required: 2 enforced"));
-    succeed(folder, "check ./hard --require-complete");
+    assert_repaired(folder);
+}
+
+#[test]
+fn a_constraint_of_an_experiment_is_still_a_repair() {
+    let project = project();
+    let folder = project.path();
+    fs::write(folder.join("app.atomfix/profile"), include_bytes!("golden/profile-7")).expect("a file");
+    fs::write(folder.join("app.atomfix/constraints.toml"), include_str!("golden/constraints-1-as-pairs.toml")).expect("a file");
+    assert!(succeed(folder, "harden ./app -o hard --max-overhead 0").contains("implicated by failing runs"));
+    assert_repaired(folder);
 }

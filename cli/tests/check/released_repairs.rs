@@ -1,0 +1,86 @@
+//! What the releases stored of repairs, and what users wrote for them, still removes its bug. Never regenerate these files.
+
+use std::fs;
+
+use crate::check::released::GOLDEN;
+use crate::check::sandbox::{Sandbox, check, compiled};
+
+const GONE: &[&str] = &["no failure found (complete search)", " gone"];
+
+fn golden(name: &str) -> String {
+    fs::read_to_string(format!("{GOLDEN}/{name}")).expect("a golden file")
+}
+
+#[test]
+fn implicated_pairs_are_repaired() {
+    let sandbox = compiled(include_str!("golden/app.c"));
+    sandbox.shell("atomfix profile ./app --runs 2 --seed 1 --no-experiments").has(0, &[]);
+    let script = format!("cp -r '{GOLDEN}/74368fe/implicated' app.atomfix; atomfix harden ./app -o hard --max-overhead 0");
+    sandbox.shell(&script).has(0, &["implicated by failing runs"]);
+    sandbox.shell("atomfix check ./hard --strategy dpor --until-failure").has(0, GONE);
+}
+
+#[test]
+fn memory_orders_are_strengthened_from_their_file_and_from_a_plan() {
+    let sandbox = compiled(include_str!("golden/orders.c"));
+    let plan = golden("6b490c0e/memory-orders.plan.toml");
+    let old = plan.parse::<toml::Table>().expect("TOML")["build"].as_str().expect("a build").to_owned();
+    sandbox.write("old.toml", plan.replace(&old, &capture::open(&sandbox.path("app")).expect("a program").build));
+    let from_file = format!(
+        "atomfix profile ./app --runs 2 --seed 1 --no-experiments
+         cp '{GOLDEN}/6b490c0e/memory-orders.toml' app.atomfix; atomfix harden ./app -o hard --max-overhead 0"
+    );
+    for script in ["atomfix harden ./app -o hard --plan old.toml", &from_file] {
+        sandbox.shell(&format!("rm -f hard; {script}")).has(0, &[]);
+        sandbox.shell("atomfix check ./hard --memory-model c11 --strategy dpor").has(0, GONE);
+    }
+}
+
+#[test]
+fn a_stored_patch_is_reported_and_removes_its_bug() {
+    let (sandbox, source) = (Sandbox::new(), include_str!("../harden/golden/main.c"));
+    sandbox.compile("main.c", source, &[]);
+    let failing = check(&sandbox, "--strategy dpor").failures.pop().expect("a failure").schedule;
+    let build = model::schedule::parse(&sandbox.read(failing)).expect("a schedule").build;
+    // It names the folder in which it was made.
+    let folder = sandbox.path("").canonicalize().expect("a folder");
+    let bugs = golden("6b490c0e/bugs.json").replace("/tmp/golden", &folder.to_string_lossy());
+    sandbox.write(&format!("app.atomfix/build/bugs-{build}.json"), bugs);
+    // This format runs no search, so its patch is the stored one.
+    sandbox.shell("atomfix report ./app -o out.sarif; cat out.sarif").has(0, &["Keep mutex in add", "artifactChanges"]);
+    sandbox.shell("atomfix report ./app -o app.patch; patch -p1 <app.patch").has(0, &[]);
+    sandbox.compile("main.c", &sandbox.read("main.c"), &[]);
+    sandbox.shell("atomfix check ./app --strategy dpor --require-complete").has(0, &[]);
+}
+
+#[test]
+fn every_key_of_the_settings_has_its_effect() {
+    let sandbox = compiled(include_str!("golden/settings.c"));
+    sandbox.shell("atomfix profile ./app --runs 5 --seed 1 --no-experiments").has(0, &[]);
+    // For each variable that has a lock, whether it is required.
+    let protected = |settings: &str| {
+        sandbox.write("atomfix.toml", settings);
+        let said = sandbox.shell("atomfix infer ./app").has(0, &[]);
+        assert!(!said.err.contains("unused"), "{}", said.err);
+        let plan: toml::Table = sandbox.read("app.atomfix/plan.toml").parse().expect("TOML");
+        let is_required = |pair: &toml::Value| pair["risk"].as_str() == Some("required");
+        ["hits", "misses", "low", "cache.size"].map(|name| {
+            let mut locks = plan["lock"].as_array().expect("locks").iter();
+            let lock = locks.find(|lock| lock["variable"].as_str().is_some_and(|variables| variables.contains(name)))?;
+            Some(lock["pair"].as_array().expect("pairs").iter().any(is_required))
+        })
+    };
+    assert_eq!(protected("max-overhead = 90"), [Some(false); 4]);
+    assert_eq!(protected(&golden("74368fe/atomfix.toml")), [None, None, Some(true), Some(true)]);
+    assert!(sandbox.read("app.atomfix/plan.toml").contains("max_overhead = 80.0"));
+}
+
+/// These examples of 74368fe have one formalism each.
+#[test]
+fn properties_are_enforced() {
+    for name in ["exclusion", "handoff", "iteration", "readers"] {
+        let sandbox = compiled(&golden(&format!("74368fe/properties/{name}.c")));
+        sandbox.shell(&format!("atomfix enforce ./app --property '{GOLDEN}/74368fe/properties/{name}.prop' -o safe")).has(0, &[]);
+        sandbox.shell("atomfix check ./safe --strategy dpor").has(0, GONE);
+    }
+}

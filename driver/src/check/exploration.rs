@@ -9,7 +9,7 @@ use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT, UNFOLLOWED};
-use explorer::target::setup::{MostSteps, Sequel, Setup};
+use explorer::target::setup::{Driver, MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
@@ -270,6 +270,13 @@ pub(super) fn driver_note(explored: &Explored) -> Option<&String> {
     explored.found.remarks.iter().rfind(|remark| names_driver(remark))
 }
 
+/// Whether the last executions were started from a snapshot.
+pub(crate) fn is_restored(explored: &Explored) -> bool {
+    let Some(Remark::Driver(named)) = driver_note(explored).and_then(|note| Remark::read(note)) else { return false };
+    // The driver's word, as `--driver` takes it, comes before the reason.
+    named.split(':').next().and_then(Driver::from_word) == Some(Driver::Restore)
+}
+
 /// From how many executions on it is said that they are not counted: fewer take no time.
 const MANY_GIVEN_UP: u64 = 1000;
 
@@ -387,9 +394,4 @@ fn store(path: &Path, text: &str) -> Result<(), Failure> {
     wire::write_atomically(path, text.as_bytes()).map_err(|error| {
         Failure::usage(format!("{}: cannot write: {error}", path.display()), "make the folder writable, or free some space")
     })
-}
-
-/// Whether the last executions were started from a snapshot.
-pub(crate) fn is_restored(explored: &Explored) -> bool {
-    explored.found.remarks.iter().rfind(|remark| remark.starts_with("driver ")).is_some_and(|remark| remark.starts_with("driver restore"))
 }

@@ -22,6 +22,7 @@ macro_rules! patterns {
 
 patterns! {
     ack_timer: 1,
+    await_channel: 1,
     branch_only_under_overlap: 1,
     c11_mutex: 3,
     camera_open: 1,
@@ -55,5 +56,6 @@ patterns! {
     unchecked_lost_update: 3,
     unrun_subscript: 1,
     unrun_write_only_rival: 1,
+    wrapping_cursor: 1,
     zeroing_allocator_merges_types: 1,
 }

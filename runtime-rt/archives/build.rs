@@ -44,7 +44,9 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-changed={INTERPOSERS}");
     println!("cargo::rerun-if-env-changed={LLVM}");
-    let target = out.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file()).unwrap_or(&out).join("atomfix-archives");
+    // Cargo locks the profile's folder. The target folder has no mark of its own if another tool created it.
+    let profile = out.ancestors().find(|folder| folder.join(".cargo-lock").is_file());
+    let target = profile.and_then(Path::parent).unwrap_or(&out).join("atomfix-archives");
     for (name, package, features) in ARCHIVES {
         let built = build(&workspace, &target, package, features);
         let reduced = out.join(format!("libatomfix_rt_{name}.a"));

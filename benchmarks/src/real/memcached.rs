@@ -93,7 +93,9 @@ fn chain(environment: &Environment, which: Make, folder: &Path, original: &Path)
     };
     let mut outcome = Outcome { program: program.to_owned(), ..Outcome::default() };
     let (taught, lessons) = if environment.length == Length::Full { (TAUGHT, LESSONS) } else { (SHORT, 1) };
-    let tests: Vec<&str> = ["--swap", "--", "prove"].into_iter().chain(taught.iter().copied()).collect();
+    // The short form tests that the chain works, and no bug is known that experiments could show.
+    let short = (environment.length == Length::Short).then_some("--no-experiments");
+    let tests: Vec<&str> = short.into_iter().chain(["--swap", "--", "prove"]).chain(taught.iter().copied()).collect();
     for seed in 1..=lessons {
         profile_with(environment, original, seed, &tests)?;
     }

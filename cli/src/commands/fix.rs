@@ -99,7 +99,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         () if is_patched == Some(true) && !wants_program && !fixed.before.result.failures.is_empty() => Exit::Clean,
         () if !fixed.left.is_empty() || fixed.given.is_some() => Exit::Found,
         () if interruption::requested() => Exit::Interrupted,
-        () if fixed.after.result.schedules == fixed.after.result.cut => Exit::Incomplete,
+        () if fixed.after.result.schedules == fixed.after.result.cut || fixed.after.explored.has_hung() => Exit::Incomplete,
         () => Exit::Clean,
     }
     .into())

@@ -66,8 +66,8 @@ Exit codes (cc and c++ return the compiler's):
     1  check, test, replay, fix: the named build fails
     2  wrong usage or input, or every profiling run failed
     3  a tool is missing or failed; run `atomfix doctor`
-    4  check, test, fix: no schedule ran to its end; with --require-complete: no failure found,
-       but the search was incomplete
+    4  check, test, fix: an execution hung, or no schedule ran to its end;
+       with --require-complete: no failure found, but the search was incomplete
    70  a bug in atomfix
   130  check, test, fix: interrupted before any failure was found";
 

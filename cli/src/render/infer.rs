@@ -68,8 +68,7 @@ pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> 
         lines.extend(listed(plan.refused.iter().map(refusal_line), "    ", "more pair", detail));
     }
     lines.extend(not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")));
-    let findings = inferred.findings.iter().filter(|finding| detail == Detail::Full || !finding.starts_with("the profile is incomplete"));
-    lines.extend(findings.map(|finding| format!("note: {finding}")));
+    lines.extend(inferred.findings.iter().map(|finding| format!("note: {finding}")));
     lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
     if detail == Detail::Full {
         lines.push(format!("\n{}", inferred.statistics));

@@ -74,9 +74,7 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
 
 fn show_forced(forced: &Forced) {
     if forced.places == 0 {
-        println!(
-            "experiments: none, since the command is too long; a bug without a data race may get only a precaution, which pauses under load"
-        );
+        println!("experiments: none, since the command is too long; a bug may get only a precaution, which pauses under load");
         println!("  help: also profile a part of the tests that takes under 30 s");
         return;
     }

@@ -12,10 +12,10 @@ use model::trace::Record;
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
 
-/// What the gate takes on a 2 GHz Xeon to start an execution by each kind of driver, for a scheduling point, and for any other access or call.
-const RESTORE: Duration = Duration::from_micros(40);
-const FORK: Duration = Duration::from_micros(1500);
-const STEP: Duration = Duration::from_micros(1);
+/// About what the gate takes on a 2.6 GHz Xeon to start an execution by each kind of driver, for a scheduling point, and for any other access or call.
+const RESTORE: Duration = Duration::from_micros(20);
+const FORK: Duration = Duration::from_millis(1);
+const STEP: Duration = Duration::from_nanos(400);
 const RECORD: Duration = Duration::from_nanos(20);
 /// The round of the longest tests.
 const LEAST_ROUND: u64 = 20;
@@ -159,9 +159,9 @@ mod tests {
 
     #[test]
     fn a_round_is_shorter_for_longer_executions_and_counts_a_set_up_only_where_it_is_repeated() {
-        assert_eq!(round(WORK, Start::Restore, &trace(0, 60)), 39_992);
-        assert_eq!(round(WORK, Start::Restore, &trace(100_000, 60)), 39_992);
-        assert_eq!(round(WORK, Start::Fork, &trace(100_000, 60)), 1123);
+        assert_eq!(round(WORK, Start::Restore, &trace(0, 60)), 90_867);
+        assert_eq!(round(WORK, Start::Restore, &trace(100_000, 60)), 90_867);
+        assert_eq!(round(WORK, Start::Fork, &trace(100_000, 60)), 1322);
         assert_eq!([trace(0, 1_000_000), Vec::new()].map(|trace| round(WORK, Start::Restore, &trace)), [LEAST_ROUND; 2]);
     }
 

@@ -33,7 +33,7 @@ pub struct Experiments {
     pub schedules: u64,
     /// Whether one of them failed.
     pub failed: bool,
-    /// The constraints that were stored. Harmful data races need none.
+    /// The constraints that were stored.
     pub added: Vec<Justified>,
     /// The failures that no repair excludes.
     pub left: Vec<String>,

@@ -21,10 +21,9 @@ use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 use crate::check::parts::Joined;
-use crate::check::{CheckedBuild, memory, prediction, stage};
+use crate::check::{CheckedBuild, STEP_TIMEOUT, memory, prediction, stage};
 
 const SCOUTS: u64 = 500;
-const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How every build is run.
 #[derive(Clone, Copy)]

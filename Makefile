@@ -4,7 +4,8 @@
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # Always the whole workspace with one profile: another selection changes the features of dependencies, and builds them again.
-NEXTEST = cargo nextest run --cargo-profile verify --workspace
+# One test more than there are cores, since many wait for their child processes.
+NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
 .PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-rust bench-sct products install dist deb fuzz
 all: build

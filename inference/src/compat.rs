@@ -32,11 +32,8 @@ pub mod repair {
     pub use crate::decide::lock_order;
     use crate::decide::{self, Decided, NOWHERE};
     pub use crate::options::Options;
-    pub use crate::policy::DEFAULT_OVERHEAD;
+    pub use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
     pub use crate::rules::{Rule, Rules, Selector};
-
-    /// The least budget of a run in [`budget_used`], in nanoseconds. Inference does not read it.
-    pub const UNNOTICED_NS: f64 = 3_000_000.0;
 
     /// The result of [`infer`].
     #[derive(Clone, Debug)]
@@ -79,7 +76,7 @@ pub mod repair {
         proposals.into_iter().filter(|proposal| proposal.pairs.is_empty()).map(|proposal| proposal.constraint).collect()
     }
 
-    /// The least [`Options::max_overhead`] that covers the predicted cost of a plan.
+    /// The least [`Options::max_overhead`] that pays for a plan.
     #[must_use]
     pub fn budget_used(plan: &Repair) -> f64 {
         (plan.predicted_ns() - plan.fixed_ns) as f64 / (plan.baseline_ns as f64 / 100.0).max(UNNOTICED_NS / DEFAULT_OVERHEAD)

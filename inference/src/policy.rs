@@ -3,8 +3,8 @@
 /// The default time budget, in percent.
 pub const DEFAULT_OVERHEAD: f64 = 5.0;
 
-/// A precaution with so many acquisitions in a run is likely to pause, so it shares no lock with one that has fewer.
-pub(crate) const HOT_ACQUISITIONS: f64 = 50_000.0;
+/// Nanoseconds of a run that nobody notices. A precaution that costs less is not left out, since a short test cannot show it to be hot.
+pub const UNNOTICED_NS: f64 = 3_000_000.0;
 
 /// A site that runs less often than this in a run may have missed its conflicts by chance.
 pub(crate) const ENOUGH_EXECUTIONS: u32 = 64;

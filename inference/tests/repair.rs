@@ -152,6 +152,16 @@ fn without_a_budget_only_repairs_are_left() {
 }
 
 #[test]
+fn a_hot_precaution_is_left_out_unless_it_is_for_a_harmful_race_or_the_budget_pays_for_it() {
+    let case = parse("fn f\n1: read x -> 2\n2: read x -> 3\n3: return\nfn g\n1: write x -> 2\n2: return\npair f 1 2 X\nran f 1 1000000");
+    expect(&case, &[run(&case)], &["x: over the time budget"]);
+    let plan = repair(&case, &[run(&case)], &Options { max_overhead: 1e6, ..Options::default() });
+    assert_eq!(outcome(&plan), ["x 1..2 Type Race certified"]);
+    let case = parse(&format!("{INCREMENT}ran f 1 1000000"));
+    expect(&case, &[run(&case)], &["x 1..2 Type Race certified"]);
+}
+
+#[test]
 fn a_walk_acquires_once_before_its_loop() {
     let case = parse("fn f\n1: read n -> 2\n2: - -> 3 4\n3: read x[] -> 2\n4: return\nfn g\n1: write x[] -> 2\n2: return\nran f 3 100");
     let plan = repair(&case, &[run(&case)], &Options::default());
@@ -247,8 +257,7 @@ fn a_cold_precaution_shares_no_lock_with_a_hot_one() {
         )
     };
     assert_eq!(classes(&parse(&text(10)), &Options::default()), ["precaution Lock Type: 1..2 certified, 1..3 certified"]);
-    let apart = ["precaution Lock Type: 1..2 certified", "precaution Lock Type: 1..3 certified"];
-    assert_eq!(classes(&parse(&text(1_000_000)), &Options::default()), apart);
+    assert_eq!(classes(&parse(&text(1_000_000)), &Options::default()), ["precaution Lock Type: 1..3 certified"]);
 }
 
 #[test]
@@ -365,14 +374,16 @@ fn no_precaution_reaches_from_an_update_over_a_callback() {
 }
 
 #[test]
-fn a_pair_across_its_own_mutex_is_hoisted_even_if_that_is_hot() {
+fn a_pair_across_its_own_mutex_is_refused_if_the_hoist_is_hot() {
     let case = parse(
         "fn f\n1: read x -> 2\n2: lock m -> 3\n3: write x -> 4\n4: unlock m -> 5\n5: return\nheld f 3 m\npair f 1 3 X
          fn g\n1: lock m -> 2\n2: write y -> 3\n3: - -> 4 5\n4: write x -> 5\n5: unlock m -> 6\n6: return
          held g 2 m\nheld g 4 m\nran g 2 1000000",
     );
-    let plan = expect(&case, &[run(&case)], &["x 1..3 Type Race certified"]);
-    assert!(operations(&case, &plan.plan()).contains(&"g before 1: x acquire X".to_owned()));
+    let plan = expect(&case, &[run(&case)], &["x: over the time budget"]);
+    assert!(plan.refused[0].why.contains("before a busy mutex"), "{}", plan.refused[0].why);
+    let plan = repair(&case, &[run(&case), interleaved(&case, Failed, key("f", 1, 3), ("g", 4), 1)], &Options::default());
+    assert!(operations(&case, &plan.plan()).contains(&"g before 1: x acquire X".to_owned()), "a repair is hoisted at any cost");
 }
 
 #[test]

@@ -1,10 +1,10 @@
-//! The cost model: the time that a lock adds to one run, from how often it is taken and how long it is held. It is only reported,
-//! and no choice depends on a price.
+//! The cost model: the time that a lock adds to one run, from how often it is taken and how long it is held.
+//! It limits precautions, and never decides what is a repair.
 //!
 //! The prices are two to three times those of `atomfix-bench locks`. That is what sampling shows in memcached and redis, where holds nest,
 //! the lock's memory is not in the cache, and a call in the middle of the code prevents optimizations.
 
-use std::ops::AddAssign;
+use std::ops::{AddAssign, SubAssign};
 
 use model::repair::Key;
 
@@ -82,14 +82,14 @@ impl Load {
     }
 
     pub(crate) fn acquisitions(&self) -> f64 {
-        self.acquisitions[0] + self.acquisitions[1]
+        (self.acquisitions[0] + self.acquisitions[1]).max(0.0)
     }
 
     /// Nanoseconds that the lock adds to a run.
     pub(crate) fn cost(&self, execution: &Execution, key: Key) -> f64 {
         let (all, exclusive) = (self.acquisitions(), self.acquisitions[1]);
         let waiting = self.waiting(execution);
-        match key {
+        let cost = match key {
             Key::Type => all * UNCONTENDED_NS + (0.5 * all).min(2.0 * exclusive) * TRANSFER_NS + waiting,
             Key::Object => {
                 let same_object = (2.0 * self.migrations / all.max(1.0)).min(1.0);
@@ -101,7 +101,8 @@ impl Load {
                 let own = all * RESERVATION_NS + self.accesses * KEYED_NS + self.sections * TRACKED_NS;
                 own + self.migrations * TRANSFER_NS + waiting.max(contended * self.held_ns[1])
             }
-        }
+        };
+        cost.max(0.0)
     }
 
     /// Another thread waits for a hold if it wants the lock, in a conflicting mode, while the hold lasts. Time in which the program
@@ -112,17 +113,27 @@ impl Load {
         let rivals = [self.acquisitions[1], self.acquisitions()];
         (0..2).map(|mode| (BURSTS * self.weighted[mode] * rivals[mode] / busy).min(others * self.held_ns[mode])).sum()
     }
+
+    fn add_times(&mut self, other: &Self, factor: f64) {
+        for mode in 0..2 {
+            self.acquisitions[mode] += factor * other.acquisitions[mode];
+            self.held_ns[mode] += factor * other.held_ns[mode];
+            self.weighted[mode] += factor * other.weighted[mode];
+        }
+        self.sections += factor * other.sections;
+        self.accesses += factor * other.accesses;
+        self.migrations += factor * other.migrations;
+    }
 }
 
 impl AddAssign for Load {
     fn add_assign(&mut self, other: Self) {
-        for mode in 0..2 {
-            self.acquisitions[mode] += other.acquisitions[mode];
-            self.held_ns[mode] += other.held_ns[mode];
-            self.weighted[mode] += other.weighted[mode];
-        }
-        self.sections += other.sections;
-        self.accesses += other.accesses;
-        self.migrations += other.migrations;
+        self.add_times(&other, 1.0);
+    }
+}
+
+impl SubAssign for Load {
+    fn sub_assign(&mut self, other: Self) {
+        self.add_times(&other, -1.0);
     }
 }

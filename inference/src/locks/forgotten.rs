@@ -79,8 +79,8 @@ impl<'a> Forgotten<'a> {
                 self.take_in_callers(point.0, locates, &mut takers, &mut BTreeSet::new())?;
             }
         }
-        let (variables, candidates) = (old.variables.clone(), old.candidates.clone());
-        let mut new = Group { key: Key::Mutex, address: Some(self.address.clone()), variables, candidates, ..Group::default() };
+        let (variables, candidates, risks) = (old.variables.clone(), old.candidates.clone(), old.risks.clone());
+        let mut new = Group { key: Key::Mutex, address: Some(self.address.clone()), variables, candidates, risks, ..Group::default() };
         for &n in &old.candidates {
             let (candidate, region) = (&self.candidates[n], self.candidates[n].region.as_ref().ok()?);
             if self.is_enclosed(candidate, region, &takers) {
@@ -95,7 +95,7 @@ impl<'a> Forgotten<'a> {
                 return None;
             }
             new.regions.push(region.clone());
-            new.add_region(region, |_| true);
+            new.add_region(context, region, |_| true);
         }
         takers.iter().for_each(|&point| new.add_access(context, Site { point, effect: Effect::Write }));
         let known = old.accesses().chain(old.regions.iter().map(head));

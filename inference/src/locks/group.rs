@@ -1,10 +1,10 @@
-//! A lock in the making: its variables, regions and accesses.
+//! A lock in the making: its variables, regions and accesses, with its load kept up to date as it grows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::ids::VariableId;
-use model::repair::Key;
+use model::repair::{Key, Risk};
 
 use super::cost::{Load, Usage};
 use crate::context::Context;
@@ -30,9 +30,13 @@ pub(crate) struct Group {
     /// Its candidates, by number.
     pub(crate) candidates: Vec<usize>,
     pub(crate) regions: Vec<Region>,
+    pub(crate) risks: BTreeSet<Risk>,
     /// Regions that take it before a mutex of the program.
     pub(crate) hoists: Vec<Region>,
+    /// Whether it needs more of these than the budget paid for.
+    pub(crate) lacks_hoists: bool,
     pub(crate) usage: BTreeMap<Point, Usage>,
+    pub(crate) load: Load,
 }
 
 impl Group {
@@ -40,26 +44,28 @@ impl Group {
         let (node, writes) = (context.execution.at(site.point), site.effect.writes());
         let usage =
             Usage { acquires: true, accesses: true, writes, exclusive: writes, held: node.count, inherited: 0.0, length: node.time };
-        self.add(site.point, usage);
+        self.add(context, site.point, usage);
     }
 
     /// Adds a region; it is exclusive if `writes` holds for any of its nodes.
-    pub(crate) fn add_region(&mut self, region: &Region, writes: impl Fn(Point) -> bool) {
+    pub(crate) fn add_region(&mut self, context: &Context<'_>, region: &Region, writes: impl Fn(Point) -> bool) {
         let (function, head) = (region.frontier.function, region.frontier.head);
         let within = Usage { exclusive: region.points().any(writes), length: region.length, ..Usage::default() };
-        region.points().for_each(|point| self.add(point, Usage { acquires: point.1 == head, ..within }));
+        region.points().for_each(|point| self.add(context, point, Usage { acquires: point.1 == head, ..within }));
         for &(node, held) in &region.executions {
-            self.add((function, node), Usage { held, inherited: if node == head { 0.0 } else { held }, ..within });
+            self.add(context, (function, node), Usage { held, inherited: if node == head { 0.0 } else { held }, ..within });
         }
     }
 
-    fn add(&mut self, point: Point, more: Usage) {
-        let usage = self.usage.entry(point).or_default();
+    fn add(&mut self, context: &Context<'_>, point: Point, more: Usage) {
+        let (usage, node) = (self.usage.entry(point).or_default(), context.execution.at(point));
+        self.load -= Load::of(*usage, node);
         *usage = usage.join(more);
+        self.load += Load::of(*usage, node);
     }
 
     /// Makes one lock of two. If one is by type, so is the result.
-    pub(crate) fn absorb(&mut self, mut other: Self) {
+    pub(crate) fn absorb(&mut self, context: &Context<'_>, mut other: Self) {
         if other.usage.len() > self.usage.len() {
             std::mem::swap(self, &mut other);
         }
@@ -69,15 +75,13 @@ impl Group {
         }
         self.candidates.extend(other.candidates);
         self.regions.extend(other.regions);
+        self.risks.extend(other.risks);
         self.hoists.extend(other.hoists);
-        other.usage.into_iter().for_each(|(point, usage)| self.add(point, usage));
+        other.usage.into_iter().for_each(|(point, usage)| self.add(context, point, usage));
     }
 
-    /// What it does in an average run.
-    pub(crate) fn load(&self, context: &Context<'_>) -> Load {
-        let mut load = Load::default();
-        self.usage.iter().for_each(|(&point, &usage)| load += Load::of(usage, context.execution.at(point)));
-        load
+    pub(crate) fn cost(&self, context: &Context<'_>) -> f64 {
+        self.load.cost(&context.execution, self.key)
     }
 
     /// Its listed accesses.
@@ -98,5 +102,47 @@ impl Group {
     /// The nodes that take the lock.
     pub(crate) fn acquirers(&self) -> impl Iterator<Item = Point> + '_ {
         self.usage.iter().filter(|(_, usage)| usage.acquires).map(|(point, _)| *point)
+    }
+}
+
+/// What one lock of all these would cost.
+fn joint_cost(context: &Context<'_>, known: &[&Group], more: &Group) -> f64 {
+    let mut all: Vec<&Group> = known.iter().copied().chain([more]).collect();
+    all.sort_by_key(|group| std::cmp::Reverse(group.usage.len()));
+    let (mut load, mut changed) = (all[0].load, BTreeMap::new());
+    for (&point, &more) in all[1..].iter().flat_map(|group| &group.usage).filter(|(point, _)| context.execution.at(**point).count > 0.0) {
+        let usage: &mut Usage = changed.entry(point).or_insert_with(|| all[0].usage.get(&point).copied().unwrap_or_default());
+        load -= Load::of(*usage, context.execution.at(point));
+        *usage = usage.join(more);
+        load += Load::of(*usage, context.execution.at(point));
+    }
+    load.cost(&context.execution, all.iter().map(|group| group.key).min().unwrap_or_default())
+}
+
+/// The cost of making one lock of some locks and an addition, in nanoseconds of one run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Price {
+    /// Of the resulting lock.
+    pub(crate) whole: f64,
+    /// Beyond what the locks cost already.
+    pub(crate) extra: f64,
+}
+
+impl Price {
+    pub(crate) fn of(context: &Context<'_>, known: &[&Group], more: &Group) -> Self {
+        let whole = joint_cost(context, known, more);
+        Self { whole, extra: whole - known.iter().map(|group| group.cost(context)).sum::<f64>() }
+    }
+}
+
+/// What one lock may cost in the profiled run, in nanoseconds. The running program limits the sum.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Allowance(pub(crate) f64);
+
+impl Allowance {
+    pub(crate) const UNLIMITED: Self = Self(f64::INFINITY);
+
+    pub(crate) fn pays(self, price: Price) -> bool {
+        price.extra <= 0.0 || price.whole <= self.0
     }
 }

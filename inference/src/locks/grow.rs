@@ -6,7 +6,7 @@ use model::external::Blocking;
 use model::ids::VariableId;
 use model::repair::Key;
 
-use super::group::{Group, Rivals};
+use super::group::{Allowance, Group, Price, Rivals};
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::pairs::candidate::{Candidate, Region};
@@ -26,6 +26,7 @@ struct Offer {
     /// The locks that become one.
     known: BTreeSet<usize>,
     more: Group,
+    price: Price,
 }
 
 impl<'c> Locks<'c> {
@@ -37,7 +38,23 @@ impl<'c> Locks<'c> {
         self.groups.into_iter().filter(|group| !group.candidates.is_empty()).collect()
     }
 
-    /// Adds the `wanted` candidates, and then those of the `others` that their locks enforce anyway.
+    /// Adds candidates while the allowance pays: by risk, and then the cheapest first. Returns the others, with what their locks would cost.
+    pub(super) fn add_within(&mut self, wanted: &BTreeSet<usize>, allowance: Allowance) -> Vec<(usize, f64)> {
+        let mut left: Vec<(usize, f64)> = wanted.iter().map(|&n| (n, self.offer(n).price.whole)).collect();
+        left.sort_by(|a, b| self.candidates[a.0].risk.cmp(&self.candidates[b.0].risk).then(a.1.total_cmp(&b.1)));
+        left.retain_mut(|(n, cost)| {
+            let offer = self.offer(*n);
+            let is_paid = allowance.pays(offer.price);
+            *cost = offer.price.whole;
+            if is_paid {
+                self.accept(offer);
+            }
+            !is_paid
+        });
+        left
+    }
+
+    /// Adds the `wanted` candidates at any cost, and then those of the `others` that their locks enforce anyway.
     pub(super) fn add(&mut self, wanted: &BTreeSet<usize>, others: impl Iterator<Item = usize>) {
         wanted.iter().for_each(|&n| self.accept(self.offer(n)));
         others.filter(|n| !wanted.contains(n)).for_each(|n| self.add_if_covered(n));
@@ -66,7 +83,7 @@ impl<'c> Locks<'c> {
 
     fn offer(&self, n: usize) -> Offer {
         let (context, candidate, by_mutex) = (self.context, &self.candidates[n], self.keys[n] == Key::Mutex);
-        let mut more = Group { key: self.keys[n], candidates: vec![n], ..Group::default() };
+        let mut more = Group { key: self.keys[n], candidates: vec![n], risks: BTreeSet::from([candidate.risk]), ..Group::default() };
         let rivals = if candidate.excludes_readers(context) { Rivals::All } else { Rivals::Writers };
         let mut known = BTreeSet::new();
         for &id in &candidate.variables {
@@ -81,13 +98,14 @@ impl<'c> Locks<'c> {
         candidate.sites().filter(|site| !by_mutex || candidate.firsts.contains(site)).for_each(|site| more.add_access(context, site));
         if let Ok(region) = &candidate.region {
             more.regions.push(region.clone());
-            more.add_region(region, |point| by_mutex || rivals == Rivals::All || candidate.is_written_at(context, point));
+            more.add_region(context, region, |point| by_mutex || rivals == Rivals::All || candidate.is_written_at(context, point));
         }
-        Offer { known, more }
+        let price = Price::of(context, &known.iter().map(|&lock| &self.groups[lock]).collect::<Vec<_>>(), &more);
+        Offer { known, more, price }
     }
 
-    fn accept(&mut self, Offer { known, more: mut group }: Offer) {
-        known.iter().for_each(|&lock| group.absorb(std::mem::take(&mut self.groups[lock])));
+    fn accept(&mut self, Offer { known, more: mut group, .. }: Offer) {
+        known.iter().for_each(|&lock| group.absorb(self.context, std::mem::take(&mut self.groups[lock])));
         self.of_variable.extend(group.variables.keys().map(|&id| ((id, group.key == Key::Mutex), self.groups.len())));
         self.groups.push(group);
     }

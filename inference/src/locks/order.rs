@@ -1,4 +1,4 @@
-//! Removes cycles from the lock order of one class. What is left is guarded at run time.
+//! Removes cycles from the lock order of one class, as far as the allowance pays. What is left is guarded at run time.
 //!
 //! A lock that is held while a mutex of the program is taken is hoisted above every critical section that takes it (Weeratunge, Zhang and
 //! Jagannathan, "Accentuating the Positive", section 8), and locks that are still on a cycle become one lock. All mutexes count as one
@@ -8,11 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::NodeId;
-use model::repair::Key;
+use model::repair::{Key, Risk};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
-use super::group::Group;
+use super::group::{Allowance, Group, Price};
 use super::nesting::Nesting;
 use crate::base::sets::Set;
 use crate::observed::code::Point;
@@ -21,7 +21,7 @@ use crate::pairs::candidate::Region;
 use crate::pairs::region::measured;
 
 /// Merges and hoists until nothing changes. The result is in lock order, and comes before `inner`.
-pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]) -> Vec<Group> {
+pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group], allowance: Allowance) -> Vec<Group> {
     let (mut typed, keyed): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.key == Key::Type);
     let scopes: Vec<&Region> = keyed.iter().chain(inner).flat_map(|group| group.regions.iter().chain(&group.hoists)).collect();
     let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| !group.only_keeps()).flat_map(Group::acquirers));
@@ -34,11 +34,12 @@ pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]
         for component in kosaraju_scc(&graph) {
             let reaches = component.iter().flat_map(|&n| graph.neighbors(n).chain([n])).any(|n| reaches_mutex[n.index()]);
             component.iter().for_each(|n| reaches_mutex[n.index()] = reaches);
-            let mut merged = Group::default();
-            component.iter().for_each(|n| merged.absorb(std::mem::take(&mut typed[n.index()])));
-            changed |= component.len() > 1;
-            changed |= reaches && hoist(nesting, &mut merged, &scopes);
-            next.push(merged);
+            let mut merged = merge(nesting, component.iter().map(|n| std::mem::take(&mut typed[n.index()])).collect(), allowance);
+            changed |= merged.len() < component.len();
+            for group in merged.iter_mut().filter(|_| reaches) {
+                changed |= hoist(nesting, group, &scopes, allowance);
+            }
+            next.extend(merged);
         }
         next.reverse();
         typed = next;
@@ -70,6 +71,20 @@ fn graph(nesting: &Nesting<'_>, groups: &[Group]) -> DiGraph<(), ()> {
     graph
 }
 
+/// Makes as few locks of one component as can be paid for, the riskiest first.
+fn merge(nesting: &Nesting<'_>, mut component: Vec<Group>, allowance: Allowance) -> Vec<Group> {
+    component.sort_by_key(|group| group.risks.first().copied().unwrap_or(Risk::UnrunWrite));
+    let mut merged: Vec<Group> = Vec::new();
+    for group in component {
+        let price = |first: &Group| Price::of(nesting.context, &[first, &group], &Group::default());
+        match merged.first_mut().filter(|first| allowance.pays(price(first))) {
+            Some(first) => first.absorb(nesting.context, group),
+            None => merged.push(group),
+        }
+    }
+    merged
+}
+
 /// Whether a critical section begins at a call that merely may return with a mutex, and lasts into the next iteration of a loop.
 /// Such a path is nearly always infeasible, and a hoist would cover the whole loop.
 fn is_unlikely_hold(nesting: &Nesting<'_>, region: &Region) -> bool {
@@ -79,14 +94,14 @@ fn is_unlikely_hold(nesting: &Nesting<'_>, region: &Region) -> bool {
 }
 
 /// Takes a lock before each mutex and scope under which it is taken. Returns whether that added anything.
-fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region]) -> bool {
+fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance: Allowance) -> bool {
     let (context, code) = (nesting.context, &nesting.context.code);
     let writers = nesting.with_callers(group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point));
     let mut known: BTreeSet<Frontier> = group.hoists.iter().map(|region| region.frontier).collect();
     let mut more = Group::default();
     let acquirers = nesting.with_callers(group.acquirers());
     for &region in scopes.iter().filter(|region| region.points().any(|point| acquirers.contains(&point)) && known.insert(region.frontier)) {
-        more.add_region(region, |point| writers.contains(&point));
+        more.add_region(context, region, |point| writers.contains(&point));
         more.hoists.push(region.clone());
     }
     for (function, tail) in acquirers {
@@ -98,13 +113,17 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region]) -> bool {
                 let within: Set<NodeId> = arriving.iter().filter(|(_, held)| held.contains_key(hold)).map(|(node, _)| *node).collect();
                 let region = measured(context, frontier, code.flow(function).inside(head, tail, &within));
                 if !is_unlikely_hold(nesting, &region) {
-                    more.add_region(&region, |point| writers.contains(&point));
+                    more.add_region(context, &region, |point| writers.contains(&point));
                     more.hoists.push(region);
                 }
             }
         }
     }
-    let is_wider = !more.hoists.is_empty();
-    group.absorb(more);
-    is_wider
+    let is_paid = !more.hoists.is_empty() && allowance.pays(Price::of(context, &[group], &more));
+    let lacks_hoists = !is_paid && !more.hoists.is_empty();
+    if is_paid {
+        group.absorb(context, more);
+    }
+    group.lacks_hoists = lacks_hoists;
+    is_paid
 }

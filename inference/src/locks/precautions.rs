@@ -1,67 +1,95 @@
-//! The locks of the pairs that are no repairs. The running program pauses those that cost too much, so no price is predicted here.
+//! The locks of the pairs that are no repairs. The running program pauses those that cost too much.
 //!
-//! It can only pause a whole lock. Hence a harmful data race shares none with weaker evidence, and cold code none with hot code.
+//! It can only pause a whole lock, and a paused lock still tests its switch. Hence a harmful data race shares no lock with weaker
+//! evidence, and no lock grows beyond the budget: by a weaker pair, by a merge or by a hoist.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::repair::Key;
 
-use super::group::Group;
+use super::group::{Allowance, Group};
 use super::grow::Locks;
+use super::mechanism::crosses_mutex;
 use super::nesting::Nesting;
 use super::order::resolve;
 use super::repairs::Repairs;
-use crate::pairs::candidate::{Candidate, Region};
+use crate::pairs::candidate::{Candidate, Refusal, Region};
 use crate::pairs::chains::Chain;
-use crate::policy::HOT_ACQUISITIONS;
+use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
 
-/// Pairs of one rank may share a lock. A lock widens for those of a lower rank, which come later in the lock order.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
-    is_hot: bool,
-    /// It is neither a harmful data race nor chained with one.
-    is_weak: bool,
+/// Pairs of one rank may share a lock.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rank {
+    /// Harmful data races and their chains. They get a lock however hot they are.
+    Harmful,
+    Weak,
 }
 
-/// The precautions in lock order. They come before the repairs.
+/// The precautions in lock order. They come before the repairs. Candidates that are too hot are refused.
 pub(super) fn precautions(
     nesting: &Nesting<'_>,
-    candidates: &[Candidate],
+    candidates: &mut [Candidate],
     keys: &[Key],
     chains: &[Chain],
     repairs: &Repairs,
 ) -> Vec<Group> {
-    let context = nesting.context;
     let mut left: BTreeSet<usize> = (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()).collect();
     remove_enforced(&mut left, &repairs.atomic);
     remove_enforced(&mut left, &repairs.locks);
-    let mut harmful: BTreeSet<usize> = left.iter().copied().filter(|&n| candidates[n].is_harmful_race(context)).collect();
+    let mut harmful: BTreeSet<usize> = left.iter().copied().filter(|&n| candidates[n].is_harmful_race(nesting.context)).collect();
     for chain in chains {
         if !chain.is_disjoint(&harmful) {
             harmful.extend(chain);
         }
     }
-    let (none, mut ranks) = (Locks::new(context, candidates, keys), BTreeMap::<Rank, BTreeSet<usize>>::new());
-    for &n in &left {
-        let is_hot = none.alone(n).load(context).acquisitions() >= HOT_ACQUISITIONS;
-        ranks.entry(Rank { is_hot, is_weak: !harmful.contains(&n) }).or_default().insert(n);
-    }
-
     let (mut ordered, mut keys) = (repairs.locks.clone(), keys.to_vec());
-    for wanted in ranks.values() {
+    for (rank, wanted) in [(Rank::Harmful, harmful), (Rank::Weak, left.clone())] {
         // A keyed lock cannot be hoisted above a lock by type that is taken within it.
         let typed = nesting.with_callers(ordered.iter().filter(|group| group.key == Key::Type).flat_map(Group::acquirers));
         for &n in left.iter().filter(|&&n| candidates[n].region.iter().flat_map(Region::points).any(|point| typed.contains(&point))) {
             keys[n] = Key::Type;
         }
-        let mut locks = Locks::new(context, candidates, &keys);
-        locks.add(&(wanted & &left), left.iter().copied());
-        let groups = resolve(nesting, locks.into_groups(), &ordered);
-        remove_enforced(&mut left, &groups);
+        let groups = locks_of(nesting, candidates, &keys, (rank, &wanted), &mut left, &ordered);
         ordered.splice(..0, groups);
     }
     ordered.truncate(ordered.len() - repairs.locks.len());
     ordered
+}
+
+/// The locks of one rank in lock order, to come before `inner`. The candidates that get a lock or are refused leave `left`.
+fn locks_of(
+    nesting: &Nesting<'_>,
+    candidates: &mut [Candidate],
+    keys: &[Key],
+    (rank, wanted): (Rank, &BTreeSet<usize>),
+    left: &mut BTreeSet<usize>,
+    inner: &[Group],
+) -> Vec<Group> {
+    let (context, execution) = (nesting.context, &nesting.context.execution);
+    // The processes of one run share its minimum, or a suite of many short tests would have no budget to keep.
+    let least = UNNOTICED_NS / DEFAULT_OVERHEAD / execution.processes;
+    let allowance = Allowance(context.options.max_overhead * (execution.cpu_ns / 100.0).max(least));
+    loop {
+        let (mut locks, mut hot) = (Locks::new(context, candidates, keys), Vec::new());
+        match rank {
+            Rank::Harmful => locks.add(&(wanted & left), left.iter().copied()),
+            Rank::Weak => hot = locks.add_within(&(wanted & left), allowance),
+        }
+        let groups = resolve(nesting, locks.into_groups(), inner, allowance);
+        // Any contention would leave these unprotected, because their lock could not be hoisted above their own mutex.
+        let lacking = groups.iter().filter(|group| group.lacks_hoists).flat_map(|group| &group.candidates);
+        let unhoisted: Vec<usize> = lacking.copied().filter(|&n| crosses_mutex(context, &candidates[n])).collect();
+        if unhoisted.is_empty() {
+            let percent = |cost: f64| 100.0 * cost / execution.cpu_ns.max(1.0);
+            hot.into_iter().for_each(|(n, cost)| candidates[n].region = Err(Refusal::OverBudget(percent(cost))));
+            remove_enforced(left, &groups);
+            return groups;
+        }
+        for n in unhoisted {
+            candidates[n].region = Err(Refusal::HoistOverBudget);
+            left.remove(&n);
+        }
+    }
 }
 
 fn remove_enforced(left: &mut BTreeSet<usize>, groups: &[Group]) {

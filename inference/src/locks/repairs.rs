@@ -12,7 +12,7 @@ use model::ids::FunctionId;
 use model::repair::{Key, Risk};
 
 use super::addressed::addressed;
-use super::group::Group;
+use super::group::{Allowance, Group};
 use super::grow::Locks;
 use super::mechanism::{is_atomic, is_free};
 use super::mutexes::Mutexes;
@@ -76,7 +76,7 @@ pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[K
         group.key = Key::Type;
         group.usage.retain(|&point, _| !is_free(context, point));
     }
-    Repairs { locks: resolve(nesting, found.locks, &[]), ..found }
+    Repairs { locks: resolve(nesting, found.locks, &[], Allowance::UNLIMITED), ..found }
 }
 
 impl Repairs {

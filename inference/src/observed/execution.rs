@@ -1,7 +1,7 @@
 //! An average passing run: how often each node runs, how long it takes without instrumentation, whom it calls, and whether it waits.
 //!
 //! Time in uninstrumented code was measured, and the fastest run counts, since load only adds time. Every other node takes a fixed time,
-//! and a call is charged its callees' average, as in gprof. The baseline is only reported.
+//! and a call is charged its callees' average, as in gprof.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,6 +60,8 @@ pub(crate) struct Execution {
     nodes: Vec<Vec<Behavior>>,
     callers: Vec<Vec<Point>>,
     pub(crate) cpu_ns: f64,
+    /// How many processes a run of the workload has. All other figures are of an average process.
+    pub(crate) processes: f64,
     pub(crate) wall_ns: f64,
     /// Executions of all nodes.
     pub(crate) events: f64,
@@ -71,8 +73,10 @@ impl Execution {
     pub(crate) fn of(code: &Code<'_>, observations: &Observations, totals: &Totals) -> Self {
         let passing: Vec<&Observed> = observations.runs.values().filter(|run| run.outcome != Outcome::Failed).collect();
         let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
+        let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).collect();
+        let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
         let mut execution =
-            Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0 };
+            Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
         let entries: BTreeMap<SiteKey, Point> =
             code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
         let work = execution.count(code, &entries, &passing);

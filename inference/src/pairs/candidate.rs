@@ -54,6 +54,10 @@ pub(crate) enum Refusal {
     Excused(usize),
     /// It would be a precaution, and those may cost nothing.
     NoBudget,
+    /// The predicted overhead of its precaution, in percent.
+    OverBudget(f64),
+    /// Its precaution must be taken before a mutex of the program everywhere, and that is over budget.
+    HoistOverBudget,
     /// Lock operations in one run.
     OverVariableBudget(f64),
     Threshold(&'static str),
@@ -222,6 +226,10 @@ impl fmt::Display for Refusal {
             Self::SpansJob => f.write_str("it encloses work that threads do in parallel"),
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),
             Self::NoBudget => f.write_str("over the time budget: it is no repair, and --max-overhead 0 allows no precaution"),
+            Self::OverBudget(percent) => write!(f, "over the time budget: its lock would add {percent:.2}% (--max-overhead)"),
+            Self::HoistOverBudget => {
+                f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")
+            }
             Self::OverVariableBudget(count) => write!(f, "over budget: {count:.0} lock operations a run on its variable (--budget)"),
             Self::Ignored => f.write_str("atomfix.toml says to ignore it"),
             Self::Threshold(option) => write!(f, "it is below the threshold of {option}"),

@@ -37,15 +37,14 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             node,
             rw: if usage.writes { Rw::Write } else { Rw::Read },
         });
-        let load = group.load(context);
         Lock {
             id: LockId::new(n),
             enabled: true,
             variable: name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables)),
             by: group.key,
             resumes: !group.hoists.is_empty(),
-            cost: whole(load.acquisitions()),
-            predicted_ns: whole(load.cost(&context.execution, group.key)),
+            cost: whole(group.load.acquisitions()),
+            predicted_ns: whole(group.cost(context)),
             pairs: own.into_iter().filter_map(pair).collect(),
             accesses: accesses.collect(),
             operations,
@@ -151,7 +150,9 @@ fn shares(candidates: &[Candidate]) -> Vec<Share> {
         let share = shares.entry(risk).or_insert(Share { risk, enforced: 0, over_budget: 0, waiting: 0, not_atomic: 0, other: 0 });
         *match region {
             Ok(_) => &mut share.enforced,
-            Err(Refusal::NoBudget | Refusal::OverVariableBudget(_)) => &mut share.over_budget,
+            Err(Refusal::NoBudget | Refusal::OverBudget(_) | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_)) => {
+                &mut share.over_budget
+            }
             Err(Refusal::Waits) => &mut share.waiting,
             Err(refusal) if is_not_atomic(refusal) => &mut share.not_atomic,
             Err(_) => &mut share.other,

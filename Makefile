@@ -28,7 +28,7 @@ test: setup
 	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
 	$(NEXTEST)
 	cargo test --profile verify --workspace --doc
-	cargo test --profile verify -p atomfix-rt-lock --features loom --test protocol
+	cargo test --release -p atomfix-rt-lock --features loom --test protocol
 
 # For the edit loop: the tests that .config/nextest.toml selects, or those whose name matches ONLY=REGEX.
 test-quick: setup

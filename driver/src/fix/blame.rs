@@ -5,11 +5,11 @@
 use explorer::target::watch::Explored;
 use inference::remedy::UserCode;
 use model::hardening::Class;
-use model::ids::{SiteKey, fnv1a};
+use model::ids::SiteKey;
 
 use super::parts::Part;
 use super::proposals;
-use super::search::Goal;
+use super::search::{Goal, schedule_name};
 use super::trial::Trial;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
@@ -41,8 +41,7 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
             return Ok(Blame::Repaired);
         }
         let text = original.schedule(replayed, found, &Sources::of(&original.subject, original.conditions.observer));
-        let (summary, schedule) =
-            (proposals::summary(&code, &best.constraint), format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes())));
+        let (summary, schedule) = (proposals::summary(&code, &best.constraint), schedule_name(&text));
         let entry = Stored { summary, failure: title.to_owned(), schedule, as_pairs: true, enforce: best.constraint };
         part.store(stored, [(&entry, text.as_str())].into_iter())?;
         return Ok(Blame::Stored(entry));

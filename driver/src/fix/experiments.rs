@@ -10,13 +10,13 @@ use profiler::run::Statuses;
 
 use super::budget::Budget;
 use super::parts::{Part, parts};
-use super::search::{Goal, Locks, Problem, Search, in_part};
+use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::scratch;
 use crate::build::gated::Subject;
-use crate::check::exploration::is_failure;
+use crate::check::exploration::fails;
 use crate::infer;
 use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
@@ -83,7 +83,7 @@ fn explore(options: &Options, subject: Subject, conditions: Conditions<'_>) -> R
     let original = Trial::build(subject, Build::Original, conditions)?;
     original.calibrate()?;
     let before = original.search(End::FirstFailure, conditions.budget.round())?;
-    let failed = before.found.failures.iter().any(is_failure);
+    let failed = fails(&before);
     let mut done = Experiments { schedules: before.counts.schedules, failed, ..Experiments::default() };
     if !failed {
         return Ok(done);
@@ -93,13 +93,7 @@ fn explore(options: &Options, subject: Subject, conditions: Conditions<'_>) -> R
     let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
     let (goal, output) = (Goal::Atomicity, &*options.program);
     let mut search = Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output, conditions });
-    let mut best = search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
-    search.grow(&mut best)?;
-    search.prune(&mut best)?;
-    let added = search.successful(&best);
-    for (n, part) in parts.iter().enumerate() {
-        part.store(part.project.constraints()?, in_part(&added, n))?;
-    }
+    let (best, added) = search.repair_and_store()?;
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
     done.sampled = (!best.is_exhausted()).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();

@@ -158,6 +158,11 @@ impl<'a> Search<'a> {
         self.is_stopped() || self.problem.conditions.budget.is_over()
     }
 
+    /// Explores the inferred repairs alone.
+    pub(super) fn start(&self) -> Result<State<'a>, Failure> {
+        self.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))
+    }
+
     /// Infers, builds and explores. `None` if the checker rejects a plan.
     pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<'a>>, Failure> {
         let Problem { parts, original, output, conditions, .. } = self.problem;
@@ -247,8 +252,20 @@ impl<'a> Search<'a> {
         all.iter().filter(|added| !is_known(added)).try_for_each(|one| self.drop_if_needless(best, |added| added == one))
     }
 
+    /// Searches from the inferred plan, and stores the constraints that removed their failures. Returns those, after the last state.
+    pub(super) fn repair_and_store(&mut self) -> Result<(State<'a>, Vec<Added>), Failure> {
+        let mut best = self.start()?;
+        self.grow(&mut best)?;
+        self.prune(&mut best)?;
+        let added = self.successful(&best);
+        for (n, part) in self.problem.parts.iter().enumerate() {
+            part.store(part.project.constraints()?, in_part(&added, n))?;
+        }
+        Ok((best, added))
+    }
+
     /// The constraints of a state whose failure is gone from it.
-    pub(super) fn successful(&self, state: &State<'_>) -> Vec<Added> {
+    fn successful(&self, state: &State<'_>) -> Vec<Added> {
         let left = self.classes(state);
         state.added.iter().filter(|added| !left.contains(&added.against)).cloned().collect()
     }
@@ -285,7 +302,7 @@ impl<'a> Search<'a> {
         self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
         self.tried.insert(proposal, against.clone());
         let text = self.schedule(trial, explored, found);
-        let schedule = format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes()));
+        let schedule = schedule_name(&text);
         let entry = Stored { summary, failure, schedule, as_pairs, enforce };
         Ok(Some(Added { part, entry, schedule: text, against, found_after: found.first }))
     }
@@ -340,6 +357,11 @@ impl<'a> Search<'a> {
             None => trial.schedule(explored, found, &self.sources),
         }
     }
+}
+
+/// Where the schedule with this text is stored beside its constraint.
+pub(super) fn schedule_name(text: &str) -> String {
+    format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes()))
 }
 
 /// The constraints that lie in one part, each with the text of its schedule.

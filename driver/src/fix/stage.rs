@@ -93,7 +93,7 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     let weak = if has_weak_orders(&before.explored) { search.strengthen(&original)? } else { None };
     // No lock is the repair of a schedule that misses stores.
     let given = given.filter(|(_, replayed)| replayed.habits & C11 == 0 || weak.is_none());
-    let mut best = search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
+    let mut best = search.start()?;
     let excluded = given.as_ref().map_or(Ok(true), |(trial, replayed)| search.exclude(&mut best, trial, replayed));
     let finished = excluded.clone().and_then(|_| search.grow(&mut best)).and_then(|()| search.prune(&mut best));
     let given = given.filter(|_| !excluded.unwrap_or(false) && !best.is_exhausted());

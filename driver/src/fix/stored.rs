@@ -18,7 +18,7 @@ use model::schedule::Schedule;
 use super::blame::{Blame, blame};
 use super::budget::Budget;
 use super::parts::{Part, parts};
-use super::search::{Goal, Locks, Problem, Search, in_part};
+use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -170,14 +170,7 @@ fn exclude(original: &Trial<'_>, parts: &[Part], replayed: &[Explored], done: &m
     let mut searched: Vec<String> =
         before.found.failures.iter().filter(|found| is_failure(found)).map(|found| search.title(found)).collect();
     if !searched.is_empty() {
-        let mut best =
-            search.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))?;
-        search.grow(&mut best)?;
-        search.prune(&mut best)?;
-        let added = search.successful(&best);
-        for (n, part) in parts.iter().enumerate() {
-            part.store(part.project.constraints()?, in_part(&added, n))?;
-        }
+        let (best, added) = search.repair_and_store()?;
         searched.extend(best.failures().map(|found| search.title(found)).chain(added.iter().map(|added| added.entry.failure.clone())));
         done.left.extend(best.failures().map(|found| search.title(found)));
         done.added.extend(added.into_iter().map(|added| added.entry.into()));

@@ -9,6 +9,7 @@
 //! | `-S`, `-emit-llvm`, `-cc1`, `-print-..` | nothing |
 //! | anything else | the bitcode, before optimization |
 //! | it compiles, and has no `-g..` | `-gline-tables-only` |
+//! | it compiles, and has `-W..` | a copy of each such flag, which clang stores with the unit and does not read |
 //! | it has `-flto` | `-fno-lto`, and a note |
 
 use std::ffi::{OsStr, OsString};
@@ -22,6 +23,8 @@ pub(super) struct Additions {
     pub(super) before: Vec<&'static str>,
     /// To put behind the user's options, so that it wins over them.
     pub(super) after: Vec<&'static str>,
+    /// More to put in front: they keep the user's warning flags with the unit.
+    pub(super) warnings: Vec<OsString>,
     /// How far the call goes.
     pub(super) stage: Stage,
     /// The linker that `-fuse-ld=` or `--ld-path=` asks for.
@@ -55,6 +58,8 @@ pub(super) enum Linker {
 }
 
 const EMBED: [&str; 4] = ["-Xclang", "-fembed-bitcode=all", "-Xclang", "-disable-O0-optnone"];
+/// clang leaves warning flags out of the command that it embeds. It keeps this option, which only says what a cache of modules ignores.
+pub(super) const KEPT_WARNING: &str = "-fmodules-ignore-macro=";
 const LTO_NOTE: &str = "-flto is ignored: objects are compiled to native code, and carry their bitcode beside it";
 
 /// Options whose value is the next argument, so that it is not taken for an option itself.
@@ -132,6 +137,7 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
     let mut only_inputs = false;
     let mut sources = Vec::new();
     let mut output = None;
+    let mut warnings = Vec::new();
     let (mut objects, mut neither) = (false, false);
     while let Some(argument) = arguments.next() {
         let text = argument.as_bytes();
@@ -159,6 +165,9 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
             _ if text.starts_with(b"-save-temps=") => assembly_text = true,
             _ if text.starts_with(b"-x") => language = Some(text[2..].to_vec()),
             _ if text.starts_with(b"-g") && !text.starts_with(b"-gcc") => debug = true,
+            _ if is_warning_flag(text) => {
+                warnings.extend([OsString::from("-Xclang"), [OsStr::new(KEPT_WARNING), argument].join(OsStr::new(""))])
+            }
             _ => linker(argument, &mut additions.linker),
         }
     }
@@ -180,7 +189,14 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
         additions.before.push("-gline-tables-only");
     }
     additions.before.push("--end-no-unused-arguments");
+    if !sources.is_empty() {
+        additions.warnings = warnings;
+    }
     additions
+}
+
+fn is_warning_flag(text: &[u8]) -> bool {
+    text.starts_with(b"-W") && ![b"-Wl,", b"-Wa,", b"-Wp,"].iter().any(|passed_on| text.starts_with(*passed_on))
 }
 
 fn linker(argument: &OsStr, linker: &mut Linker) {

@@ -63,7 +63,9 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
         note_to_user(note);
     }
     let mut command = Command::new(&compiler);
-    command.args(&additions.before);
+    // The last of them ends the range in which unused arguments get no warning.
+    let (last, first) = additions.before.split_last().unzip();
+    command.args(first.unwrap_or_default()).args(&additions.warnings).args(last);
     if let Some(folder) = own_header::missing_folder(&expanded) {
         command.arg("-idirafter").arg(folder);
     }

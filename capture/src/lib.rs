@@ -43,6 +43,6 @@ pub use calls::{Bypass, Route, with_lock_runtime};
 pub use command::{c_to_bitcode, compile_c};
 pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};
-pub use recompile::{preprocess, recompile, recompile_with_warnings};
+pub use recompile::{preprocess, recompile, recompile_with_own_warnings, recompile_with_warnings};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
 pub use relink::{Relink, bypasses, relink, relink_cached};

@@ -5,11 +5,12 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use super::arguments::KEPT_WARNING;
 use super::open::Unit;
 use super::toolchain::{self, Tool};
 use super::{CaptureError, command};
 
-/// A unit's own warning flags are not stored with it, so these stand in for them.
+/// What most projects would not want a patch to add, whatever their own flags.
 const WARNINGS: [&str; 4] = ["-Wall", "-Wextra", "-Wshadow", "-Wthread-safety"];
 
 /// The bitcode of a unit whose main file is `source`, with more arguments of `clang -cc1`. `scratch` is a folder for temporary files.
@@ -17,14 +18,33 @@ pub fn recompile(unit: &Unit, source: &str, more: &[OsString], scratch: &Path) -
     Ok(to_bitcode(unit, source, more, &["-w"], scratch)?.0)
 }
 
-/// The same with the common warnings on. Returns their messages too, without positions.
+/// The same with the common warnings on, and then the unit's own warning flags. Returns their messages too, without positions.
 pub fn recompile_with_warnings(
     unit: &Unit,
     source: &str,
     more: &[OsString],
     scratch: &Path,
 ) -> Result<(Vec<u8>, Vec<String>), CaptureError> {
-    let (bitcode, said) = to_bitcode(unit, source, more, &WARNINGS, scratch)?;
+    warned(unit, source, more, &WARNINGS, scratch)
+}
+
+/// The same with the unit's own warning flags alone.
+pub fn recompile_with_own_warnings(
+    unit: &Unit,
+    source: &str,
+    more: &[OsString],
+    scratch: &Path,
+) -> Result<(Vec<u8>, Vec<String>), CaptureError> {
+    warned(unit, source, more, &[], scratch)
+}
+
+fn warned(unit: &Unit, source: &str, more: &[OsString], common: &[&str], scratch: &Path) -> Result<(Vec<u8>, Vec<String>), CaptureError> {
+    // The common ones may warn of code that is there already, so none becomes an error.
+    let own = unit.command.iter().filter_map(|argument| argument.strip_prefix(KEPT_WARNING));
+    let own: Vec<String> =
+        own.filter(|flag| flag.starts_with("-W") && *flag != "-Werror").map(|flag| flag.replacen("-Werror=", "-W", 1)).collect();
+    let flags: Vec<&str> = common.iter().copied().chain(own.iter().map(String::as_str)).collect();
+    let (bitcode, said) = to_bitcode(unit, source, more, &flags, scratch)?;
     Ok((bitcode, said.lines().filter_map(|line| Some(line.split_once(": warning: ")?.1.to_owned())).collect()))
 }
 

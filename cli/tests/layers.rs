@@ -25,6 +25,8 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("monitors", &[]),
     ("properties", &[]),
     ("runtime-rt/monitor", &[]),
+    ("judge", &[]),
+    ("judge", &["flow"]),
     ("report", &[]),
     ("report", &["events"]),
     ("report", &["syntax"]),

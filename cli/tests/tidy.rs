@@ -112,11 +112,26 @@ fn only_one_folder_names_llvm() {
 #[test]
 fn the_crates_form_a_star() {
     let allowed = |package: &str| match package {
-        "inference" | "report" => &["predictor"][..],
+        "inference" => &["predictor"][..],
+        "report" => &["predictor", "judge"],
+        "judge" => &["predictor", "outline"],
+        "passes" => &["outline"],
         "properties" | "runtime-rt/monitor" => &["monitors"],
         "runtime-rt/gate" => &["explorer"],
         "passes/plugin" => &["passes"],
-        "driver" => &["capture", "profiler", "inference", "explorer", "predictor", "monitors", "properties", "report", "archives"],
+        "driver" => &[
+            "capture",
+            "profiler",
+            "inference",
+            "explorer",
+            "predictor",
+            "monitors",
+            "properties",
+            "judge",
+            "outline",
+            "report",
+            "archives",
+        ],
         _ => &[],
     };
     let root = manifest("");

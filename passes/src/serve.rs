@@ -31,6 +31,10 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         return postcard::to_stdvec(&units.par_iter().map(|unit| extract::memory_orders::order_sites(unit)).collect::<Vec<_>>())
             .map_err(unwritable);
     }
+    if let Some(units) = order.strip_prefix(outline::ORDER) {
+        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
+        return postcard::to_stdvec(&units.par_iter().map(|unit| crate::outline::outline(unit)).collect::<Vec<_>>()).map_err(unwritable);
+    }
     if let Some(crates) = order.strip_prefix(RUST) {
         return postcard::to_stdvec(&rust::link(&postcard::from_bytes(crates).map_err(unreadable)?).map(ByteBuf::from)).map_err(unwritable);
     }

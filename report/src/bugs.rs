@@ -39,6 +39,22 @@ pub struct Bug {
     pub patch: Option<Verified>,
     /// Why a search found none.
     pub reasons: Vec<String>,
+    /// The patches that were tried for it, in order.
+    #[serde(default)]
+    pub candidates: Vec<Verdict>,
+    /// All uses of the data that its accesses write, in the sources without a patch.
+    #[serde(default)]
+    pub uses: Vec<judge::Use>,
+}
+
+/// What became of a candidate patch.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Verdict {
+    /// The subject of its commit message.
+    pub title: String,
+    /// Empty if it was verified.
+    pub refusals: Vec<judge::Refusal>,
 }
 
 /// An access that is part of a bug.

@@ -1,7 +1,7 @@
 // Names of fields from debug information: what the source calls the bytes at an offset of a record or global.
 // Unions are not looked into (a nameless one is as good as its first member), nor library types inside of others (whose
 // members' names begin with an underscore).
-// Plain functions over plain handles; `fields.rs` declares exactly these.
+// Plain functions over plain handles; `fields.rs` and `symbols.rs` declare exactly these.
 
 #include <cstring>
 #include <string>
@@ -9,6 +9,7 @@
 #include "llvm-c/Core.h"
 #include "llvm/ADT/StringMap.h"
 #include "llvm/BinaryFormat/Dwarf.h"
+#include "llvm/Demangle/Demangle.h"
 #include "llvm/IR/DebugInfo.h"
 #include "llvm/IR/DebugInfoMetadata.h"
 #include "llvm/IR/GlobalVariable.h"
@@ -127,6 +128,7 @@ std::string contentOf(const DIType *type, bool inArray = false) {
 
 std::string layoutOf(const DICompositeType *record, const std::string &key) {
   std::string lines = "record\t" + key + "\t" + std::to_string(record->getSizeInBits() / 8) + "\n";
+  lines += "file\t" + key + "\t" + record->getFilename().str() + "\n";
   for (const DINode *node : record->getElements()) {
     const auto *member = dyn_cast_or_null<DIDerivedType>(node);
     bool isBase = member && member->getTag() == dwarf::DW_TAG_inheritance;
@@ -136,6 +138,8 @@ std::string layoutOf(const DICompositeType *record, const std::string &key) {
     bool isOpen = isBase || (size == 0 && start + 64 > record->getSizeInBits());
     lines += (isBase ? "base\t" : "member\t") + key + "\t" + member->getName().str() + "\t" + std::to_string(start / 8) + "\t" +
              (isOpen ? "open" : std::to_string((start + size + 7) / 8)) + "\t" + contentOf(member->getBaseType());
+    if (member->getAlignInBytes() != 0)
+      lines += "aligned\t" + key + "\t" + std::to_string(member->getAlignInBytes()) + "\n";
   }
   return lines;
 }
@@ -213,6 +217,8 @@ char *atomfix_layouts(LLVMModuleRef module) {
     // Typedefs inside classes, such as `value_type`, count only where the record has no other name.
     if (!type->getName().empty() && (record || plain(type)->getName().empty() || !isa_and_nonnull<DIType>(type->getScope())))
       lines += "name\t" + key + "\t" + scoped(type->getScope(), type->getName()) + "\n";
+    if (!type->getName().empty() && (record || (plain(type) == cast<DIDerivedType>(type)->getBaseType() && plain(type)->getName().empty())))
+      lines += "spelled\t" + key + "\t" + scoped(type->getScope(), type->getName()) + "\n";
     if (record && !record->isForwardDecl())
       lines += layoutOf(record, key);
   }
@@ -223,6 +229,20 @@ char *atomfix_layouts(LLVMModuleRef module) {
       lines += (global.hasLocalLinkage() ? "static\t" : "global\t") + global.getName().str() + "\t" + contentOf(described[0]->getVariable()->getType());
   }
   return copy(lines);
+}
+
+/// The scope, base name and whole name of a function, and 1 for a constructor or destructor, with tabs between them; to be freed.
+char *atomfix_name_parts(const char *mangled, size_t size) {
+  std::string name(mangled, size);
+  ItaniumPartialDemangler parts;
+  if (!StringRef(name).starts_with("_Z") || parts.partialDemangle(name.c_str()) || !parts.isFunction())
+    return nullptr;
+  std::string line;
+  for (char *part : {parts.getFunctionDeclContextName(nullptr, nullptr), parts.getFunctionBaseName(nullptr, nullptr), parts.getFunctionName(nullptr, nullptr)}) {
+    line += std::string(part ? part : "") + "\t";
+    free(part);
+  }
+  return copy(line + (parts.isCtorOrDtor() ? "1" : "0"));
 }
 
 } // extern "C"

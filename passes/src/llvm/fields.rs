@@ -77,8 +77,10 @@ impl Module<'_> {
     ///
     /// ```text
     /// record         KEY     BYTES
-    /// name           KEY     NAME
+    /// name|spelled   KEY     NAME
+    /// file           KEY     PATH
     /// member|base    KEY     NAME   START  END|open  INNER  ARRAY
+    /// aligned        KEY     BYTES of the member above
     /// global|static  SYMBOL  INNER  ARRAY
     /// ```
     pub(crate) fn layouts(self) -> String {

@@ -31,6 +31,7 @@ mod plugin;
 mod reading;
 mod reshape;
 mod shim;
+mod symbols;
 
 pub(crate) use build::{Builder, Signature};
 pub(crate) use debug::{inlining_chain, source_of};
@@ -41,3 +42,4 @@ pub(crate) use module::{Module, defined, symbols, with_module, with_new_module};
 pub use plugin::{PluginInfo, atomfix_plugin_run, llvmGetPassPluginInfo};
 pub(crate) use reading::{Opcode, Predicate, ValueKind};
 pub(crate) use reshape::{Odds, Ordering, Update};
+pub(crate) use symbols::name_parts;

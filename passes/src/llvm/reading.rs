@@ -166,7 +166,7 @@ impl<'m> Value<'m> {
     }
 
     /// The section that a global is to lie in; empty where nothing is said.
-    pub(super) fn section(self) -> String {
+    pub(crate) fn section(self) -> String {
         c_text(llvm!(core::LLVMGetSection(self.raw)))
     }
 

@@ -6,8 +6,8 @@
 
 mod fields;
 mod insert;
-mod layouts;
-mod names;
+pub(crate) mod layouts;
+pub(crate) mod names;
 mod select;
 mod survey;
 

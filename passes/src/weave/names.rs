@@ -31,7 +31,7 @@ impl Names {
 }
 
 /// A name without template arguments and implicit scopes.
-pub(super) fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     outside(&written(name), "<", ">").map(|(_, c)| c).collect()
 }
 

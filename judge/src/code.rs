@@ -1,0 +1,220 @@
+//! The units of one build, linked: each symbol once, and each function with the tables of its unit.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::rc::Rc;
+
+use model::operation::is_standard_library;
+use outline::{Definition, Linkage, Unit};
+
+/// An index into [`Code::functions`].
+pub(crate) type FunctionId = usize;
+
+/// A unit, and what it is linked into.
+#[derive(Clone, Copy)]
+pub struct Linked<'u> {
+    /// The unit.
+    pub unit: &'u Unit,
+    /// Whether that is a shared library, whose symbols other programs use.
+    pub is_shared: bool,
+}
+
+/// A member of one of the project's records. It is the same in both builds, wherever it lies.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Field {
+    pub(crate) record: Rc<str>,
+    pub(crate) member: Rc<str>,
+}
+
+pub(crate) struct Symbol<'u> {
+    pub(crate) name: Rc<str>,
+    pub(crate) readable: &'u str,
+    /// With the unit that has it.
+    pub(crate) definition: Option<(&'u Definition, Linked<'u>)>,
+    pub(crate) is_taken: bool,
+    pub(crate) function: Option<FunctionId>,
+}
+
+pub(crate) struct Function<'u> {
+    pub(crate) outline: &'u outline::Function,
+    pub(crate) symbol: Rc<str>,
+    /// Whether it is the project's, and not from a header of the system.
+    pub(crate) is_project: bool,
+    /// Its scope without template arguments.
+    pub(crate) scope: String,
+    unit: usize,
+}
+
+pub(crate) struct Code<'u> {
+    /// Sorted by symbol.
+    pub(crate) functions: Vec<Function<'u>>,
+    pub(crate) symbols: BTreeMap<Rc<str>, Symbol<'u>>,
+    pub(crate) units: Vec<Linked<'u>>,
+    /// For each unit, the names of its symbols after aliases are resolved, and its fields if they are the project's.
+    tables: Vec<(Vec<Rc<str>>, Vec<Option<Field>>)>,
+    /// For each unit and record, whether it is the project's.
+    own_records: Vec<Vec<bool>>,
+}
+
+impl<'u> Code<'u> {
+    pub(crate) fn link(units: &[Linked<'u>], is_project: &dyn Fn(&str) -> bool) -> Self {
+        let all = || units.iter().flat_map(|linked| linked.unit.symbols.iter().map(move |symbol| (*linked, symbol)));
+        let aliases: BTreeMap<&str, &str> =
+            all().filter_map(|(linked, symbol)| Some((&*symbol.name, &*linked.unit.symbols[symbol.alias_of? as usize].name))).collect();
+        let name = |symbol: &outline::Symbol| Rc::<str>::from(aliases.get(&*symbol.name).copied().unwrap_or(&symbol.name));
+        let mut symbols = BTreeMap::<Rc<str>, Symbol<'u>>::new();
+        for (linked, own) in all() {
+            let new =
+                |name: &Rc<str>| Symbol { name: name.clone(), readable: &own.readable, definition: None, is_taken: false, function: None };
+            let symbol = symbols.entry(name(own)).or_insert_with_key(new);
+            symbol.is_taken |= own.is_taken;
+            symbol.definition = symbol.definition.or(own.definition.as_ref().map(|definition| (definition, linked)));
+        }
+        let described = units.iter().flat_map(|linked| &linked.unit.fields).filter(|field| field.member.is_some());
+        let described: BTreeMap<(&str, u64), &outline::Field> = described.map(|field| ((&*field.record, field.offset), field)).collect();
+        let field = |own: &outline::Field| {
+            let field = described.get(&(&*own.record, own.offset)).copied().filter(|_| own.member.is_none()).unwrap_or(own);
+            let is_own = if field.file.is_empty() { !is_standard_scope(&field.record) } else { is_project(&field.file) };
+            let member = field.member.clone().unwrap_or_else(|| format!("+{}", field.offset));
+            (is_own && !member.is_empty()).then(|| Field { record: field.record.as_str().into(), member: member.into() })
+        };
+        let table = |linked: &Linked<'u>| {
+            let names = linked.unit.symbols.iter().map(|own| symbols[&name(own)].name.clone());
+            (names.collect::<Vec<_>>(), linked.unit.fields.iter().map(field).collect())
+        };
+        let tables: Vec<_> = units.iter().map(table).collect();
+        let mut functions = BTreeMap::new();
+        for (unit, linked) in units.iter().enumerate() {
+            for outline in &linked.unit.functions {
+                let symbol = tables[unit].0[outline.symbol as usize].clone();
+                let is_project = if outline.file.is_empty() { !is_standard_library(&symbol) } else { is_project(&outline.file) };
+                functions.entry(symbol.clone()).or_insert_with(|| Function {
+                    outline,
+                    symbol,
+                    is_project,
+                    scope: plain(&outline.scope),
+                    unit,
+                });
+            }
+        }
+        let functions: Vec<Function<'u>> = functions.into_values().collect();
+        for (id, function) in functions.iter().enumerate() {
+            symbols.entry(function.symbol.clone()).and_modify(|symbol| symbol.function = Some(id));
+        }
+        let own_records = units.iter().map(|linked| linked.unit.records.iter().map(|record| is_project(&record.file)).collect()).collect();
+        Self { functions, symbols, units: units.to_vec(), tables, own_records }
+    }
+
+    /// A symbol that a function names.
+    pub(crate) fn symbol_in(&self, function: FunctionId, symbol: outline::SymbolId) -> &Rc<str> {
+        &self.tables[self.functions[function].unit].0[symbol as usize]
+    }
+
+    /// A field that a function names, if it is the project's.
+    pub(crate) fn field_in(&self, function: FunctionId, field: u32) -> Option<&Field> {
+        self.tables[self.functions[function].unit].1[field as usize].as_ref()
+    }
+
+    pub(crate) fn function(&self, symbol: &str) -> Option<FunctionId> {
+        self.symbols.get(symbol)?.function
+    }
+
+    pub(crate) fn variable(&self, symbol: &str) -> Option<&'u outline::Variable> {
+        self.symbols.get(symbol)?.definition?.0.variable.as_ref()
+    }
+
+    /// Whether no other unit can name a function.
+    pub(crate) fn is_local(&self, function: FunctionId) -> bool {
+        self.symbols[&self.functions[function].symbol].definition.is_some_and(|(definition, _)| definition.linkage == Linkage::Local)
+    }
+
+    /// The nested fields that lie at an offset of a global, if debug information describes it. The compiler folds such steps into one number.
+    pub(crate) fn fields_at(&self, global: &str, offset: i64) -> Option<Vec<Field>> {
+        let symbol = self.symbols.get(global)?;
+        let (definition, linked) = symbol.definition?;
+        let unit = self.units.iter().position(|other| std::ptr::eq(other.unit, linked.unit))?;
+        let (mut next, mut offset, mut fields) = (Some(definition.variable.as_ref()?.record?), u64::try_from(offset).ok()?, Vec::new());
+        let mut outer: Rc<str> = symbol.readable.into();
+        while let Some(record) = next.filter(|&id| self.own_records[unit][id as usize]).map(|id| &linked.unit.records[id as usize]) {
+            offset %= record.bytes;
+            // The size of a base class is not known, so the last part that has begun is the one.
+            let Some(member) = record.members.iter().rev().find(|member| member.bytes.contains(&offset)) else { break };
+            outer = if record.name.is_empty() { outer } else { record.name.as_str().into() };
+            fields.extend((!member.name.is_empty()).then(|| Field { record: outer.clone(), member: member.name.as_str().into() }));
+            (next, offset) = (member.record, offset - member.bytes.start);
+        }
+        Some(fields)
+    }
+
+    /// The classes that have virtual functions.
+    pub(crate) fn polymorphic(&self) -> BTreeSet<&'u str> {
+        let tables = self.symbols.values().filter(|symbol| symbol.name.starts_with("_ZTV") || symbol.name.starts_with("_ZTI"));
+        tables.filter_map(|symbol| Some(symbol.readable.split_once(" for ")?.1)).collect()
+    }
+}
+
+impl Function<'_> {
+    /// `Queue::put`.
+    pub(crate) fn name(&self) -> String {
+        if self.scope.is_empty() { self.outline.base.clone() } else { format!("{}::{}", self.scope, self.outline.base) }
+    }
+
+    /// Whether it is a member of a class, or is declared inside one of its members or nested classes.
+    pub(crate) fn is_within(&self, record: &str) -> bool {
+        self.scope.strip_prefix(record).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
+    }
+
+    /// Whether a type is among its template arguments or those of its class.
+    pub(crate) fn has_template_argument(&self, ty: &str) -> bool {
+        let instance = &self.outline.instance;
+        let is_argument = |at: usize| instance[..at].trim_end().ends_with(['<', ',']) && !instance[at + ty.len()..].starts_with(is_in_name);
+        !ty.is_empty() && instance.match_indices(ty).any(|(at, _)| is_argument(at))
+    }
+}
+
+impl fmt::Display for Field {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}::{}", self.record, self.member)
+    }
+}
+
+fn is_in_name(letter: char) -> bool {
+    letter.is_alphanumeric() || letter == '_' || letter == ':'
+}
+
+fn is_standard_scope(name: &str) -> bool {
+    name.starts_with("std::") || name.starts_with("__gnu_cxx::")
+}
+
+/// A name without template arguments, as [`outline::Field::record`] has it.
+fn plain(name: &str) -> String {
+    let mut depth = 0_usize;
+    let is_outside = |&letter: &char| {
+        let before = depth;
+        depth = (depth + usize::from(letter == '<')).saturating_sub(usize::from(letter == '>'));
+        before == 0 && depth == 0
+    };
+    name.chars().filter(is_outside).collect::<String>().replace("(anonymous namespace)::", "")
+}
+
+/// `int` for `std::shared_ptr<int, Policy>`.
+pub(crate) fn first_template_argument(instance: &str) -> Option<&str> {
+    let (rest, mut depth) = (instance.split_once('<')?.1, 0);
+    let ends = |letter: char| {
+        depth += i32::from(matches!(letter, '<' | '(')) - i32::from(matches!(letter, '>' | ')'));
+        depth < 0 || (depth == 0 && letter == ',')
+    };
+    Some(rest[..rest.find(ends)?].trim_end_matches(" const"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn template_arguments_are_found_and_dropped() {
+        assert_eq!(first_template_argument("std::__shared_ptr<Pair<int, int> const, (Policy)2>"), Some("Pair<int, int>"));
+        assert_eq!(first_template_argument("std::function<void (int, int)>"), Some("void (int, int)"));
+        assert_eq!(plain("(anonymous namespace)::List<Box<int>>::Node"), "List::Node");
+    }
+}

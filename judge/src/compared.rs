@@ -1,0 +1,88 @@
+//! The two builds side by side, with what several rules need to know of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use similar::{ChangeTag, TextDiff};
+
+use crate::code::{Function, FunctionId, Linked};
+use crate::data::{Leaf, Name, written};
+use crate::mutexes::{Guards, Under};
+use crate::version::Version;
+use crate::walk::Reached;
+use crate::witness::Witness;
+
+/// One file of a patch.
+#[derive(Clone, Copy, Debug)]
+pub struct Edit<'t> {
+    /// The compiler's name for it. A file with several names comes once for each.
+    pub file: &'t str,
+    /// Its text before.
+    pub old: &'t str,
+    /// Its text after.
+    pub new: &'t str,
+}
+
+/// One of the two builds.
+pub(crate) struct Build<'u> {
+    pub(crate) version: Version<'u>,
+    /// By file, its lines that the other build lacks.
+    changed: BTreeMap<String, BTreeSet<u32>>,
+    pub(crate) nested: Vec<Under>,
+}
+
+pub(crate) struct Compared<'u> {
+    pub(crate) before: Build<'u>,
+    pub(crate) after: Build<'u>,
+    pub(crate) guards: Guards,
+    /// Traces of the build before.
+    pub(crate) witness: &'u Witness,
+    /// The data that races in them.
+    pub(crate) racing: BTreeSet<Leaf>,
+    /// The accesses that conflict in the failure.
+    pub(crate) failing: Vec<Reached>,
+}
+
+impl<'u> Compared<'u> {
+    pub(crate) fn new(units: [&[Linked<'u>]; 2], is_project: &dyn Fn(&str) -> bool, edits: &[Edit<'_>], witness: &'u Witness) -> Self {
+        let [before, after] = units.map(|units| Version::new(units, is_project));
+        let guards = Guards::of(&[&before, &after]);
+        let racing = written(&before.accesses_at(&|spot| witness.racing.contains(spot)));
+        let conflicting: BTreeSet<_> = witness.conflicts.iter().flatten().filter_map(|side| side.stack.last()).collect();
+        let failing = before.accesses_at(&|spot| conflicting.contains(spot));
+        let build = |version: Version<'u>, tag: ChangeTag| {
+            let changed = edits.iter().map(|edit| (edit.file.to_owned(), changed(edit, tag))).collect();
+            Build { nested: version.nested(&guards), version, changed }
+        };
+        Self { before: build(before, ChangeTag::Delete), after: build(after, ChangeTag::Insert), guards, witness, racing, failing }
+    }
+
+    /// A function of the patched build as it was before, if it was there.
+    pub(crate) fn earlier(&self, function: FunctionId) -> Option<FunctionId> {
+        self.before.version.code.function(&self.after.version.code.functions[function].symbol)
+    }
+
+    /// A mutex as a message names it.
+    pub(crate) fn told(&self, mutex: Option<&Name>) -> String {
+        mutex.map_or_else(|| "a mutex".to_owned(), |name| name.told(&self.after.version.code))
+    }
+}
+
+impl Build<'_> {
+    pub(crate) fn is_changed(&self, function: &Function<'_>, line: u32) -> bool {
+        self.changed.get(&function.outline.file).is_some_and(|lines| lines.contains(&line))
+    }
+
+    /// The lines of a function that the other build lacks.
+    pub(crate) fn changed_lines(&self, function: FunctionId) -> impl Iterator<Item = u32> {
+        let function = &self.version.code.functions[function];
+        function.outline.lines.iter().copied().filter(|&line| self.is_changed(function, line))
+    }
+}
+
+/// The numbers of the deleted or the inserted lines. Indentation does not count.
+fn changed(edit: &Edit<'_>, tag: ChangeTag) -> BTreeSet<u32> {
+    let [old, new] = [edit.old, edit.new].map(|text| text.lines().map(str::trim).collect::<Vec<_>>());
+    let diff = TextDiff::from_slices(&old, &new);
+    let changes = diff.iter_all_changes().filter(|change| change.tag() == tag);
+    changes.filter_map(|change| u32::try_from(change.old_index().or(change.new_index())? + 1).ok()).collect()
+}

@@ -1,0 +1,114 @@
+//! Calls of functions without bitcode, as the tables of `model::external` describe them. A lock that waits always succeeds.
+
+use std::rc::Rc;
+
+use model::external::{self, Blocking, SyncOp};
+
+use super::library::is_of_recursive_mutex;
+use super::pointer::{Origin, Pointer, Root, Value};
+use super::run::Run;
+use super::site::{Act, Hold, Imbalance};
+use super::state::State;
+
+/// What an attempt to lock returns when it fails. C11's functions return another number, which is no more zero than this.
+const BUSY: i64 = 16;
+/// `PTHREAD_MUTEX_RECURSIVE`, and the bit `mtx_recursive`.
+const RECURSIVE: i64 = 1;
+/// Its last argument is a `unique_lock`, whose first member points to the mutex.
+const CONDITION_WAIT: &str = "_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE";
+
+impl Run<'_, '_> {
+    /// The paths after a call, each with its result.
+    pub(super) fn external(&mut self, mut state: State, symbol: &Rc<str>, arguments: &[Value], result: Origin) -> Vec<(State, Value)> {
+        let (name, argument) = (external::plain(symbol), |n: usize| arguments.get(n).and_then(Value::pointer).cloned());
+        let object = |n: usize| argument(n).unwrap_or_else(|| Pointer::new(Root::Unknown(result))).resolved(self.code);
+        let known = external::lookup(name);
+        let act = match (name, known.and_then(|known| known.sync).map(|sync| sync.0)) {
+            (_, Some(op @ (SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock | SyncOp::TryReadLock))) => {
+                let (is_shared, waits) =
+                    (matches!(op, SyncOp::ReadLock | SyncOp::TryReadLock), matches!(op, SyncOp::Lock | SyncOp::ReadLock));
+                let hold = Hold { mutex: object(0), is_shared, is_recursive: self.library_frames().any(is_of_recursive_mutex) };
+                self.record(&state, Act::Acquire { hold: hold.clone(), waits });
+                let failed = (!waits).then(|| (state.clone(), Value::Number(BUSY)));
+                state.acquire(hold);
+                return [(state, Value::Number(0))].into_iter().chain(failed).collect();
+            }
+            (_, Some(SyncOp::Unlock)) => {
+                self.facts.is_wrapper |= !state.release(&object(0));
+                return vec![(state, Value::Number(0))];
+            }
+            (_, Some(SyncOp::Wait)) => {
+                let guarded =
+                    (name == CONDITION_WAIT).then(|| state.load(self.code, &object(1)).pointer().map(|mutex| mutex.resolved(self.code)));
+                let mut waiting = state.clone();
+                self.facts.is_wrapper |= !waiting.release(&guarded.flatten().unwrap_or_else(|| object(1)));
+                self.record(&waiting, Act::Wait(symbol.clone()));
+                return vec![(state, Value::Unknown)];
+            }
+            ("cnd_signal" | "cnd_broadcast", _) | (_, Some(SyncOp::Signal)) => Act::Notify,
+            ("thrd_join", _) | (_, Some(SyncOp::Join)) => Act::Join,
+            ("thrd_create", _) | (_, Some(SyncOp::Create)) => {
+                let routine =
+                    |argument: &Value| if let Root::Global(name) = &argument.pointer()?.root { self.code.function(name) } else { None };
+                Act::Start(arguments.iter().find_map(routine).filter(|&routine| self.code.functions[routine].is_project))
+            }
+            ("pthread_mutex_init", _) => Act::Initialize { mutex: object(0), is_recursive: argument(1).is_some() },
+            ("mtx_init", _) => {
+                let is_recursive = matches!(arguments.get(1), Some(Value::Number(kind)) if kind & RECURSIVE != 0);
+                is_recursive.then(|| self.record(&state, Act::MakeRecursive));
+                Act::Initialize { mutex: object(0), is_recursive }
+            }
+            ("pthread_rwlock_init" | "pthread_spin_init", _) => Act::Initialize { mutex: object(0), is_recursive: false },
+            ("pthread_mutex_destroy" | "pthread_rwlock_destroy" | "pthread_spin_destroy" | "mtx_destroy", _) => Act::Destroy(object(0)),
+            ("pthread_mutexattr_settype", _) if !matches!(arguments.get(1), Some(&Value::Number(kind)) if kind != RECURSIVE) => {
+                Act::MakeRecursive
+            }
+            ("__assert_fail" | "abort", _) => Act::Abort,
+            ("malloc" | "calloc" | "aligned_alloc" | "_Znwm" | "_Znam" | "_ZnwmSt11align_val_t" | "_ZnwmRKSt9nothrow_t", _) => {
+                return vec![(state, Value::of(Pointer::new(Root::Fresh(result))))];
+            }
+            ("__cxa_throw", _) => {
+                self.thrown(&state);
+                return Vec::new();
+            }
+            // The project's own raw system calls mostly ask for a thread's number; the C++ library's wait on a futex.
+            _ if known.is_some_and(|known| known.blocking == Some(Blocking::Peer))
+                && (name != "syscall" || self.library_frames().next().is_some()) =>
+            {
+                Act::Wait(symbol.clone())
+            }
+            _ if external::gives_back(name) => Act::Free(object(0)),
+            _ => {
+                self.touch(&mut state, known, arguments);
+                return vec![(state, Value::of(Pointer::new(Root::Unknown(result))))];
+            }
+        };
+        self.record(&state, act);
+        vec![(state, Value::of(Pointer::new(Root::Unknown(result))))]
+    }
+
+    /// The accesses of a function that does not synchronize. One that the tables lack is taken to read all that it is given.
+    fn touch(&mut self, state: &mut State, known: Option<&external::External>, arguments: &[Value]) {
+        for (n, at) in arguments.iter().enumerate().filter_map(|(n, argument)| Some((n, argument.pointer()?))) {
+            let range = known.and_then(|known| known.ranges.iter().find(|range| usize::from(range.argument) == n));
+            // A loaded value may be a mere number.
+            if range.is_some() || (known.is_none() && at.hops.len() == 1) {
+                let (writes, is_atomic) = range.map_or((false, false), |range| (range.rw.writes(), range.atomic));
+                self.record(state, Act::Access { at: at.clone(), writes, is_atomic });
+            }
+            if range.is_none_or(|range| range.rw.writes()) {
+                state.forget(at);
+            }
+        }
+    }
+
+    /// A `throw` of the function itself that no guard or handler of its own sees.
+    fn thrown(&mut self, state: &State) {
+        let [frame] = self.frames[..] else { return };
+        let block = &self.code.functions[frame.function].outline.blocks[self.place.0 as usize];
+        if matches!(block.operations[self.place.1].0, outline::Operation::Call { unwind: None, .. }) {
+            let left = state.held.iter().map(|hold| Imbalance { mutex: hold.mutex.clone(), is_held: true, line: frame.position[0] });
+            self.facts.imbalances.extend(left);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Names for mutexes that are the same in both builds, and what runs under each.
+//!
+//! A mutex is named by the field that lies beside its data. So a project's own mutex class, whose one field all its mutexes share, is
+//! looked through.
+
+use std::collections::BTreeSet;
+
+use crate::code::{Field, FunctionId};
+use crate::data::Name;
+use crate::flow::pointer::{Pointer, Root};
+use crate::flow::site::{Act, Hold, Site};
+use crate::version::Version;
+use crate::walk::{Reached, Search};
+
+/// The fields that a function locks before it uses another field of the same record.
+#[derive(Default)]
+pub(crate) struct Guards(BTreeSet<Field>);
+
+impl Guards {
+    pub(crate) fn of(versions: &[&Version<'_>]) -> Self {
+        let mut guards = BTreeSet::new();
+        for (version, function) in versions.iter().flat_map(|version| version.standing().map(move |function| (version, function))) {
+            for site in version.own_sites(function).filter(|site| !site.held.is_empty()) {
+                let Act::Access { at, .. } = &site.act else { continue };
+                let is_beside = |own: &&Field| at.fields().any(|other| other.record == own.record && other != *own);
+                guards.extend(
+                    site.held
+                        .iter()
+                        .flat_map(|hold| hold.mutex.hops.iter().rev().flat_map(|hop| hop.fields.iter().rev()).find(is_beside))
+                        .cloned(),
+                );
+            }
+        }
+        Self(guards)
+    }
+
+    /// `None` for a mutex that is neither a field nor a global.
+    pub(crate) fn name(&self, mutex: &Pointer) -> Option<Name> {
+        let mut names = mutex.names().rev();
+        let guard = names.find(|name| matches!(name, Name::Field(field) if self.0.contains(field)));
+        // A function's own view of a field starts in the last object that it loads a pointer to.
+        let last_object = mutex.hops.iter().rev().find_map(|hop| hop.fields.first()).filter(|_| !is_process_wide(mutex));
+        guard.or_else(|| last_object.cloned().map(Name::Field)).or_else(|| mutex.names().next())
+    }
+}
+
+/// Whether there is one such mutex in the process.
+pub(crate) fn is_process_wide(mutex: &Pointer) -> bool {
+    matches!((&mutex.root, &mutex.hops[..]), (Root::Global(_), [hop]) if !hop.is_computed)
+}
+
+/// Something that runs under a mutex.
+pub(crate) struct Under {
+    pub(crate) hold: Hold,
+    pub(crate) mutex: Option<Name>,
+    pub(crate) reached: Reached,
+}
+
+impl Version<'_> {
+    /// The sites that run under a mutex which one function holds, at any depth below it.
+    pub(crate) fn under(&self, guards: &Guards, holder: FunctionId, search: &Search<'_>) -> Vec<Under> {
+        let holds: BTreeSet<&Hold> = self.facts[holder].sites.iter().flat_map(|site| &site.held).collect();
+        let under = |hold: &Hold| {
+            let start = self.facts[holder].sites.iter().filter(|site| site.held.contains(hold));
+            let under = |reached| Under { hold: hold.clone(), mutex: guards.name(&hold.mutex), reached };
+            self.walk(start, search).into_iter().map(under).collect::<Vec<_>>()
+        };
+        holds.into_iter().flat_map(under).collect()
+    }
+
+    /// The locks, waits and foreign code that run under any mutex.
+    pub(crate) fn nested(&self, guards: &Guards) -> Vec<Under> {
+        let is_wanted = |site: &Site| matches!(site.act, Act::Acquire { .. } | Act::Wait(_) | Act::Join | Act::Foreign { .. });
+        let leading = self.leading_to(is_wanted);
+        let search = Search { is_wanted: &is_wanted, enters: &|function, _| leading.contains(&function) };
+        self.standing().flat_map(|holder| self.under(guards, holder, &search)).collect()
+    }
+
+    /// Whether a thread may take a mutex that it holds.
+    pub(crate) fn is_recursive(&self, guards: &Guards, hold: &Hold) -> bool {
+        let sites = || self.standing().flat_map(|function| &self.facts[function].sites);
+        let name = guards.name(&hold.mutex);
+        let initializes = |site: &Site| matches!(&site.act, Act::Initialize { mutex, is_recursive: true } if guards.name(mutex) == name || mutex.leaf() == hold.mutex.leaf());
+        // The initializer of an ordinary mutex is all zeros.
+        let is_preset = |global: &str| self.code.variable(global).is_some_and(|variable| !variable.is_zeroed);
+        hold.is_recursive
+            || matches!(&name, Some(Name::Global(global)) if hold.mutex.fields().next().is_none() && is_preset(global))
+            || (sites().any(initializes) && sites().any(|site| site.act == Act::MakeRecursive))
+    }
+}

@@ -1,0 +1,159 @@
+//! Coverage: if a patch puts racing data under a mutex, every access to that data holds the mutex, whether it ran or not.
+//!
+//! Left to exploration are the accesses that no other thread can meet: while the object is made or ended, and in a function that itself
+//! starts or joins the threads.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use outline::Role;
+
+use crate::code::FunctionId;
+use crate::compared::Compared;
+use crate::data::{Leaf, Name};
+use crate::flow::pointer::{Pointer, Root};
+use crate::flow::site::Act;
+use crate::verdict::{Refusal, Rule};
+use crate::version::Version;
+use crate::walk::Reached;
+use crate::witness::Witness;
+
+/// The racing data that has more accesses under a mutex after the patch than before.
+pub(super) struct Claims {
+    claims: BTreeMap<Leaf, BTreeSet<Claim>>,
+    /// The accesses of the patched build to racing data.
+    accesses: BTreeMap<Leaf, Vec<Reached>>,
+}
+
+/// A mutex, and the name through which it reaches the data. A list that guards itself in one owner need not in another.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Claim {
+    mutex: Name,
+    owner: Name,
+}
+
+impl Claims {
+    pub(super) fn of(compared: &Compared<'_>) -> Self {
+        let [before, after] = [&compared.before, &compared.after].map(|build| build.version.accesses_to(&compared.racing));
+        let counts = |version: &Version<'_>, accesses: &[Reached]| {
+            let mut places = BTreeMap::<Claim, BTreeSet<_>>::new();
+            for (reached, (at, _)) in accesses.iter().filter_map(|reached| Some((reached, reached.access()?))) {
+                let callers: Vec<String> = reached.stack.iter().map(|frame| version.code.functions[frame.function].name()).collect();
+                for (hold, mutex) in reached.held.iter().filter_map(|hold| Some((hold, compared.guards.name(&hold.mutex)?))) {
+                    let claim = Claim { owner: owner(at, &mutex), mutex };
+                    let weights = [false].into_iter().chain((!hold.is_shared).then_some(true));
+                    places.entry(claim).or_default().extend(weights.map(|weight| (callers.clone(), reached.frame().position, weight)));
+                }
+            }
+            places
+        };
+        let claims = after.iter().map(|(leaf, accesses)| {
+            let known = counts(&compared.before.version, before.get(leaf).map_or(&[], Vec::as_slice));
+            let grown = counts(&compared.after.version, accesses)
+                .into_iter()
+                .filter(|(claim, own)| own.len() > known.get(claim).map_or(0, BTreeSet::len));
+            let mut claims: BTreeSet<Claim> = grown.map(|(claim, _)| claim).collect();
+            // Beside the elements of its container, a function may read another object of their type, such as a key.
+            let has_owner: BTreeSet<Name> =
+                claims.iter().filter(|claim| claim.owner != leaf.name).map(|claim| claim.mutex.clone()).collect();
+            claims.retain(|claim| {
+                claim.owner != leaf.name || leaf.name.record() == claim.mutex.record() || !has_owner.contains(&claim.mutex)
+            });
+            (leaf.clone(), claims)
+        });
+        Self { claims: claims.filter(|(_, claims)| !claims.is_empty()).collect(), accesses: after }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.claims.is_empty()
+    }
+
+    /// An access that holds none of the mutexes which could cover its data.
+    pub(super) fn uncovered(&self, compared: &Compared<'_>) -> Option<Refusal> {
+        let after = &compared.after.version;
+        for (leaf, claims) in &self.claims {
+            for claim in claims {
+                let is_owned = |reached: &&Reached| reached.access().is_some_and(|(at, _)| at.names().any(|name| name == claim.owner));
+                let all = &self.accesses[leaf];
+                let shared: Vec<&Reached> =
+                    all.iter().filter(is_owned).filter(|reached| !is_unshared(compared, claim, reached, all)).collect();
+                // Data that the patch makes atomic may be read without the mutex.
+                let is_atomic = shared.iter().all(|reached| matches!(reached.act, Act::Access { is_atomic: true, .. }));
+                let mutexes: BTreeSet<Name> =
+                    shared.iter().flat_map(|reached| &reached.held).filter_map(|hold| compared.guards.name(&hold.mutex)).collect();
+                if is_atomic || mutexes.iter().any(|mutex| shared.iter().all(|reached| holds(compared, reached, mutex))) {
+                    continue;
+                }
+                let Some(bare) = shared.iter().find(|reached| !holds(compared, reached, &claim.mutex)) else { continue };
+                let (data, mutex) = (leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
+                let (function, writes) =
+                    (after.code.functions[bare.frame().function].name(), bare.access().is_some_and(|(_, writes)| writes));
+                let message =
+                    format!("guards {data} with {mutex}, but {function} still {} it without that", if writes { "writes" } else { "reads" });
+                return Some(Refusal::new(Rule::Coverage, message).at(after.lines(&bare.stack)));
+            }
+        }
+        None
+    }
+
+    pub(super) fn race_left(&self, compared: &Compared<'_>, patched: &Witness) -> Option<Refusal> {
+        let after = &compared.after.version;
+        let racing = after.accesses_at(&|spot| patched.racing.contains(spot));
+        let is_claimed = |at: &Pointer| self.claims.get(&at.leaf()?)?.iter().find(|claim| at.names().any(|name| name == claim.owner));
+        let written = crate::data::written(&racing);
+        let found = racing.iter().filter_map(|reached| Some((reached, reached.access()?.0.leaf()?, is_claimed(reached.access()?.0)?)));
+        let found = found.filter(|(_, leaf, _)| written.contains(leaf));
+        let (reached, leaf, claim) = found.min_by_key(|(reached, _, claim)| holds(compared, reached, &claim.mutex))?;
+        let message =
+            format!("guards {} with {}, but a data race on it is left", leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
+        Some(Refusal::new(Rule::Coverage, message).at(after.lines(&reached.stack)))
+    }
+}
+
+/// The field beside the mutex that leads to some memory; or else the global; or else the memory's own field.
+fn owner(at: &Pointer, mutex: &Name) -> Name {
+    let beside = at.names().rev().find(|name| name.record().is_some() && name.record() == mutex.record());
+    let global = at.names().next().filter(|name| name.record().is_none());
+    beside.or(global).or_else(|| at.names().next_back()).expect("the data has a name")
+}
+
+/// A reader's hold covers no write.
+fn holds(compared: &Compared<'_>, reached: &Reached, mutex: &Name) -> bool {
+    let writes = matches!(reached.act, Act::Access { writes: true, is_atomic: false, .. });
+    reached.held.iter().any(|hold| compared.guards.name(&hold.mutex).as_ref() == Some(mutex) && !(hold.is_shared && writes))
+}
+
+/// Whether no other thread can have the object at an access. `all` are the accesses to its data.
+fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &[Reached]) -> bool {
+    let (version, Some((at, _))) = (&compared.after.version, reached.access()) else { return false };
+    let (code, innermost) = (&version.code, reached.frame().function);
+    let makes_or_ends = |function: FunctionId| {
+        let own = &code.functions[function];
+        let is_of_object = own.outline.role != Role::Plain && at.names().any(|name| name.record() == Some(&own.scope));
+        let is_entered_for_it = own.outline.role != Role::Plain && function == reached.stack[0].function && at.root == Root::Parameter(0);
+        let manages = |act: &Act| match act {
+            Act::Initialize { mutex, .. } | Act::Destroy(mutex) => compared.guards.name(mutex).as_ref() == Some(&claim.mutex),
+            Act::Free(block) => {
+                block.hops.len() == 1
+                    && block.fields().next().is_none()
+                    && matches!(block.root, Root::Parameter(_))
+                    && claim.owner.record().is_some()
+            }
+            _ => false,
+        };
+        is_of_object || is_entered_for_it || (&*own.symbol != "main" && version.facts[function].sites.iter().any(|site| manages(&site.act)))
+    };
+    // Set-up and tear-down of a module: what ran only before or after the threads, and does not depend on what it finds.
+    let is_alone = |function: FunctionId| compared.witness.ran.get(&*code.functions[function].symbol) == Some(&false);
+    let own = || all.iter().filter(|other| other.frame().function == innermost);
+    let frees =
+        version.own_sites(innermost).any(|site| matches!(&site.act, Act::Free(block) if block.names().any(|name| name == claim.owner)));
+    let sets_up = frees || own().all(|other| other.access().is_some_and(|(_, writes)| writes));
+    let is_closed = version.is_beside_main(innermost) && (matches!(at.root, Root::Global(_)) && code.functions[innermost].scope.is_empty());
+    let is_directed = reached.stack.iter().rposition(|frame| version.directs_threads(frame.function)).is_some_and(|depth| {
+        reached.stack[depth + 1..].iter().all(|frame| code.is_local(frame.function) && code.functions[frame.function].scope.is_empty())
+    });
+    at.is_private()
+        || is_directed
+        || reached.stack.iter().any(|frame| makes_or_ends(frame.function))
+        || (is_alone(innermost) && (sets_up || is_closed))
+}

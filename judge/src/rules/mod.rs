@@ -1,0 +1,12 @@
+//! The rules, one to a file. Each compares the two builds, so a fault that the original has too refuses nothing.
+
+mod concurrency;
+mod coverage;
+mod declarations;
+mod foreign;
+mod order;
+mod owner;
+
+mod judge;
+
+pub use judge::Judge;

@@ -1,0 +1,138 @@
+//! Order: a patch adds no relock and no cycle of mutexes, leaves no path locked, and locks no mutex outside its lifetime.
+//!
+//! The lock order is between names, so two objects of one type share a node. A call through a pointer adds no edge; the rule on foreign
+//! code keeps new ones from under a mutex, and exploration sees the others.
+
+use std::collections::BTreeSet;
+
+use petgraph::algo::has_path_connecting;
+use petgraph::graphmap::DiGraphMap;
+
+use crate::code::FunctionId;
+use crate::compared::{Build, Compared};
+use crate::data::Name;
+use crate::flow::pointer::Pointer;
+use crate::flow::site::{Act, Hold, Site};
+use crate::flow::successors_of;
+use crate::mutexes::Under;
+use crate::verdict::{Refusal, Rule};
+use crate::version::Version;
+use crate::walk::Search;
+
+pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
+    [relock, cycle, lifetime].iter().find_map(|rule| rule(compared))
+}
+
+/// Each lock that waits under another mutex.
+fn inner_locks<'b>(build: &'b Build<'_>) -> impl Iterator<Item = (&'b Under, &'b Hold)> {
+    build
+        .nested
+        .iter()
+        .filter_map(|under| if let Act::Acquire { hold, waits: true } = &under.reached.act { Some((under, hold)) } else { None })
+}
+
+fn relock(compared: &Compared<'_>) -> Option<Refusal> {
+    let relocks = |build: &'_ Build<'_>| -> Vec<(String, Option<Name>, usize)> {
+        let is_relock =
+            |under: &Under| matches!(&under.reached.act, Act::Acquire { hold, waits: true } if hold.mutex.is(&under.hold.mutex));
+        let found = build
+            .nested
+            .iter()
+            .enumerate()
+            .filter(|(_, under)| is_relock(under) && !build.version.is_recursive(&compared.guards, &under.hold));
+        found.map(|(n, under)| (build.version.code.functions[under.reached.stack[0].function].name(), under.mutex.clone(), n)).collect()
+    };
+    let known = relocks(&compared.before);
+    let (_, mutex, n) = relocks(&compared.after).into_iter().find(|new| !known.iter().any(|old| (&old.0, &old.1) == (&new.0, &new.1)))?;
+    let message = format!("locks {} while the thread holds it", compared.told(mutex.as_ref()));
+    Some(Refusal::new(Rule::Order, message).at(compared.after.version.lines(&compared.after.nested[n].reached.stack)))
+}
+
+fn cycle(compared: &Compared<'_>) -> Option<Refusal> {
+    let edge = |(under, inner): (&Under, &Hold)| {
+        Some([under.mutex.clone()?, compared.guards.name(&inner.mutex)?]).filter(|_| !inner.mutex.is(&under.hold.mutex))
+    };
+    let known: BTreeSet<[Name; 2]> = inner_locks(&compared.before).filter_map(edge).collect();
+    let edges: Vec<([Name; 2], &Under)> = inner_locks(&compared.after).filter_map(|lock| Some((edge(lock)?, lock.0))).collect();
+    let names: Vec<&Name> = edges.iter().flat_map(|(edge, _)| edge).collect::<BTreeSet<_>>().into_iter().collect();
+    let nodes = |edge: &[Name; 2]| edge.each_ref().map(|name| names.partition_point(|&other| other < name));
+    let graph: DiGraphMap<usize, ()> = edges.iter().map(|(edge, _)| <(usize, usize)>::from(nodes(edge))).collect();
+    let closes = |edge: &[Name; 2]| !known.contains(edge) && has_path_connecting(&graph, nodes(edge)[1], nodes(edge)[0], None);
+    let ([outer, inner], under) = edges.iter().find(|(edge, _)| closes(edge))?;
+    let [held, taken] = [outer, inner].map(|name| compared.told(Some(name)));
+    let message = match outer == inner {
+        true => format!("locks the {taken} of one object while it holds that of another, in no fixed order"),
+        false => format!("locks {taken} while it holds {held}, and other code takes them in the opposite order"),
+    };
+    Some(Refusal::new(Rule::Order, message).at(compared.after.version.lines(&under.reached.stack)))
+}
+
+/// A function that other callers rely on returns with a mutex that it did not keep before, or releases one of theirs.
+pub(super) fn imbalance(compared: &Compared<'_>) -> Option<Refusal> {
+    let (before, after, name) = (&compared.before.version, &compared.after.version, |mutex: &Pointer| compared.guards.name(mutex));
+    let is_relied_on = |&function: &FunctionId| {
+        after.code.functions[function].is_project && (after.entries.contains(&function) || !after.code.is_local(function))
+    };
+    let new = (0..after.facts.len()).filter(is_relied_on).filter_map(|function| {
+        let known = &before.facts[compared.earlier(function)?].imbalances;
+        let mut own = after.facts[function].imbalances.iter();
+        Some((function, own.find(|new| !known.iter().any(|old| (name(&old.mutex), old.is_held) == (name(&new.mutex), new.is_held)))?))
+    });
+    // Its callers inherit the fault, and have larger facts.
+    let (function, fault) = new.min_by_key(|(function, _)| after.facts[*function].cost)?;
+    let mutex = compared.told(name(&fault.mutex).as_ref());
+    let message =
+        if fault.is_held { format!("leaves {mutex} locked on a path") } else { format!("unlocks {mutex} on a path that does not hold it") };
+    Some(Refusal::new(Rule::Order, message).at(vec![after.line(function, fault.line)]))
+}
+
+fn lifetime(compared: &Compared<'_>) -> Option<Refusal> {
+    let after = &compared.after.version;
+    let fault = |function: FunctionId| {
+        let (site, mutex, what) = out_of_lifetime(after, function)?;
+        let message = format!("locks {} {what}", compared.told(compared.guards.name(&mutex).as_ref()));
+        let is_old = compared.earlier(function).and_then(|earlier| out_of_lifetime(&compared.before.version, earlier)).is_some();
+        (!is_old).then(|| Refusal::new(Rule::Order, message).at(after.lines(&site.stack)))
+    };
+    after.standing().find_map(fault)
+}
+
+/// A lock that can only come before a function initializes the mutex, or only after it destroys it.
+fn out_of_lifetime<'v>(version: &'v Version<'_>, function: FunctionId) -> Option<(&'v Site, Pointer, &'static str)> {
+    let sites = &version.facts[function].sites;
+    let leads_to = |from: &Site, to: &Site| match from.place.0 == to.place.0 {
+        true => from.place.1 < to.place.1,
+        false => successors_of(version.code.functions[function].outline, from.place.0).contains(&to.place.0),
+    };
+    let precedes = |first: &Site, second: &Site| leads_to(first, second) && !leads_to(second, first);
+    let is_lock = |site: &Site| matches!(site.act, Act::Acquire { .. });
+    for bound in sites {
+        let (mutex, is_start) = match &bound.act {
+            Act::Initialize { mutex, .. } => (mutex, true),
+            Act::Destroy(mutex) => (mutex, false),
+            _ => continue,
+        };
+        // A function may end a mutex's life and begin another.
+        let undoes = |site: &Site| match &site.act {
+            Act::Destroy(other) if is_start => other.is(mutex) && precedes(site, bound),
+            Act::Initialize { mutex: other, .. } if !is_start => other.is(mutex) && precedes(bound, site),
+            _ => false,
+        };
+        let search = Search {
+            is_wanted: &is_lock,
+            enters: &|_, arguments| arguments.iter().any(|own| own.pointer().is_some_and(|own| own.root == mutex.root)),
+        };
+        let locks = |site: &&Site| {
+            version
+                .walk([*site].into_iter(), &search)
+                .iter()
+                .any(|own| matches!(&own.act, Act::Acquire { hold, .. } if hold.mutex.is(mutex)))
+        };
+        let may_lock = sites.iter().filter(|site| is_lock(site) || matches!(site.act, Act::Call { .. }));
+        let mut outside = may_lock.filter(|site| if is_start { precedes(site, bound) } else { precedes(bound, site) });
+        if let Some(site) = outside.find(locks).filter(|_| !sites.iter().any(undoes)) {
+            return Some((site, mutex.clone(), if is_start { "before it is initialized" } else { "after it is destroyed" }));
+        }
+    }
+    None
+}

@@ -1,0 +1,132 @@
+//! Owner: a patch edits the code that owns the data, and no caller that merely uses its type or module.
+//!
+//! An edit of a caller helps no other caller. An edit of the test may only hide the failure, so no assertion may go either.
+
+use std::collections::BTreeSet;
+
+use outline::{Operation, Role};
+
+use crate::code::{Field, FunctionId};
+use crate::compared::Compared;
+use crate::data::Name;
+use crate::flow::pointer::{Pointer, Value};
+use crate::flow::site::{Act, Site};
+use crate::verdict::{Refusal, Rule};
+use crate::version::Version;
+use crate::witness::Side;
+
+pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
+    let (before, after) = (&compared.before, &compared.after);
+    let names: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| reached.access()).flat_map(|(at, _)| at.names()).collect();
+    let functions = (0..after.version.facts.len()).filter(|&function| after.version.code.functions[function].is_project);
+    for (function, earlier) in functions.filter_map(|function| Some((function, compared.earlier(function)?))) {
+        let (added, removed) = (after.changed_lines(function).next(), before.changed_lines(earlier).next());
+        let Some(line) = added.or(removed) else { continue };
+        let (name, lines) = (after.version.code.functions[function].name(), vec![after.version.line(function, line)]);
+        if assertions(&after.version, function) < assertions(&before.version, earlier) && is_client(&before.version, earlier) {
+            return Some(Refusal::new(Rule::Owner, format!("removes an assertion from {name}")).at(lines));
+        }
+        if !owns(compared, &names, earlier) && is_caller(compared, (function, earlier)) {
+            let called = compared.failing.iter().filter(|reached| reached.stack.iter().any(|frame| frame.function == earlier));
+            let callee = called.chain(&compared.failing).map(|reached| reached.frame().function).find(|&callee| callee != earlier);
+            let owner = callee.map_or_else(|| "the code that it calls".to_owned(), |callee| before.version.code.functions[callee].name());
+            return Some(
+                Refusal::new(Rule::Owner, format!("edits {name}, a mere caller; other callers of {owner} keep the bug")).at(lines),
+            );
+        }
+    }
+    None
+}
+
+fn assertions(version: &Version<'_>, function: FunctionId) -> usize {
+    version.own_sites(function).filter(|site| site.act == Act::Abort).map(|site| site.place).collect::<BTreeSet<_>>().len()
+}
+
+/// Whether a function is a test's own: it starts threads or is what they run, and is beside `main` or no member of what it works on.
+fn is_client(version: &Version<'_>, function: FunctionId) -> bool {
+    let own = &version.code.functions[function];
+    let has_records = |site: &Site| matches!(&site.act, Act::Access { at, .. } if !at.is_private() && at.names().next().is_some());
+    let is_library = !version.is_beside_main(function) && own.scope.is_empty() && version.own_sites(function).any(has_records);
+    version.is_thread_code(function) && !is_library && !is_member(version, function)
+}
+
+fn pointers(site: &Site) -> impl Iterator<Item = &Pointer> {
+    let (own, arguments) = match &site.act {
+        Act::Access { at, .. } | Act::Free(at) => (Some(at), &[][..]),
+        Act::Acquire { hold, .. } => (Some(&hold.mutex), &[][..]),
+        Act::Call { arguments, .. } => (None, &arguments[..]),
+        _ => (None, &[][..]),
+    };
+    own.into_iter().chain(arguments.iter().filter_map(Value::pointer))
+}
+
+/// Whether a function of the original owns some of the failure's data, whose `names` these are.
+fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -> bool {
+    let version = &compared.before.version;
+    let (code, own) = (&version.code, &version.code.functions[function]);
+    let of = |side: &Side, depth: usize| code.function(&side.stack[side.stack.len() - 1 - depth].0);
+    let is_neighbor = |other: FunctionId| code.functions[other].outline.file == own.outline.file && !is_member(version, other);
+    let ends_life = |side: &Side| {
+        let below = side.stack.iter().skip_while(|(symbol, _)| **symbol != *own.symbol);
+        below.clone().next().is_some()
+            && (side.frees
+                || below.filter_map(|(symbol, _)| code.function(symbol)).any(|callee| code.functions[callee].outline.role != Role::Plain))
+    };
+    let is_party = compared.witness.conflicts.iter().flat_map(|[one, other]| [(one, other), (other, one)]).any(|(side, other)| {
+        // Whoever makes or frees an object answers to the threads that it gave it to, but not for what the object's own members do.
+        let is_own = of(side, 0) == Some(function) && !side.frees;
+        is_own || (ends_life(side) && of(other, 0).is_some_and(is_neighbor))
+    });
+    let synchronizes = version.own_sites(function).any(|site| matches!(site.act, Act::Acquire { .. } | Act::Notify));
+    let is_member = names.iter().filter_map(Name::record).any(|record| own.is_within(record));
+    let is_plain_global = |at: &Pointer| at.names().all(|name| name.record().is_none());
+    let shares_file = compared
+        .failing
+        .iter()
+        .any(|reached| reached.access().is_some_and(|(at, _)| is_plain_global(at)) && is_neighbor(reached.frame().function));
+    let globals =
+        version.facts[function].sites.iter().flat_map(pointers).filter_map(|at| at.names().next()).filter(|name| name.record().is_none());
+    let holds_it = !is_client(version, function)
+        && globals.chain(fields(version, function).cloned().map(Name::Field)).any(|name| names.contains(&name));
+    // In C, the functions of a type are those that know its members.
+    let records: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| Some(reached.access()?.0.leaf()?.name)).collect();
+    let knows_type =
+        &*own.symbol != "main" && fields(version, function).any(|field| records.iter().any(|name| name.record() == Some(&field.record)));
+    is_party || synchronizes || is_member || knows_type || shares_file || holds_it
+}
+
+/// The fields that a function's own code steps to.
+fn fields<'v>(version: &'v Version<'_>, function: FunctionId) -> impl Iterator<Item = &'v Field> {
+    let operations = version.code.functions[function].outline.blocks.iter().flat_map(|block| &block.operations);
+    operations.filter_map(
+        move |(operation, _)| if let Operation::Step { field, .. } = operation { version.code.field_in(function, (*field)?) } else { None },
+    )
+}
+
+/// Whether a function is a member of a class that has data.
+fn is_member(version: &Version<'_>, function: FunctionId) -> bool {
+    let own = &version.code.functions[function];
+    fields(version, function).any(|field| own.is_within(&field.record))
+}
+
+/// Whether an edit of a function that owns nothing stands in for a repair: it changes the test, or locks around the failing accesses.
+fn is_caller(compared: &Compared<'_>, (function, earlier): (FunctionId, FunctionId)) -> bool {
+    let (before, after) = (&compared.before, &compared.after);
+    if is_client(&before.version, earlier) {
+        // A program that fills in a structure by hand must also initialize its new mutex.
+        let is_new = |site: &&Site| after.is_changed(&after.version.code.functions[function], site.stack[0].position[0]);
+        let mut new = after.version.facts[function].sites.iter().filter(is_new).peekable();
+        let only_manages = new.peek().is_some() && new.all(|site| matches!(site.act, Act::Initialize { .. } | Act::Destroy(_)));
+        return !only_manages || before.changed_lines(earlier).next().is_some();
+    }
+    let locks = |version: &Version<'_>, function: FunctionId| {
+        version.facts[function].sites.iter().any(|site| matches!(site.act, Act::Acquire { .. }))
+    };
+    let is_above = compared
+        .witness
+        .conflicts
+        .iter()
+        .flatten()
+        .any(|side| side.stack.iter().any(|(symbol, _)| **symbol == *before.version.code.functions[earlier].symbol));
+    is_above && locks(&after.version, function) && !locks(&before.version, earlier)
+}

@@ -1,0 +1,99 @@
+//! One build with the facts of its functions, and the part that each plays: where other callers can enter, and what is a client.
+
+use std::collections::BTreeSet;
+
+use crate::code::{Code, Function, FunctionId, Linked};
+use crate::flow::analyze;
+use crate::flow::site::{Act, Facts, Frame, Site};
+use crate::verdict::Line;
+use crate::witness::Spot;
+
+pub(crate) struct Version<'u> {
+    pub(crate) code: Code<'u>,
+    pub(crate) facts: Vec<Facts>,
+    /// For each function, the project's functions that call it.
+    callers: Vec<Vec<FunctionId>>,
+    /// The functions that may be called with no mutex held, by callers that this program need not have.
+    pub(crate) entries: BTreeSet<FunctionId>,
+    /// Those that threads start in.
+    routines: BTreeSet<FunctionId>,
+}
+
+impl<'u> Version<'u> {
+    pub(crate) fn new(units: &[Linked<'u>], is_project: &dyn Fn(&str) -> bool) -> Self {
+        let code = Code::link(units, is_project);
+        let (facts, mut callers) = (analyze(&code), vec![Vec::new(); code.functions.len()]);
+        let (mut entries, mut routines) = (BTreeSet::new(), BTreeSet::new());
+        for ((id, function), own) in code.functions.iter().enumerate().zip(&facts) {
+            routines.extend(own.sites.iter().filter_map(|site| if let Act::Start(routine) = site.act { routine } else { None }));
+            if function.is_project {
+                own.callees.iter().filter(|&&callee| callee != id).for_each(|&callee| callers[callee].push(id));
+                let is_outside = |&callee: &FunctionId| !code.is_local(callee) && !is_one_module(function, &code.functions[callee]);
+                entries.extend(own.given_own_object.iter().copied().filter(is_outside));
+            } else if code.symbols[&function.symbol].is_taken {
+                entries.extend(&own.callees);
+                // What `std::thread` and `std::async` run.
+                routines.extend(own.callees.iter().filter(|_| function.outline.base == "_M_run"));
+            }
+        }
+        let is_open = |&(id, function): &(FunctionId, &Function<'u>)| callers[id].is_empty() || code.symbols[&function.symbol].is_taken;
+        entries.extend(code.functions.iter().enumerate().filter(|(_, function)| function.is_project).filter(is_open).map(|(id, _)| id));
+        Self { code, facts, callers, entries, routines }
+    }
+
+    /// The project's functions whose sites no caller's facts repeat in full.
+    pub(crate) fn standing(&self) -> impl Iterator<Item = FunctionId> {
+        let stands = |id: &FunctionId| !self.facts[*id].is_followed_wrapper() || self.entries.contains(id);
+        (0..self.facts.len()).filter(|&id| self.code.functions[id].is_project).filter(stands)
+    }
+
+    /// The functions with such a site, and all that call them.
+    pub(crate) fn leading_to(&self, is_wanted: impl Fn(&Site) -> bool) -> BTreeSet<FunctionId> {
+        let has = |&id: &FunctionId| self.code.functions[id].is_project && self.facts[id].sites.iter().any(&is_wanted);
+        let (mut open, mut found): (Vec<FunctionId>, _) = ((0..self.facts.len()).filter(has).collect(), BTreeSet::new());
+        while let Some(id) = open.pop() {
+            open.extend(found.insert(id).then_some(&self.callers[id]).into_iter().flatten());
+        }
+        found
+    }
+
+    /// The sites in a function's own lines.
+    pub(crate) fn own_sites(&self, function: FunctionId) -> impl Iterator<Item = &Site> {
+        self.facts[function].sites.iter().filter(|site| site.stack.len() == 1)
+    }
+
+    /// Whether a function starts or joins threads, so that some of its code runs while they do not.
+    pub(crate) fn directs_threads(&self, function: FunctionId) -> bool {
+        &*self.code.functions[function].symbol == "main"
+            || self.facts[function].sites.iter().any(|site| matches!(site.act, Act::Start(_) | Act::Join))
+    }
+
+    /// Whether a function stands in the file of `main`, where no other program can call it.
+    pub(crate) fn is_beside_main(&self, function: FunctionId) -> bool {
+        self.code.function("main").is_some_and(|main| self.code.functions[main].outline.file == self.code.functions[function].outline.file)
+    }
+
+    /// Whether it starts threads or is what one runs.
+    pub(crate) fn is_thread_code(&self, function: FunctionId) -> bool {
+        self.directs_threads(function) || self.routines.contains(&function)
+    }
+
+    pub(crate) fn spot(&self, frame: &Frame) -> Spot {
+        (self.code.functions[frame.function].symbol.to_string(), frame.position)
+    }
+
+    pub(crate) fn line(&self, function: FunctionId, line: u32) -> Line {
+        let function = &self.code.functions[function];
+        Line { file: function.outline.file.clone(), line, function: function.name() }
+    }
+
+    /// The lines of a stack, innermost first.
+    pub(crate) fn lines(&self, stack: &[Frame]) -> Vec<Line> {
+        stack.iter().rev().map(|frame| self.line(frame.function, frame.position[0])).collect()
+    }
+}
+
+/// Whether two functions belong to one class, or are free functions of one file.
+fn is_one_module(caller: &Function<'_>, callee: &Function<'_>) -> bool {
+    if callee.scope.is_empty() { caller.outline.file == callee.outline.file } else { caller.is_within(&callee.scope) }
+}

@@ -1,0 +1,57 @@
+//! How a global is declared, the cases of a `switch`, and the parts of a C++ function's name.
+
+use std::ffi::c_char;
+
+use inkwell::llvm_sys::{LLVMLinkage, LLVMVisibility, core};
+use outline::Linkage;
+
+use super::handles::{Instruction, Value};
+use super::memory::owned;
+
+unsafe extern "C" {
+    fn atomfix_name_parts(mangled: *const c_char, size: usize) -> *mut c_char;
+}
+
+impl Value<'_> {
+    /// The linkage of a global.
+    pub(crate) fn linkage(self) -> Linkage {
+        use LLVMLinkage::{LLVMAvailableExternallyLinkage, LLVMLinkOnceODRLinkage, LLVMWeakODRLinkage};
+        match llvm!(core::LLVMGetLinkage(self.raw)) {
+            _ if self.is_local() => Linkage::Local,
+            _ if self.is_weak() => Linkage::Weak,
+            LLVMAvailableExternallyLinkage | LLVMLinkOnceODRLinkage | LLVMWeakODRLinkage => Linkage::Inline,
+            _ => Linkage::External,
+        }
+    }
+
+    /// Whether a global is invisible outside its linked file.
+    pub(crate) fn is_hidden(self) -> bool {
+        llvm!(core::LLVMGetVisibility(self.raw)) == LLVMVisibility::LLVMHiddenVisibility
+    }
+
+    /// The alignment of a function or a global variable, in bytes; 0 where nothing is said.
+    pub(crate) fn alignment(self) -> u32 {
+        llvm!(core::LLVMGetAlignment(self.raw))
+    }
+
+    /// Whether all bytes of a constant are zero.
+    pub(crate) fn is_zero(self) -> bool {
+        llvm!(core::LLVMIsNull(self.raw)) != 0
+    }
+}
+
+impl Instruction<'_> {
+    /// The values of a `switch`, in the order of its successors after the first.
+    pub(crate) fn case_values(self) -> Option<Vec<i64>> {
+        let count = llvm!(core::LLVMGetNumSuccessors(self.raw));
+        (1..count).map(|successor| Value::new(llvm!(core::LLVMGetSwitchCaseValue(self.raw, successor))).as_integer()).collect()
+    }
+}
+
+/// The scope, the base name and the whole name of a C++ function, and whether it is a constructor or a destructor.
+pub(crate) fn name_parts(mangled: &str) -> Option<([String; 3], bool)> {
+    // SAFETY: the name is a readable range of its length.
+    let text = owned(unsafe { atomfix_name_parts(mangled.as_ptr().cast(), mangled.len()) })?;
+    let [scope, base, whole, special] = text.split('\t').collect::<Vec<_>>()[..] else { return None };
+    Some(([scope, base, whole].map(str::to_owned), special == "1"))
+}

@@ -1,0 +1,6 @@
+//! Bitcode to the outline that the judge of patches reads: `declarations` has the symbols and records, and `body` the functions.
+
+mod body;
+mod declarations;
+
+pub(crate) use body::outline;

@@ -75,7 +75,7 @@ impl Choices {
     }
 }
 
-/// Where `profile`, `infer` and `harden` write their result for programs.
+/// Where `profile`, `infer`, `harden` and `fix` write their result for programs.
 #[derive(clap::Args)]
 pub(crate) struct Json {
     /// Also write the result as JSON

@@ -10,7 +10,7 @@ use driver::{Event, SearchSettings};
 use model::memory::MemoryModel;
 use report::bugs::Diagnosed;
 
-use crate::options::{self, Choices};
+use crate::options::{self, Choices, Json};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -18,6 +18,7 @@ use crate::terminal::{interruption, progress};
 const EXAMPLES: &str = "Examples:
   atomfix fix ./app -o app.fixed -- small.in             Repair what exploration finds in ./app small.in
   atomfix fix ./app --patch app.patch                    Write the repair as a source patch
+  atomfix fix ./app --try mine.patch                     Judge a patch that you wrote
   atomfix fix libq.so -o dist/libq.so -- ./test          Repair a library, and nothing else
   atomfix fix ./app -o app.fixed --schedule a.schedule   Start from a failure that `check` found";
 
@@ -28,11 +29,14 @@ pub(crate) struct Arguments {
     /// The program, built with `atomfix cc`; it is profiled first if it has no profile. For a shared library, ARGS is a test program that loads it
     program: PathBuf,
     /// Write the repaired program to this file
-    #[arg(short, long, value_name = "OUT", required_unless_present = "patch")]
+    #[arg(short, long, value_name = "OUT", required_unless_present_any = ["patch", "tried"])]
     output: Option<PathBuf>,
     /// Write a source patch to this file, after compiling and exploring it
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
+    /// Judge the unified diff in this file, and change nothing; exit with 0 if it is verified
+    #[arg(long = "try", value_name = "FILE", conflicts_with_all = ["output", "patch", "schedule"])]
+    tried: Option<PathBuf>,
     /// Limit the whole repair, after profiling, to this time and keep the best result; -o and --patch get half each
     #[arg(long, value_name = "SECONDS", default_value = "120", value_parser = options::seconds)]
     timeout: Duration,
@@ -52,12 +56,16 @@ pub(crate) struct Arguments {
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<OsString>,
     #[command(flatten)]
+    json: Json,
+    #[command(flatten)]
     choices: Choices,
 }
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, timeout, max_schedules, seed, schedule, memory_model, arguments, choices } = arguments;
+    let Arguments { program, output, patch, tried, timeout, max_schedules, seed, schedule, memory_model, arguments, json, choices } =
+        arguments;
+    json.prepare()?;
     let mut settings = SearchSettings::from(memory_model.unwrap_or_default());
     (settings.seed, settings.max_schedules) = (seed, max_schedules);
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
@@ -66,9 +74,21 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
     let mut named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
     let options = progress::shown(|observer| named.host(observer))?;
+    if let Some(file) = tried {
+        let judged =
+            progress::shown(|observer| driver::patch::try_patch(&options, settings, &file, observer)).map_err(interruption::explain)?;
+        if interruption::requested() {
+            return Ok(Exit::Interrupted.into());
+        }
+        render::tried::show(&file, &judged);
+        json.write(|| render::bugs::judged(&options, &file, &judged))?;
+        return Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found }.into());
+    }
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
         let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(&options, settings, patch, observer));
-        let exit = match show_patch(patch, diagnosed.map_err(interruption::explain)?, detail) {
+        let diagnosed = diagnosed.map_err(interruption::explain)?;
+        json.write(|| render::bugs::diagnosed(&options, &diagnosed))?;
+        let exit = match show_patch(patch, diagnosed, detail) {
             _ if interruption::requested() => Exit::Interrupted,
             true => Exit::Clean,
             false => Exit::Found,
@@ -94,6 +114,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
         is_patched = patch.map(|patch| write_patch(&options, settings, &patch, left, detail)).transpose()?;
     }
+    json.write(|| render::bugs::diagnosed(&options, &driver::patch::diagnosed(&options.infer.program)))?;
     Ok(match () {
         () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
         () if is_patched == Some(true) && !wants_program && !fixed.before.result.failures.is_empty() => Exit::Clean,

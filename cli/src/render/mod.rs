@@ -1,5 +1,6 @@
 //! The results of `driver` as text, one file for each command.
 
+pub(crate) mod bugs;
 pub(crate) mod check;
 pub(crate) mod enforce;
 mod excerpt;
@@ -15,6 +16,7 @@ pub(crate) mod profile;
 pub(crate) mod replay;
 pub(crate) mod report;
 pub(crate) mod test;
+pub(crate) mod tried;
 
 /// How much to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

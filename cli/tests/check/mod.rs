@@ -22,6 +22,7 @@ mod files;
 mod fix;
 mod hangs;
 mod injected;
+mod judge;
 mod kernel_patches;
 mod libraries;
 mod litmus;

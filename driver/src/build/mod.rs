@@ -4,6 +4,7 @@ pub(crate) mod extracted;
 pub(crate) mod gated;
 pub(crate) mod mechanisms;
 pub(crate) mod monitors;
+pub(crate) mod outlined;
 pub(crate) mod recorded;
 pub(crate) mod reliance;
 pub(crate) mod runtime;

@@ -13,6 +13,7 @@ use model::hardening::Hardening;
 use model::pass::{Answer, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
 use model::program::Module;
 use model::weave;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_bytes::Bytes;
 
@@ -51,20 +52,30 @@ pub(super) fn distinct(linked: &[Linked]) -> Vec<&Unit> {
 
 /// What is in units, one after the other. Only those that the cache does not have are read.
 pub(crate) fn extract(units: &[&Unit], cache: &Cache) -> Result<Vec<Module>, Failure> {
+    cached(units, cache, &[], |missing| match ask(missing, Work::Extract)? {
+        Answer::Extracted(read) => Ok(read),
+        Answer::Transformed(..) => Err(of_another_build()),
+    })
+}
+
+/// What `read` says of each unit. It is asked about those that the cache does not have under this `kind`.
+pub(super) fn cached<T: Serialize + DeserializeOwned>(
+    units: &[&Unit],
+    cache: &Cache,
+    kind: &[u8],
+    read: impl FnOnce(&[&Unit]) -> Result<Vec<Result<T, PassError>>, Failure>,
+) -> Result<Vec<T>, Failure> {
     let version = own_version();
-    let entries: Vec<_> = units.iter().map(|unit| cache.entry(&[version.as_bytes(), &unit.bitcode])).collect();
-    let mut modules: Vec<Option<Module>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
-    let missing: Vec<usize> = (0..units.len()).filter(|&n| modules[n].is_none()).collect();
+    let entries: Vec<_> = units.iter().map(|unit| cache.entry(&[version.as_bytes(), kind, &unit.bitcode])).collect();
+    let mut answers: Vec<Option<T>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
+    let missing: Vec<usize> = (0..units.len()).filter(|&n| answers[n].is_none()).collect();
     if !missing.is_empty() {
-        let Answer::Extracted(read) = ask(&missing.iter().map(|&n| units[n]).collect::<Vec<_>>(), Work::Extract)? else {
-            return Err(of_another_build());
-        };
-        for (n, module) in missing.into_iter().zip(read) {
-            let module = modules[n].insert(module.map_err(|error| in_unit(error, &units[n].origin))?);
-            entries[n].write(&postcard::to_stdvec(module).expect("a module has a binary form"));
+        for (&n, answer) in missing.iter().zip(read(&missing.iter().map(|&n| units[n]).collect::<Vec<_>>())?) {
+            let answer = answers[n].insert(answer.map_err(|error| in_unit(error, &units[n].origin))?);
+            entries[n].write(&postcard::to_stdvec(answer).expect("an answer has a binary form"));
         }
     }
-    modules.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
+    answers.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
 }
 
 /// Transformed units, by their original bitcode.

@@ -76,12 +76,20 @@ impl<'a> Budget<'a> {
         self.round.set(self.chosen.unwrap_or_else(|| round(self.work, start, trace)));
     }
 
+    pub(crate) fn seed(&self) -> u64 {
+        self.seed
+    }
+
     pub(crate) fn round(&self) -> Bound {
         self.executions(self.round.get())
     }
 
     pub(crate) fn half_round(&self) -> Bound {
         self.executions(self.round.get().div_ceil(2))
+    }
+
+    pub(crate) fn quarter_round(&self) -> Bound {
+        self.executions(self.round.get().div_ceil(4))
     }
 
     /// So many rounds, or so many executions if that is more.

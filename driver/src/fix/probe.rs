@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
+use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
+use explorer::target::page::TIMELY;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
 use inference::remedy::UserCode;
@@ -20,6 +22,7 @@ use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::callers::Callers;
 use crate::check::exploration::{self, replaying};
+use crate::suite;
 
 /// Passing executions that are traced, and the random schedules tried to get them.
 const PASSING: usize = 12;
@@ -34,6 +37,8 @@ pub(crate) struct Probe<'a> {
 pub(crate) enum Goal {
     Failures,
     DataRacesToo,
+    /// Only those for which no sleep or timeout has to end early.
+    TimelyFailures,
 }
 
 impl<'a> Probe<'a> {
@@ -64,7 +69,22 @@ impl<'a> Probe<'a> {
             Goal::DataRacesToo => {
                 self.trial.within(bound, Setup { races: true, outcomes: false, end, ..self.trial.searching() }, exploration::run)
             }
+            Goal::TimelyFailures => {
+                let setup = self.trial.searching();
+                let strategy = Config { name: Name::Pos, ..setup.strategy };
+                self.trial.within(bound, Setup { habits: TIMELY, strategy, end, ..setup }, exploration::run)
+            }
         }
+    }
+
+    /// Whether a failure only happens if a sleep or a timeout ends early.
+    pub(crate) fn needs_early_timer(&self, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
+        suite::needs_early_timer(&self.trial.task(&self.trial.searching()), explored, found)
+    }
+
+    /// The text of a failure's schedule file.
+    pub(crate) fn schedule(&self, explored: &Explored, found: &FoundFailure) -> String {
+        self.trial.schedule(explored, found, &self.sources())
     }
 
     /// Stronger memory orders for its weak-memory failures, if it has any.

@@ -13,7 +13,7 @@ use crate::fix::probe::{Goal, Probe};
 
 /// The weak-memory bug of an unedited program, if it has one, and the program with its patch, if that verifies.
 pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Option<(Bug, Option<Version<'a>>)>, Failure> {
-    let &Verifier { workspace, conditions, .. } = verifier;
+    let &Verifier { workspace, conditions, warnings, .. } = verifier;
     let Some(found) = probe.strengthen()? else { return Ok(None) };
     let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
     (bug.kind, bug.location) = (failure.kind.to_string(), probe.location(failure, found.before.habits));
@@ -59,7 +59,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
     }
     (conditions.observer)(Event::Patching(&patch.title));
     let overlay: Overlay = patch.changes.iter().map(|change| (change.path.clone(), change.new.clone())).collect();
-    let patched = match workspace.compile(&overlay)? {
+    let patched = match workspace.compile(&overlay, warnings)? {
         Ok(subject) => Probe::build(subject, conditions)?,
         Err(why) => return unpatched(bug, format!("\"{}\" {why}", patch.title)),
     };
@@ -67,7 +67,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
     let is_complete = found.others.is_empty() && patched.is_complete(&weak);
     // A complete search in the C11 model has covered the sequentially consistent schedules too.
     let explored = if is_complete { weak.clone() } else { patched.search(Goal::Failures, End::FirstFailure, conditions.budget.round())? };
-    let version = Version::new(patched, overlay, explored);
+    let version = Version::new(patched, overlay, Goal::Failures, explored);
     if let Some(left) = weak.found.failures.first() {
         return unpatched(bug, format!("\"{}\" leaves a failure ({})", patch.title, left.kind));
     }

@@ -2,11 +2,23 @@
 
 mod stored;
 
+mod branches;
+
 mod workspace;
+
+mod diff;
+
+mod reading;
+
+mod others;
 
 mod harm;
 
 mod verify;
+
+mod objections;
+
+mod candidates;
 
 mod memory_orders;
 
@@ -14,9 +26,12 @@ mod search;
 
 mod stage;
 
+mod tried;
+
 mod compat;
 
 pub use compat::find_and_patch_in;
-pub use stage::{Options, find_and_patch, find_and_patch_with, patch, refuse_output, remember, spare_output};
+pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, patch, refuse_output, remember, spare_output};
 pub(crate) use stage::{knows_arguments, root};
 pub(crate) use stored::known;
+pub use tried::{Judged, try_patch};

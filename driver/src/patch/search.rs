@@ -4,6 +4,7 @@
 //! candidate, and become one patch with it if that removes the failure. Edits that lead nowhere are dropped.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use explorer::target::found::FoundFailure;
 use model::repair::Lock;
@@ -11,11 +12,13 @@ use model::report::FailureKind;
 use report::bugs::{Bug, Verified};
 use report::patch::{Candidate, Code, Evidence, Observed};
 
-use super::verify::{Class, OUT_OF_TIME, Progress, Step, Target, Verifier, Version};
+use super::candidates::{OUT_OF_TIME, Progress, Step, Target};
+use super::reading::Basis;
+use super::verify::{Class, Verifier, Version};
 use super::workspace::Overlay;
 use crate::base::error::Failure;
-use crate::base::wording::{counted, readable};
-use crate::fix::probe::Goal;
+use crate::base::wording::readable;
+use crate::build::gated::Subject;
 
 /// One failure gets the edits of at most so many candidates, and a search patches at most so many failures.
 const MOST_JOINED: usize = 3;
@@ -37,12 +40,13 @@ struct Open<'a> {
     classes: Vec<Class>,
     first: u64,
     /// Its best candidate, if further edits on top of that are yet to be tried.
-    start: Option<Step<'a>>,
+    start: Option<(Step<'a>, Rc<Basis>)>,
 }
 
 /// The edits for one bug, in order.
 struct Repair {
     edits: Vec<Candidate>,
+    basis: Rc<Basis>,
     /// The latest execution that found one of the failures which they remove.
     first: u64,
 }
@@ -67,7 +71,8 @@ impl<'a> Search<'a> {
             };
             explain(&mut bug, &repair);
             if let Some((earlier, before)) = patched.pop_if(|(earlier, _)| have_one_cause(earlier, &bug)) {
-                (bug, repair) = (earlier, Repair { edits: [before.edits, repair.edits].concat(), first: before.first.max(repair.first) });
+                (bug, repair) =
+                    (earlier, Repair { edits: [before.edits, repair.edits].concat(), first: before.first.max(repair.first), ..before });
             }
             version = self.pruned(&mut repair, version)?;
             explain(&mut bug, &repair);
@@ -101,18 +106,18 @@ impl<'a> Search<'a> {
             let (mut bug, candidates) = self.analyze(base, found, explored.habits, if is_over { Depth::Cause } else { Depth::Patches })?;
             if let Some(same) = open.iter_mut().find(|one| have_one_cause(&one.bug, &bug)) {
                 same.classes.push(class);
+            } else if candidates.is_empty() {
+                let why = if has_room { OUT_OF_TIME } else { "apply the other patches, and run `atomfix fix` again" };
+                bug.reasons.splice(..0, is_over.then(|| why.to_owned()));
+                open.push(Open { bug, classes: vec![class], first: found.first, start: None });
             } else {
-                let (target, mut reasons) = (Target { base, class: class.clone(), first: found.first, others: &others }, Vec::new());
-                reasons.extend(
-                    is_over.then(|| if has_room { OUT_OF_TIME } else { "apply the other patches, and run `atomfix fix` again" }.into()),
-                );
-                let start = verifier.best((base, found), &target, candidates, &mut reasons)?;
-                bug.reasons.splice(..0, reasons);
-                match start {
+                let basis = Rc::new(Basis::new(&base.probe, &base.overlay, explored, found)?);
+                let target = Target { base, basis: Rc::clone(&basis), class: class.clone(), first: found.first, others: &others };
+                match verifier.best((base, found), &target, candidates, &mut bug)? {
                     Some(Step { candidate, version, progress: Progress::Gone }) => {
-                        return Ok(Some((bug, Repair { edits: vec![candidate], first: found.first }, version)));
+                        return Ok(Some((bug, Repair { edits: vec![candidate], basis, first: found.first }, version)));
                     }
-                    start => open.push(Open { bug, classes: vec![class], first: found.first, start }),
+                    start => open.push(Open { bug, classes: vec![class], first: found.first, start: start.zip(Some(basis)) }),
                 }
             }
             if is_over {
@@ -120,10 +125,10 @@ impl<'a> Search<'a> {
             }
         }
         for n in 0..open.len() {
-            let Some(start) = open[n].start.take() else { continue };
+            let Some((start, basis)) = open[n].start.take() else { continue };
             let others = &classes(&open[..n]) | &classes(&open[n + 1..]);
-            let target = Target { base, class: open[n].classes[0].clone(), first: open[n].first, others: &others };
-            if let Some((repair, version)) = self.continued(start, &target)? {
+            let target = Target { base, basis, class: open[n].classes[0].clone(), first: open[n].first, others: &others };
+            if let Some((repair, version)) = self.continued(start, &target, &mut open[n].bug)? {
                 return Ok(Some((open.remove(n).bug, repair, version)));
             }
         }
@@ -131,20 +136,20 @@ impl<'a> Search<'a> {
     }
 
     /// Adds edits to a first one until the target is reached.
-    fn continued(&self, mut step: Step<'a>, target: &Target<'_, 'a>) -> Result<Option<(Repair, Version<'a>)>, Failure> {
+    fn continued(&self, mut step: Step<'a>, target: &Target<'_, 'a>, bug: &mut Bug) -> Result<Option<(Repair, Version<'a>)>, Failure> {
         let (verifier, mut edits, mut first) = (&self.verifier, Vec::new(), target.first);
         let known = verifier.known(target)?;
         loop {
             let Step { candidate, version, progress } = step;
             edits.push(candidate);
             if progress == Progress::Gone {
-                return Ok(Some((Repair { edits, first }, version)));
+                return Ok(Some((Repair { edits, basis: Rc::clone(&target.basis), first }, version)));
             }
             let is_in_the_way = |class: &Class| *class == target.class || !known.contains(class);
             let left = verifier.failures(&version)?.into_iter().find(|(class, ..)| is_in_the_way(class));
             let Some((_, found, explored)) = left.filter(|_| edits.len() < MOST_JOINED && !verifier.is_over()) else { return Ok(None) };
             let (_, candidates) = self.analyze(&version, found, explored.habits, Depth::Patches)?;
-            let Some(next) = verifier.best((&version, found), target, candidates, &mut Vec::new())? else { return Ok(None) };
+            let Some(next) = verifier.best((&version, found), target, candidates, bug)? else { return Ok(None) };
             (step, first) = (next, first.max(found.first));
         }
     }
@@ -153,11 +158,23 @@ impl<'a> Search<'a> {
     fn pruned(&self, repair: &mut Repair, mut version: Version<'a>) -> Result<Version<'a>, Failure> {
         for n in (0..repair.edits.len() - 1).rev().take_while(|_| !self.verifier.is_stopped()) {
             let Some((edits, overlay)) = without(&repair.edits, n, &version.overlay) else { continue };
-            if let Some(smaller) = self.verifier.as_good(&version, overlay, repair.first)? {
+            if let Some(smaller) = self.verifier.as_good(&repair.basis, &version, overlay, repair.first)? {
                 (repair.edits, version) = (edits, smaller);
             }
         }
         Ok(version)
+    }
+
+    /// Adds to a bug all uses of its data in the unedited sources.
+    pub(super) fn add_uses(&self, original: &Subject, bug: &mut Bug) -> Result<(), Failure> {
+        // The bug's lines may be those of a version with earlier patches, so its statements are compared.
+        let code =
+            |line: &judge::Line| self.verifier.workspace.files().get(&line.file)?.text.lines().nth((line.line as usize).checked_sub(1)?);
+        let is_involved = |line: &judge::Line| {
+            bug.accesses.iter().any(|access| code(line).is_some_and(|code| code.trim() == access.stack[0].code.trim()))
+        };
+        bug.uses = self.verifier.reader.uses(original, &is_involved)?;
+        Ok(())
     }
 
     /// The cause of a failure, without a patch.
@@ -190,7 +207,7 @@ impl<'a> Search<'a> {
     }
 
     fn verified(&self, edits: &[Candidate], version: &Version<'a>) -> Verified {
-        let (mut patch, explored) = (Verified::default(), version.searched());
+        let mut patch = Verified::default();
         for Candidate { title, explanation, changes, .. } in edits.iter().cloned() {
             patch.paragraphs.push(if patch.title.is_empty() { explanation } else { format!("{title}, too. {explanation}") });
             if patch.title.is_empty() {
@@ -203,17 +220,7 @@ impl<'a> Search<'a> {
                 }
             }
         }
-        let result = match (version.explored.found.failures.is_empty(), self.verifier.goal) {
-            (false, _) => "neither this failure nor a new one",
-            (true, Goal::Failures) => "no failure",
-            (true, Goal::DataRacesToo) => "no failure and no data race",
-        };
-        patch.verification = format!(
-            "Verified by atomfix: the patched source compiles without a new warning, and {} search of {} finds {result}. \
-             This covers only the code that this test ran.",
-            if version.probe.is_complete(explored) { "a complete" } else { "an incomplete" },
-            counted(explored.counts.schedules, "schedule")
-        );
+        patch.verification = self.verifier.verification(version);
         patch
     }
 }
@@ -239,6 +246,9 @@ pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {
 }
 
 fn with_lines_to_look_at(mut bug: Bug) -> Bug {
+    let refused = bug.candidates.iter().filter_map(|verdict| Some(format!("\"{}\" {}", verdict.title, verdict.refusals.first()?)));
+    let (mut seen, is_late) = (BTreeSet::new(), bug.reasons.first().is_some_and(|reason| reason == OUT_OF_TIME));
+    bug.reasons.splice(usize::from(is_late)..usize::from(is_late), refused.filter(|reason| seen.insert(reason.clone())));
     bug.reasons.truncate(MOST_REASONS);
     if bug.reasons.is_empty() {
         bug.reasons.push("no kind of patch fits this failure".to_owned());

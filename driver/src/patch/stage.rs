@@ -14,10 +14,11 @@ use model::report::Build;
 use report::bugs::{Bug, Diagnosed};
 
 use super::memory_orders;
+use super::reading::Reader;
 use super::search::{Search, have_one_cause};
-use super::stored::{Stored, failing_arguments};
-use super::verify::{Verifier, Version};
-use super::workspace::{Overlay, Workspace};
+use super::stored::{Stored, failing_arguments, known};
+use super::verify::{Verifier, Version, is_impatient};
+use super::workspace::{Overlay, Warnings, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -79,7 +80,7 @@ pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Fai
     if stored.bugs.is_empty() {
         stored.arguments = failing_arguments(&named).unwrap_or(stored.arguments);
     }
-    write(options, &named, options.settings.into_iter().fold(stored, Stored::searching), Failures::AsFound, observer)
+    write(options, &named, options.settings.into_iter().fold(stored, Stored::searching), Failures::NotFound, observer)
 }
 
 /// Whether [`patch()`] knows how to run a program. A profile whose arguments are unknown suggests that it needs some.
@@ -125,8 +126,11 @@ pub fn find_and_patch_with(
 
 /// What earlier commands know of a program's failures.
 #[derive(Clone, Copy, PartialEq)]
-enum Failures {
-    AsFound,
+pub(super) enum Failures {
+    /// They have searched, and found one.
+    Found,
+    /// They have found none.
+    NotFound,
     Unknown,
 }
 
@@ -165,8 +169,7 @@ fn write(options: &Options, named: &Subject, mut stored: Stored, failures: Failu
             stored.write(named)?;
         }
     }
-    let changes = stored.bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes);
-    let files: Vec<&Path> = changes.map(|change| Path::new(&change.path)).collect::<BTreeSet<_>>().into_iter().collect();
+    let files = edited_files(&stored.bugs);
     for file in files.iter().filter(|file| fs::metadata(file).is_ok_and(|file| file.permissions().readonly())) {
         observer(Event::Warning(&format!("{}: read-only; make it writable before you apply the patch", file.display())));
     }
@@ -174,6 +177,20 @@ fn write(options: &Options, named: &Subject, mut stored: Stored, failures: Failu
     (diagnosed.root, diagnosed.bugs) = (root(&files), stored.bugs.clone());
     input::write(&options.output, diagnosed.patch_file().as_bytes())?;
     Ok(diagnosed)
+}
+
+fn edited_files(bugs: &[Bug]) -> Vec<&Path> {
+    let changes = bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes);
+    changes.map(|change| Path::new(&change.path)).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// The bugs of a program that the last `fix` explained or patched. It has none if they cannot be read.
+#[must_use]
+pub fn diagnosed(program: &Path) -> Diagnosed {
+    let mut diagnosed = Diagnosed::default();
+    diagnosed.bugs = Subject::open_any(program, &[], &|_| ()).map(|subject| known(&subject)).unwrap_or_default();
+    diagnosed.root = root(&edited_files(&diagnosed.bugs));
+    diagnosed
 }
 
 /// Stores the arguments of a `fix` and the causes of its failures, for [`patch()`] and for reports. An error is only a warning.
@@ -224,14 +241,14 @@ pub(crate) fn root(files: &[&Path]) -> PathBuf {
 }
 
 /// A program without its injected locks, and what a search needs to know about it.
-struct Opened {
-    subject: Subject,
+pub(super) struct Opened {
+    pub(super) subject: Subject,
     plans: Vec<Hardening>,
-    workspace: Workspace,
+    pub(super) workspace: Workspace,
 }
 
 impl Opened {
-    fn new(program: &Path, stored: &Stored, observer: Observer<'_>) -> Result<Self, Failure> {
+    pub(super) fn new(program: &Path, stored: &Stored, observer: Observer<'_>) -> Result<Self, Failure> {
         observer(Event::Reading);
         let mut subject = Subject::open(program, &stored.arguments, observer)?;
         // A plan only says where to look first, so one that cannot be read is no loss.
@@ -249,8 +266,9 @@ impl Opened {
         self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect()
     }
 
-    fn search<'a>(&'a self, repairs: &'a [&'a Lock], conditions: Conditions<'a>) -> Search<'a> {
-        Search { verifier: Verifier { workspace: &self.workspace, conditions, goal: Goal::Failures }, repairs }
+    pub(super) fn search<'a>(&'a self, repairs: &'a [&'a Lock], conditions: Conditions<'a>) -> Search<'a> {
+        let (workspace, reader) = (&self.workspace, Reader::new(&self.workspace));
+        Search { verifier: Verifier { workspace, reader, warnings: Warnings::Common, conditions, goal: Goal::Failures }, repairs }
     }
 }
 
@@ -261,33 +279,55 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
     let (repairs, subject) = (opened.repairs(), &opened.subject);
     let mut search = opened.search(&repairs, conditions);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
-    let known = known.filter(|_| failures == Failures::AsFound);
+    let known = known.filter(|_| failures != Failures::Unknown);
     let probe = Probe::first(subject.clone(), conditions)?;
     let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&search.verifier, &probe)? };
     if let Some((bug, patched)) = weak {
         let Some(patched) = patched else {
             let explored = probe.search(Goal::Failures, End::FirstFailure, budget.round())?;
-            return Ok([search.run(Version::new(probe, Overlay::new(), explored))?, vec![bug]].concat());
+            return Ok([search.run(Version::new(probe, Overlay::new(), Goal::Failures, explored))?, vec![bug]].concat());
         };
         return Ok([vec![bug], search.run(patched)?].concat());
     }
-    let bound = if known.is_some() || failures == Failures::Unknown { budget.at_least(FIRST_ROUNDS, 0) } else { budget.round() };
-    let mut explored = probe.search(Goal::Failures, End::FirstFailure, bound)?;
-    if failures == Failures::Unknown {
-        probe.store(&explored)?;
-    }
     let repairs_race = repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
-    if explored.found.failures.is_empty() && repairs_race {
-        search.verifier.goal = Goal::DataRacesToo;
-        explored = probe.search(Goal::DataRacesToo, End::FirstFailure, budget.round())?;
-    }
-    if let Some(known) = known.filter(|_| explored.found.failures.is_empty()) {
+    let (failures, otherwise) =
+        (if known.is_some() { Failures::Found } else { failures }, if repairs_race { Goal::DataRacesToo } else { Goal::Failures });
+    let original = first_failure(&mut search.verifier, probe, failures, otherwise)?;
+    if let Some(known) = known.filter(|_| original.explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
         let why = "this search does not find it again, so it could verify no patch; run `atomfix fix` with a higher --max-schedules";
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }
-    search.run(Version::new(probe, Overlay::new(), explored))
+    let mut bugs = search.run(original)?;
+    bugs.iter_mut().try_for_each(|bug| search.add_uses(subject, bug))?;
+    Ok(bugs)
+}
+
+/// The unedited program, explored to its first failure. If it has none, the verifier's goal becomes `otherwise`.
+pub(super) fn first_failure<'a>(
+    verifier: &mut Verifier<'a>,
+    probe: Probe<'a>,
+    failures: Failures,
+    otherwise: Goal,
+) -> Result<Version<'a>, Failure> {
+    let budget = verifier.conditions.budget;
+    let bound = if failures == Failures::NotFound { budget.round() } else { budget.at_least(FIRST_ROUNDS, 0) };
+    let mut explored = probe.search(Goal::Failures, End::FirstFailure, bound)?;
+    if failures == Failures::Unknown {
+        probe.store(&explored)?;
+    }
+    // A test's limit on time fails with any patch, and may hide the bug behind the same assertion.
+    if is_impatient(&probe, &explored)? {
+        let timely = probe.search(Goal::TimelyFailures, End::FirstFailure, budget.round())?;
+        if !timely.found.failures.is_empty() {
+            return Ok(Version::new(probe, Overlay::new(), Goal::TimelyFailures, timely));
+        }
+    }
+    if explored.found.failures.is_empty() && otherwise != Goal::Failures {
+        (verifier.goal, explored) = (otherwise, probe.search(otherwise, End::FirstFailure, budget.round())?);
+    }
+    Ok(Version::new(probe, Overlay::new(), verifier.goal, explored))
 }
 
 /// The causes of the first failure of each bug.
@@ -302,9 +342,10 @@ fn explain(
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, stop), budget, observer };
     let (repairs, probe) = (opened.repairs(), Probe::build(opened.subject.clone(), conditions)?);
     let search = opened.search(&repairs, conditions);
-    let (version, mut bugs) = (Version::new(probe, Overlay::new(), checked.explored.clone()), Vec::new());
+    let (version, mut bugs) = (Version::new(probe, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
-        let bug = search.explain(&version, &checked.explored.found.failures[failures[0]])?;
+        let mut bug = search.explain(&version, &checked.explored.found.failures[failures[0]])?;
+        search.add_uses(&opened.subject, &mut bug)?;
         bugs.extend((!bug.accesses.is_empty() && !bugs.iter().any(|other| have_one_cause(other, &bug))).then_some(bug));
     }
     Ok(bugs)

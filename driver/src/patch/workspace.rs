@@ -12,14 +12,28 @@ use report::SourceFile;
 use report::patch::{Preprocessed, Sources};
 use tempfile::TempDir;
 
+use super::branches;
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::Subject;
+use crate::build::outlined::outlines;
 use crate::build::source_files::SourceFiles;
 use crate::build::units;
 
 /// The text of each edited file, by its absolute path.
 pub(super) type Overlay = BTreeMap<String, String>;
+
+/// The judge needs the names of all members, which clang leaves out of some units even with `-g`.
+const FULL_DEBUG_INFORMATION: [&str; 2] = ["-debug-info-kind=standalone", "-dwarf-version=5"];
+
+/// The flags under which a patch must add no warning.
+#[derive(Clone, Copy)]
+pub(super) enum Warnings {
+    /// The project's own.
+    Own,
+    /// The common ones too.
+    Common,
+}
 
 /// A unit of the program or of one of its libraries.
 struct Part {
@@ -29,7 +43,10 @@ struct Part {
     source: String,
     /// `None` if its source is gone.
     preprocessed: Option<Preprocessed>,
-    warnings: OnceLock<Vec<String>>,
+    /// Its warnings and its bitcode when it is compiled again without edits, for each kind of [`Warnings`].
+    unedited: [OnceLock<Option<(Vec<u8>, Vec<String>)>>; 2],
+    /// Whether its debug information names all members that it uses.
+    is_described: OnceLock<bool>,
 }
 
 pub(super) struct Workspace {
@@ -53,7 +70,8 @@ impl Workspace {
                 unit: unit.clone(),
                 source: module.name,
                 preprocessed: None,
-                warnings: OnceLock::new(),
+                unedited: Default::default(),
+                is_described: OnceLock::new(),
             }));
         }
         let preprocessed = in_parallel(&parts, |part| part.preprocess(&[]));
@@ -100,18 +118,99 @@ impl Workspace {
         part.files().any(|name| self.files.get(name).is_some_and(|file| overlay.contains_key(&file.path)))
     }
 
-    /// The program with some edits, or why they cannot be compiled.
-    pub(super) fn compile(&self, overlay: &Overlay) -> Result<Result<Subject, String>, Failure> {
+    /// The parts that some edits change.
+    fn edited(&self, overlay: &Overlay) -> Vec<&Part> {
         let edits_header =
             overlay.keys().any(|path| self.parts.iter().all(|part| self.files.get(&part.source).is_none_or(|file| file.path != *path)));
-        let edited = self.parts.iter().filter(|part| self.is_edited(part, overlay) || (edits_header && part.preprocessed.is_none()));
-        let edited: Vec<&Part> = edited.collect();
-        if let Some(name) = edited.iter().flat_map(|part| part.files()).find(|name| self.stale.contains(*name)) {
+        self.parts.iter().filter(|part| self.is_edited(part, overlay) || (edits_header && part.preprocessed.is_none())).collect()
+    }
+
+    fn stale_file(&self, overlay: &Overlay) -> Option<&str> {
+        self.edited(overlay).into_iter().flat_map(Part::files).find(|name| self.stale.contains(*name))
+    }
+
+    /// Whether some edits change the program, and its sources are as they were compiled.
+    pub(super) fn can_build(&self, overlay: &Overlay) -> bool {
+        self.parts.iter().any(|part| self.is_edited(part, overlay)) && self.stale_file(overlay).is_none()
+    }
+
+    /// The error for the diff in `file` if that is not so.
+    pub(super) fn refuse_unrelated(&self, file: &Path, overlay: &Overlay) -> Result<(), Failure> {
+        let program = self.original.program.display();
+        match self.stale_file(overlay).or(self.stale.first().map(String::as_str)) {
+            _ if self.can_build(overlay) => Ok(()),
+            Some(name) => {
+                Err(Failure::usage(format!("{name}: missing, or newer than {program}"), "build the program again, without the patch"))
+            }
+            None => Err(Failure::usage(
+                format!("{}: it edits no source of {program}", file.display()),
+                "name a program that is built from a file of the patch",
+            )),
+        }
+    }
+
+    /// A version in which the parts that some edits change have the debug information that [`Self::compile`] gives them.
+    pub(super) fn described(&self, version: &Subject, overlay: &Overlay) -> Result<Subject, Failure> {
+        let (mut version, mut parts) = (version.clone(), self.edited(overlay));
+        parts.retain(|part| {
+            part.is_described.get() == Some(&false)
+                && version.linked[part.place[0]].capture.units[part.place[1]].bitcode == part.unit.bitcode
+        });
+        for (part, unedited) in parts.iter().zip(in_parallel(&parts, |part| part.unedited(Warnings::Common).cloned())) {
+            let (bitcode, _) =
+                unedited.ok_or_else(|| Failure::usage(format!("{}: it no longer compiles", part.source), "build the program again"))?;
+            version.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode;
+        }
+        Ok(version)
+    }
+
+    /// Why some edits no longer compile under an `#if` that this build does not take, if they do not.
+    pub(super) fn broken_branch(&self, overlay: &Overlay) -> Result<Option<String>, Failure> {
+        let ((_copies, remaps), scratch) = (remapped(overlay)?, input::scratch()?);
+        let changed =
+            self.files.values().filter_map(|file| Some(branches::changed_words(&file.text, overlay.get(&file.path)?))).flatten().collect();
+        // A file that many units include is tried in the first.
+        let users = overlay.keys().filter_map(|path| {
+            self.parts.iter().find(|part| part.files().any(|name| self.files.get(name).is_some_and(|file| file.path == *path)))
+        });
+        for part in users.map(|part| (part.place, part)).collect::<BTreeMap<_, _>>().into_values() {
+            let files: BTreeSet<&str> = part.files().collect();
+            let texts: Vec<&str> = files.iter().filter_map(|name| overlay.get(&self.files.get(*name)?.path)).map(String::as_str).collect();
+            let (names, mut defined) = (branches::macros(&texts, &changed), None);
+            for name in names {
+                let defined = defined.get_or_insert_with(|| capture::preprocess(&part.unit, &part.source, &[]).unwrap_or_default());
+                let flag = format!("-{}{name}", if defined.contains(&format!("#define {name} ")) { 'U' } else { 'D' });
+                let compile = |more: &[OsString]| {
+                    capture::recompile(&part.unit, &part.source, &[more, &[flag.clone().into()]].concat(), scratch.path())
+                };
+                if let Err(CaptureError::ToolFailed { stderr, .. }) = compile(&remaps)
+                    && compile(&[]).is_ok()
+                {
+                    return Ok(Some(format!("does not compile with {flag}: {}", first_error(&stderr))));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// The program with some edits, or why they cannot be compiled.
+    pub(super) fn compile(&self, overlay: &Overlay, warnings: Warnings) -> Result<Result<Subject, String>, Failure> {
+        if let Some(name) = self.stale_file(overlay) {
             return Ok(Err(format!("cannot be built, since {name} is missing or newer than the program")));
+        }
+        let edited = self.edited(overlay);
+        let unknown: Vec<&Part> = edited.iter().copied().filter(|part| part.is_described.get().is_none()).collect();
+        for (part, outline) in
+            unknown.iter().zip(outlines(&unknown.iter().map(|part| &part.unit).collect::<Vec<_>>(), &self.original.project.cache())?)
+        {
+            let is_named = |field: &outline::Field| {
+                field.member.is_some() || field.record.starts_with("std::") || field.record.starts_with("__gnu_cxx::")
+            };
+            part.is_described.get_or_init(|| !outline.records.is_empty() && outline.fields.iter().all(is_named));
         }
         let (_copies, remaps) = remapped(overlay)?;
         let (mut subject, edits) = (self.original.clone(), serde_json::to_vec(overlay).expect("texts have a JSON form"));
-        for (part, compiled) in edited.iter().zip(in_parallel(&edited, |part| part.compile(&remaps))) {
+        for (part, compiled) in edited.iter().zip(in_parallel(&edited, |part| part.compile(&remaps, warnings))) {
             match compiled? {
                 Ok(bitcode) => subject.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode,
                 Err(why) => return Ok(Err(why)),
@@ -135,22 +234,40 @@ impl Part {
         Some(Preprocessed::parse(&capture::preprocess(&self.unit, &self.source, remaps).ok()?))
     }
 
-    fn compile(&self, remaps: &[OsString]) -> Result<Result<Vec<u8>, String>, Failure> {
-        let scratch = input::scratch()?;
-        let compile = |more: &[OsString]| capture::recompile_with_warnings(&self.unit, &self.source, more, scratch.path());
-        let (bitcode, warnings) = match compile(remaps) {
+    fn recompile(&self, remaps: &[OsString], warnings: Warnings) -> Result<Result<(Vec<u8>, Vec<String>), CaptureError>, Failure> {
+        let debug = FULL_DEBUG_INFORMATION.iter().filter(|_| self.is_described.get() == Some(&false)).map(OsString::from);
+        let compile = match warnings {
+            Warnings::Own => capture::recompile_with_own_warnings,
+            Warnings::Common => capture::recompile_with_warnings,
+        };
+        Ok(compile(&self.unit, &self.source, &remaps.iter().cloned().chain(debug).collect::<Vec<_>>(), input::scratch()?.path()))
+    }
+
+    fn unedited(&self, warnings: Warnings) -> Option<&(Vec<u8>, Vec<String>)> {
+        self.unedited[warnings as usize].get_or_init(|| self.recompile(&[], warnings).ok()?.ok()).as_ref()
+    }
+
+    fn compile(&self, remaps: &[OsString], flags: Warnings) -> Result<Result<Vec<u8>, String>, Failure> {
+        let (bitcode, warnings) = match self.recompile(remaps, flags)? {
             Ok(compiled) => compiled,
-            Err(CaptureError::ToolFailed { stderr, .. }) => {
-                let error = stderr.lines().find_map(|line| Some(line.split_once("error: ")?.1));
-                return Ok(Err(format!("does not compile: {}", error.unwrap_or(stderr.trim()))));
-            }
+            Err(CaptureError::ToolFailed { stderr, .. }) => return Ok(Err(format!("does not compile: {}", first_error(&stderr)))),
             Err(error) => return Err(error.into()),
         };
-        let known = || self.warnings.get_or_init(|| compile(&[]).map(|(_, warnings)| warnings).unwrap_or_default());
+        let known = || self.unedited(flags).map_or(&[][..], |(_, warnings)| warnings);
         let count = |all: &[String], one: &String| all.iter().filter(|other| *other == one).count();
         let new = warnings.iter().find(|warning| count(&warnings, warning) > count(known(), warning));
         Ok(new.map_or(Ok(bitcode), |warning| Err(format!("adds a warning: {warning}"))))
     }
+}
+
+fn first_error(stderr: &str) -> String {
+    let error = stderr.lines().find_map(|line| line.split_once("error: "));
+    error.map_or_else(|| stderr.trim().to_owned(), |(place, error)| format!("{}{error}", place.trim_end_matches("fatal ")))
+}
+
+/// Why a patched program does not link.
+pub(super) fn unlinked(failure: &Failure) -> String {
+    format!("does not link: {}", failure.what.lines().take(3).collect::<Vec<_>>().join(" "))
 }
 
 fn named_file(name: &str, path: &Path) -> Option<(String, SourceFile)> {

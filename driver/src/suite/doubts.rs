@@ -6,9 +6,10 @@
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::TIMELY;
+use explorer::target::page::{Note, TIMELY};
 use explorer::target::setup::{MostSteps, Sequel, Setup};
 use explorer::target::watch::Explored;
+use model::event::EventKind;
 use model::prediction::direction::LONG_STEPS;
 use model::report::FailureKind;
 
@@ -65,6 +66,13 @@ pub(super) fn fails_again(task: &Task<'_>, found: &FoundFailure, habits: u64) ->
     let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
     let again = exploration::run(&Task { setup: &setup, ..*task })?;
     Ok(again.found.divergence.is_none() && again.found.failures.iter().any(|again| again.kind == found.kind))
+}
+
+/// Whether a failure's schedule has a timer or polls the clock, and cannot be followed to a failure when timers are timely.
+pub(crate) fn needs_early_timer(task: &Task<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
+    let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
+    let has_timer = found.minimized.as_ref().unwrap_or(&found.steps).iter().any(|step| timers.contains(&step.kind));
+    Ok((has_timer || explored.notes & Note::LateTime.bit() != 0) && !fails_again(task, found, explored.habits | TIMELY)?)
 }
 
 /// Tries random continuations of a livelock, if the search had no time left for them.

@@ -23,7 +23,8 @@ mod reports;
 
 mod stage;
 
-pub(crate) use discovery::{Case, LISTING};
+pub(crate) use discovery::{Case, LISTING, neighbors};
+pub(crate) use doubts::needs_early_timer;
 pub use options::Options;
 pub use outcome::{Bug, Outcome, Status, Tested};
 pub use stage::test;

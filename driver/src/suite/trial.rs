@@ -10,7 +10,6 @@ use explorer::target::found::FoundFailure;
 use explorer::target::page::{Note, TIMELY};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
-use model::event::EventKind;
 use model::ids::fnv1a;
 use model::report::{Estimate, FailureKind};
 
@@ -329,12 +328,9 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// Whether the schedule that ended the search has a timer or polls the clock, and cannot be followed to a failure when timers are timely.
+/// Whether the failure that ended the search needs a timer to fire early.
 fn needs_early_timer(task: &Task<'_>, explored: &Explored) -> Result<bool, Failure> {
-    let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
-    let Some(found) = doubts::last_failure(explored) else { return Ok(false) };
-    let has_timer = found.minimized.as_ref().unwrap_or(&found.steps).iter().any(|step| timers.contains(&step.kind));
-    Ok((has_timer || explored.notes & Note::LateTime.bit() != 0) && !doubts::fails_again(task, found, explored.habits | TIMELY)?)
+    doubts::last_failure(explored).map_or(Ok(false), |found| doubts::needs_early_timer(task, explored, found))
 }
 
 /// Whether the search ended in a livelock that random schedules leave, as a real scheduler soon would.

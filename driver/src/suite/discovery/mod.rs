@@ -5,9 +5,11 @@ mod case;
 mod ctest;
 mod frameworks;
 mod meson;
+mod neighbors;
 mod systems;
 
 pub(super) use case::SKIP_STATUS;
 pub(crate) use case::{Case, LISTING};
 pub(super) use frameworks::Framework;
+pub(crate) use neighbors::neighbors;
 pub(super) use systems::commands;

@@ -1,9 +1,18 @@
 //! Tells which build system a folder belongs to, and asks it for its tests.
 
+use std::path::Path;
+
 use super::case::Case;
 use super::{automake, ctest, meson};
 use crate::base::error::Failure;
 use crate::suite::options::Options;
+
+const CTEST: &str = "CTestTestfile.cmake";
+
+/// Whether a folder is a build directory with tests.
+pub(super) fn is_build(folder: &Path) -> bool {
+    folder.join(CTEST).is_file() || folder.join(meson::LISTING).is_file() || automake::is_build(folder)
+}
 
 /// The commands of a suite; of a program, that program alone.
 pub(crate) fn commands(options: &Options) -> Result<Vec<Case>, Failure> {
@@ -14,7 +23,7 @@ pub(crate) fn commands(options: &Options) -> Result<Vec<Case>, Failure> {
     let mut cases = if !target.is_dir() {
         let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
         vec![Case { program: target, excluded: None, ..Case::new(name, &std::env::current_dir().unwrap_or_default(), Vec::new()) }]
-    } else if target.join("CTestTestfile.cmake").is_file() {
+    } else if target.join(CTEST).is_file() {
         ctest::commands(&target, options.stop)?
     } else if target.join(meson::LISTING).is_file() {
         meson::commands(&target)?

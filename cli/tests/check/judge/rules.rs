@@ -1,0 +1,156 @@
+//! Most of these patches remove the failure from their test, and are wrong for another caller.
+
+use super::{ADD, Edit, LOCKED_ADD, LOCKED_IS_EMPTY, accepts, built, cache, refuses, tried};
+
+const LOCK: &str = "  pthread_mutex_lock(&cache->mutex);\n";
+const UNLOCK: &str = "  pthread_mutex_unlock(&cache->mutex);\n";
+
+#[test]
+fn coverage_wants_the_mutex_at_accesses_that_never_ran() {
+    let sandbox = cache();
+    refuses(&sandbox, &[LOCKED_ADD], &["coverage: ", "cache::count with cache::mutex", "at cache.c:33 (cache_is_empty)"]);
+    accepts(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY]);
+}
+
+#[test]
+fn coverage_is_also_judged_by_the_race_detector() {
+    let source = "sed -i 's/^  add(NULL);/  add(NULL); volatile int seen = cache.count; (void)seen;/' cache_test.c";
+    let sandbox = built(&format!("{source}; atomfix cc -g -pthread cache.c cache_test.c -o app"));
+    refuses(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY], &["coverage: ", "a data race on it is left", "at cache_test.c:16 (main)"]);
+}
+
+#[test]
+fn the_owner_is_edited_and_not_the_test() {
+    let sandbox = cache();
+    let locked = "  static pthread_mutex_t own;\n  pthread_mutex_lock(&own);\n  cache_add(&cache);\n  pthread_mutex_unlock(&own);\n";
+    refuses(&sandbox, &[("cache_test.c", "  cache_add(&cache);\n", locked)], &["owner: ", "edits add", "other callers of cache_add"]);
+    let [add, join] = ["  add(NULL);\n", "  pthread_join(thread, NULL);\n"];
+    refuses(&sandbox, &[("cache_test.c", &[add, join].concat(), &[join, add].concat())], &["owner: ", "edits main"]);
+    refuses(&sandbox, &[("cache_test.c", "  assert(cache_count(&cache) == 2);\n", "")], &["owner: ", "removes an assertion from main"]);
+}
+
+#[test]
+fn no_callback_or_wait_comes_under_a_mutex() {
+    let (sandbox, call) = (cache(), "    cache->changed(cache);\n");
+    let over_callback = [("cache.c", ADD, &*[LOCK, ADD].concat()), ("cache.c", call, &*[call, UNLOCK].concat()), LOCKED_IS_EMPTY];
+    refuses(&sandbox, &over_callback, &["foreign-code: ", "holds cache::mutex over a callback", "cache::changed", "at cache.c:20"]);
+    let deep = ("cache.c", "{ return count + 1; }", "{ extern int usleep(unsigned); usleep(1); return count + 1; }");
+    refuses(
+        &sandbox,
+        &[LOCKED_ADD, LOCKED_IS_EMPTY, deep],
+        &["a wait in usleep", "at cache.c:6 (next)", "called from cache.c:18 (cache_add)"],
+    );
+}
+
+#[test]
+fn a_callback_that_outlives_its_cancellation_may_run_under_a_recursive_mutex() {
+    let sandbox = built("atomfix cc -g -pthread cancel.c -o app");
+    let locked = |statement: &str| format!("  pthread_mutex_lock(&watch->mutex);\n{statement}  pthread_mutex_unlock(&watch->mutex);\n");
+    let [fire, cancel] = ["  if (!watch->is_cancelled) watch->callback(watch->data);\n", "  watch->is_cancelled = 1;\n"];
+    let (made, [locked_fire, locked_cancel]) = (".data = data};\n", [fire, cancel].map(locked));
+    let edits = |init| {
+        [
+            ("cancel.c", "  int *data;\n", "  int *data;\n  pthread_mutex_t mutex;\n"),
+            ("cancel.c", fire, &*locked_fire),
+            ("cancel.c", cancel, &*locked_cancel),
+            ("cancel.c", made, init),
+        ]
+    };
+    refuses(&sandbox, &edits(".data = data};\n  pthread_mutex_init(&watch->mutex, NULL);\n"), &["foreign-code: ", "watch::callback"]);
+    let recursive = ".data = data};\n  pthread_mutexattr_t kind;\n  pthread_mutexattr_init(&kind);\n  \
+                     pthread_mutexattr_settype(&kind, PTHREAD_MUTEX_RECURSIVE);\n  pthread_mutex_init(&watch->mutex, &kind);\n";
+    accepts(&sandbox, &edits(recursive));
+}
+
+#[test]
+fn the_lock_order_gets_no_new_fault() {
+    let sandbox = cache();
+    let with = |edit: Edit<'_>, texts: &[&str]| refuses(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY, edit], &[&["order: "], texts].concat());
+    with(("cache.c", "next(cache->count);", "next(cache_count(cache));"), &["locks cache::mutex while the thread holds it"]);
+    with(
+        ("cache.c", ADD, &[ADD, "  cache_log(cache);\n"].concat()),
+        &["locks cache::log_mutex while it holds cache::mutex", "opposite order"],
+    );
+    with(("cache.c", ADD, &["  if (cache->count > 99) return;\n", ADD].concat()), &["leaves cache::mutex locked on a path", "(cache_add)"]);
+    with(("cache.c", "  caches++;\n", "  caches += cache_count(cache) + 1;\n"), &["locks cache::mutex before it is initialized"]);
+}
+
+#[test]
+fn a_lock_under_a_condition_that_is_tested_twice_is_balanced() {
+    let sandbox = cache();
+    let optional = "  if (cache->changed) pthread_mutex_lock(&cache->log_mutex);\n  cache->hits++;\n  \
+                    if (cache->changed) pthread_mutex_unlock(&cache->log_mutex);\n  return cache_count(cache) == 0;\n";
+    accepts(&sandbox, &[LOCKED_ADD, ("cache.c", LOCKED_IS_EMPTY.1, optional)]);
+}
+
+#[test]
+fn one_objects_data_gets_no_mutex_of_the_whole_process() {
+    let locked = ["  static pthread_mutex_t all;\n  pthread_mutex_lock(&all);\n", ADD, "  pthread_mutex_unlock(&all);\n"].concat();
+    refuses(&cache(), &[("cache.c", ADD, &locked)], &["concurrency: ", "puts cache::count of every object under"]);
+}
+
+#[test]
+fn work_that_overlapped_still_does() {
+    let sandbox = built("atomfix cc -g -pthread pool.c -o app");
+    let gap = "  pthread_mutex_unlock(&mutex);\n  work(job);\n  pthread_mutex_lock(&mutex);\n  next++;\n";
+    refuses(&sandbox, &[("pool.c", gap, "  work(job);\n  next++;\n")], &["concurrency: ", "holds mutex over work"]);
+    accepts(
+        &sandbox,
+        &[
+            ("pool.c", "&jobs[next];", "&jobs[next++];"),
+            ("pool.c", "  pthread_mutex_lock(&mutex);\n  next++;\n  pthread_mutex_unlock(&mutex);\n", ""),
+        ],
+    );
+}
+
+#[test]
+fn declarations_flags_and_other_branches_are_kept() {
+    let sandbox = cache();
+    let with =
+        |edits: &[Edit<'_>], text: &str| refuses(&sandbox, &[&[LOCKED_ADD, LOCKED_IS_EMPTY], edits].concat(), &["declarations: ", text]);
+    with(&[("cache.c", "_Alignas(64) int caches", "int caches")], "drops the alignment of caches");
+    with(&[("cache.h", "_Alignas(64) int hits", "int hits")], "drops the alignment of cache::hits");
+    with(&[("cache.c", "_Alignas(64) int caches", "static _Alignas(64) int caches")], "changes the linkage of caches");
+    with(&[("cache.c", ADD, "  int count = cache->count;\n  cache->count = next(count);\n")], "-Wdeclaration-after-statement");
+    with(
+        &[("cache.c", "int next(", "int after("), ("cache.c", "next(cache->count)", "after(cache->count)")],
+        "does not compile with -DPREDICT",
+    );
+}
+
+#[test]
+fn the_projects_other_tests_still_pass() {
+    let other =
+        r#"printf '#include "cache.h"\nint main(void) { struct cache c; cache_init(&c, 0); return !cache_is_empty(&c); }' > empty.c"#;
+    let suite = r#"printf 'add_test(adds "app")\nadd_test(starts_empty "empty")\n' > CTestTestfile.cmake"#;
+    let build = "atomfix cc -g -pthread cache.c cache_test.c -o app; atomfix cc -g -pthread cache.c empty.c -o empty";
+    let sandbox = built(&format!("{other}; {suite}; {build}"));
+    let negated = ("cache.c", LOCKED_IS_EMPTY.1, "  return cache_count(cache) != 0;\n");
+    refuses(&sandbox, &[LOCKED_ADD, negated], &["other-clients: ", "makes the test starts_empty fail"]);
+    tried(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY]).has(0, &["It also passes 1 other test."]);
+}
+
+#[test]
+fn an_early_timer_refuses_no_right_patch_and_excuses_no_sleep() {
+    let (sandbox, store) = (built("atomfix cc -g -pthread impatient.c -o app"), "  is_stopped = 1;\n");
+    let locked = ["  pthread_mutex_lock(&mutex);\n", store, "  pthread_mutex_unlock(&mutex);\n"].concat();
+    tried(&sandbox, &[("impatient.c", store, &locked)]).has(0, &["my.patch: verified"]);
+    let sleeping = [store, "  nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);\n"].concat();
+    refuses(&sandbox, &[("impatient.c", store, &sleeping)], &["failure: the patch leaves a failure: assert"]);
+}
+
+#[test]
+fn guards_and_a_projects_own_mutex_class_are_followed() {
+    let sandbox = built("atomfix c++ -std=c++17 -g -pthread registry.cpp -o app");
+    let [push, added, clear] = ["    listeners_.push_back(listener);\n", "    listener->added();\n", "    listeners_.clear();\n"];
+    let (guard, unlock) = ("    std::unique_lock<Mutex> hold(mutex_);\n", "    hold.unlock();\n");
+    let swapped = ["    decltype(listeners_) old;\n", guard, "    old.swap(listeners_);\n"].concat();
+    let (locked_push, swapped) = ([guard, push, unlock].concat(), ("registry.cpp", clear, &*swapped));
+    accepts(&sandbox, &[("registry.cpp", push, &locked_push), swapped]);
+    let destroying = ("registry.cpp", clear, &*[guard, clear].concat());
+    refuses(&sandbox, &[("registry.cpp", push, &locked_push), destroying], &["holds Registry::mutex_ over the destructor of a Listener"]);
+    let over_virtual = ("registry.cpp", &*[push, added].concat(), &*[guard, push, added, unlock].concat());
+    refuses(&sandbox, &[over_virtual, swapped], &["foreign-code: ", "a callback or virtual call", "at registry.cpp:28"]);
+    let over_functor = ("registry.cpp", over_virtual.1, &*[added, guard, push].concat());
+    refuses(&sandbox, &[over_functor, swapped], &["foreign-code: ", "as a template argument", "at registry.cpp:29"]);
+}

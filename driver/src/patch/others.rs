@@ -1,0 +1,118 @@
+//! The project's other tests: none that passed may fail with a patch.
+//!
+//! They are the other cases of the test program, and the tests of the build directory that it lies in. Each runs once, and those with
+//! threads get a short search. A failure counts if a longer search without the patch finds none.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::page::TIMELY;
+use explorer::target::setup::{End, Sequel, Setup};
+use explorer::target::watch::{Explored, Limits};
+use judge::{Refusal, Rule};
+use model::report::Build;
+
+use super::workspace::{Overlay, Warnings, Workspace};
+use crate::base::error::Failure;
+use crate::base::event::Event;
+use crate::build::gated::{Gated, Subject};
+use crate::check::exploration::{self, Task, is_failure};
+use crate::fix::probe::Probe;
+use crate::fix::trial::Conditions;
+use crate::suite::{self, Case};
+
+/// So many other programs are built with the patch, so many tests are run, and so many are searched.
+const MOST_PROGRAMS: usize = 3;
+const MOST_RUN: usize = 100;
+const MOST_SEARCHED: usize = 12;
+/// The schedules of one search, and its safety limit.
+const SCHEDULES: u64 = 200;
+const TIME: Duration = Duration::from_secs(3);
+/// The search without the patch is so many times as long.
+const EFFORT: u32 = 5;
+
+/// How many other tests were tried with a patch.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Tried {
+    pub(super) passed: usize,
+    /// Those for which there was no time or room.
+    pub(super) left: usize,
+}
+
+/// A test program without and with the patch.
+type Builds = [(Subject, Gated); 2];
+
+/// `before` is the program without any patch, and `patched` has the `overlay`.
+pub(super) fn check(
+    before: &Subject,
+    patched: &Probe<'_>,
+    overlay: &Overlay,
+    conditions: Conditions<'_>,
+) -> Result<Result<Tried, Refusal>, Failure> {
+    let own = before.program.canonicalize().unwrap_or_default();
+    let (mut programs, mut tried) = (BTreeMap::<&Path, Option<Builds>>::new(), Tried::default());
+    let (cases, mut searched) = (suite::neighbors(&before.program, conditions.arguments, conditions.limits.stop), 0);
+    for (number, case) in cases.iter().enumerate() {
+        let is_own = case.program.canonicalize().is_ok_and(|program| program == own);
+        let has_room = is_own || programs.contains_key(&*case.program) || programs.values().flatten().count() <= MOST_PROGRAMS;
+        if number >= MOST_RUN || !has_room || (conditions.limits.stop)() || conditions.budget.is_over() {
+            tried.left += 1;
+            continue;
+        }
+        (conditions.observer)(Event::Testing { ended: number, tests: cases.len().min(MOST_RUN) });
+        if !programs.contains_key(&*case.program) {
+            let own = is_own.then(|| before.gated(Build::Original, &|_| ())).transpose()?;
+            let own = own.map(|gated| [(before.clone(), gated), (patched.subject().clone(), patched.gated().clone())]);
+            match own.map_or_else(|| built(case, overlay), |own| Ok(Some(own))) {
+                Ok(builds) => drop(programs.insert(&case.program, builds)),
+                Err(why) => return Ok(Err(Refusal::new(Rule::OtherClients, format!("{why}, in the test {}", case.name)))),
+            }
+        }
+        let Some([before, after]) = &programs[&*case.program] else { continue };
+        let search = |build, schedules, time| case.surroundings.enter(|| search(build, case, (schedules, time), conditions));
+        // A test that the gate cannot run says nothing.
+        let Ok(mut explored) = search(after, 1, TIME) else { continue };
+        if explored.threads > 1 && !exploration::fails(&explored) && searched < MOST_SEARCHED {
+            (searched, explored) = (searched + 1, search(after, SCHEDULES, TIME).unwrap_or(explored));
+        }
+        let passes = |explored: &Explored| explored.counts.schedules > explored.counts.cut && !exploration::fails(explored);
+        match explored.found.failures.iter().find(|found| is_failure(found)) {
+            Some(found) if search(before, SCHEDULES * u64::from(EFFORT), TIME * EFFORT).is_ok_and(|explored| passes(&explored)) => {
+                let message = format!("makes the test {} fail ({}: {}), which passes without it", case.name, found.kind, found.message);
+                return Ok(Err(Refusal::new(Rule::OtherClients, message)));
+            }
+            _ => tried.passed += usize::from(passes(&explored)),
+        }
+    }
+    Ok(Ok(tried))
+}
+
+/// `None` if the program cannot be explored, or has no edited file. The error says why it does not build with the patch.
+fn built(case: &Case, overlay: &Overlay) -> Result<Option<Builds>, String> {
+    let opened = || {
+        let subject = Subject::open(&case.program, &case.arguments, &|_| ()).ok().filter(|subject| subject.plan.is_none())?;
+        let workspace =
+            Workspace::open(&subject, &subject.extracted(&|_| ()).ok()?).ok().filter(|workspace| workspace.can_build(overlay))?;
+        Some((workspace.compile(overlay, Warnings::Own).ok()?, subject.gated(Build::Original, &|_| ()).ok()?, subject))
+    };
+    let Some((patched, gated, subject)) = opened() else { return Ok(None) };
+    let patched = patched?;
+    let patched_gated = patched.gated(Build::Original, &|_| ()).map_err(|failure| super::workspace::unlinked(&failure))?;
+    Ok(Some([(subject, gated), (patched, patched_gated)]))
+}
+
+fn search(
+    (subject, gated): &(Subject, Gated),
+    case: &Case,
+    (schedules, time): (u64, Duration),
+    conditions: Conditions<'_>,
+) -> Result<Explored, Failure> {
+    let name = if schedules == 1 { Name::Pairs } else { Name::Pos };
+    let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(schedules), seed: conditions.budget.seed() };
+    let setup = Setup { habits: TIMELY, sequel: Sequel::Nothing, end: End::FirstFailure, ..Setup::exploring(strategy) };
+    let limits = Limits { whole: Some(time), step: time, ..conditions.limits };
+    exploration::run(&Task { subject, gated, arguments: &case.arguments, setup: &setup, limits, observer: &|_| () })
+}

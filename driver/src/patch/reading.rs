@@ -1,0 +1,104 @@
+//! Gives the judge what it reads: the outlines of two versions, the edits between them, and traces.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::rc::Rc;
+
+use capture::Unit;
+use explorer::target::found::FoundFailure;
+use explorer::target::watch::Explored;
+use judge::{Edit, Judge, Line, Linked, Outcome, Use, Witness};
+
+use super::workspace::{Overlay, Workspace};
+use crate::base::error::Failure;
+use crate::build::gated::Subject;
+use crate::build::outlined::outlines;
+use crate::fix::probe::Probe;
+
+/// The version that a patch starts from, with traces of the failure that it is for.
+pub(super) struct Basis {
+    pub(super) subject: Subject,
+    pub(super) overlay: Overlay,
+    /// Whether the failure happens with no timer firing early.
+    pub(super) is_timely: bool,
+    witness: Witness,
+}
+
+/// Each with whether it is part of a shared library.
+type Outlines = Vec<(Rc<outline::Unit>, bool)>;
+
+pub(super) struct Reader<'w> {
+    workspace: &'w Workspace,
+    /// The outlines of the versions that patches start from, by the hash of their bitcode.
+    known: RefCell<HashMap<blake3::Hash, Rc<outline::Unit>>>,
+}
+
+impl Basis {
+    pub(super) fn new(probe: &Probe<'_>, overlay: &Overlay, explored: &Explored, found: &FoundFailure) -> Result<Self, Failure> {
+        let (subject, mut witness) = (probe.subject().clone(), Witness::default());
+        let program = subject.extracted(&|_| ())?;
+        witness.add(&program, &is_project, &probe.failing(found, explored.habits)?.0, Outcome::Failed);
+        probe.passing(|trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
+        Ok(Self { subject, overlay: overlay.clone(), is_timely: !probe.needs_early_timer(explored, found)?, witness })
+    }
+}
+
+/// The traces of some passing executions of a patched version, and of its data races.
+pub(super) fn witness<'f>(probe: &Probe<'_>, races: impl Iterator<Item = (&'f FoundFailure, u64)>) -> Result<Witness, Failure> {
+    let (program, mut witness) = (probe.subject().extracted(&|_| ())?, Witness::default());
+    for (race, habits) in races {
+        witness.add(&program, &is_project, &probe.failing(race, habits)?.0, Outcome::Other);
+    }
+    probe.passing(|trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
+    Ok(witness)
+}
+
+fn is_project(file: &str) -> bool {
+    !file.is_empty() && !report::is_system_header(file)
+}
+
+impl<'w> Reader<'w> {
+    pub(super) fn new(workspace: &'w Workspace) -> Self {
+        Self { workspace, known: RefCell::default() }
+    }
+
+    /// Asks the judge about the version with an `overlay`.
+    pub(super) fn judge<R>(
+        &self,
+        basis: &Basis,
+        patched: &Subject,
+        overlay: &Overlay,
+        ask: impl FnOnce(&Judge<'_>) -> R,
+    ) -> Result<R, Failure> {
+        let before = self.outlines(&self.workspace.described(&basis.subject, overlay)?)?;
+        let known = self.known.borrow().clone();
+        let after = self.outlines(patched)?;
+        // No later patch starts from most of these.
+        self.known.replace(known);
+        let edits = self.workspace.files().iter().filter_map(|(name, file)| {
+            let [old, new] = [&basis.overlay, overlay].map(|overlay| overlay.get(&file.path).unwrap_or(&file.text));
+            (old != new).then_some(Edit { file: name, old, new })
+        });
+        Ok(ask(&Judge::new([&linked(&before), &linked(&after)], &is_project, &edits.collect::<Vec<_>>(), &basis.witness)))
+    }
+
+    /// All uses of the data that some lines write.
+    pub(super) fn uses(&self, subject: &Subject, is_involved: &dyn Fn(&Line) -> bool) -> Result<Vec<Use>, Failure> {
+        Ok(judge::uses(&linked(&self.outlines(subject)?), &is_project, is_involved))
+    }
+
+    fn outlines(&self, subject: &Subject) -> Result<Outlines, Failure> {
+        let units = subject.linked.iter().flat_map(|linked| linked.capture.units.iter().map(|unit| (unit, linked.is_library())));
+        let units: Vec<(blake3::Hash, &Unit, bool)> =
+            units.map(|(unit, is_shared)| (blake3::hash(&unit.bitcode), unit, is_shared)).collect();
+        let mut known = self.known.borrow_mut();
+        let (hashes, missing): (Vec<_>, Vec<_>) =
+            units.iter().filter(|(hash, ..)| !known.contains_key(hash)).map(|&(hash, unit, _)| (hash, unit)).unzip();
+        known.extend(hashes.into_iter().zip(outlines(&missing, &subject.project.cache())?.into_iter().map(Rc::new)));
+        Ok(units.iter().map(|(hash, _, is_shared)| (Rc::clone(&known[hash]), *is_shared)).collect())
+    }
+}
+
+fn linked(outlines: &Outlines) -> Vec<Linked<'_>> {
+    outlines.iter().map(|(unit, is_shared)| Linked { unit, is_shared: *is_shared }).collect()
+}

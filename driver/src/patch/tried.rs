@@ -1,0 +1,89 @@
+//! Judges a patch that someone else wrote, as atomfix judges its own. It must leave no failure at all.
+
+use std::path::{Path, PathBuf};
+
+use judge::{Refusal, Rule};
+use report::bugs::Bug;
+
+use super::diff;
+use super::reading::Basis;
+use super::search::Search;
+use super::stage::{Failures, Opened, first_failure, root};
+use super::stored::Stored;
+use super::verify::{Version, too_brief};
+use super::workspace::{Overlay, Warnings};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::settings::SearchSettings;
+use crate::fix;
+use crate::fix::budget::Budget;
+use crate::fix::probe::{Goal, Probe};
+use crate::fix::trial::{Conditions, limits};
+
+/// The verdict on a patch.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Judged {
+    /// The rules that it breaks. It is verified if there are none.
+    pub refusals: Vec<Refusal>,
+    /// For a verified patch, what was checked.
+    pub verification: Option<String>,
+    /// The failure of the program without the patch, if one was found.
+    pub bug: Option<Bug>,
+    /// A failure of the program with the patch.
+    pub left: Option<Bug>,
+    /// Its schedule, which replays on the program once that is built with the patch.
+    pub schedule: Option<PathBuf>,
+    /// The files of the patch that the program is not compiled from.
+    pub unused: Vec<PathBuf>,
+}
+
+/// Judges the unified diff in `file` against the program and the arguments of `test`. No source file is written.
+pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, observer: Observer<'_>) -> Result<Judged, Failure> {
+    let stored = Stored::new(test.arguments.clone(), test.timeout);
+    let opened = Opened::new(&test.infer.program, &stored, observer)?;
+    let sources: Vec<&Path> = opened.workspace.files().values().map(|source| Path::new(&source.path)).collect();
+    let overlay = diff::applied(file, &diff::roots(root(&sources), sources.iter().copied()))?;
+    opened.workspace.refuse_unrelated(file, &overlay)?;
+    let unused = overlay.keys().map(PathBuf::from).filter(|path| !sources.contains(&&**path) && path.exists()).collect();
+    let budget = &Budget::new(settings, test.timeout, observer);
+    let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), budget, observer };
+    let mut search = opened.search(&[], conditions);
+    search.verifier.warnings = Warnings::Own;
+    let probe = Probe::first(opened.subject.clone(), conditions)?;
+    let original = first_failure(&mut search.verifier, probe, Failures::Unknown, Goal::DataRacesToo)?;
+    observer(Event::Patching(&file.display().to_string()));
+    Ok(Judged { unused, ..judge(&search, &original, overlay)? })
+}
+
+fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay) -> Result<Judged, Failure> {
+    let verifier = &search.verifier;
+    let Some(found) = original.explored.found.failures.first() else {
+        let why =
+            "cannot be verified, since exploration finds no failure without it; give a test that reaches the bug, or raise --max-schedules";
+        return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, why)], ..Judged::default() });
+    };
+    let basis = Basis::new(&original.probe, &original.overlay, &original.explored, found)?;
+    let mut bug = search.explain(original, found)?;
+    search.add_uses(&basis.subject, &mut bug)?;
+    let judged = Judged { bug: Some(bug), ..Judged::default() };
+    let version = match verifier.searched(&basis, overlay, found.first)? {
+        Ok(version) => version,
+        Err(refusals) => return Ok(Judged { refusals, ..judged }),
+    };
+    if let Some(left) = version.explored.found.failures.first() {
+        let bug = search.explain(&version, left)?;
+        let message = format!("leaves a failure: {} at {}: {}", bug.kind, bug.location, left.message);
+        let schedule = original.probe.subject().project.store_text("tried.schedule", &version.probe.schedule(&version.explored, left))?;
+        return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, message)], left: Some(bug), schedule: Some(schedule), ..judged });
+    }
+    let refusal = match verifier.is_thorough(&version.explored, found.first) {
+        true => verifier.objection(&basis, &version, original)?,
+        false => Some(too_brief()),
+    };
+    Ok(Judged {
+        verification: refusal.is_none().then(|| verifier.verification(&version)),
+        refusals: refusal.into_iter().collect(),
+        ..judged
+    })
+}

@@ -3,7 +3,7 @@
 //! Exploration shows that a patch removes a failure from one test. The rules here ask what it does to other callers, and so they read all
 //! code, whether it ran or not. Traces of the original only say which data the bug is about. Pure: no I/O, clock or LLVM.
 //!
-//! Not seen: locks that a library without bitcode implements or that are built from atomics, and code that the compiler never emitted.
+//! Not seen: locks that a library without bitcode implements or that are built from atomics.
 #![forbid(unsafe_code)]
 
 // The layers, from the bottom up.
@@ -24,6 +24,8 @@ mod data;
 mod mutexes;
 
 mod compared;
+
+mod unemitted;
 
 mod rules;
 

@@ -54,6 +54,17 @@ pub(crate) struct Gated {
     pub(crate) unseen: Vec<Uncovered>,
 }
 
+impl Gated {
+    /// Removes it from the `build` folder, with the files beside it. What cannot be removed only takes room.
+    pub(crate) fn remove(&self) {
+        let Some((folder, name)) = self.path.parent().zip(self.path.file_name()) else { return };
+        let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
+        for file in files.filter(|file| file.file_name().as_encoded_bytes().starts_with(name.as_encoded_bytes())) {
+            let _ = std::fs::remove_file(file.path()).or_else(|_| std::fs::remove_dir_all(file.path()));
+        }
+    }
+}
+
 impl Subject {
     /// Opens a program that was built or hardened by atomfix.
     pub(crate) fn open(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Self, Failure> {

@@ -1,7 +1,7 @@
 //! The patch for memory orders that are too weak. The search for them needs no builds, so only its result is compiled and explored.
 
 use explorer::target::setup::End;
-use report::bugs::{Bug, Verified};
+use report::bugs::{Bug, Verdict, Verified};
 
 use super::verify::{Verifier, Version};
 use super::workspace::Overlay;
@@ -54,7 +54,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
              memory orders. The patched source was not compiled. This covers only the code that this test ran.",
             counted(schedules, "schedule")
         );
-        bug.patch = Some(patch);
+        verified(&mut bug, patch);
         return Ok(Some((bug, None)));
     }
     (conditions.observer)(Event::Patching(&patch.title));
@@ -81,6 +81,13 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
         counted(weak.counts.schedules, "schedule"),
         if found.others.is_empty() { "no failure and no data race" } else { "no failure that is due to memory orders" }
     );
-    bug.patch = Some(patch);
+    verified(&mut bug, patch);
     Ok(Some((bug, Some(version))))
+}
+
+/// A stronger order takes no mutex and changes no declaration, so the judge has nothing to ask.
+fn verified(bug: &mut Bug, patch: Verified) {
+    let mut verdict = Verdict::default();
+    verdict.title.clone_from(&patch.title);
+    (bug.candidates, bug.patch) = (vec![verdict], Some(patch));
 }

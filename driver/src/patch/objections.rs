@@ -23,7 +23,7 @@ impl<'a> Verifier<'a> {
         if let Some(refusal) = self.harm(version, earlier)? {
             return Ok(Some(refusal));
         }
-        if let Some(refusal) = self.race_left(basis, version)? {
+        if let Some(refusal) = self.beyond_the_test(basis, version)? {
             return Ok(Some(refusal));
         }
         if let Some(why) = self.workspace.broken_branch(&version.overlay)? {
@@ -32,12 +32,14 @@ impl<'a> Verifier<'a> {
         Ok(others::check(&basis.subject, &version.probe, &version.overlay, self.conditions)?.map(|tried| version.others.set(tried)).err())
     }
 
-    /// A data race on the data that a patch protects.
-    fn race_left(&self, basis: &Basis, version: &Version<'a>) -> Result<Option<Refusal>, Failure> {
+    /// A fault in a function that the program does not call, or a data race on the data that a patch protects.
+    fn beyond_the_test(&self, basis: &Basis, version: &Version<'a>) -> Result<Option<Refusal>, Failure> {
         let probe = &version.probe;
         self.reader.judge(basis, probe.subject(), &version.overlay, |judge| {
-            if !judge.protects_data() {
-                return Ok(None);
+            let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, probe.subject(), &version.overlay, templates));
+            let unemitted = unemitted.transpose()?.flatten();
+            if unemitted.is_some() || !judge.protects_data() {
+                return Ok(unemitted);
             }
             let explored = probe.search(Goal::DataRacesToo, End::Strategy, self.conditions.budget.quarter_round())?;
             let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace).peekable();

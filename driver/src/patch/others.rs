@@ -45,6 +45,16 @@ pub(super) struct Tried {
 /// A test program without and with the patch.
 type Builds = [(Subject, Gated); 2];
 
+/// The patched builds of other programs, which are of no further use.
+#[derive(Default)]
+struct Made(Vec<Gated>);
+
+impl Drop for Made {
+    fn drop(&mut self) {
+        self.0.iter().for_each(Gated::remove);
+    }
+}
+
 /// `before` is the program without any patch, and `patched` has the `overlay`.
 pub(super) fn check(
     before: &Subject,
@@ -55,6 +65,7 @@ pub(super) fn check(
     let own = before.program.canonicalize().unwrap_or_default();
     let (mut programs, mut tried) = (BTreeMap::<&Path, Option<Builds>>::new(), Tried::default());
     let (cases, mut searched) = (suite::neighbors(&before.program, conditions.arguments, conditions.limits.stop), 0);
+    let mut made = Made::default();
     for (number, case) in cases.iter().enumerate() {
         let is_own = case.program.canonicalize().is_ok_and(|program| program == own);
         let has_room = is_own || programs.contains_key(&*case.program) || programs.values().flatten().count() <= MOST_PROGRAMS;
@@ -67,7 +78,10 @@ pub(super) fn check(
             let own = is_own.then(|| before.gated(Build::Original, &|_| ())).transpose()?;
             let own = own.map(|gated| [(before.clone(), gated), (patched.subject().clone(), patched.gated().clone())]);
             match own.map_or_else(|| built(case, overlay), |own| Ok(Some(own))) {
-                Ok(builds) => drop(programs.insert(&case.program, builds)),
+                Ok(builds) => {
+                    made.0.extend(builds.iter().filter(|_| !is_own).map(|[_, (_, patched)]| patched.clone()));
+                    programs.insert(&case.program, builds);
+                }
                 Err(why) => return Ok(Err(Refusal::new(Rule::OtherClients, format!("{why}, in the test {}", case.name)))),
             }
         }

@@ -1,13 +1,13 @@
 //! Gives the judge what it reads: the outlines of two versions, the edits between them, and traces.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
 use capture::Unit;
 use explorer::target::found::FoundFailure;
 use explorer::target::watch::Explored;
-use judge::{Edit, Judge, Line, Linked, Outcome, Use, Witness};
+use judge::{Edit, Judge, Line, Linked, Outcome, Refusal, Rule, Use, Witness};
 
 use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
@@ -70,7 +70,37 @@ impl<'w> Reader<'w> {
         overlay: &Overlay,
         ask: impl FnOnce(&Judge<'_>) -> R,
     ) -> Result<R, Failure> {
-        let before = self.outlines(&self.workspace.described(&basis.subject, overlay)?)?;
+        self.compare(basis, [&self.workspace.described(&basis.subject, overlay)?, patched], overlay, ask)
+    }
+
+    /// The faults in functions that nothing calls, and that the compiler therefore left out. Some members of a template may not compile
+    /// with these arguments, and then all stay out.
+    pub(super) fn unemitted(
+        &self,
+        basis: &Basis,
+        patched: &Subject,
+        overlay: &Overlay,
+        templates: &BTreeSet<String>,
+    ) -> Result<Option<Refusal>, Failure> {
+        for templates in [templates, &BTreeSet::new()].into_iter().take(1 + usize::from(!templates.is_empty())) {
+            let described = self.workspace.described(&basis.subject, overlay)?;
+            let Some(before) = self.workspace.unabridged(&described, [&basis.overlay, overlay], templates)? else { continue };
+            return match self.workspace.unabridged(patched, [overlay; 2], templates)? {
+                Some(after) => self.compare(basis, [&before, &after], overlay, |judge| judge.refusals().into_iter().next()),
+                None => Ok(Some(Refusal::new(Rule::Declarations, "does not compile in a function that this program does not call"))),
+            };
+        }
+        Ok(None)
+    }
+
+    fn compare<R>(
+        &self,
+        basis: &Basis,
+        [before, patched]: [&Subject; 2],
+        overlay: &Overlay,
+        ask: impl FnOnce(&Judge<'_>) -> R,
+    ) -> Result<R, Failure> {
+        let before = self.outlines(before)?;
         let known = self.known.borrow().clone();
         let after = self.outlines(patched)?;
         // No later patch starts from most of these.

@@ -59,13 +59,13 @@ impl Stored {
         subject.project.store_text(&name(subject), &serde_json::to_string(self).expect("bugs have a JSON form")).map(drop)
     }
 
-    /// Whether every bug has a patch, and that still applies.
+    /// Whether every bug has a patch, and that still applies. The patches of an earlier release have no verdict of the judge, and do not count.
     pub(super) fn is_complete(&self) -> bool {
         let mut seen = BTreeSet::new();
         let mut first =
             self.bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes).filter(|change| seen.insert(&change.path));
         let applies = first.all(|change| fs::read_to_string(&change.path).is_ok_and(|text| text == change.old));
-        applies && !self.bugs.is_empty() && self.bugs.iter().all(|bug| bug.patch.is_some())
+        applies && !self.bugs.is_empty() && self.bugs.iter().all(|bug| bug.patch.is_some() && !bug.candidates.is_empty())
     }
 }
 

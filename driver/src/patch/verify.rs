@@ -2,7 +2,6 @@
 
 use std::cell::{Cell, OnceCell};
 use std::collections::BTreeSet;
-use std::fs;
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
@@ -61,11 +60,8 @@ impl<'a> Version<'a> {
 impl Drop for Version<'_> {
     /// Builds of patched sources are of no further use.
     fn drop(&mut self) {
-        let path = &self.probe.gated().path;
-        let Some((folder, name)) = path.parent().zip(path.file_name()).filter(|_| !self.overlay.is_empty()) else { return };
-        let files = fs::read_dir(folder).into_iter().flatten().flatten();
-        for file in files.filter(|file| file.file_name().as_encoded_bytes().starts_with(name.as_encoded_bytes())) {
-            let _ = fs::remove_file(file.path()).or_else(|_| fs::remove_dir_all(file.path()));
+        if !self.overlay.is_empty() {
+            self.probe.gated().remove();
         }
     }
 }

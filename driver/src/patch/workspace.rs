@@ -164,16 +164,40 @@ impl Workspace {
         Ok(version)
     }
 
+    /// A `version`, which has the edits `own`, with all inline functions and all members of some `templates`. It can only be read, not
+    /// linked. That is done in one part for each file of `overlay`. `None` if the sources do not compile so.
+    pub(super) fn unabridged(
+        &self,
+        version: &Subject,
+        [own, overlay]: [&Overlay; 2],
+        templates: &BTreeSet<String>,
+    ) -> Result<Option<Subject>, Failure> {
+        let (mut version, scratch) = (version.clone(), input::scratch()?);
+        for part in self.users(overlay) {
+            let (mut own, Some(source)) = (own.clone(), self.files.get(&part.source)) else { return Ok(None) };
+            let text = own.entry(source.path.clone()).or_insert_with(|| source.text.clone());
+            text.extend(templates.iter().map(|instance| format!("\ntemplate class {instance};\n")));
+            let (_copies, mut more) = remapped(&own)?;
+            more.extend(FULL_DEBUG_INFORMATION.into_iter().chain(["-femit-all-decls"]).map(OsString::from));
+            let Ok(bitcode) = capture::recompile(&part.unit, &part.source, &more, scratch.path()) else { return Ok(None) };
+            version.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode;
+        }
+        Ok(Some(version))
+    }
+
+    /// For each edited file, the first part that has it.
+    fn users(&self, overlay: &Overlay) -> impl Iterator<Item = &Part> {
+        let has = |part: &Part, path: &str| part.files().any(|name| self.files.get(name).is_some_and(|file| file.path == path));
+        let users = overlay.keys().filter_map(|path| self.parts.iter().find(|part| has(part, path)));
+        users.map(|part| (part.place, part)).collect::<BTreeMap<_, _>>().into_values()
+    }
+
     /// Why some edits no longer compile under an `#if` that this build does not take, if they do not.
     pub(super) fn broken_branch(&self, overlay: &Overlay) -> Result<Option<String>, Failure> {
         let ((_copies, remaps), scratch) = (remapped(overlay)?, input::scratch()?);
         let changed =
             self.files.values().filter_map(|file| Some(branches::changed_words(&file.text, overlay.get(&file.path)?))).flatten().collect();
-        // A file that many units include is tried in the first.
-        let users = overlay.keys().filter_map(|path| {
-            self.parts.iter().find(|part| part.files().any(|name| self.files.get(name).is_some_and(|file| file.path == *path)))
-        });
-        for part in users.map(|part| (part.place, part)).collect::<BTreeMap<_, _>>().into_values() {
+        for part in self.users(overlay) {
             let files: BTreeSet<&str> = part.files().collect();
             let texts: Vec<&str> = files.iter().filter_map(|name| overlay.get(&self.files.get(*name)?.path)).map(String::as_str).collect();
             let (names, mut defined) = (branches::macros(&texts, &changed), None);

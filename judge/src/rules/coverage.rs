@@ -67,6 +67,10 @@ impl Claims {
         self.claims.is_empty()
     }
 
+    pub(super) fn data(&self) -> impl Iterator<Item = &Name> {
+        self.claims.keys().map(|leaf| &leaf.name)
+    }
+
     /// An access that holds none of the mutexes which could cover its data.
     pub(super) fn uncovered(&self, compared: &Compared<'_>) -> Option<Refusal> {
         let after = &compared.after.version;

@@ -1,10 +1,13 @@
 //! Applies the rules to one patch.
 
+use std::collections::BTreeSet;
+
 use super::coverage::Claims;
 use super::{concurrency, declarations, foreign, order, owner};
 use crate::code::Linked;
 use crate::compared::{Compared, Edit};
 use crate::flow::site::{Act, Frame};
+use crate::unemitted;
 use crate::verdict::Refusal;
 use crate::witness::Witness;
 
@@ -12,6 +15,7 @@ use crate::witness::Witness;
 pub struct Judge<'u> {
     compared: Compared<'u>,
     claims: Claims,
+    unemitted: Option<BTreeSet<String>>,
 }
 
 impl<'u> Judge<'u> {
@@ -20,7 +24,15 @@ impl<'u> Judge<'u> {
     #[must_use]
     pub fn new(units: [&[Linked<'u>]; 2], is_project: &dyn Fn(&str) -> bool, edits: &[Edit<'_>], witness: &'u Witness) -> Self {
         let compared = Compared::new(units, is_project, edits, witness);
-        Self { claims: Claims::of(&compared), compared }
+        let claims = Claims::of(&compared);
+        Self { unemitted: unemitted::templates(&compared, edits, claims.data()), claims, compared }
+    }
+
+    /// Whether functions that the compiler left out may use the data or the mutex. They are judged once both builds are compiled with
+    /// all their inline functions, and with all members of these instances of templates.
+    #[must_use]
+    pub fn unemitted(&self) -> Option<&BTreeSet<String>> {
+        self.unemitted.as_ref()
     }
 
     /// The first fault under each rule that the code alone shows.

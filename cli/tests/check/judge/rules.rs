@@ -13,6 +13,14 @@ fn coverage_wants_the_mutex_at_accesses_that_never_ran() {
 }
 
 #[test]
+fn coverage_reaches_members_of_a_template_that_nothing_calls() {
+    let sandbox = built("atomfix c++ -g -pthread tally.cpp -o app");
+    let add = ("tally.cpp", "{ sum_ += 1; }", "{ std::lock_guard<std::mutex> hold(mutex_); sum_ += 1; }");
+    refuses(&sandbox, &[add], &["coverage: ", "at tally.cpp:9 (Tally::is_zero)"]);
+    accepts(&sandbox, &[add, ("tally.cpp", "return sum_ == 0;", "return sum() == 0;")]);
+}
+
+#[test]
 fn coverage_is_also_judged_by_the_race_detector() {
     let source = "sed -i 's/^  add(NULL);/  add(NULL); volatile int seen = cache.count; (void)seen;/' cache_test.c";
     let sandbox = built(&format!("{source}; atomfix cc -g -pthread cache.c cache_test.c -o app"));

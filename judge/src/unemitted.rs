@@ -1,0 +1,39 @@
+//! Whether a patch concerns code that the compiler left out: inline functions and members of templates that nothing calls.
+//!
+//! The text only says whether it is worth compiling the sources again with all their functions. It decides no verdict.
+
+use std::collections::BTreeSet;
+
+use crate::compared::{Compared, Edit};
+use crate::data::Name;
+use crate::flow::site::Act;
+
+/// If the edited files name the data or a newly locked mutex in lines that have no code, the instances of templates that they define.
+pub(crate) fn templates<'n>(compared: &Compared<'_>, edits: &[Edit<'_>], data: impl Iterator<Item = &'n Name>) -> Option<BTreeSet<String>> {
+    let (after, code) = (&compared.after, &compared.after.version.code);
+    let sites = after.version.facts.iter().flat_map(|facts| &facts.sites);
+    let new =
+        sites.filter(|site| site.stack.first().is_some_and(|frame| after.is_changed(&code.functions[frame.function], frame.position[0])));
+    let mutexes = new.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None });
+    let names: BTreeSet<String> =
+        data.cloned().chain(mutexes).filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).collect();
+    let functions = |file| code.functions.iter().filter(move |function| function.outline.file == file);
+    let has_unemitted = |edit: &Edit<'_>| {
+        let emitted: BTreeSet<u32> = functions(edit.file.to_owned()).flat_map(|function| function.outline.lines.iter().copied()).collect();
+        let lines =
+            (1..).zip(edit.new.lines()).filter(|(number, line)| !emitted.contains(number) && !line.trim_start().starts_with(['*', '/']));
+        let words: Vec<&str> = lines.flat_map(|(_, line)| line.split("//").take(1)).flat_map(|line| line.split(is_between_words)).collect();
+        // One of them is the declaration.
+        names.iter().any(|name| words.iter().filter(|word| *word == name).count() > 1)
+    };
+    let scopes = edits
+        .iter()
+        .flat_map(|edit| functions(edit.file.to_owned()))
+        .map(|function| function.outline.scope.replace("(anonymous namespace)::", ""));
+    // A lambda has no name to instantiate a template with.
+    edits.iter().any(has_unemitted).then(|| scopes.filter(|scope| scope.ends_with('>') && !scope.contains(['$', '\''])).collect())
+}
+
+fn is_between_words(letter: char) -> bool {
+    !letter.is_alphanumeric() && letter != '_'
+}

@@ -5,7 +5,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use model::operation::is_standard_library;
-use outline::{Definition, Linkage, Unit};
+use outline::{Definition, End, Linkage, Operand, Operation, Register, Unit};
 
 /// An index into [`Code::functions`].
 pub(crate) type FunctionId = usize;
@@ -42,6 +42,8 @@ pub(crate) struct Function<'u> {
     pub(crate) is_project: bool,
     /// Its scope without template arguments.
     pub(crate) scope: String,
+    /// The registers whose values outlast their block, sorted.
+    pub(crate) lasting: Vec<Register>,
     unit: usize,
 }
 
@@ -93,6 +95,7 @@ impl<'u> Code<'u> {
                     symbol,
                     is_project,
                     scope: plain(&outline.scope),
+                    lasting: lasting(outline),
                     unit,
                 });
             }
@@ -108,6 +111,15 @@ impl<'u> Code<'u> {
     /// A symbol that a function names.
     pub(crate) fn symbol_in(&self, function: FunctionId, symbol: outline::SymbolId) -> &Rc<str> {
         &self.tables[self.functions[function].unit].0[symbol as usize]
+    }
+
+    /// The symbols that a function calls directly.
+    pub(crate) fn called(&self, function: FunctionId) -> impl Iterator<Item = &Rc<str>> {
+        let operations = self.functions[function].outline.blocks.iter().flat_map(|block| &block.operations);
+        operations.filter_map(move |(operation, _)| match operation {
+            Operation::Call { callee: Operand::Symbol(symbol, _), .. } => Some(self.symbol_in(function, *symbol)),
+            _ => None,
+        })
     }
 
     /// A field that a function names, if it is the project's.
@@ -176,6 +188,27 @@ impl fmt::Display for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}::{}", self.record, self.member)
     }
+}
+
+/// The registers that a block reads and does not itself compute.
+fn lasting(function: &outline::Function) -> Vec<Register> {
+    let mut lasting = BTreeSet::new();
+    for block in &function.blocks {
+        let (End::Jump { on: last, .. } | End::Return(last)) = block.end;
+        let incoming = block.phis.iter().flat_map(|(_, values)| values).map(|&(from, value)| (&function.blocks[from as usize], value));
+        let inputs = block.operations.iter().flat_map(|(operation, _)| operation.inputs()).chain([last]).map(|input| (block, input));
+        let results: BTreeSet<Register> = block.operations.iter().filter_map(|(operation, _)| operation.result()).collect();
+        for (reader, input) in inputs.chain(incoming) {
+            lasting.extend(match input {
+                Operand::Register(register) if !std::ptr::eq(reader, block) => {
+                    Some(register).filter(|_| reader.operations.iter().all(|(operation, _)| operation.result() != Some(register)))
+                }
+                Operand::Register(register) if !results.contains(&register) => Some(register),
+                _ => None,
+            });
+        }
+    }
+    lasting.into_iter().collect()
 }
 
 fn is_in_name(letter: char) -> bool {

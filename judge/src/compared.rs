@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use similar::{ChangeTag, TextDiff};
 
 use crate::code::{Function, FunctionId, Linked};
-use crate::data::{Leaf, Name, written};
+use crate::data::Data;
+use crate::flow::pointer::Name;
 use crate::mutexes::{Guards, Under};
 use crate::version::Version;
 use crate::walk::Reached;
@@ -37,7 +38,7 @@ pub(crate) struct Compared<'u> {
     /// Traces of the build before.
     pub(crate) witness: &'u Witness,
     /// The data that races in them.
-    pub(crate) racing: BTreeSet<Leaf>,
+    pub(crate) racing: Data,
     /// The accesses that conflict in the failure.
     pub(crate) failing: Vec<Reached>,
 }
@@ -46,9 +47,8 @@ impl<'u> Compared<'u> {
     pub(crate) fn new(units: [&[Linked<'u>]; 2], is_project: &dyn Fn(&str) -> bool, edits: &[Edit<'_>], witness: &'u Witness) -> Self {
         let [before, after] = units.map(|units| Version::new(units, is_project));
         let guards = Guards::of(&[&before, &after]);
-        let racing = written(&before.accesses_at(&|spot| witness.racing.contains(spot)));
-        let conflicting: BTreeSet<_> = witness.conflicts.iter().flatten().filter_map(|side| side.stack.last()).collect();
-        let failing = before.accesses_at(&|spot| conflicting.contains(spot));
+        let racing = Data::written(&before.accesses_at(witness.racing.iter().map(|side| before.stack(side))));
+        let failing = before.accesses_at(witness.conflicts.iter().flatten().map(|side| before.stack(side)));
         let build = |version: Version<'u>, tag: ChangeTag| {
             let changed = edits.iter().map(|edit| (edit.file.to_owned(), changed(edit, tag))).collect();
             Build { nested: version.nested(&guards), version, changed }

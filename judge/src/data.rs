@@ -1,21 +1,12 @@
 //! Shared data by the names that the source gives it, and all accesses to some of it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 
-use crate::code::{Code, Field};
-use crate::flow::pointer::{Pointer, Root, Value};
-use crate::flow::site::{Act, Site};
+use crate::flow::pointer::{Name, Pointer, Root, Value};
+use crate::flow::site::{Act, Frame, Site};
 use crate::version::Version;
 use crate::walk::{Reached, Search};
 use crate::witness::Spot;
-
-/// A field or a global variable.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Name {
-    Field(Field),
-    Global(Rc<str>),
-}
 
 /// The innermost name on the way to some memory.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,26 +16,15 @@ pub(crate) struct Leaf {
     pub(crate) is_behind: bool,
 }
 
-impl Name {
-    pub(crate) fn told(&self, code: &Code<'_>) -> String {
-        match self {
-            Self::Field(field) => field.to_string(),
-            Self::Global(symbol) => code.symbols.get(symbol).map_or(&**symbol, |symbol| symbol.readable).to_owned(),
-        }
-    }
-
-    pub(crate) fn record(&self) -> Option<&str> {
-        if let Self::Field(field) = self { Some(&field.record) } else { None }
-    }
+/// Some shared data.
+#[derive(Clone, Default)]
+pub(crate) struct Data {
+    pub(crate) leaves: BTreeSet<Leaf>,
+    /// All names on the ways there. They tell one list or vector from the many others of its type.
+    pub(crate) names: BTreeSet<Name>,
 }
 
 impl Pointer {
-    /// Outermost first.
-    pub(crate) fn names(&self) -> impl DoubleEndedIterator<Item = Name> {
-        let global = if let Root::Global(symbol) = &self.root { Some(Name::Global(symbol.clone())) } else { None };
-        global.into_iter().chain(self.fields().cloned().map(Name::Field))
-    }
-
     pub(crate) fn leaf(&self) -> Option<Leaf> {
         let is_behind = self.hops.len() > 1 && self.hops.last().is_some_and(|hop| hop.fields.is_empty());
         Some(Leaf { name: self.names().next_back()?, is_behind })
@@ -68,54 +48,89 @@ fn is_access(site: &Site) -> bool {
 
 impl Version<'_> {
     fn entered(&self, search: &Search<'_>) -> Vec<Reached> {
-        self.entries.iter().flat_map(|&entry| self.walk(self.facts[entry].sites.iter(), search)).collect()
+        self.walk(self.entries.iter().flat_map(|&entry| &self.facts[entry].sites), search)
     }
 
-    /// The accesses at some spots, on each way from an entry. Of a library's call that touches an object and what lies behind it, only
-    /// the former count, since a pointer that was copied under a mutex may be followed without it.
-    pub(crate) fn accesses_at(&self, is_wanted: &dyn Fn(&Spot) -> bool) -> Vec<Reached> {
-        let is_wanted = |site: &Site| is_access(site) && site.stack.last().is_some_and(|frame| is_wanted(&self.spot(frame)));
-        let leading = self.leading_to(is_wanted);
-        let mut found = self.entered(&Search { is_wanted: &is_wanted, enters: &|function, _| leading.contains(&function) });
+    pub(crate) fn frame(&self, (symbol, position): &Spot) -> Option<Frame> {
+        Some(Frame { function: self.code.function(symbol)?, position: *position })
+    }
+
+    /// The accesses at the ends of some call stacks, each in the terms of the outermost function that leads there by direct calls. Of a
+    /// library's call that touches an object and what lies behind it, only the former count: a pointer that was copied under a mutex may
+    /// be followed without it.
+    pub(crate) fn accesses_at(&self, stacks: impl Iterator<Item = Vec<Frame>>) -> Vec<Reached> {
+        let mut found: Vec<Reached> = stacks
+            .collect::<BTreeSet<_>>()
+            .iter()
+            .flat_map(|stack| (0..stack.len()).find_map(|n| self.along(&stack[n..])))
+            .flatten()
+            .collect();
         let leaf = |reached: &Reached| Some((*reached.frame(), reached.access()?.0.leaf()?));
         let leaves: BTreeSet<_> = found.iter().filter_map(leaf).collect();
-        found.retain(|reached| {
-            leaf(reached).is_some_and(|(frame, leaf)| !leaf.is_behind || !leaves.contains(&(frame, Leaf { is_behind: false, ..leaf })))
-        });
+        let is_kept = |(frame, leaf): (Frame, Leaf)| !leaf.is_behind || !leaves.contains(&(frame, Leaf { is_behind: false, ..leaf }));
+        found.retain(|reached| leaf(reached).is_some_and(is_kept));
         found
     }
 
+    /// `None` if the calls of a stack are not all direct.
+    fn along(&self, stack: &[Frame]) -> Option<Vec<Reached>> {
+        let is_on_it = |site: &Site| site.stack.iter().all(|frame| stack.contains(frame));
+        let mut open: Vec<Reached> = self.facts[stack[0].function].sites.iter().filter(|site| is_on_it(site)).map(Reached::of).collect();
+        let mut found = Vec::new();
+        while let Some(reached) = open.pop() {
+            match (&reached.act, stack.strip_prefix(&reached.stack[..])) {
+                (Act::Call { function, arguments, .. }, Some([next, ..])) if next.function == *function => {
+                    open.extend(
+                        self.facts[*function]
+                            .sites
+                            .iter()
+                            .filter(|site| is_on_it(site))
+                            .filter_map(|site| self.below(&reached, arguments, site)),
+                    );
+                }
+                (Act::Access { .. } | Act::Free(_), Some([])) => found.push(reached),
+                _ => {}
+            }
+        }
+        (!found.is_empty()).then_some(found)
+    }
+
     /// All accesses to some data, on each way from an entry, whether they ever ran or not.
-    pub(crate) fn accesses_to(&self, leaves: &BTreeSet<Leaf>) -> BTreeMap<Leaf, Vec<Reached>> {
+    pub(crate) fn accesses_to(&self, data: &Data) -> BTreeMap<Leaf, Vec<Reached>> {
         let mut found = BTreeMap::<Leaf, Vec<Reached>>::new();
-        for reached in self.searching(leaves, |search| self.entered(search)) {
-            let leaf = reached.access().and_then(|(at, _)| at.leaf()).filter(|leaf| leaves.contains(leaf));
-            leaf.into_iter().for_each(|leaf| found.entry(leaf).or_default().push(reached.clone()));
+        for reached in self.searching(data, |search| self.entered(search)) {
+            if let Some(leaf) = reached.access().and_then(|(at, _)| at.leaf()).filter(|leaf| data.leaves.contains(leaf)) {
+                found.entry(leaf).or_default().push(reached);
+            }
         }
         found
     }
 
     /// Calls `walk` with a search that finds the accesses to some data, and some that only their callers can name.
-    pub(crate) fn searching<R>(&self, leaves: &BTreeSet<Leaf>, walk: impl FnOnce(&Search<'_>) -> R) -> R {
-        let names: BTreeSet<&Name> = leaves.iter().map(|leaf| &leaf.name).collect();
-        let is_named = |at: &Pointer| at.resolved(&self.code).names().next_back().is_some_and(|name| names.contains(&name));
-        let passes = |arguments: &[Value]| arguments.iter().filter_map(Value::pointer).any(is_named);
-        let leading = self.leading_to(|site| match &site.act {
-            Act::Access { at, .. } | Act::Free(at) => is_named(at),
-            Act::Call { arguments, .. } => passes(arguments),
-            _ => false,
-        });
-        let is_wanted = |site: &Site| match &site.act {
-            Act::Access { at, .. } | Act::Free(at) => {
-                is_named(at) || (matches!(at.root, Root::Parameter(_)) && at.fields().next().is_none())
-            }
-            _ => false,
+    pub(crate) fn searching<R>(&self, data: &Data, walk: impl FnOnce(&Search<'_>) -> R) -> R {
+        let names: BTreeSet<&Name> = data.leaves.iter().map(|leaf| &leaf.name).collect();
+        let is_named = |at: &Pointer| {
+            let last =
+                if matches!(at.root, Root::Global(_)) { at.resolved(&self.code).names().next_back() } else { at.names().next_back() };
+            last.is_some_and(|name| names.contains(&name))
         };
-        walk(&Search { is_wanted: &is_wanted, enters: &|function, arguments| leading.contains(&function) || passes(arguments) })
+        let passes = |arguments: &[Value]| arguments.iter().filter_map(Value::pointer).any(is_named);
+        let leading = self.leading_to(|site| site.act.pointers().any(is_named));
+        let may_be = |at: &Pointer| is_named(at) || (matches!(at.root, Root::Parameter(_)) && at.fields().next().is_none());
+        let is_wanted = |site: &Site| is_access(site) && site.act.pointers().any(may_be);
+        let enters = |function, arguments: &[Value]| leading.contains(&function) || passes(arguments);
+        walk(&Search { is_wanted: &is_wanted, enters: &enters, notable: &data.names })
     }
 }
 
-/// The data that some accesses write.
-pub(crate) fn written(accesses: &[Reached]) -> BTreeSet<Leaf> {
-    accesses.iter().filter_map(Reached::access).filter(|(_, writes)| *writes).filter_map(|(at, _)| at.leaf()).collect()
+impl Data {
+    /// What some accesses write.
+    pub(crate) fn written<'r>(accesses: impl IntoIterator<Item = &'r Reached>) -> Self {
+        let mut data = Self::default();
+        for (at, _) in accesses.into_iter().filter_map(Reached::access).filter(|(_, writes)| *writes) {
+            data.leaves.extend(at.leaf());
+            data.names.extend(at.names());
+        }
+        data
+    }
 }

@@ -6,8 +6,7 @@
 use std::collections::BTreeSet;
 
 use crate::code::{Field, FunctionId};
-use crate::data::Name;
-use crate::flow::pointer::{Pointer, Root};
+use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::{Act, Hold, Site};
 use crate::version::Version;
 use crate::walk::{Reached, Search};
@@ -63,7 +62,7 @@ impl Version<'_> {
         let under = |hold: &Hold| {
             let start = self.facts[holder].sites.iter().filter(|site| site.held.contains(hold));
             let under = |reached| Under { hold: hold.clone(), mutex: guards.name(&hold.mutex), reached };
-            self.walk(start, search).into_iter().map(under).collect::<Vec<_>>()
+            self.walk(start, search).into_iter().filter(|reached| reached.held.contains(hold)).map(under).collect::<Vec<_>>()
         };
         holds.into_iter().flat_map(under).collect()
     }
@@ -72,7 +71,7 @@ impl Version<'_> {
     pub(crate) fn nested(&self, guards: &Guards) -> Vec<Under> {
         let is_wanted = |site: &Site| matches!(site.act, Act::Acquire { .. } | Act::Wait(_) | Act::Join | Act::Foreign { .. });
         let leading = self.leading_to(is_wanted);
-        let search = Search { is_wanted: &is_wanted, enters: &|function, _| leading.contains(&function) };
+        let search = Search { is_wanted: &is_wanted, enters: &|function, _| leading.contains(&function), notable: &BTreeSet::new() };
         self.standing().flat_map(|holder| self.under(guards, holder, &search)).collect()
     }
 

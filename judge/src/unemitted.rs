@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use crate::compared::{Compared, Edit};
-use crate::data::Name;
+use crate::flow::pointer::Name;
 use crate::flow::site::Act;
 
 /// If the edited files name the data or a newly locked mutex in lines that have no code, the instances of templates that they define.

@@ -3,10 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use crate::code::Linked;
-use crate::data::written;
+use crate::data::{Data, Leaf};
+use crate::flow::pointer::Pointer;
+use crate::flow::site::Frame;
 use crate::mutexes::Guards;
 use crate::verdict::Line;
 use crate::version::Version;
+use crate::witness::Witness;
 
 /// A line that uses some data, whether it ran or not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,14 +26,27 @@ pub struct Use {
     pub mutexes: Vec<String>,
 }
 
-/// The uses of the data that is written in the lines for which `is_involved` holds, sorted.
+/// The uses of the data that a failure's conflicts write in the lines for which `is_involved` holds, sorted. `witness` has its trace.
 #[must_use]
-pub fn uses(units: &[Linked<'_>], is_project: &dyn Fn(&str) -> bool, is_involved: &dyn Fn(&Line) -> bool) -> Vec<Use> {
+pub fn uses(units: &[Linked<'_>], is_project: &dyn Fn(&str) -> bool, witness: &Witness, is_involved: &dyn Fn(&Line) -> bool) -> Vec<Use> {
     let version = Version::new(units, is_project);
     let (guards, code, mut uses) = (Guards::of(&[&version]), &version.code, Vec::<Use>::new());
-    let involved =
-        version.accesses_at(&|(symbol, [line, _])| code.function(symbol).is_some_and(|own| is_involved(&version.line(own, *line))));
-    for (leaf, accesses) in version.accesses_to(&written(&involved)) {
+    let is_involved = |stack: &Vec<Frame>| stack.last().is_some_and(|frame| is_involved(&version.line(frame.function, frame.position[0])));
+    let stacks = witness.conflicts.iter().map(|sides| sides.each_ref().map(|side| version.stack(side)));
+    let involved = version.accesses_at(stacks.filter(|stacks| stacks.iter().any(is_involved)).flatten());
+    let data = Data::written(&involved);
+    // A list or vector of the project's own is that of one owner: the field that leads to its members.
+    let owners = |leaf: &Leaf| {
+        let pointers = involved.iter().filter_map(|reached| Some(reached.access()?.0)).filter(|at| at.leaf().as_ref() == Some(leaf));
+        let owner = |at: &Pointer| at.fields().rev().find(|field| Some(&*field.record) != leaf.name.record()).cloned();
+        pointers.map(owner).collect::<Option<Vec<_>>>().unwrap_or_default()
+    };
+    for (leaf, mut accesses) in version.accesses_to(&data) {
+        let owners = owners(&leaf);
+        let is_other = |at: &Pointer| {
+            at.fields().any(|field| Some(&*field.record) != leaf.name.record()) && !at.fields().any(|field| owners.contains(field))
+        };
+        accesses.retain(|reached| owners.is_empty() || !reached.act.pointers().any(|at| at.is_private() || is_other(at)));
         for reached in accesses {
             let (data, line) = (leaf.name.told(code), version.line(reached.frame().function, reached.frame().position[0]));
             let mutexes: Vec<String> = reached.held.iter().filter_map(|hold| Some(guards.name(&hold.mutex)?.told(code))).collect();

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use outline::Role;
+
 use crate::code::{Code, Function, FunctionId, Linked};
 use crate::flow::analyze;
+use crate::flow::pointer::Root;
 use crate::flow::site::{Act, Facts, Frame, Site};
 use crate::verdict::Line;
-use crate::witness::Spot;
+use crate::witness::{Side, Spot};
 
 pub(crate) struct Version<'u> {
     pub(crate) code: Code<'u>,
@@ -15,6 +18,8 @@ pub(crate) struct Version<'u> {
     callers: Vec<Vec<FunctionId>>,
     /// The functions that may be called with no mutex held, by callers that this program need not have.
     pub(crate) entries: BTreeSet<FunctionId>,
+    /// For each function, whether it makes or ends an object or a mutex, or directs threads.
+    pub(crate) is_special: Vec<bool>,
     /// Those that threads start in.
     routines: BTreeSet<FunctionId>,
 }
@@ -38,7 +43,15 @@ impl<'u> Version<'u> {
         }
         let is_open = |&(id, function): &(FunctionId, &Function<'u>)| callers[id].is_empty() || code.symbols[&function.symbol].is_taken;
         entries.extend(code.functions.iter().enumerate().filter(|(_, function)| function.is_project).filter(is_open).map(|(id, _)| id));
-        Self { code, facts, callers, entries, routines }
+        let manages = |act: &Act| match act {
+            Act::Free(block) => matches!(block.root, Root::Parameter(_)) && block.hops.len() == 1,
+            _ => matches!(act, Act::Initialize { .. } | Act::Destroy(_) | Act::Start(_) | Act::Join),
+        };
+        let is_special = |(function, own): (&Function<'u>, &Facts)| {
+            function.outline.role != Role::Plain || &*function.symbol == "main" || own.sites.iter().any(|site| manages(&site.act))
+        };
+        let is_special = code.functions.iter().zip(&facts).map(is_special).collect();
+        Self { code, facts, callers, entries, is_special, routines }
     }
 
     /// The project's functions whose sites no caller's facts repeat in full.
@@ -76,6 +89,11 @@ impl<'u> Version<'u> {
     /// Whether it starts threads or is what one runs.
     pub(crate) fn is_thread_code(&self, function: FunctionId) -> bool {
         self.directs_threads(function) || self.routines.contains(&function)
+    }
+
+    /// The frames of one side of a conflict.
+    pub(crate) fn stack(&self, side: &Side) -> Vec<Frame> {
+        side.stack.iter().filter_map(|spot| self.frame(spot)).collect()
     }
 
     pub(crate) fn spot(&self, frame: &Frame) -> Spot {

@@ -34,8 +34,8 @@ pub(crate) struct Side {
 /// The traces of one build.
 #[derive(Clone, Debug, Default)]
 pub struct Witness {
-    /// The accesses that race, each in the innermost function of the project.
-    pub(crate) racing: BTreeSet<Spot>,
+    /// The accesses that race.
+    pub(crate) racing: BTreeSet<Side>,
     /// Accesses of a failing execution to the same memory, one a write, that no creation or join of a thread orders.
     pub(crate) conflicts: BTreeSet<[Side; 2]>,
     /// The functions that ran, and for each whether another thread was alive at any time.
@@ -109,7 +109,7 @@ impl Witness {
             Some(Side { stack, frees })
         };
         for (sides, is_race) in pairs {
-            self.racing.extend(sides.iter().filter(|_| is_race).filter_map(|(at, _)| at.as_ref()).map(spot));
+            self.racing.extend(sides.into_iter().filter(|_| is_race).filter_map(side));
             self.conflicts.extend((outcome == Outcome::Failed).then(|| Some([side(sides[0])?, side(sides[1])?])).flatten());
         }
         for (function, is_beside_others) in ran {

@@ -42,7 +42,7 @@ pub struct Bug {
     /// The patches that were tried for it, in order.
     #[serde(default)]
     pub candidates: Vec<Verdict>,
-    /// All uses of the data that its accesses write, in the sources without a patch.
+    /// All uses of the data that its accesses write, in the sources with the patches of the earlier bugs.
     #[serde(default)]
     pub uses: Vec<judge::Use>,
 }

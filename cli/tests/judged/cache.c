@@ -45,3 +45,9 @@ void cache_flush(struct cache *cache) {
 #endif
   pthread_mutex_unlock(&cache->log_mutex);
 }
+
+// Short functions that call each other.
+static int is_odd(int count);
+static int is_even(int count) { return count == 0 || is_odd(count - 1); }
+static int is_odd(int count) { return count != 0 && is_even(count - 1); }
+int cache_has_pairs(struct cache *cache) { return is_even(cache_count(cache)); }

@@ -7,7 +7,8 @@ use std::rc::Rc;
 use capture::Unit;
 use explorer::target::found::FoundFailure;
 use explorer::target::watch::Explored;
-use judge::{Edit, Judge, Line, Linked, Outcome, Refusal, Rule, Use, Witness};
+use judge::{Edit, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
+use report::bugs::Bug;
 
 use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
@@ -112,9 +113,13 @@ impl<'w> Reader<'w> {
         Ok(ask(&Judge::new([&linked(&before), &linked(&after)], &is_project, &edits.collect::<Vec<_>>(), &basis.witness)))
     }
 
-    /// All uses of the data that some lines write.
-    pub(super) fn uses(&self, subject: &Subject, is_involved: &dyn Fn(&Line) -> bool) -> Result<Vec<Use>, Failure> {
-        Ok(judge::uses(&linked(&self.outlines(subject)?), &is_project, is_involved))
+    /// Adds to a bug all uses of the data that its accesses write.
+    pub(super) fn add_uses(&self, probe: &Probe<'_>, (found, habits): (&FoundFailure, u64), bug: &mut Bug) -> Result<(), Failure> {
+        let (subject, mut witness) = (probe.subject(), Witness::default());
+        witness.add(&subject.extracted(&|_| ())?, &is_project, &probe.failing(found, habits)?.0, Outcome::Failed);
+        let is_involved = |line: &Line| bug.accesses.iter().any(|access| access.stack[0].place == format!("{}:{}", line.file, line.line));
+        bug.uses = judge::uses(&linked(&self.outlines(subject)?), &is_project, &witness, &is_involved);
+        Ok(())
     }
 
     fn outlines(&self, subject: &Subject) -> Result<Outlines, Failure> {

@@ -18,7 +18,6 @@ use super::verify::{Class, Verifier, Version};
 use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::wording::readable;
-use crate::build::gated::Subject;
 
 /// One failure gets the edits of at most so many candidates, and a search patches at most so many failures.
 const MOST_JOINED: usize = 3;
@@ -104,6 +103,7 @@ impl<'a> Search<'a> {
                 break;
             };
             let (mut bug, candidates) = self.analyze(base, found, explored.habits, if is_over { Depth::Cause } else { Depth::Patches })?;
+            self.add_uses(base, (found, explored.habits), &mut bug)?;
             if let Some(same) = open.iter_mut().find(|one| have_one_cause(&one.bug, &bug)) {
                 same.classes.push(class);
             } else if candidates.is_empty() {
@@ -165,21 +165,14 @@ impl<'a> Search<'a> {
         Ok(version)
     }
 
-    /// Adds to a bug all uses of its data in the unedited sources.
-    pub(super) fn add_uses(&self, original: &Subject, bug: &mut Bug) -> Result<(), Failure> {
-        // The bug's lines may be those of a version with earlier patches, so its statements are compared.
-        let code =
-            |line: &judge::Line| self.verifier.workspace.files().get(&line.file)?.text.lines().nth((line.line as usize).checked_sub(1)?);
-        let is_involved = |line: &judge::Line| {
-            bug.accesses.iter().any(|access| code(line).is_some_and(|code| code.trim() == access.stack[0].code.trim()))
-        };
-        bug.uses = self.verifier.reader.uses(original, &is_involved)?;
-        Ok(())
-    }
-
     /// The cause of a failure, without a patch.
     pub(super) fn explain(&self, version: &Version<'a>, found: &FoundFailure) -> Result<Bug, Failure> {
         Ok(self.analyze(version, found, version.explored.habits, Depth::Cause)?.0)
+    }
+
+    /// Adds the uses of a bug's data, which whoever writes its patch needs.
+    pub(super) fn add_uses(&self, version: &Version<'a>, failure: (&FoundFailure, u64), bug: &mut Bug) -> Result<(), Failure> {
+        if bug.accesses.is_empty() { Ok(()) } else { self.verifier.reader.add_uses(&version.probe, failure, bug) }
     }
 
     fn analyze(&self, version: &Version<'a>, found: &FoundFailure, habits: u64, depth: Depth) -> Result<(Bug, Vec<Candidate>), Failure> {

@@ -299,9 +299,7 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }
-    let mut bugs = search.run(original)?;
-    bugs.iter_mut().try_for_each(|bug| search.add_uses(subject, bug))?;
-    Ok(bugs)
+    search.run(original)
 }
 
 /// The unedited program, explored to its first failure. If it has none, the verifier's goal becomes `otherwise`.
@@ -345,7 +343,7 @@ fn explain(
     let (version, mut bugs) = (Version::new(probe, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
         let mut bug = search.explain(&version, &checked.explored.found.failures[failures[0]])?;
-        search.add_uses(&opened.subject, &mut bug)?;
+        search.add_uses(&version, (&checked.explored.found.failures[failures[0]], checked.explored.habits), &mut bug)?;
         bugs.extend((!bug.accesses.is_empty() && !bugs.iter().any(|other| have_one_cause(other, &bug))).then_some(bug));
     }
     Ok(bugs)

@@ -65,7 +65,7 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay) -> R
     };
     let basis = Basis::new(&original.probe, &original.overlay, &original.explored, found)?;
     let mut bug = search.explain(original, found)?;
-    search.add_uses(&basis.subject, &mut bug)?;
+    search.add_uses(original, (found, original.explored.habits), &mut bug)?;
     let judged = Judged { bug: Some(bug), ..Judged::default() };
     let version = match verifier.searched(&basis, overlay, found.first)? {
         Ok(version) => version,

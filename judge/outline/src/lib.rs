@@ -1,7 +1,7 @@
 //! What the judge of patches reads of a unit's bitcode: its declarations, and for each function the flow of pointers and flags.
 //!
 //! `passes` writes it and `judge` reads it, in one build, so the form has no version. It keeps what `model::program` leaves out and
-//! a guard object needs: locals, stored values and the conditions of branches. Arithmetic is left out, and its results are unknown.
+//! a guard object needs: locals, stored values and the conditions of branches. Other arithmetic is left out, and its results are unknown.
 #![forbid(unsafe_code)]
 
 use serde::{Deserialize, Serialize};
@@ -197,6 +197,12 @@ pub enum Operation {
     Equal(Register, [Operand; 2]),
     /// Whether they differ.
     Differ(Register, [Operand; 2]),
+    /// Whether the first is less than the second.
+    Less(Register, [Operand; 2]),
+    /// Whether it is not greater.
+    AtMost(Register, [Operand; 2]),
+    /// The bits that both have.
+    And(Register, [Operand; 2]),
     /// An address within an object.
     Step {
         /// The result.
@@ -257,4 +263,31 @@ pub enum End {
     },
     /// Back to the caller.
     Return(Operand),
+}
+
+impl Operation {
+    /// The register that it sets.
+    #[must_use]
+    pub fn result(&self) -> Option<Register> {
+        match *self {
+            Self::Local(to) | Self::Copy(to, _) | Self::Select(to, ..) | Self::Step { to, .. } => Some(to),
+            Self::Equal(to, _) | Self::Differ(to, _) | Self::Less(to, _) | Self::AtMost(to, _) | Self::And(to, _) => Some(to),
+            Self::Access { to, .. } | Self::Call { to, .. } => to,
+            Self::CopyBytes { .. } => None,
+        }
+    }
+
+    /// The values that it reads.
+    #[must_use]
+    pub fn inputs(&self) -> Vec<Operand> {
+        match self {
+            Self::Local(_) => Vec::new(),
+            Self::Copy(_, from) | Self::Step { from, .. } => vec![*from],
+            Self::Select(_, on, [yes, no]) => vec![*on, *yes, *no],
+            Self::Equal(_, two) | Self::Differ(_, two) | Self::Less(_, two) | Self::AtMost(_, two) | Self::And(_, two) => two.to_vec(),
+            Self::Access { at, stored, .. } => [*at].into_iter().chain(*stored).collect(),
+            Self::CopyBytes { to, from, bytes } => [*to, *bytes].into_iter().chain(*from).collect(),
+            Self::Call { callee, arguments, .. } => [*callee].into_iter().chain(arguments.iter().copied()).collect(),
+        }
+    }
 }

@@ -1,6 +1,5 @@
 //! Interprets all functions that the project's code can reach, each after its callees.
 
-use outline::{Operand, Operation};
 use petgraph::graphmap::DiGraphMap;
 use petgraph::visit::DfsPostOrder;
 
@@ -15,13 +14,9 @@ use crate::code::{Code, FunctionId};
 /// The facts of each function. Those of a library's function that nothing reaches are empty.
 pub(crate) fn analyze(code: &Code<'_>) -> Vec<Facts> {
     let mut calls = DiGraphMap::<FunctionId, ()>::new();
-    for (id, function) in code.functions.iter().enumerate() {
+    for id in 0..code.functions.len() {
         calls.add_node(id);
-        for (operation, _) in function.outline.blocks.iter().flat_map(|block| &block.operations) {
-            if let Operation::Call { callee: Operand::Symbol(symbol, _), .. } = operation {
-                calls.extend(code.function(code.symbol_in(id, *symbol)).map(|callee| (id, callee)));
-            }
-        }
+        calls.extend(code.called(id).filter_map(|symbol| Some((id, code.function(symbol)?))));
     }
     let (mut known, mut order) = (vec![None; code.functions.len()], DfsPostOrder::empty(&calls));
     for (root, _) in code.functions.iter().enumerate().filter(|(_, own)| own.is_project || code.symbols[&own.symbol].is_taken) {
@@ -34,7 +29,7 @@ pub(crate) fn analyze(code: &Code<'_>) -> Vec<Facts> {
 }
 
 fn facts(code: &Code<'_>, known: &[Option<Facts>], id: FunctionId) -> Facts {
-    let (function, mut run) = (&code.functions[id], Run::new(code, known));
+    let (function, mut run) = (&code.functions[id], Run::new(code, known, id));
     let registers = (0..function.outline.parameters).map(|n| (n, Value::of(Pointer::new(Root::Parameter(n))))).collect();
     let (exits, origin) = (run.function(id, State { registers, ..State::default() }, ()), Origin { activation: 0, register: 0 });
     let mut facts = run.facts;

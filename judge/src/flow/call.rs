@@ -13,7 +13,10 @@ use crate::code::FunctionId;
 
 /// A callee is followed for the values that it moves if it takes so few operations, and for its mutexes if it takes so few.
 const SMALL: usize = 120;
-const LARGE: usize = 20_000;
+const LARGE: usize = 1500;
+/// A function that has taken so many follows no more of the project's accessors, and at last no callee at all.
+const EXHAUSTED: usize = 20_000;
+const HOPELESS: usize = 500_000;
 /// Where a `unique_lock` notes that it owns its mutex.
 const OWNS: i64 = 8;
 
@@ -60,12 +63,16 @@ impl Run<'_, '_> {
             return vec![(state, Value::Unknown)];
         }
         let is_invoked = self.library_frames().next().is_none_or(|caller| caller.outline.base == "__invoke_impl");
-        let is_for_project = code.functions[self.frames[0].function].is_project;
+        let is_for_project = code.functions[self.frames[0].function].is_project && self.facts.cost < EXHAUSTED;
         if function.is_project {
             self.note_callee(&state, id, arguments, is_invoked);
         }
+        // On a cycle of calls, a callee's facts were made without the others, and understate what following it takes.
+        let may_follow = self.frames.iter().all(|frame| frame.function != id) && self.facts.cost < HOPELESS;
         match facts {
-            Some(facts) if facts.is_followed_wrapper() || (facts.is_accessor() && (is_for_project || !function.is_project)) => {
+            Some(facts)
+                if may_follow && (facts.is_followed_wrapper() || (facts.is_accessor() && (is_for_project || !function.is_project))) =>
+            {
                 let registers = std::mem::replace(&mut state.registers, (0..).zip(arguments.iter().cloned()).collect());
                 let exits = merged(self.function(id, state, place), result);
                 return exits.into_iter().map(|exit| (State { registers: registers.clone(), ..exit.state }, exit.result)).collect();

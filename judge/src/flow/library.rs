@@ -93,9 +93,9 @@ pub(super) fn condensed(facts: Facts) -> Facts {
                 None
             }
             Act::Access { .. } | Act::Free(_) | Act::Call { .. } => site.act.mapped(object),
-            _ => Some(site.act),
+            _ => Some(site.act.clone()),
         };
-        Some(Site { place: (0, 0), stack: Vec::new(), act: act?, held: site.held })
+        Some(Site { place: (0, 0), stack: Vec::new(), act: act?, ..site })
     };
     Facts { sites: facts.sites.into_iter().filter_map(condensed).collect::<BTreeSet<_>>(), ..facts }
 }

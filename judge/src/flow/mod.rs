@@ -23,3 +23,4 @@ mod analysis;
 
 pub(crate) use analysis::analyze;
 pub(crate) use run::successors_of;
+pub(crate) use state::find;

@@ -49,6 +49,26 @@ pub(crate) enum Value {
     Test(Rc<Pointer>, i64, bool),
 }
 
+/// A field or a global variable.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Name {
+    Field(Field),
+    Global(Rc<str>),
+}
+
+impl Name {
+    pub(crate) fn told(&self, code: &Code<'_>) -> String {
+        match self {
+            Self::Field(field) => field.to_string(),
+            Self::Global(symbol) => code.symbols.get(symbol).map_or(&**symbol, |symbol| symbol.readable).to_owned(),
+        }
+    }
+
+    pub(crate) fn record(&self) -> Option<&str> {
+        if let Self::Field(field) = self { Some(&field.record) } else { None }
+    }
+}
+
 impl Pointer {
     pub(crate) fn new(root: Root) -> Self {
         Self { root, hops: vec![Hop::default()] }
@@ -103,6 +123,12 @@ impl Pointer {
     /// Outermost first.
     pub(crate) fn fields(&self) -> impl DoubleEndedIterator<Item = &Field> {
         self.hops.iter().flat_map(|hop| &hop.fields)
+    }
+
+    /// Its global and its fields, outermost first.
+    pub(crate) fn names(&self) -> impl DoubleEndedIterator<Item = Name> {
+        let global = if let Root::Global(symbol) = &self.root { Some(Name::Global(symbol.clone())) } else { None };
+        global.into_iter().chain(self.fields().cloned().map(Name::Field))
     }
 
     /// The local variable and the offset that it points to, if it is certain.
@@ -169,6 +195,21 @@ impl Value {
             (Self::Test(own, number, holds), Self::Number(truth)) => {
                 Self::Test(own.clone(), *number, *holds == ((*truth != 0) == is_equal))
             }
+            _ => Self::Unknown,
+        }
+    }
+
+    /// A pure function of two values, which `kind` tells from others. Of a symbolic value and a number it is another symbolic value, so a
+    /// test of it holds again later.
+    pub(crate) fn computed(&self, other: &Self, kind: i64, compute: fn(i64, i64) -> i64) -> Self {
+        let derived = |own: &Pointer, number: i64, side: i64| {
+            let bytes = (number << 4 | kind << 1 | side).wrapping_add(1 << 48);
+            Self::of(own.stepped(&Hop { bytes, ..Hop::default() }))
+        };
+        match (self, other) {
+            (Self::Number(one), Self::Number(other)) => Self::Number(compute(*one, *other)),
+            (Self::Symbolic(own), Self::Number(number)) => derived(own, *number, 0),
+            (Self::Number(number), Self::Symbolic(own)) => derived(own, *number, 1),
             _ => Self::Unknown,
         }
     }

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use model::external;
 use outline::{BlockId, End, Operand, Operation, Register};
 
 use super::pointer::{Hop, Origin, Pointer, Root, Value};
@@ -26,6 +27,8 @@ pub(super) struct Run<'r, 'u> {
     pub(super) frames: Vec<Frame>,
     /// The block and the operation of the outermost one.
     pub(super) place: (BlockId, usize),
+    /// Whether the outermost one locks or unlocks. Otherwise all its paths merge, and what a branch has tested is of no use.
+    may_lock: bool,
 }
 
 /// A path that has returned.
@@ -46,8 +49,13 @@ struct Activation {
 }
 
 impl<'r, 'u> Run<'r, 'u> {
-    pub(super) fn new(code: &'r Code<'u>, known: &'r [Option<Facts>]) -> Self {
-        Self { code, known, facts: Facts::default(), frames: Vec::new(), place: (0, 0) }
+    pub(super) fn new(code: &'r Code<'u>, known: &'r [Option<Facts>], function: FunctionId) -> Self {
+        let locks = |symbol: &str| match code.function(symbol) {
+            Some(callee) => known[callee].as_ref().is_some_and(Facts::is_followed_wrapper),
+            None => external::lookup(external::plain(symbol)).is_some_and(|known| known.sync.is_some()),
+        };
+        let may_lock = code.called(function).any(|symbol| locks(symbol));
+        Self { code, known, facts: Facts::default(), frames: Vec::new(), place: (0, 0), may_lock }
     }
 
     /// Interprets a function from a state whose registers are its parameters. `call` tells this activation from others.
@@ -102,7 +110,7 @@ impl<'r, 'u> Run<'r, 'u> {
             let Some((state, is_possible)) = rest.take() else { break };
             let branches = match value.compared(&Value::Number(number), true) {
                 Value::Number(truth) => [truth != 0, truth == 0].map(|is_taken| is_taken.then(|| (state.clone(), is_possible))),
-                Value::Test(tested, number, holds) => [holds, !holds].map(|truth| {
+                Value::Test(tested, number, holds) if self.may_lock => [holds, !holds].map(|truth| {
                     let mut taken = state.clone();
                     taken.tested.insert((tested.clone(), number), truth);
                     Some((taken, is_possible && state.knows(&tested, number) != Some(!truth)))
@@ -126,7 +134,8 @@ impl<'r, 'u> Run<'r, 'u> {
     }
 
     fn enter(&mut self, own: &mut Activation, from: BlockId, to: BlockId, mut state: State) {
-        let phis = &self.code.functions[own.function].outline.blocks[to as usize].phis;
+        let function = &self.code.functions[own.function];
+        let phis = &function.outline.blocks[to as usize].phis;
         let incoming =
             |values: &[(BlockId, Operand)]| values.iter().find(|(block, _)| *block == from).map_or(Operand::Unknown, |own| own.1);
         let values: Vec<_> =
@@ -135,6 +144,7 @@ impl<'r, 'u> Run<'r, 'u> {
         if !self.facts.loops && to <= from {
             self.facts.loops = successors_of(self.code.functions[own.function].outline, to).contains(&from);
         }
+        state.registers.retain(|register, _| function.lasting.binary_search(register).is_ok());
         let states = own.states.entry(to).or_default();
         match states.iter().position(|other| other.has_same_mutexes(&state)) {
             Some(n) => own.waiting.extend(states[n].merge(&state, own.id).then_some((to, n))),
@@ -166,6 +176,9 @@ impl<'r, 'u> Run<'r, 'u> {
             Operation::Copy(to, from) => (*to, value(from)),
             Operation::Equal(to, [one, other]) => (*to, value(one).compared(&value(other), true)),
             Operation::Differ(to, [one, other]) => (*to, value(one).compared(&value(other), false)),
+            Operation::Less(to, [one, other]) => (*to, value(one).computed(&value(other), 1, |one, other| (one < other).into())),
+            Operation::AtMost(to, [one, other]) => (*to, value(one).computed(&value(other), 2, |one, other| (one <= other).into())),
+            Operation::And(to, [one, other]) => (*to, value(one).computed(&value(other), 3, |one, other| one & other)),
             Operation::Select(to, on, [yes, no]) => match value(on) {
                 Value::Number(truth) => (*to, value(if truth == 0 { no } else { yes })),
                 _ => (*to, value(yes).merged(&value(no), origin(*to))),
@@ -232,7 +245,13 @@ impl<'r, 'u> Run<'r, 'u> {
         }
         let act = if matches!(act, Act::Call { .. }) { Some(act) } else { act.mapped(|at| Some(at.resolved(self.code))) };
         let stack = self.frames.iter().filter(|frame| self.code.functions[frame.function].is_project).copied().collect();
-        self.facts.sites.extend(act.map(|act| Site { place: self.place, stack, act, held: state.held.clone() }));
+        self.facts.sites.extend(act.map(|act| Site {
+            place: self.place,
+            stack,
+            act,
+            held: state.held.clone(),
+            released: state.released.clone(),
+        }));
     }
 }
 

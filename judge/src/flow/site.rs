@@ -87,6 +87,8 @@ pub(crate) struct Site {
     pub(crate) stack: Vec<Frame>,
     pub(crate) act: Act,
     pub(crate) held: Vec<Hold>,
+    /// The mutexes of a caller that are unlocked meanwhile.
+    pub(crate) released: Vec<Pointer>,
 }
 
 /// A way out of a function that changes which mutexes are held.
@@ -117,6 +119,16 @@ pub(crate) struct Facts {
 }
 
 impl Act {
+    /// The memory that it accesses, the mutex that it takes, or the pointers that it passes.
+    pub(crate) fn pointers(&self) -> impl Iterator<Item = &Pointer> {
+        let (own, arguments) = match self {
+            Self::Access { at, .. } | Self::Free(at) | Self::Acquire { hold: Hold { mutex: at, .. }, .. } => (Some(at), &[][..]),
+            Self::Call { arguments, .. } => (None, &arguments[..]),
+            _ => (None, &[][..]),
+        };
+        own.into_iter().chain(arguments.iter().filter_map(Value::pointer))
+    }
+
     /// The same with each pointer replaced. `None` if one that it needs is null.
     pub(crate) fn mapped(&self, map: impl Fn(&Pointer) -> Option<Pointer>) -> Option<Self> {
         let mut act = self.clone();

@@ -97,7 +97,10 @@ fn has_same_field(one: &Pointer, other: &Pointer) -> bool {
 }
 
 /// The last of some mutexes that an unlock or relock of `mutex` most likely means.
-fn find<'p>(mutexes: impl DoubleEndedIterator<Item = &'p Pointer> + ExactSizeIterator + Clone, mutex: &Pointer) -> Option<usize> {
+pub(crate) fn find<'p>(
+    mutexes: impl DoubleEndedIterator<Item = &'p Pointer> + ExactSizeIterator + Clone,
+    mutex: &Pointer,
+) -> Option<usize> {
     let is_unnamed = |pointer: &Pointer| !matches!(pointer.root, Root::Global(_) | Root::Parameter(_)) && pointer.fields().next().is_none();
     // `std::lock` gets the object around the mutex.
     let encloses = |own: &Pointer| {

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 
 use crate::code::FunctionId;
 use crate::compared::Compared;
-use crate::data::{Name, written};
-use crate::flow::pointer::{Pointer, Root, Value};
+use crate::data::Data;
+use crate::flow::pointer::{Name, Pointer, Root, Value};
 use crate::flow::site::{Act, Site};
 use crate::flow::successors_of;
 use crate::mutexes::{Under, is_process_wide};
@@ -22,7 +22,7 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
 /// The data or the mutex of one object comes under a mutex of the whole process, which guarded nothing of that type before. That is
 /// needed only where the object's data must change together with a global.
 fn process_wide(compared: &Compared<'_>) -> Option<Refusal> {
-    let leaves = &compared.racing | &written(&compared.failing);
+    let leaves = &compared.racing.leaves | &Data::written(&compared.failing).leaves;
     let [before, after] = [&compared.before, &compared.after].map(|build| under_process_wide(compared, &build.version));
     let of_object = |under: &Under| match &under.reached.act {
         Act::Access { at, .. } if is_given(at) => Some(at.leaf()?.name),
@@ -48,7 +48,11 @@ fn under_process_wide(compared: &Compared<'_>, version: &Version<'_>) -> Vec<Und
     let holds =
         |&holder: &FunctionId| version.facts[holder].sites.iter().flat_map(|site| &site.held).any(|hold| is_process_wide(&hold.mutex));
     let is_use = |site: &Site| matches!(site.act, Act::Access { .. } | Act::Acquire { .. });
-    let search = Search { is_wanted: &is_use, enters: &|_, arguments| arguments.iter().filter_map(Value::pointer).any(is_given) };
+    let search = Search {
+        notable: &compared.racing.names,
+        is_wanted: &is_use,
+        enters: &|_, arguments| arguments.iter().filter_map(Value::pointer).any(is_given),
+    };
     let all = version.standing().filter(holds).flat_map(|holder| version.under(&compared.guards, holder, &search));
     all.filter(|under| is_process_wide(&under.hold.mutex)).collect()
 }
@@ -78,9 +82,10 @@ fn closed_gap(compared: &Compared<'_>) -> Option<Refusal> {
                     let guarded = before.facts[earlier].sites.iter().filter(is_held);
                     let guarded =
                         guarded.filter_map(|site| if let Act::Access { at, writes: true, .. } = &site.act { at.leaf() } else { None });
-                    let leaves = guarded.chain(compared.racing.iter().cloned()).collect();
-                    let found = after.searching(&leaves, |search| after.walk([site].into_iter(), search));
-                    found.iter().filter_map(|reached| reached.access()?.0.leaf()).any(|leaf| leaves.contains(&leaf))
+                    let mut data = compared.racing.clone();
+                    data.leaves.extend(guarded);
+                    let found = after.searching(&data, |search| after.walk([site].into_iter(), search));
+                    found.iter().filter_map(|reached| reached.access()?.0.leaf()).any(|leaf| data.leaves.contains(&leaf))
                 };
                 if is_in_gap(compared, before, earlier, work, mutex.as_ref()) && !uses_data() {
                     let (mutex, work) = (compared.told(mutex.as_ref()), after.code.functions[*function].name());

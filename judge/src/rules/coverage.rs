@@ -9,9 +9,10 @@ use outline::Role;
 
 use crate::code::FunctionId;
 use crate::compared::Compared;
-use crate::data::{Leaf, Name};
-use crate::flow::pointer::{Pointer, Root};
+use crate::data::{Data, Leaf};
+use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::Act;
+use crate::mutexes::Under;
 use crate::verdict::{Refusal, Rule};
 use crate::version::Version;
 use crate::walk::Reached;
@@ -20,7 +21,7 @@ use crate::witness::Witness;
 /// The racing data that has more accesses under a mutex after the patch than before.
 pub(super) struct Claims {
     claims: BTreeMap<Leaf, BTreeSet<Claim>>,
-    /// The accesses of the patched build to racing data.
+    /// The accesses of the patched build to that data.
     accesses: BTreeMap<Leaf, Vec<Reached>>,
 }
 
@@ -33,34 +34,33 @@ struct Claim {
 
 impl Claims {
     pub(super) fn of(compared: &Compared<'_>) -> Self {
-        let [before, after] = [&compared.before, &compared.after].map(|build| build.version.accesses_to(&compared.racing));
-        let counts = |version: &Version<'_>, accesses: &[Reached]| {
-            let mut places = BTreeMap::<Claim, BTreeSet<_>>::new();
-            for (reached, (at, _)) in accesses.iter().filter_map(|reached| Some((reached, reached.access()?))) {
-                let callers: Vec<String> = reached.stack.iter().map(|frame| version.code.functions[frame.function].name()).collect();
-                for (hold, mutex) in reached.held.iter().filter_map(|hold| Some((hold, compared.guards.name(&hold.mutex)?))) {
-                    let claim = Claim { owner: owner(at, &mutex), mutex };
-                    let weights = [false].into_iter().chain((!hold.is_shared).then_some(true));
-                    places.entry(claim).or_default().extend(weights.map(|weight| (callers.clone(), reached.frame().position, weight)));
-                }
-            }
-            places
+        let (before, after) = (&compared.before.version, &compared.after.version);
+        let weight = |version: &Version<'_>, holder: FunctionId| {
+            let holds = version.facts[holder].sites.iter().flat_map(|site| &site.held);
+            holds.map(|hold| 1 + usize::from(!hold.is_shared)).sum::<usize>()
         };
-        let claims = after.iter().map(|(leaf, accesses)| {
-            let known = counts(&compared.before.version, before.get(leaf).map_or(&[], Vec::as_slice));
-            let grown = counts(&compared.after.version, accesses)
-                .into_iter()
-                .filter(|(claim, own)| own.len() > known.get(claim).map_or(0, BTreeSet::len));
-            let mut claims: BTreeSet<Claim> = grown.map(|(claim, _)| claim).collect();
+        let is_edited = |holder| {
+            compared.after.changed_lines(holder).next().is_some()
+                || compared.earlier(holder).is_none_or(|earlier| weight(before, earlier) != weight(after, holder))
+        };
+        let holders: Vec<FunctionId> = after.standing().filter(|&holder| weight(after, holder) > 0 && is_edited(holder)).collect();
+        let known = covered(compared, before, holders.iter().filter_map(|&holder| compared.earlier(holder)));
+        let mut claims = BTreeMap::<Leaf, BTreeSet<Claim>>::new();
+        for (key, places) in covered(compared, after, holders.into_iter()) {
+            if places > known.get(&key).copied().unwrap_or(0) {
+                claims.entry(key.0).or_default().insert(key.1);
+            }
+        }
+        for (leaf, claims) in &mut claims {
             // Beside the elements of its container, a function may read another object of their type, such as a key.
             let has_owner: BTreeSet<Name> =
                 claims.iter().filter(|claim| claim.owner != leaf.name).map(|claim| claim.mutex.clone()).collect();
             claims.retain(|claim| {
                 claim.owner != leaf.name || leaf.name.record() == claim.mutex.record() || !has_owner.contains(&claim.mutex)
             });
-            (leaf.clone(), claims)
-        });
-        Self { claims: claims.filter(|(_, claims)| !claims.is_empty()).collect(), accesses: after }
+        }
+        let claimed = Data { leaves: claims.keys().cloned().collect(), names: compared.racing.names.clone() };
+        Self { claims, accesses: after.accesses_to(&claimed) }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -77,7 +77,7 @@ impl Claims {
         for (leaf, claims) in &self.claims {
             for claim in claims {
                 let is_owned = |reached: &&Reached| reached.access().is_some_and(|(at, _)| at.names().any(|name| name == claim.owner));
-                let all = &self.accesses[leaf];
+                let all = self.accesses.get(leaf).map_or(&[][..], Vec::as_slice);
                 let shared: Vec<&Reached> =
                     all.iter().filter(is_owned).filter(|reached| !is_unshared(compared, claim, reached, all)).collect();
                 // Data that the patch makes atomic may be read without the mutex.
@@ -101,9 +101,9 @@ impl Claims {
 
     pub(super) fn race_left(&self, compared: &Compared<'_>, patched: &Witness) -> Option<Refusal> {
         let after = &compared.after.version;
-        let racing = after.accesses_at(&|spot| patched.racing.contains(spot));
+        let racing = after.accesses_at(patched.racing.iter().map(|side| after.stack(side)));
         let is_claimed = |at: &Pointer| self.claims.get(&at.leaf()?)?.iter().find(|claim| at.names().any(|name| name == claim.owner));
-        let written = crate::data::written(&racing);
+        let written = Data::written(&racing).leaves;
         let found = racing.iter().filter_map(|reached| Some((reached, reached.access()?.0.leaf()?, is_claimed(reached.access()?.0)?)));
         let found = found.filter(|(_, leaf, _)| written.contains(leaf));
         let (reached, leaf, claim) = found.min_by_key(|(reached, _, claim)| holds(compared, reached, &claim.mutex))?;
@@ -111,6 +111,24 @@ impl Claims {
             format!("guards {} with {}, but a data race on it is left", leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
         Some(Refusal::new(Rule::Coverage, message).at(after.lines(&reached.stack)))
     }
+}
+
+/// How many accesses to racing data some functions make under each of their mutexes. One under an exclusive lock counts twice.
+fn covered(compared: &Compared<'_>, version: &Version<'_>, holders: impl Iterator<Item = FunctionId>) -> BTreeMap<(Leaf, Claim), usize> {
+    let (racing, mut places) = (&compared.racing, BTreeMap::<(Leaf, Claim), BTreeSet<_>>::new());
+    let all: Vec<Under> =
+        version.searching(racing, |search| holders.flat_map(|holder| version.under(&compared.guards, holder, search)).collect());
+    for Under { hold, mutex, reached } in all {
+        let Some(((at, _), mutex)) = reached.access().zip(mutex) else { continue };
+        let Some(leaf) = at.leaf().filter(|leaf| racing.leaves.contains(leaf)) else { continue };
+        let claim = Claim { owner: owner(at, &mutex), mutex };
+        // Another list or vector than the one that races.
+        if racing.names.contains(&claim.owner) {
+            let weights = [false].into_iter().chain((!hold.is_shared).then_some(true));
+            places.entry((leaf, claim)).or_default().extend(weights.map(|weight| (reached.stack[0], *reached.frame(), weight)));
+        }
+    }
+    places.into_iter().map(|(key, places)| (key, places.len())).collect()
 }
 
 /// The field beside the mutex that leads to some memory; or else the global; or else the memory's own field.

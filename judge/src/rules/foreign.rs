@@ -9,8 +9,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use crate::compared::Compared;
-use crate::data::Name;
-use crate::flow::pointer::{Pointer, Root};
+use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::{Act, Foreign};
 use crate::mutexes::{Under, is_process_wide};
 use crate::verdict::{Refusal, Rule};

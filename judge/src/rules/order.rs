@@ -10,8 +10,7 @@ use petgraph::graphmap::DiGraphMap;
 
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
-use crate::data::Name;
-use crate::flow::pointer::Pointer;
+use crate::flow::pointer::{Name, Pointer};
 use crate::flow::site::{Act, Hold, Site};
 use crate::flow::successors_of;
 use crate::mutexes::Under;
@@ -119,6 +118,7 @@ fn out_of_lifetime<'v>(version: &'v Version<'_>, function: FunctionId) -> Option
             _ => false,
         };
         let search = Search {
+            notable: &mutex.names().collect(),
             is_wanted: &is_lock,
             enters: &|_, arguments| arguments.iter().any(|own| own.pointer().is_some_and(|own| own.root == mutex.root)),
         };

@@ -8,8 +8,7 @@ use outline::{Operation, Role};
 
 use crate::code::{Field, FunctionId};
 use crate::compared::Compared;
-use crate::data::Name;
-use crate::flow::pointer::{Pointer, Value};
+use crate::flow::pointer::{Name, Pointer};
 use crate::flow::site::{Act, Site};
 use crate::verdict::{Refusal, Rule};
 use crate::version::Version;
@@ -50,16 +49,6 @@ fn is_client(version: &Version<'_>, function: FunctionId) -> bool {
     version.is_thread_code(function) && !is_library && !is_member(version, function)
 }
 
-fn pointers(site: &Site) -> impl Iterator<Item = &Pointer> {
-    let (own, arguments) = match &site.act {
-        Act::Access { at, .. } | Act::Free(at) => (Some(at), &[][..]),
-        Act::Acquire { hold, .. } => (Some(&hold.mutex), &[][..]),
-        Act::Call { arguments, .. } => (None, &arguments[..]),
-        _ => (None, &[][..]),
-    };
-    own.into_iter().chain(arguments.iter().filter_map(Value::pointer))
-}
-
 /// Whether a function of the original owns some of the failure's data, whose `names` these are.
 fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -> bool {
     let version = &compared.before.version;
@@ -84,8 +73,12 @@ fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -
         .failing
         .iter()
         .any(|reached| reached.access().is_some_and(|(at, _)| is_plain_global(at)) && is_neighbor(reached.frame().function));
-    let globals =
-        version.facts[function].sites.iter().flat_map(pointers).filter_map(|at| at.names().next()).filter(|name| name.record().is_none());
+    let globals = version.facts[function]
+        .sites
+        .iter()
+        .flat_map(|site| site.act.pointers())
+        .filter_map(|at| at.names().next())
+        .filter(|name| name.record().is_none());
     let holds_it = !is_client(version, function)
         && globals.chain(fields(version, function).cloned().map(Name::Field)).any(|name| names.contains(&name));
     // In C, the functions of a type are those that know its members.

@@ -1,4 +1,4 @@
-//! How a global is declared, the cases of a `switch`, and the parts of a C++ function's name.
+//! How a global is declared, what a branch tests, and the parts of a C++ function's name.
 
 use std::ffi::c_char;
 
@@ -41,6 +41,12 @@ impl Value<'_> {
 }
 
 impl Instruction<'_> {
+    /// Whether a comparison of integers is `<` or `>`.
+    pub(crate) fn is_strict(self) -> bool {
+        use inkwell::llvm_sys::LLVMIntPredicate::{LLVMIntSGT, LLVMIntSLT, LLVMIntUGT, LLVMIntULT};
+        matches!(llvm!(core::LLVMGetICmpPredicate(self.raw)), LLVMIntSGT | LLVMIntSLT | LLVMIntUGT | LLVMIntULT)
+    }
+
     /// The values of a `switch`, in the order of its successors after the first.
     pub(crate) fn case_values(self) -> Option<Vec<i64>> {
         let count = llvm!(core::LLVMGetNumSuccessors(self.raw));

@@ -120,8 +120,16 @@ impl<'d, 'm> Body<'d, 'm> {
             | Opcode::LLVMFreeze => Operation::Copy(to, first),
             Opcode::LLVMSelect => Operation::Select(to, first, [second, third]),
             Opcode::LLVMXor if value.ty().integer_bits() == Some(1) => Operation::Differ(to, [first, second]),
-            Opcode::LLVMICmp if instruction.predicate() == Some(Predicate::Equals) => Operation::Equal(to, [first, second]),
-            Opcode::LLVMICmp if instruction.predicate() == Some(Predicate::Differs) => Operation::Differ(to, [first, second]),
+            Opcode::LLVMAnd => Operation::And(to, [first, second]),
+            Opcode::LLVMICmp => {
+                let less = if instruction.is_strict() { Operation::Less } else { Operation::AtMost };
+                match instruction.predicate()? {
+                    Predicate::Equals => Operation::Equal(to, [first, second]),
+                    Predicate::Differs => Operation::Differ(to, [first, second]),
+                    Predicate::Less => less(to, [first, second]),
+                    Predicate::Greater => less(to, [second, first]),
+                }
+            }
             Opcode::LLVMGetElementPtr => {
                 let step = value.step(self.module)?;
                 // With a single index it steps from one element of an array to another.

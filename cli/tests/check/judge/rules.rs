@@ -86,8 +86,8 @@ fn the_lock_order_gets_no_new_fault() {
 #[test]
 fn a_lock_under_a_condition_that_is_tested_twice_is_balanced() {
     let sandbox = cache();
-    let optional = "  if (cache->changed) pthread_mutex_lock(&cache->log_mutex);\n  cache->hits++;\n  \
-                    if (cache->changed) pthread_mutex_unlock(&cache->log_mutex);\n  return cache_count(cache) == 0;\n";
+    let optional = "  if (cache->logged & 4 && pthread_mutex_lock(&cache->log_mutex) < 0) return 0;\n  cache->hits++;\n  \
+                    if (cache->logged & 4) pthread_mutex_unlock(&cache->log_mutex);\n  return cache_count(cache) == 0;\n";
     accepts(&sandbox, &[LOCKED_ADD, ("cache.c", LOCKED_IS_EMPTY.1, optional)]);
 }
 

@@ -112,8 +112,8 @@ fn only_one_folder_names_llvm() {
 #[test]
 fn the_crates_form_a_star() {
     let allowed = |package: &str| match package {
-        "inference" => &["predictor"][..],
-        "report" => &["predictor", "judge"],
+        "inference" | "proposer" => &["predictor"][..],
+        "report" => &["judge", "proposer"],
         "judge" => &["predictor", "outline"],
         "passes" => &["outline"],
         "properties" | "runtime-rt/monitor" => &["monitors"],
@@ -129,6 +129,7 @@ fn the_crates_form_a_star() {
             "properties",
             "judge",
             "outline",
+            "proposer",
             "report",
             "archives",
         ],

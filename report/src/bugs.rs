@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use model::ids::LockId;
+use proposer::change::unified;
+pub use proposer::{Change, Frame, Involved};
 use serde::{Deserialize, Serialize};
-use similar::{ChangeTag, TextDiff};
 
 use crate::input::Finding;
-use crate::syntax::edits::unified;
 
 /// The width of a commit message.
 const COLUMNS: usize = 72;
@@ -57,32 +57,6 @@ pub struct Verdict {
     pub refusals: Vec<judge::Refusal>,
 }
 
-/// An access that is part of a bug.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Involved {
-    /// The thread that makes it.
-    pub thread: u32,
-    /// `reads queue->head`.
-    pub action: String,
-    /// Innermost first; never empty.
-    pub stack: Vec<Frame>,
-    /// Where the thread took each mutex that it holds.
-    pub locked_at: Vec<String>,
-}
-
-/// One function on a call stack.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Frame {
-    /// Its name.
-    pub function: String,
-    /// `FILE:LINE`, or `?`.
-    pub place: String,
-    /// That line; empty if it is not known.
-    pub code: String,
-}
-
 /// A patch that compiles, and with which exploration no longer finds the failure.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -97,32 +71,10 @@ pub struct Verified {
     pub changes: Vec<Change>,
 }
 
-/// One file before and after a patch.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Change {
-    /// Absolute.
-    pub path: String,
-    /// Its text before.
-    pub old: String,
-    /// Its text after.
-    pub new: String,
-}
-
 impl Bug {
     /// Whether it is the cause of a failure.
     pub(crate) fn is(&self, failure: &Finding) -> bool {
         self.kind == failure.kind.to_string() && self.location == failure.location
-    }
-}
-
-impl Change {
-    pub(crate) fn added_lines(&self) -> usize {
-        TextDiff::from_lines(&self.old, &self.new).iter_all_changes().filter(|line| line.tag() == ChangeTag::Insert).count()
-    }
-
-    pub(crate) fn path_from(&self, root: &Path) -> String {
-        Path::new(&self.path).strip_prefix(root).map_or_else(|_| self.path.clone(), |path| path.display().to_string())
     }
 }
 

@@ -1,47 +1,16 @@
-//! The first release's interface to patches, which knows of no failure and verifies nothing.
+//! Released paths of what is now in `proposer`.
+
+pub use proposer::{Patch, SourceFile, is_system_header};
 
 use crate::input::Subject;
-use crate::patch::draft::{Case, Draft};
-use crate::patch::evidence::suspect::{Region, Suspect};
-use crate::patch::locks::cover::Extent;
-use crate::patch::locks::new::{Origin, global};
-use crate::patch::{Code, Observed, Sources};
-use crate::syntax::edits::{Edits, unified};
 
-/// A patch with a count of what it repairs.
-#[derive(Clone, Debug)]
-pub struct Patch {
-    /// For `patch -p1` or `git apply`, at the top of the project; empty if nothing can be written in the source.
-    pub diff: String,
-    /// How many locks or bugs it stands for.
-    pub patched: usize,
-    /// Each other one, with the reason.
-    pub left_out: Vec<String>,
+/// The proposer of source patches, at its released path.
+pub mod patch {
+    pub use proposer::{Candidate, Code, Evidence, Observed, Preprocessed, Sources, reworded};
 }
 
 /// Writes the plan's locks into the source as one mutex. The result is neither compiled nor explored.
 #[must_use]
 pub fn patch(subject: &Subject) -> Patch {
-    let mut own = subject.sources.clone();
-    own.retain(|_, source| !source.path.starts_with('/'));
-    let (sources, observed) = (Sources::new(&own, &[]), Observed::default());
-    let code = Code::new(&subject.program, &sources, str::to_owned);
-    let (mut all, mut edits, mut patched, mut left_out) = (Suspect::default(), Edits::default(), 0, Vec::new());
-    for lock in subject.locks() {
-        let mut suspect = Suspect::of_lock(&code, lock);
-        let function = |key| subject.program.functions.iter().position(|function| function.key == key);
-        suspect.regions.extend(lock.accesses.iter().filter_map(|access| Some(Region::at((function(access.function)?, access.node)))));
-        suspect.regions.extend(&all.regions);
-        let draft = if lock.order.is_empty() {
-            global(&Case::new(&code, &observed, suspect.clone()), Extent::Regions, Origin::Standard)
-        } else {
-            Err("an order is no mutex".to_owned())
-        };
-        match draft {
-            Ok(Draft { edits: more, .. }) => (all, edits, patched) = (suspect, more, patched + 1),
-            Err(why) => left_out.push(format!("{} ({}): {why}", lock.id, lock.variable)),
-        }
-    }
-    let diff = edits.applied().into_iter().flatten().map(|(file, new)| unified(&file.path, &file.text, &new)).collect();
-    Patch { diff, patched, left_out }
+    proposer::of_plan(&subject.program, &subject.sources, subject.locks())
 }

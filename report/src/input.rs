@@ -6,6 +6,7 @@ use model::certificate::LockTitle;
 use model::program::Program;
 use model::repair::{Lock, Repair};
 use model::report::FailureKind;
+use proposer::SourceFile;
 use serde::{Deserialize, Serialize};
 
 /// All that is known about one program.
@@ -27,15 +28,6 @@ pub struct Subject {
     pub after: Option<Search>,
     /// The source files that were found, by the path that the compiler was given.
     pub sources: BTreeMap<String, SourceFile>,
-}
-
-/// A source file.
-#[derive(Clone, Debug)]
-pub struct SourceFile {
-    /// Relative to the top of the project; absolute if it is not part of it.
-    pub path: String,
-    /// Its content, byte for byte.
-    pub text: String,
 }
 
 /// The exploration of one build.

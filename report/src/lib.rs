@@ -3,8 +3,6 @@
 
 mod input;
 
-mod syntax;
-
 pub mod bugs;
 
 mod template;
@@ -12,8 +10,6 @@ mod template;
 mod html;
 
 mod junit;
-
-pub mod patch;
 
 mod sarif;
 
@@ -23,9 +19,8 @@ pub mod suite;
 
 mod compat;
 
-pub use compat::{Patch, patch};
+pub use compat::{Patch, SourceFile, is_system_header, patch};
 pub use html::{html, html_with};
-pub use input::{Finding, Search, SourceFile, Step, Subject, line_of};
+pub use input::{Finding, Search, Step, Subject, line_of};
 pub use junit::junit;
 pub use sarif::{sarif, sarif_with};
-pub use syntax::preprocessed::is_system_header;

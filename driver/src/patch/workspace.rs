@@ -8,8 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use capture::{CaptureError, Unit};
 use model::program::Program;
-use report::SourceFile;
-use report::patch::{Preprocessed, Sources};
+use proposer::{Preprocessed, SourceFile, Sources};
 use tempfile::TempDir;
 
 use super::branches;

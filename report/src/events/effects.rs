@@ -3,7 +3,7 @@
 use tree_sitter::Node;
 
 use super::place::{callee, words};
-use crate::syntax::tree::descendants;
+use proposer::syntax::tree::descendants;
 
 /// In lower case.
 const PURE: [&str; 21] = [

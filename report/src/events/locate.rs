@@ -4,7 +4,7 @@ use tree_sitter::Node;
 
 use super::outline::{self, Point};
 use super::place::{Place, Shape, Update, function_body, is_constexpr, is_test, word};
-use crate::syntax::tree::{Syntax, ancestors, children, descendants};
+use proposer::syntax::tree::{Syntax, ancestors, children, descendants};
 
 /// A parsed file.
 pub struct Source {

@@ -6,7 +6,7 @@ use tree_sitter::Node;
 
 use super::effects::{has_effects, may_have_effects};
 use super::place::{Place, Shape, callee, function_body, function_name, is_constexpr, is_test, word};
-use crate::syntax::tree::{ancestors, children, descendants};
+use proposer::syntax::tree::{ancestors, children, descendants};
 
 /// Functions that only sleep, in lower case and without underscores.
 const SLEEPS: [&str; 15] = [

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use tree_sitter::Node;
 
-use crate::syntax::preprocessed::is_word;
-use crate::syntax::tree::{ancestors, descendants, is_body};
+use proposer::syntax::preprocessed::is_word;
+use proposer::syntax::tree::{ancestors, descendants, is_body};
 
 /// Longer names are cut, to stay within the limit of the schedule language.
 const LONGEST_WORD: usize = 40;

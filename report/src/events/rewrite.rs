@@ -6,8 +6,8 @@ use std::ops::Range;
 use super::locate::Source;
 use super::place::{Place, Shape, Update};
 use super::unused::{self, Reach};
-use crate::syntax::edits::unified;
-use crate::syntax::tree::children;
+use proposer::change::unified;
+use proposer::syntax::tree::children;
 
 /// The changes to a file. Those at one place keep the order in which they are made.
 pub struct Rewrite<'s> {

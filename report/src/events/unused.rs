@@ -9,8 +9,8 @@ use tree_sitter::Node;
 
 use super::effects::has_effects;
 use super::place::words;
-use crate::syntax::preprocessed::has_word;
-use crate::syntax::tree::{ancestors, children, descendants};
+use proposer::syntax::preprocessed::has_word;
+use proposer::syntax::tree::{ancestors, children, descendants};
 
 /// Where declarations may be deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,0 +1,29 @@
+//! The accesses that explain a bug, as reports show them.
+
+use serde::{Deserialize, Serialize};
+
+/// An access that is part of a bug.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Involved {
+    /// The thread that makes it.
+    pub thread: u32,
+    /// `reads queue->head`.
+    pub action: String,
+    /// Innermost first; never empty.
+    pub stack: Vec<Frame>,
+    /// Where the thread took each mutex that it holds.
+    pub locked_at: Vec<String>,
+}
+
+/// One function on a call stack.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Frame {
+    /// Its name.
+    pub function: String,
+    /// `FILE:LINE`, or `?`.
+    pub place: String,
+    /// That line; empty if it is not known.
+    pub code: String,
+}

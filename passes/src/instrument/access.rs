@@ -290,7 +290,11 @@ impl<'m> Context<'_, 'm> {
         });
         let what =
             pointer.limit.map_or(what, |text| self.builder.add(what, self.builder.smaller(self.text(text), self.declared.u64(MOST_TEXT))));
-        self.builder.call(self.declared.hook(&abi::GATE_HANDED), &[pointer.address, what, callee, self.declared.u64(site.0)]);
+        let ignored = |other| self.builder.select(self.builder.is_not_null(other), module.zero(module.pointer()), pointer.address);
+        self.builder.call(
+            self.declared.hook(&abi::GATE_HANDED),
+            &[pointer.unless.map_or(pointer.address, ignored), what, callee, self.declared.u64(site.0)],
+        );
     }
 
     fn assembly(&self, call: Instruction<'m>, site: SiteKey) {

@@ -26,6 +26,8 @@ pub(super) struct Pointer<'m> {
     pub(super) count: Option<Value<'m>>,
     /// A text that is as long as what is told of can be.
     pub(super) limit: Option<Value<'m>>,
+    /// The callee ignores the pointer if this one is not null.
+    pub(super) unless: Option<Value<'m>>,
     /// The callee's name, when nothing else is known of it, or its address; or the format that tells of the memory.
     pub(super) callee: Option<Named<'m>>,
 }
@@ -41,7 +43,7 @@ impl<'m> Pointer<'m> {
     /// One of which all is known, or will be when the call is made.
     fn told(address: Value<'m>, object: Object, argument: u8, rw: Rw, format: Value<'m>) -> Self {
         let handing = Handing { bytes: 0, rw, object, callee: Callee::Known, argument, certain: true };
-        Self { address, handing, count: None, limit: None, callee: Some(Named::At(format)) }
+        Self { address, handing, count: None, limit: None, unless: None, callee: Some(Named::At(format)) }
     }
 
     /// Whether its object is guarded by the library itself.
@@ -142,6 +144,7 @@ impl<'n, 'm> Known<'n, 'm> {
                 handing: Handing { bytes: 0, rw, object, callee: by, argument, certain: true },
                 count,
                 limit: None,
+                unless: None,
                 callee,
             });
         }
@@ -156,7 +159,14 @@ impl<'n, 'm> Known<'n, 'm> {
         let (bytes, is_whole) = bytes(address, self.call.dereferenceable(argument.into()), module);
         // What a system call does to its memory, its number would tell.
         let certain = is_whole && by == Callee::Known && self.name != RAW_CALL;
-        Some(Pointer { address, handing: Handing { bytes, rw, object, callee: by, argument, certain }, count: None, limit: None, callee })
+        Some(Pointer {
+            address,
+            handing: Handing { bytes, rw, object, callee: by, argument, certain },
+            count: None,
+            limit: None,
+            unless: None,
+            callee,
+        })
     }
 
     /// What the callee finds without being handed it: a standard stream, and what it keeps.
@@ -165,12 +175,15 @@ impl<'n, 'm> Known<'n, 'm> {
         let stream = standard(self.name).map(|object| Pointer::told(nowhere, object, u8::MAX, Rw::Update, nowhere));
         let kept = kept(self.name).map(move |(kept, rw)| {
             let handing = Handing { bytes: 0, rw, object: Object::Kept, callee: Callee::Unknown, argument: kept as u8, certain: false };
-            Pointer { address: nowhere, handing, count: None, limit: None, callee: Some(Named::Name(self.name.to_owned())) }
+            Pointer { address: nowhere, handing, count: None, limit: None, unless: None, callee: Some(Named::Name(self.name.to_owned())) }
         });
         let behind = behind(self.name).iter().filter_map(|&(argument, object, rw)| {
             let handing = Handing { bytes: 0, rw, object, callee: Callee::Known, argument, certain: false };
             let address = self.call.argument(argument).filter(|address| address.ty().is_plain_pointer())?;
-            Some(Pointer { address, handing, count: None, limit: None, callee: None })
+            // A tokenizer that begins a new text does not read its saved position, which is then mostly not initialized.
+            let is_tokenizer = ["strtok_r", "__strtok_r", "wcstok"].contains(&self.name);
+            let unless = self.call.argument(0).filter(|text| is_tokenizer && text.ty().is_plain_pointer());
+            Some(Pointer { address, handing, count: None, limit: None, unless, callee: None })
         });
         stream.into_iter().chain(behind).chain(kept)
     }

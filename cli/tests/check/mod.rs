@@ -10,6 +10,7 @@ mod blocks;
 mod builds;
 mod cargo;
 mod causality;
+mod causes;
 mod changes;
 mod cluster;
 mod compare;

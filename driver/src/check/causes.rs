@@ -37,7 +37,7 @@ fn marks(diagnosis: &Diagnosis) -> BTreeSet<&str> {
         Some(Critical::After { step, .. }) => Some(step),
         _ => None,
     };
-    let is_access = |step: &&Step| ["read", "write", "update"].contains(&step.operation.trim_start_matches("atomic-"));
+    let is_access = |step: &&Step| ["read", "write", "update", "free", "delete"].contains(&step.operation.trim_start_matches("atomic-"));
     let named = pair.chain(critical).filter(is_access).flat_map(|step| [owner(step), line(step)]);
     named.flatten().chain(Some(&*diagnosis.location).filter(|place| *place != "?")).collect()
 }

@@ -12,11 +12,13 @@ use model::pair::{Atomicity, Rw};
 use model::prediction::direction::LONG_STEPS;
 use model::report::{Build, FailureKind};
 use model::rust;
+use predictor::execution::Execution;
 
 use super::callers::Callers;
 use super::exploration::{self, Task};
 use super::memory::misses_store;
 use super::missed::missed_stores;
+use super::passing::Passing;
 use super::unprotected::{Protection, Unprotected};
 use crate::build::sources::Sources;
 
@@ -43,6 +45,7 @@ pub struct Diagnosis {
 }
 
 /// Two consecutive accesses of one thread to one address, and a remote access between them that no serial order explains.
+/// For a use after free: the thread's last step before the free, the free, and the use.
 #[derive(Clone, Debug)]
 pub struct Interleaving {
     /// The first access.
@@ -110,6 +113,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         evidence: subject.project.profile().ok().map(|profile| profile.evidence()),
         early_ends: &explored.early_ends,
     });
+    let passing = Passing::of(task, explored, sources);
     let diagnosis = |(n, found): (usize, &FoundFailure)| {
         let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
         let unmapped = found.minimized.as_ref().unwrap_or(&found.steps);
@@ -117,6 +121,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let steps = found.minimized.as_deref().unwrap_or_default();
         let is_weak = explored.habits & C11 != 0 && misses_store(found);
         let missed = if is_weak && n < MOST_REPLAYED { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
+        let fatal = if n < MOST_REPLAYED { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -129,7 +134,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .collect(),
             critical: critical(found, sources),
             details: missed.iter().chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
-            interleavings: interleavings(found, unmapped, sources, protection.as_ref()).filter(|_| !is_weak),
+            interleavings: interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()).filter(|_| !is_weak),
         }
     };
     explored.found.failures.iter().enumerate().map(diagnosis).collect()
@@ -142,11 +147,11 @@ fn missed(replay: &Task<'_>, kind: FailureKind) -> Vec<String> {
     missed.into_values().map(|text| format!("weak memory: {text}")).collect()
 }
 
-/// `unmapped` are the failure's steps with their own sites, in place of the user's calls.
+/// `unmapped` are the failure's steps with their own sites, in place of the user's calls. `fatal` comes first.
 fn interleavings(
     found: &FoundFailure,
-    unmapped: &[TakenStep],
-    sources: &Sources<'_>,
+    (unmapped, fatal): (&[TakenStep], Option<Violation>),
+    (sources, passing): (&Sources<'_>, &Passing<'_>),
     protection: Option<&Protection<'_>>,
 ) -> Option<Vec<Interleaving>> {
     use FailureKind::{DataRace, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
@@ -156,21 +161,57 @@ fn interleavings(
     let steps = &without_rusts_own(found, unmapped, sources);
     let critical = found.critical.and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
     // A pair that is open at the critical step is the likeliest cause.
-    let mut violated = violations(steps, &consecutive(steps, critical));
+    let mut violated = separating(steps, consecutive(steps, critical), passing);
     if violated.is_empty() {
-        violated = violations(steps, &consecutive(steps, None));
+        violated = separating(steps, consecutive(steps, None), passing);
     }
     if critical.is_none() && steps.len() > LONG_STEPS {
         // In a long schedule, code that runs all the time is interleaved by any context switch.
         violated.sort_by_cached_key(|violation| steps.iter().filter(|step| step.site == steps[violation.first].site).count());
     }
+    if let Some(fatal) = fatal {
+        // A pair on the same memory says more than the thread's previous step.
+        let own = violated.iter().position(|other| (other.remote, other.second) == (fatal.remote, fatal.second));
+        let fatal = own.map_or(fatal, |n| violated.remove(n));
+        violated.insert(0, fatal);
+    }
     let described = |violation: Violation| {
-        let [first, remote, second] = [violation.first, violation.remote, violation.second].map(|at| Step::of(&steps[at], sources));
+        let step = |at: usize| Step { operation: sources.verb(unmapped[at].site, steps[at].kind), ..Step::of(&steps[at], sources) };
+        let [first, remote, second] = [violation.first, violation.remote, violation.second].map(step);
         let accesses = steps[violation.first].site.zip(steps[violation.second].site);
         let unprotected = protection.zip(accesses).map(|(protection, accesses)| protection.explain(accesses, first.variable.as_deref()));
         Interleaving { first, remote, second, unprotected }
     };
     Some(violated.into_iter().map(described).collect())
+}
+
+/// The violations of some pairs, without those that passing schedules have too.
+fn separating(steps: &[TakenStep], mut pairs: Pairs, passing: &Passing<'_>) -> Vec<Violation> {
+    loop {
+        let (found, count) = (violations(steps, &pairs), pairs.len());
+        let sites = found.iter().filter_map(|own| Some([steps[own.first].site?, steps[own.remote].site?, steps[own.second].site?]));
+        sites.filter(|&sites| passing.interleave(sites)).for_each(|[first, _, second]| _ = pairs.remove(&(first, second)));
+        if pairs.len() == count {
+            return found;
+        }
+    }
+}
+
+/// For the use of something that another thread freed or destroyed: the user's last step before that, the end, and the use.
+fn use_after_end(replay: &Task<'_>, found: &FoundFailure) -> Option<Violation> {
+    let thread =
+        found.thread.filter(|_| matches!(found.kind, FailureKind::UseAfterFree | FailureKind::DoubleFree | FailureKind::Misuse))?;
+    let (steps, execution) = (found.minimized.as_ref()?, Execution::of(&exploration::trace(replay).ok()?.1, &|_| None));
+    // Steps have no addresses of synchronization objects.
+    let events = execution.events().iter().rev().filter(|event| event.does().is_some_and(|does| does != EventKind::Fail));
+    let mut events =
+        events.filter_map(|event| Some((event, event.operation.range?))).skip_while(|(event, _)| event.operation.thread != thread);
+    let (_, used) = events.next()?;
+    let (end, _) = events.find(|(event, range)| event.operation.kind.access() == Some(Rw::Write) && range.overlaps(used))?;
+    let is_own = |step: &TakenStep| step.thread == thread && step.site.is_some() && step.kind != EventKind::Fail.code();
+    let remote = (end.step as usize).checked_sub(1).filter(|&at| steps.get(at).is_some_and(|step| step.thread != thread))?;
+    let second = steps.iter().rposition(is_own).filter(|&at| at > remote)?;
+    Some(Violation { first: steps[..remote].iter().rposition(is_own)?, remote, second })
 }
 
 /// A failure's steps, of which those access nothing that cannot be its cause: the bookkeeping of Rust's standard library for threads,

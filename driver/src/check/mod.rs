@@ -16,6 +16,7 @@ pub(crate) mod memory;
 pub(crate) mod missed;
 mod options;
 pub(crate) mod parts;
+mod passing;
 pub(crate) mod plain;
 mod precautions;
 pub(crate) mod prediction;

@@ -1,0 +1,83 @@
+//! What passing schedules interleave too. Such a pair, like the two reads of a polling loop, is not why another schedule fails.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::setup::{MostSteps, Setup};
+use explorer::target::watch::{Ending, Explored};
+use model::ids::SiteKey;
+use model::trace::Operation;
+use predictor::execution::Execution;
+
+use super::exploration::{self, Task};
+use crate::build::sources::Sources;
+
+/// So many random schedules are run, until they have so many steps or accesses in all.
+const SAMPLES: u64 = 12;
+const MOST_STEPS: u64 = 200_000;
+
+/// The accesses of some random executions that did not fail, at the user's calls. They are run when first needed.
+pub(super) struct Passing<'p> {
+    task: &'p Task<'p>,
+    explored: &'p Explored,
+    sources: &'p Sources<'p>,
+    runs: OnceCell<Vec<Vec<Operation>>>,
+}
+
+impl<'p> Passing<'p> {
+    pub(super) fn of(task: &'p Task<'p>, explored: &'p Explored, sources: &'p Sources<'p>) -> Self {
+        Self { task, explored, sources, runs: OnceCell::new() }
+    }
+
+    /// Whether most of the passing executions that have a pair, have the remote access between its two.
+    pub(super) fn interleave(&self, sites: [SiteKey; 3]) -> bool {
+        let seen: Vec<bool> = self.runs.get_or_init(|| self.run()).iter().filter_map(|run| is_interleaved(run, sites)).collect();
+        2 * seen.iter().filter(|&&is| is).count() > seen.len()
+    }
+
+    fn run(&self) -> Vec<Vec<Operation>> {
+        let (Explored { found, habits, threads, .. }, mut runs, mut length) = (self.explored, Vec::new(), 0);
+        for seed in 0..SAMPLES {
+            let setup = Setup {
+                strategy: Config { name: Name::Pos, preemptions: Preemptions::Unlimited, executions: Some(1), seed },
+                steps: MostSteps::Number(MOST_STEPS - length),
+                shared: found.shared.clone(),
+                threads: *threads,
+                replay: None,
+                ..exploration::replaying(Vec::new(), None, *habits)
+            };
+            let Ok((sample, records)) = exploration::trace(&Task { setup: &setup, ..*self.task }) else { break };
+            if sample.found.failures.is_empty() && !sample.timed_out {
+                let execution = Execution::of(&records, &|site| self.sources.users_function(site));
+                runs.push(execution.events().iter().map(|event| event.operation).filter(|own| own.kind.access().is_some()).collect());
+            }
+            length += records.len() as u64;
+            if length >= MOST_STEPS || sample.timed_out || sample.ending != Ending::Ended {
+                break;
+            }
+        }
+        runs
+    }
+}
+
+/// `None` if no thread makes the first and then the second access to one address.
+fn is_interleaved(run: &[Operation], [first, remote, second]: [SiteKey; 3]) -> Option<bool> {
+    // By address and thread: whether the remote access has come since the first.
+    let (mut open, mut found) = (BTreeMap::new(), None);
+    for (access, range) in run.iter().filter_map(|access| Some((access, access.range?))) {
+        if access.site == Some(remote) {
+            let within = open.range_mut(range.address..range.address.saturating_add(range.length.into()));
+            let threads = within.flat_map(|(_, threads): (_, &mut BTreeMap<_, bool>)| threads);
+            threads.filter(|(thread, _)| **thread != access.thread).for_each(|(_, is)| *is = true);
+        }
+        if access.site == Some(second) {
+            found = found.max(open.get_mut(&range.address).and_then(|threads| threads.remove(&access.thread)));
+        }
+        if access.site == Some(first) {
+            open.entry(range.address).or_default().insert(access.thread, false);
+        }
+    }
+    found
+}

@@ -4,7 +4,7 @@
 set -eu
 
 # The compiler and the libraries that atomfix itself is built with; kernels and tests.
-packages="clang-22 llvm-22 llvm-22-dev lld-22 libclang-rt-22-dev g++ make cmake meson ninja-build binutils gdb libjemalloc-dev"
+packages="clang-22 llvm-22 llvm-22-dev libclang1-22 lld-22 libclang-rt-22-dev g++ make cmake meson ninja-build binutils gdb libjemalloc-dev"
 # Real programs, unmodified, from Debian's sources: memcached (its test suite is in Perl), pbzip2, zstd.
 packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 # Kernels that call zlib; leveldb's db_bench, SQLite's amalgamation, x264's assembly, and the load for redis.

@@ -35,7 +35,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 chmod 755 "$work"
 environment=${CONDA_ENV:-$work/llvm}
-[ -d "$environment" ] || micromamba create -y -p "$environment" -c conda-forge clangxx=22 llvm-tools=22
+[ -d "$environment" ] || micromamba create -y -p "$environment" -c conda-forge clangxx=22 libclang=22 llvm-tools=22
 mkdir "$work/unpacked here" "$work/home"
 tar -xf "$1" --strip-components=1 -C "$work/unpacked here"
 cp "$top/benchmarks/programs/log_rotation/main.c" "$top/docs/examples/queue_test.c" "$work/home"

@@ -34,6 +34,7 @@ mod members;
 mod moved;
 mod open;
 mod own_functions;
+mod parsing;
 mod recompile;
 mod record;
 mod relink;

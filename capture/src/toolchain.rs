@@ -24,6 +24,8 @@ const FOLDERS: [&str; 5] = [
 ];
 /// The shared library that `atomfix-passes` loads.
 const LIBRARY: &str = "libLLVM.so.22.1";
+/// libclang as Debian, other distributions and conda-forge name it.
+const LIBCLANG: [&str; 4] = ["libclang-22.so.1", "libclang.so.22.1", "libclang.so.13", "libclang.so"];
 const LOADER_VARIABLE: &str = "LD_LIBRARY_PATH";
 
 /// A tool that we run.
@@ -98,14 +100,23 @@ pub fn version_of(tool: &Path) -> Option<String> {
 #[must_use]
 pub fn with_llvm_library(program: &Path) -> Command {
     let mut command = Command::new(program);
-    let prefix = find(Tool::Clang).ok().and_then(|clang| Some(clang.canonicalize().ok()?.parent()?.parent()?.to_owned()));
-    let folders = prefix.into_iter().flat_map(|prefix| ["lib", "lib64"].map(|name| prefix.join(name)));
-    let own = folders.filter(|folder| folder.join(LIBRARY).exists());
+    let own = library_folders().filter(|folder| folder.join(LIBRARY).exists());
     let given = env::var_os(LOADER_VARIABLE).filter(|given| !given.is_empty());
     if let Ok(all) = env::join_paths(given.iter().flat_map(env::split_paths).chain(own)) {
         command.env(LOADER_VARIABLE, all);
     }
     command
+}
+
+/// The libclang in the prefix of clang.
+#[must_use]
+pub fn libclang() -> Option<PathBuf> {
+    library_folders().flat_map(|folder| LIBCLANG.map(|name| folder.join(name))).find(|path| path.is_file())
+}
+
+fn library_folders() -> impl Iterator<Item = PathBuf> {
+    let prefix = find(Tool::Clang).ok().and_then(|clang| Some(clang.canonicalize().ok()?.parent()?.parent()?.to_owned()));
+    prefix.into_iter().flat_map(|prefix| ["lib", "lib64"].map(|name| prefix.join(name)))
 }
 
 fn search_path() -> Vec<PathBuf> {

@@ -116,6 +116,7 @@ fn the_crates_form_a_star() {
         "report" => &["judge", "proposer"],
         "judge" => &["predictor", "outline"],
         "passes" => &["outline"],
+        "passes/clang" => &["proposer"],
         "properties" | "runtime-rt/monitor" => &["monitors"],
         "runtime-rt/gate" => &["explorer"],
         "passes/plugin" => &["passes"],

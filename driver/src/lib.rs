@@ -53,6 +53,7 @@ pub use base::event::{Event, Observer};
 pub use base::input::write;
 pub use base::settings::SearchSettings;
 pub use base::wording;
+pub use build::declarations::libclang_version;
 pub use build::rust::link_rust;
 pub use build::source_files::SourceFiles;
 pub use build::units::{PASSES, passes};

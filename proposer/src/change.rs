@@ -5,12 +5,15 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use similar::{ChangeTag, TextDiff};
 
+/// A byte that is not UTF-8 stands in a text as the private-use character with this number added.
+const ESCAPE: u32 = 0x10_ff00;
+
 /// A source file.
 #[derive(Clone, Debug)]
 pub struct SourceFile {
     /// Relative to the top of the project; absolute if it is not part of it.
     pub path: String,
-    /// Its content, byte for byte.
+    /// Its content; see [`decode`].
     pub text: String,
 }
 
@@ -50,4 +53,51 @@ pub fn unified(path: &str, old: &str, new: &str) -> String {
     // A tab ends a name that has blanks.
     let end = if path.contains(' ') { "\t" } else { "" };
     TextDiff::from_lines(old, new).unified_diff().header(&format!("a/{path}{end}"), &format!("b/{path}{end}")).to_string()
+}
+
+/// The text of a file in any encoding that extends ASCII. [`encode`] gives the same bytes back.
+#[must_use]
+pub fn decode(bytes: &[u8]) -> String {
+    let (mut text, escape) = (String::with_capacity(bytes.len()), |byte: &u8| char::from_u32(ESCAPE + u32::from(*byte)));
+    for chunk in bytes.utf8_chunks() {
+        for letter in chunk.valid().chars() {
+            match escaped(letter) {
+                Some(_) => text.extend(letter.to_string().as_bytes().iter().filter_map(escape)),
+                None => text.push(letter),
+            }
+        }
+        text.extend(chunk.invalid().iter().filter_map(escape));
+    }
+    text
+}
+
+/// The bytes to write for a text that comes from [`decode`], or has parts of one.
+#[must_use]
+pub fn encode(text: &str) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(text.len());
+    for letter in text.chars() {
+        match escaped(letter) {
+            Some(byte) => bytes.push(byte),
+            None => bytes.extend(letter.encode_utf8(&mut [0; 4]).bytes()),
+        }
+    }
+    bytes
+}
+
+/// The byte that a character stands for.
+pub(crate) fn escaped(letter: char) -> Option<u8> {
+    u8::try_from(u32::from(letter).checked_sub(ESCAPE)?).ok().filter(|byte| !byte.is_ascii())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_bytes_come_back_and_utf8_stays_readable() {
+        for bytes in [&b"Gr\xf6\xdfe"[..], "Größe".as_bytes(), "\u{10fff6}".as_bytes(), b"\xf4\x8f"] {
+            assert_eq!(encode(&decode(bytes)), bytes);
+        }
+        assert_eq!(decode("Größe".as_bytes()), "Größe");
+    }
 }

@@ -38,6 +38,8 @@ pub(crate) struct Draft<'a> {
     pub(crate) siblings: Siblings<'a>,
     /// Whether it takes the mutex of an object that the data is part of.
     pub(crate) is_in_owner: bool,
+    /// Whether the statements that it repairs call foreign code, so that a longer section is no choice.
+    pub(crate) is_around_callback: bool,
 }
 
 /// Other functions that use the data of a patch without its mutex.
@@ -46,13 +48,18 @@ pub(crate) struct Siblings<'a> {
     /// Those that can safely take it, and the edits that make them.
     pub(crate) mended: Vec<Item<'a>>,
     pub(crate) edits: Edits<'a>,
-    /// The names of the others that never ran.
+    /// The names of the others.
     pub(crate) left: Vec<String>,
 }
 
 impl<'a> Case<'a> {
     pub(crate) fn new(code: &'a Code<'a>, observed: &'a Observed, suspect: Suspect) -> Self {
         Self { variables: suspect.variables(code, observed), code, observed, suspect, spared: BTreeSet::new() }
+    }
+
+    /// Another guess, at single accesses.
+    pub(crate) fn at(&self, points: impl IntoIterator<Item = Point>) -> Self {
+        Self::new(self.code, self.observed, Suspect::at(points))
     }
 
     /// The same without a lock around atomic updates whose result is not used, if the regions alone conflict in the failure. Such an
@@ -62,7 +69,7 @@ impl<'a> Case<'a> {
         let is_lone_update = |&n: &usize| {
             let access = &observed.accesses[n];
             let is_update = |item: Item<'a>| {
-                let called = item.field("function").is_some_and(|called| called.name().contains("fetch"));
+                let called = item.library_call().is_some_and(|name| name.contains("fetch"));
                 called || item.is("update_expression") || item.field("operator").is_some_and(|own| matches!(own.text(), "+=" | "-="))
             };
             let statement = || code.token(*access.stack.last()?)?.ancestors().find(|item| item.is_statement() || item.is_body());
@@ -75,6 +82,11 @@ impl<'a> Case<'a> {
         (is_enough && !spared.is_empty()).then(|| Self { spared, ..Self::new(code, observed, suspect.clone()) })
     }
 
+    /// Whether the threads and atomics of C++ can be used.
+    pub(crate) fn is_cpp11(&self) -> bool {
+        self.suspect.regions.iter().all(|region| self.code.is_cpp11(region.head.0))
+    }
+
     pub(crate) fn is_cpp(&self) -> bool {
         self.suspect.regions.iter().all(|region| self.code.is_cpp(region.head.0))
     }
@@ -82,7 +94,16 @@ impl<'a> Case<'a> {
 
 impl<'a> Draft<'a> {
     pub(crate) fn new(title: String, why: String, edits: Edits<'a>) -> Self {
-        Self { title, sentences: vec![why], edits, runs: Vec::new(), about: Vec::new(), siblings: Siblings::default(), is_in_owner: false }
+        Self {
+            title,
+            sentences: vec![why],
+            edits,
+            runs: Vec::new(),
+            about: Vec::new(),
+            siblings: Siblings::default(),
+            is_in_owner: false,
+            is_around_callback: false,
+        }
     }
 
     pub(crate) fn about(self, points: impl IntoIterator<Item = Point>) -> Self {
@@ -92,7 +113,8 @@ impl<'a> Draft<'a> {
     /// With its siblings mended, if any can be; and without, in case that does not compile or is too long.
     pub(crate) fn variants(mut self) -> Vec<Self> {
         let Siblings { mended, edits, left } = std::mem::take(&mut self.siblings);
-        let mended: Vec<String> = mended.into_iter().map(function_of).collect();
+        // Without sections of its own, a patch is all of these already.
+        let mended: Vec<String> = mended.into_iter().filter(|_| !self.runs.is_empty()).map(function_of).collect();
         let told = |names: &[String]| {
             let more = names.len().checked_sub(MOST_NAMED).filter(|&more| more > 0).map(|more| format!("{more} more"));
             let all = listed(names.iter().take(MOST_NAMED).cloned().chain(more));

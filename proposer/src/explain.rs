@@ -9,11 +9,22 @@ use crate::evidence::code::{Code, Point};
 use crate::evidence::observed::{Moment, Observed};
 use crate::evidence::suspect::Suspect;
 use crate::involved::{Frame, Involved};
-use crate::syntax::declarations::referent;
+use crate::syntax::declarations::{Variable, referent};
 use crate::syntax::item::Item;
 
 /// A call stack is shown so deep.
 const MOST_FRAMES: usize = 12;
+
+/// The access that failed on memory which another thread had freed or destroyed, after that thread's access.
+pub(super) fn use_after_end(code: &Code<'_>, observed: &Observed) -> Vec<Involved> {
+    let is_end = |moment: &Moment| {
+        let access = &observed.accesses[moment.access];
+        access.writes && access.stack.last().is_some_and(|&point| code.may_end_object(point))
+    };
+    let last =
+        observed.failing.iter().map(|(_, moments)| moments).filter(|[end, _]| is_end(end)).max_by_key(|[end, used]| (used.time, end.time));
+    last.into_iter().flatten().map(|&moment| involved(code, observed, moment)).collect()
+}
 
 /// Two conflicts between two threads in opposite directions, which no serial order explains; or else one. In the order of the execution.
 pub(super) fn accesses(code: &Code<'_>, observed: &Observed, suspect: Option<&Suspect>) -> Vec<Involved> {
@@ -35,7 +46,11 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
     let point = *access.stack.last().expect("an access has a frame");
     let verb = match access.writes {
         true if code.call(point).is_some_and(|call| call.gives_back()) => "frees",
-        true if code.call(point).is_some_and(|call| matches!(&call.callee, Callee::Direct(name) if name.ends_with("_destroy"))) => {
+        true if code.callee(point).is_some_and(|f| code.is_destructor(f)) => "destroys",
+        true if code
+            .call(point)
+            .is_some_and(|call| call.sync.is_some() && matches!(&call.callee, Callee::Direct(name) if name.ends_with("_destroy"))) =>
+        {
             "destroys"
         }
         true => "writes",
@@ -43,6 +58,7 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
         false => "reads",
     };
     let action = match (operand(code, point, access.writes), code.token(point).filter(|_| code.call(point).is_some())) {
+        _ if let Some(method) = virtual_call(code, point) => format!("calls {}", method.text()),
         (Some(operand), _) => format!("{verb} {}", operand.text()),
         (None, Some(token)) if token.is("identifier") => format!("calls {}", token.text()),
         (None, _) => format!("{verb} shared memory"),
@@ -56,7 +72,12 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
             .trim()
             .to_owned(),
     };
+    let is_local = |named: &Item<'_>| Variable::in_scope(*named).iter().any(|local| local.name.text() == named.text());
+    let named = operand(code, point, access.writes)
+        .map(Item::bare)
+        .filter(|named| virtual_call(code, point).is_none() && !is_local(named) && access.sync.is_none());
     Involved {
+        data: named.map(|named| format!("{}::{}", named.class().unwrap_or_default(), named.name())).unwrap_or_default(),
         thread: moment.thread.0,
         action,
         stack: access.stack.iter().rev().take(MOST_FRAMES).map(frame).collect(),
@@ -64,10 +85,17 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
     }
 }
 
+/// The name of the method, if an access looks up a virtual call.
+fn virtual_call<'a>(code: &Code<'a>, point: Point) -> Option<Item<'a>> {
+    let token = code.token(point).filter(|token| token.is("identifier") || token.is("field_identifier"))?;
+    let is_called = token.expression().parent().is_some_and(|call| call.field("function") == Some(token.expression()));
+    (is_called && code.nodes(point.0).any(|other| code.is_callback(other) && code.position(other) == code.position(point))).then_some(token)
+}
+
 /// The expression that an access is about: for a local reference, what it refers to; for the read of a copy, its source.
 fn operand<'a>(code: &Code<'a>, point: Point, writes: bool) -> Option<Item<'a>> {
     let token = code.token(point)?;
-    let mut named = token.accessed()?;
+    let mut named = code.accessed(point)?;
     let copies = code.program.functions[point.0].node(point.1).accesses().iter().any(|own| own.rw.writes());
     if !writes
         && copies

@@ -10,6 +10,9 @@ pub struct Involved {
     pub thread: u32,
     /// `reads queue->head`.
     pub action: String,
+    /// The variable or field, with the class of the method that accesses it; empty if it is not known.
+    #[serde(default)]
+    pub data: String,
     /// Innermost first; never empty.
     pub stack: Vec<Frame>,
     /// Where the thread took each mutex that it holds.

@@ -8,6 +8,8 @@ pub mod change;
 
 mod involved;
 
+pub mod facts;
+
 pub mod syntax;
 
 mod evidence;
@@ -16,9 +18,13 @@ mod draft;
 
 mod locks;
 
+mod sections;
+
 mod mechanisms;
 
 mod explain;
+
+mod ranking;
 
 mod candidates;
 

@@ -14,6 +14,7 @@ use crate::locks::cover::Extent;
 use crate::locks::new::{Origin, global};
 use crate::syntax::edits::Edits;
 use crate::syntax::file::Sources;
+use crate::syntax::render::render;
 
 /// A patch with a count of what it repairs.
 #[derive(Clone, Debug)]
@@ -49,6 +50,6 @@ pub fn of_plan<'l>(program: &Program, files: &BTreeMap<String, SourceFile>, lock
             Err(why) => left_out.push(format!("{} ({}): {why}", lock.id, lock.variable)),
         }
     }
-    let diff = edits.applied().into_iter().flatten().map(|(file, new)| unified(&file.path, &file.text, &new)).collect();
+    let diff = render(&edits).into_iter().flatten().map(|(file, new)| unified(&file.path, &file.text, &new)).collect();
     Patch { diff, patched, left_out }
 }

@@ -1,6 +1,7 @@
 //! The process that has LLVM: `atomfix` starts it for what the passes do, so that all else starts without LLVM, and outlives its end.
 //!
-//! Reads an order to its end, does it, and writes the answer (`passes::serve`). It is no command for people.
+//! Reads an order to its end, does it, and writes the answer (`passes::serve`). With `--declarations SOURCE ARGUMENTS` it
+//! writes what libclang says of a unit, and with `--declarations` alone its version. It is no command for people.
 #![expect(clippy::print_stderr, clippy::print_stdout, reason = "what fails is said to the user of `atomfix`")]
 
 use std::io::{Read, Write};
@@ -11,13 +12,15 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     // For `atomfix doctor`: that it starts says that LLVM was found.
-    if std::env::args_os().any(|argument| argument == "--version") {
+    if std::env::args_os().nth(1).is_some_and(|argument| argument == "--version") {
         println!("atomfix-passes {}", env!("CARGO_PKG_VERSION"));
         return ExitCode::SUCCESS;
     }
-    let mut order = Vec::new();
-    let answer = std::io::stdin().read_to_end(&mut order).map_err(|error| error.to_string());
-    let answer = answer.and_then(|_| passes::serve(&order).map_err(|error| error.to_string()));
+    let arguments: Vec<String> = std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned()).collect();
+    let answer = match arguments.split_first() {
+        Some((job, rest)) if job == "--declarations" => declarations(rest).map_err(|error| error.to_string()),
+        _ => serve(),
+    };
     match answer.and_then(|answer| std::io::stdout().write_all(&answer).map_err(|error| error.to_string())) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -25,4 +28,15 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+fn serve() -> Result<Vec<u8>, String> {
+    let mut order = Vec::new();
+    std::io::stdin().read_to_end(&mut order).map_err(|error| error.to_string())?;
+    passes::serve(&order).map_err(|error| error.to_string())
+}
+
+fn declarations(arguments: &[String]) -> Result<Vec<u8>, passes_clang::ClangError> {
+    let Some((source, arguments)) = arguments.split_first() else { return passes_clang::version().map(String::into_bytes) };
+    Ok(postcard::to_stdvec(&passes_clang::facts(source, arguments)?).expect("facts have a binary form"))
 }

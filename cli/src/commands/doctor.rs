@@ -47,6 +47,7 @@ pub(crate) fn run(arguments: &Arguments, detail: Detail) -> anyhow::Result<ExitC
     findings.push(("C programs".to_owned(), makes_programs(Tool::Clang, C_PROGRAM)));
     findings.push(("C++ programs".to_owned(), makes_programs(Tool::ClangCxx, CXX_PROGRAM)));
     findings.push((format!("{}-{}", Tool::Lld.name(), toolchain::VERSION), optional(version(Tool::Lld), "`-fuse-ld=lld`")));
+    findings.push(("libclang".to_owned(), libclang()));
     findings.push(("make".to_owned(), optional(runs("make", "make"), "a project with a Makefile")));
     findings.push(("z3".to_owned(), optional(runs("z3", "z3"), "`check --strategy mcr`")));
     findings.push(("git".to_owned(), optional(runs("git", "git"), "`check --changed-since`")));
@@ -124,6 +125,10 @@ fn optional(finding: Finding, user: &str) -> Finding {
         Finding::Bad { mend, .. } => Finding::Note(format!("missing; only {user} needs it: {mend}")),
         good => good,
     }
+}
+
+fn libclang() -> Finding {
+    driver::libclang_version().map_or_else(|Failure { what, next, .. }| Finding::Note(format!("{what}: {next}")), Finding::Good)
 }
 
 /// Whether `cargo atomfix` would find a toolchain here.

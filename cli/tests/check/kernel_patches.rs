@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 
 use benchmarks::expect::{self, Verdict};
 
-use crate::check::patches::repaired;
+use crate::check::patches::repaired_whatever_the_names;
 use crate::check::sandbox::Sandbox;
 
 fn check(name: &str) {
     let (sandbox, kernel) = (Sandbox::new(), expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0));
     let name = format!("{name}.{}", kernel.source.extension().expect("a suffix").display());
     sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
-    let compile = format!("{} {name}", if name.ends_with(".c") { "cc" } else { "c++" });
-    let patch = repaired(&sandbox, &compile, &kernel.expectation.arguments.check.join(" "));
+    let patch = repaired_whatever_the_names(&sandbox, &[&name], &kernel.expectation.arguments.check.join(" "));
     assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
 }
 

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::check::renaming::Renaming;
 use crate::check::sandbox::{LOST_UPDATE, Sandbox, compiled};
 
 /// The patch for the failure that `check` finds, which must repair the program.
@@ -17,6 +18,25 @@ pub(super) fn repaired(sandbox: &Sandbox, compile: &str, arguments: &str) -> Str
     sandbox.read("app.patch")
 }
 
+/// The patch for some files of a sandbox, of which the first is compiled. Its title and diff must be those in `tests/patches/expected`.
+///
+/// `ATOMFIX_BLESS=1` writes those from the program as it is. Otherwise the program gets misleading names first.
+#[track_caller]
+pub(super) fn repaired_whatever_the_names(sandbox: &Sandbox, files: &[&str], arguments: &str) -> String {
+    let is_blessing = std::env::var_os("ATOMFIX_BLESS").is_some();
+    let renaming = if is_blessing { Renaming::default() } else { Renaming::apply(sandbox, files) };
+    let compile = format!("{} {}", if files[0].ends_with(".c") { "cc" } else { "c++" }, files[0]);
+    let patch = renaming.undo(&repaired(sandbox, &compile, arguments));
+    let (message, diff) = patch.split_at(patch.find("\n--- ").expect("a diff"));
+    let essence = format!("{}{diff}", message.lines().next().unwrap_or_default());
+    let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/patches/expected/{}.diff", files[0]));
+    if is_blessing {
+        std::fs::write(&golden, &essence).expect("a writable folder");
+    }
+    assert!(essence == std::fs::read_to_string(&golden).unwrap_or_default(), "{} differs from:\n{patch}", golden.display());
+    format!("{}{diff}", message.replace('\n', " "))
+}
+
 /// Two threads call `add(1)`, and `total()` must then be 2.
 const MAIN: &str = "#include <assert.h>\n#include <pthread.h>\nvoid add(int);\nint total(void);
 static void *run(void *p) { add(1); return p; }
@@ -27,7 +47,8 @@ fn each_shape_of_c_gets_its_mechanism_with_the_line_ends_and_byte_order_mark_of_
     let mutex = "static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;\n#define TAKE(x) pthread_mutex_lock(&x)\n#define DROP(x) pthread_mutex_unlock(&x)";
     for (declared, body, expected) in [
         ("", "n += k;", "+static _Atomic int n;\r\n"),
-        ("", "if (k)\n    n = n * 1 + k; // counted\n  else\n    n--;", "+  if (k) {\r\n+    pthread_mutex_lock(&n_lock);\r\n"),
+        ("", "if (k)\n    n = n * 1 + k; // counted\n  else\n    return;", "+  if (k) {\r\n+    pthread_mutex_lock(&n_lock);\r\n"),
+        ("", "if (k)\n    n = n * 1 + k;\n  else\n    n--;", "     n--;\r\n+  pthread_mutex_unlock(&n_lock);\r\n"),
         ("", "int old = n;\n  if (old > 5)\n    return;\n  n = old + k;", "+    pthread_mutex_unlock(&n_lock);\r\n     return;"),
         (
             "",
@@ -108,10 +129,11 @@ fn check_mechanism(name: &str) {
     let source = std::fs::read_to_string(folder.join(name)).expect("a program");
     let (notes, code): (Vec<&str>, _) = source.lines().partition(|line| line.starts_with("// patch: ") || line.starts_with("// not: "));
     sandbox.write(name, code.join("\n") + "\n");
-    for header in code.iter().filter_map(|line| line.strip_prefix("#include \"")?.strip_suffix('"')) {
+    let headers: Vec<&str> = code.iter().filter_map(|line| line.strip_prefix("#include \"")?.strip_suffix('"')).collect();
+    for header in &headers {
         sandbox.write(header, std::fs::read(folder.join(header)).expect("a header"));
     }
-    let patch = repaired(&sandbox, &format!("{} {name}", if name.ends_with(".c") { "cc" } else { "c++" }), "");
+    let patch = repaired_whatever_the_names(&sandbox, &[&[name], &headers[..]].concat(), "");
     assert!(!notes.is_empty());
     for (note, text) in notes.iter().filter_map(|note| note.split_once(": ")) {
         assert_eq!(patch.contains(&text.replace("\\n", "\n")), note == "// patch", "{note}: {text}\n{patch}");
@@ -130,7 +152,7 @@ macro_rules! mechanisms {
 mechanisms! {
     a_reference_count_in_a_c_header_gets_builtins_that_cpp_can_compile: "reference_count.c",
     guards_without_a_name_are_all_named: "unnamed_guard.cpp",
-    methods_that_the_test_never_ran_get_the_guard_or_are_named: "siblings.cpp",
+    methods_that_the_test_never_ran_get_the_guard: "siblings.cpp",
     of_two_mutexes_that_of_the_data_is_held_over_all_its_uses: "two_mutexes.cpp",
     no_guard_goes_into_a_virtual_function_that_unused_code_calls_under_the_mutex: "virtual_under_lock.cpp",
     the_lock_goes_into_the_wrapper_as_elsewhere: "wrapper_layer.c",
@@ -167,6 +189,15 @@ mechanisms! {
     branches_and_overloads_that_never_ran_get_the_guard: "other_branches.cpp",
     an_atomic_update_that_needs_no_lock_gets_none: "lone_update.c",
     the_message_names_the_field_that_races: "copied_field.c",
+    a_pointer_is_copied_before_the_unlock: "copied_pointer.c",
+    a_flag_is_tested_again_under_the_lock: "tested_early.c",
+    a_return_gets_its_unlock: "missing_unlock.c",
+    a_derived_destructor_stops_the_thread: "derived_teardown.cpp",
+    a_load_moves_below_its_check: "early_load.c",
+    a_cancellation_waits_for_its_callback: "late_callback.cpp",
+    a_cancellation_in_c_waits_for_its_callback: "late_callback.c",
+    a_struct_gets_a_mutex_in_each_object: "struct_member.c",
+    a_twin_function_notifies_under_the_mutex_too: "twin_notifier.c",
 }
 
 /// Two threads update `n` around a call of `pause_here`.

@@ -1,9 +1,8 @@
-// withdraw() forgets the mutex, and so do two methods that never run. One calls out, so it is only named.
+// withdraw() forgets the mutex, and so do two methods that never run. One calls out, so it reads a copy.
 // patch: void Account::withdraw(int amount) {\n+  Guard guard(mutex_);
 // patch:   bool is_empty() const {\n+    Guard guard(mutex_);
 // patch: +  mutable Mutex mutex_;
-// patch: Account::show.
-// not: (int)) {\n+
+// patch: +    const auto balance = [&] { Guard guard(mutex_); return balance_; }();\n+    print(balance);
 #include "guard.h"
 
 class Account {

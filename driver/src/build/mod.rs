@@ -1,5 +1,6 @@
 //! What is made from a program's bitcode: its extract, and its recording, hardened and gated builds.
 
+pub(crate) mod declarations;
 pub(crate) mod extracted;
 pub(crate) mod gated;
 pub(crate) mod mechanisms;

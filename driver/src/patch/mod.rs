@@ -1,8 +1,10 @@
-//! Finds a source patch for each bug: `report::patch` proposes, and each proposal is compiled and explored without injected locks.
+//! Finds a source patch for each bug: `proposer` proposes, and each proposal is compiled and explored without injected locks.
 
 mod stored;
 
 mod branches;
+
+mod declarations;
 
 mod workspace;
 

@@ -183,7 +183,11 @@ impl<'a> Search<'a> {
             (bug.location, bug.reasons) = ("?".to_owned(), vec!["the execution hits a limit; use a test that ends sooner".to_owned()]);
             return Ok((bug, Vec::new()));
         }
-        let (program, sources) = (probe.subject().extracted(conditions.observer)?, workspace.sources(&version.overlay)?);
+        let (program, mut sources) = (probe.subject().extracted(conditions.observer)?, workspace.sources(&version.overlay)?);
+        let declarations = (depth == Depth::Patches).then(|| workspace.declarations(&version.overlay)).transpose()?;
+        if let Some(declarations) = declarations.clone() {
+            sources = sources.with_facts(move |path| declarations.of_file(path));
+        }
         let (code, mut observed) = (Code::new(&program, &sources, readable), Observed::default());
         let (trace, critical) = probe.failing(found, habits)?;
         observed.add_failing(&code, &trace, critical);
@@ -196,7 +200,7 @@ impl<'a> Search<'a> {
         let evidence = Evidence::new(&code, &observed, found.kind, repairs, &constraints);
         let (candidates, reasons) = if depth == Depth::Patches { evidence.candidates() } else { Default::default() };
         (bug.location, bug.accesses, bug.reasons) = (probe.location(found, habits), evidence.accesses(), reasons);
-        Ok((bug, candidates))
+        declarations.and_then(|own| own.failure()).map_or(Ok((bug, candidates)), Err)
     }
 
     fn verified(&self, edits: &[Candidate], version: &Version<'a>) -> Verified {
@@ -229,13 +233,14 @@ fn without(edits: &[Candidate], n: usize, overlay: &Overlay) -> Option<(Vec<Cand
     Some((rest, overlay.collect::<Option<_>>()?))
 }
 
-/// Whether two failures come from one statement. Line numbers differ between versions, so they only count where there is no source.
+/// Whether two failures come from one statement or one variable. Line numbers differ between versions, so they only count where there is no source.
 pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {
     let statements = |bug: &Bug| {
         let frames = bug.accesses.iter().map(|access| &access.stack[0]);
         frames.map(|own| (own.function.clone(), if own.code.is_empty() { &own.place } else { &own.code }.clone())).collect::<BTreeSet<_>>()
     };
-    !statements(one).is_disjoint(&statements(other))
+    let data = |bug: &Bug| bug.accesses.iter().map(|access| access.data.clone()).filter(|data| !data.is_empty()).collect::<BTreeSet<_>>();
+    !statements(one).is_disjoint(&statements(other)) || !data(one).is_disjoint(&data(other))
 }
 
 fn with_lines_to_look_at(mut bug: Bug) -> Bug {

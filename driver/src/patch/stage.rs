@@ -175,7 +175,7 @@ fn write(options: &Options, named: &Subject, mut stored: Stored, failures: Failu
     }
     let mut diagnosed = Diagnosed::default();
     (diagnosed.root, diagnosed.bugs) = (root(&files), stored.bugs.clone());
-    input::write(&options.output, diagnosed.patch_file().as_bytes())?;
+    input::write(&options.output, &proposer::change::encode(&diagnosed.patch_file()))?;
     Ok(diagnosed)
 }
 

@@ -64,7 +64,7 @@ impl Stored {
         let mut seen = BTreeSet::new();
         let mut first =
             self.bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes).filter(|change| seen.insert(&change.path));
-        let applies = first.all(|change| fs::read_to_string(&change.path).is_ok_and(|text| text == change.old));
+        let applies = first.all(|change| fs::read(&change.path).is_ok_and(|bytes| proposer::change::decode(&bytes) == change.old));
         applies && !self.bugs.is_empty() && self.bugs.iter().all(|bug| bug.patch.is_some() && !bug.candidates.is_empty())
     }
 }

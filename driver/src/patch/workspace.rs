@@ -3,15 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::Path;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use capture::{CaptureError, Unit};
 use model::program::Program;
+use proposer::change::{decode, encode};
 use proposer::{Preprocessed, SourceFile, Sources};
 use tempfile::TempDir;
 
 use super::branches;
+use super::declarations::Declarations;
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::Subject;
@@ -55,6 +57,7 @@ pub(super) struct Workspace {
     files: BTreeMap<String, SourceFile>,
     /// The others: missing, ambiguous, or newer than the program.
     stale: BTreeSet<String>,
+    unedited: OnceLock<Arc<Declarations>>,
     /// How many versions were compiled.
     compiled: AtomicU32,
 }
@@ -84,7 +87,7 @@ impl Workspace {
         let read = |name: &str| named_file(name, &finder.find(name).filter(|path| own.contains(path))?);
         let names: BTreeSet<&str> = positions.map(|position| &*position.file).chain(included).collect();
         let files = names.into_iter().filter_map(read).collect();
-        Ok(Self { original: subject.clone(), parts, files, stale, compiled: AtomicU32::new(0) })
+        Ok(Self { original: subject.clone(), parts, files, stale, unedited: OnceLock::new(), compiled: AtomicU32::new(0) })
     }
 
     /// The project's files, by the compiler's names.
@@ -111,6 +114,20 @@ impl Workspace {
                 |part| if self.is_edited(part, overlay) { part.preprocess(&remaps) } else { part.preprocessed.clone() },
             );
         Ok(Sources::new(&files, &units.into_iter().flatten().collect::<Vec<_>>()))
+    }
+
+    /// Where the compiler's facts of those sources come from.
+    pub(super) fn declarations(&self, overlay: &Overlay) -> Result<Arc<Declarations>, Failure> {
+        let new = || {
+            let paths = |part: &Part| part.files().filter_map(|name| Some(self.files.get(name)?.path.clone())).collect();
+            let readable = self.parts.iter().filter(|part| part.preprocessed.is_some());
+            Ok(Arc::new(Declarations::new(readable.map(|part| (part.unit.clone(), part.source.clone(), paths(part))), remapped(overlay)?)))
+        };
+        match self.unedited.get().filter(|_| overlay.is_empty()) {
+            Some(known) => Ok(Arc::clone(known)),
+            None if overlay.is_empty() => new().inspect(|own| _ = self.unedited.set(Arc::clone(own))),
+            None => new(),
+        }
     }
 
     fn is_edited(&self, part: &Part, overlay: &Overlay) -> bool {
@@ -294,7 +311,7 @@ pub(super) fn unlinked(failure: &Failure) -> String {
 }
 
 fn named_file(name: &str, path: &Path) -> Option<(String, SourceFile)> {
-    Some((name.to_owned(), SourceFile { text: std::fs::read_to_string(path).ok()?, path: path.to_str()?.to_owned() }))
+    Some((name.to_owned(), SourceFile { text: decode(&std::fs::read(path).ok()?), path: path.to_str()?.to_owned() }))
 }
 
 /// Copies of the edited files, and the arguments that make clang read them in place of the originals.
@@ -302,7 +319,7 @@ fn remapped(overlay: &Overlay) -> Result<(TempDir, Vec<OsString>), Failure> {
     let (folder, mut arguments) = (input::scratch()?, Vec::new());
     for (n, (path, text)) in overlay.iter().enumerate() {
         let copy = folder.path().join(n.to_string());
-        input::write(&copy, text.as_bytes())?;
+        input::write(&copy, &encode(text))?;
         arguments.extend(["-remap-file".into(), [Path::new(path).as_os_str(), copy.as_os_str()].join(";".as_ref())]);
     }
     Ok((folder, arguments))

@@ -11,8 +11,10 @@ use model::operation::is_standard_library;
 use model::program::{Call, Callee, Function, NodeKind, Program};
 use model::site::Position;
 
+use super::effects::Effects;
 use crate::syntax::file::Sources;
 use crate::syntax::item::Item;
+use crate::syntax::preprocessed::Standard;
 use crate::syntax::run::Run;
 
 /// A function, by its place in the program, and a node of it.
@@ -27,7 +29,9 @@ pub struct Code<'a> {
     pub(crate) sites: BTreeMap<SiteKey, Point>,
     /// For each function, whether it is outside the C++ library.
     pub(crate) is_users: Vec<bool>,
-    by_name: BTreeMap<String, usize>,
+    pub(super) by_name: BTreeMap<String, usize>,
+    /// The effects of each function.
+    pub(super) summaries: OnceCell<Vec<Effects>>,
     /// For each function, those that it calls, and its calls that synchronize or block.
     calls: Vec<(BTreeSet<usize>, Vec<&'a Call>)>,
     /// For each function that gets no frame, whether it may call the user's code.
@@ -54,6 +58,7 @@ impl<'a> Code<'a> {
             sites: program.sites().into_iter().map(|(site, (function, node))| (site, (function.index(), node))).collect(),
             is_users: program.functions.iter().map(|function| !is_standard_library(&function.name)).collect(),
             by_name: program.functions.iter().map(Function::call_name).zip(0..).collect(),
+            summaries: OnceCell::new(),
             by_file: BTreeMap::new(),
             calls: Vec::new(),
             calls_out: Vec::new(),
@@ -113,6 +118,19 @@ impl<'a> Code<'a> {
         Item::around(file, &(at..at + 1))
     }
 
+    /// The variable or field that a node accesses.
+    pub(crate) fn accessed(&self, point: Point) -> Option<Item<'a>> {
+        let token = self.token(point)?;
+        // The load of a function pointer has the position of its call.
+        let starting = token.ancestors().take_while(|item| item.start() == token.start());
+        let called = starting.filter_map(|item| item.field("function")).last().map(Item::bare);
+        let is_pointer = |_: &Item<'a>| {
+            let mut later = self.nodes(point.0).skip(point.1.index() + 1).filter(|&other| self.position(other) == self.position(point));
+            self.call(point).is_none() && later.next().is_some_and(|next| self.is_callback(next))
+        };
+        called.filter(is_pointer).or_else(|| token.accessed())
+    }
+
     /// `file:line`, or `?`.
     pub(crate) fn place(&self, point: Point) -> String {
         self.position(point).map_or_else(|| "?".to_owned(), |position| (self.readable)(&format!("{}:{}", position.file, position.line)))
@@ -124,8 +142,35 @@ impl<'a> Code<'a> {
         lambda.map_or_else(|| name.replace("(anonymous namespace)::", ""), |outer| format!("a lambda in {outer}"))
     }
 
+    pub(crate) fn is_constructor(&self, f: usize) -> bool {
+        self.definition(f)
+            .is_some_and(|own| own.class().is_some() && own.function_name().map(Item::text) == own.class() && own.is("function_definition"))
+    }
+
+    pub(crate) fn is_destructor(&self, f: usize) -> bool {
+        self.function_name(f).contains("::~")
+    }
+
+    /// Whether a node frees memory or destroys a synchronization object, by itself or within the C++ library.
+    pub(crate) fn may_end_object(&self, point: Point) -> bool {
+        let is_end = |point: Point| self.call(point).is_some_and(|call| call.gives_back() || is(call, &[SyncOp::Manage]));
+        is_end(point)
+            || self.callee(point).is_some_and(|f| self.is_destructor(f))
+            || self.reached(&[point]).into_iter().flat_map(|f| self.nodes(f)).any(is_end)
+    }
+
     pub(crate) fn is_cpp(&self, f: usize) -> bool {
         !self.program.functions[f].module.ends_with(".c")
+    }
+
+    /// Whether a function can use the threads and atomics of C++.
+    pub(crate) fn is_cpp11(&self, f: usize) -> bool {
+        self.is_cpp(f) && self.sources.standard != Some(Standard::Cpp98)
+    }
+
+    /// The definition of a function in the source.
+    pub(crate) fn definition(&self, f: usize) -> Option<Item<'a>> {
+        self.nodes(f).find_map(|point| self.token(point)?.function())
     }
 
     pub(crate) fn call(&self, (f, node): Point) -> Option<&'a Call> {
@@ -177,12 +222,16 @@ impl<'a> Code<'a> {
 
     /// The call of a function pointer, virtual method or `std::function` in some statements.
     pub(crate) fn callback(&self, run: Run<'_>) -> Option<Point> {
+        self.points(run).into_iter().find(|&point| self.is_callback(point))
+    }
+
+    pub(crate) fn is_callback(&self, point: Point) -> bool {
         let is_callback = |call: &Call| match &call.callee {
             Callee::Direct(name) => name.starts_with("_ZNKSt8function") && name.contains("EclE"),
             Callee::Indirect(_) | Callee::OneOf(_) => true,
             Callee::Assembly => false,
         };
-        self.points(run).into_iter().find(|&point| self.call(point).is_some_and(is_callback))
+        self.call(point).is_some_and(is_callback)
     }
 }
 
@@ -199,11 +248,6 @@ fn calls_back(call: &Call) -> bool {
 /// Takes a lock.
 pub(crate) fn locks(call: &Call) -> bool {
     is(call, &[SyncOp::Lock, SyncOp::ReadLock, SyncOp::TryLock])
-}
-
-/// Releases one.
-pub(crate) fn unlocks(call: &Call) -> bool {
-    is(call, &[SyncOp::Unlock])
 }
 
 /// Waits on a condition variable.

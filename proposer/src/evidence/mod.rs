@@ -1,6 +1,10 @@
 //! Where a bug is: from traces of executions and from regions that must be atomic, to the statements that a patch must cover.
 
+pub(crate) mod effects;
+
 pub(crate) mod code;
+
+pub(crate) mod statements;
 
 pub(crate) mod observed;
 

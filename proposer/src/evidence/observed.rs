@@ -67,15 +67,6 @@ pub(crate) struct End {
     pub(crate) held: Vec<usize>,
 }
 
-/// A call that waited for another thread, a peer or the clock.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Wait {
-    pub(crate) stack: Stack,
-    /// As [`Access::held`]; of a condition wait, with the mutex that it releases.
-    pub(crate) held: Vec<usize>,
-    pub(crate) is_condition: bool,
-}
-
 /// Executions of one build, analyzed.
 #[derive(Default)]
 pub struct Observed {
@@ -93,7 +84,6 @@ pub struct Observed {
     /// A notification, and a wait on the same condition variable.
     pub(crate) notifications: BTreeSet<[Stack; 2]>,
     pub(crate) joins: BTreeSet<Stack>,
-    pub(crate) waits: BTreeSet<Wait>,
     /// The accesses that read memory which their thread had not written.
     pub(crate) inherits: BTreeSet<usize>,
     /// The functions that ran.

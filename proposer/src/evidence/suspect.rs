@@ -153,7 +153,7 @@ impl Suspect {
         let points = accesses.filter_map(|n| observed.accesses[n].stack.last().copied());
         let ends = self.regions.iter().filter(|_| observed.conflicts.is_empty()).map(|region| region.head);
         let (mut seen, mut found) = (BTreeSet::new(), Vec::<(Variable<'a>, Item<'a>)>::new());
-        for expression in points.chain(ends).filter(|&point| seen.insert(point)).filter_map(|point| code.token(point)?.accessed()) {
+        for expression in points.chain(ends).filter(|&point| seen.insert(point)).filter_map(|point| code.accessed(point)) {
             let is_new = |variable: &Variable<'a>| found.iter().all(|(other, _)| other != variable);
             let variable = Variable::of(code.sources, expression).filter(|variable| variable.is_global() || variable.owner().is_some());
             found.extend(variable.filter(is_new).map(|variable| (variable, expression)));

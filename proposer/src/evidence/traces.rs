@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;
 
 use model::event::{EventKind, Range};
-use model::external::Blocking;
 use model::ids::ThreadId;
 use model::locking::Locking;
 use model::operation::is_self_synchronized;
@@ -15,7 +14,7 @@ use model::trace::{Kind, Operation, Record};
 use predictor::execution::{Clock, Event, EventId, Execution, Section};
 
 use super::code::{Code, Point};
-use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack, Wait};
+use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack};
 
 /// Of a larger access, only so many bytes are compared.
 const MOST_BYTES: u32 = 1 << 12;
@@ -43,7 +42,10 @@ struct Remembered {
 }
 
 /// The state of one execution.
-struct Replay<'r> {
+struct Replay<'r, 'a> {
+    code: &'r Code<'a>,
+    /// Whether each function is one.
+    constructors: HashMap<usize, bool>,
     observed: &'r mut Observed,
     index: &'r Execution,
     threads: BTreeMap<ThreadId, Thread>,
@@ -87,6 +89,8 @@ impl Observed {
     fn read(&mut self, code: &Code<'_>, trace: &[Record]) -> Read {
         let index = Execution::of(trace, &|_| None);
         let mut replay = Replay {
+            code,
+            constructors: HashMap::new(),
             observed: self,
             index: &index,
             threads: BTreeMap::new(),
@@ -105,9 +109,6 @@ impl Observed {
             locate(code, &mut replay.threads.entry(event.operation.thread).or_default().stack, point);
             replay.observed.ran.extend(point.map(|(f, _)| f));
             let is_own_business = is_self_synchronized(name) || COUNTING.iter().any(|part| name.contains(part));
-            let blocks =
-                point.and_then(|point| code.call(point)).is_some_and(|call| call.sync.is_none() && call.blocking == Some(Blocking::Peer));
-            replay.wait(time, event, closed.get(&time).copied(), blocks);
             replay.step(time, event, closed.get(&time).copied(), Some(event).filter(|_| !is_own_business).and_then(touched));
         }
         let Replay { conditions, read, .. } = replay;
@@ -119,7 +120,7 @@ impl Observed {
     }
 }
 
-impl Replay<'_> {
+impl Replay<'_, '_> {
     /// `closed` is the section that the event ends, and `range` the memory in which it may conflict.
     fn step(&mut self, time: EventId, event: &Event, closed: Option<&Section>, range: Option<Range>) {
         let (id, Some(does)) = (event.operation.thread, event.does()) else { return };
@@ -134,6 +135,9 @@ impl Replay<'_> {
         let (writes, is_atomic) = (kind.access().is_some_and(|rw| rw.writes()), kind.word().starts_with("atomic"));
         if let Some(range) = range.filter(|_| !stack.is_empty()) {
             let sync = kind.access().is_none().then_some(does);
+            // Two atomic accesses conflict whatever orders them, but an initialization is ordered by the object's publication.
+            let (code, f) = (self.code, stack[stack.len() - 1].0);
+            let is_atomic = is_atomic && !(writes && *self.constructors.entry(f).or_insert_with(|| code.is_constructor(f)));
             let access = Access { stack: stack.clone(), writes, is_atomic, sync, held: numbers.clone(), origin: thread.origin.clone() };
             let access = number(&mut self.observed.access_numbers, &access, &mut self.observed.accesses, Access::clone);
             let mutexes = held.iter().map(|&(lock, n)| (lock, self.observed.acquisitions[n].is_shared)).collect();
@@ -152,16 +156,6 @@ impl Replay<'_> {
         }
         self.read.ends.insert(id, End { thread: id, stack, does, held: numbers });
         self.threads.insert(id, thread);
-    }
-
-    /// Notes an event that waits. `blocks` says that it is in a call such as `poll`, which has no event of its own kind.
-    fn wait(&mut self, time: EventId, event: &Event, closed: Option<&Section>, blocks: bool) {
-        use EventKind::{BarrierLeave, FutexWait, Join, SemWait, Sleep, WaitRelease};
-        let is_condition = closed.is_some() && matches!(event.does(), Some(WaitRelease { .. }));
-        if blocks || is_condition || matches!(event.does(), Some(FutexWait | SemWait | BarrierLeave | Sleep | Join { .. })) {
-            let held = self.index.held(time).chain(closed).filter_map(|section| self.acquired.get(&section.since).copied()).collect();
-            self.observed.waits.insert(Wait { stack: self.threads[&event.operation.thread].stack.clone(), held, is_condition });
-        }
     }
 
     fn access(&mut self, thread: &mut Thread, new: Remembered) {

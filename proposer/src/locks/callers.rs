@@ -1,7 +1,7 @@
 //! The functions that run under a mutex because one of its sections calls them. A guard in one of them would deadlock.
 //!
 //! A test may never make the call, a template's unused methods have no code, and the target of a virtual call is not in the bitcode.
-//! So calls on the same object are followed in the source, by name.
+//! So calls on the same object are followed in the source, as C++ looks names up.
 
 use std::collections::BTreeSet;
 
@@ -15,11 +15,33 @@ use crate::syntax::item::Item;
 use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
 
-/// The functions that the sections of a mutex may call, directly or not.
-pub(super) fn called_under<'a>(code: &Code<'a>, mutex: &Mutex<'a>) -> BTreeSet<usize> {
-    let is_held = |item: &Item<'a>| idiom::operation(*item) != Some(Operation::Unlock);
-    let sections = mutex.acquisitions(code).into_iter().flat_map(|lock| lock.following().into_iter().take_while(is_held));
-    let (mut work, mut seen, mut found) = (sections.collect::<Vec<_>>(), Vec::new(), BTreeSet::new());
+/// Functions that some statements may call, directly or not.
+#[derive(Clone, Default)]
+pub(crate) struct Called<'a> {
+    /// Those that have code.
+    pub(crate) functions: BTreeSet<usize>,
+    /// Those that are called on the same object, with or without code.
+    pub(crate) definitions: Vec<Item<'a>>,
+}
+
+impl<'a> Called<'a> {
+    pub(crate) fn has(&self, code: &Code<'a>, function: Item<'a>) -> bool {
+        let mut own =
+            code.points(function.into()).into_iter().filter(|&point| code.token(point).and_then(Item::function) == Some(function));
+        self.definitions.contains(&function) || own.any(|(f, _)| self.functions.contains(&f))
+    }
+}
+
+/// By the sections of a mutex.
+pub(crate) fn called_under<'a>(code: &Code<'a>, mutex: &Mutex<'a>) -> Called<'a> {
+    let is_held = |item: &Item<'a>| idiom::operation(code, *item) != Some(Operation::Unlock);
+    called_by(code, mutex.acquisitions(code).into_iter().flat_map(|lock| lock.following().into_iter().take_while(is_held)).collect())
+}
+
+/// By some statements, up to the first unlock in each callee.
+pub(crate) fn called_by<'a>(code: &Code<'a>, mut work: Vec<Item<'a>>) -> Called<'a> {
+    let is_held = |item: &Item<'a>| idiom::operation(code, *item) != Some(Operation::Unlock);
+    let (mut seen, mut found) = (Vec::new(), BTreeSet::new());
     while let Some(item) = work.pop() {
         found.extend(code.reached(&code.points(item.into())));
         for definition in item.descendants().into_iter().flat_map(|call| targets(code, call)) {
@@ -34,12 +56,12 @@ pub(super) fn called_under<'a>(code: &Code<'a>, mutex: &Mutex<'a>) -> BTreeSet<u
             }
         }
     }
-    found
+    Called { functions: found, definitions: seen }
 }
 
 /// Whether some statements are all of a method that is not public, and which only `caller`, a public one, calls. The guard belongs there
 /// if the class has all its others in public methods.
-pub(super) fn belongs_in_public_caller<'a>(code: &Code<'a>, mutex: &Mutex<'a>, own: Run<'a>, caller: Run<'a>) -> bool {
+pub(crate) fn belongs_in_public_caller<'a>(code: &Code<'a>, mutex: &Mutex<'a>, own: Run<'a>, caller: Run<'a>) -> bool {
     let (Some(method), Some(caller)) = (own.first.definition(), caller.first.definition()) else { return false };
     let is_public = |method: Item<'a>| methods::is_public(code.sources, method);
     let takers: Vec<Item<'a>> = mutex.acquisitions(code).into_iter().filter_map(Item::definition).collect();

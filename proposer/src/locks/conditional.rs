@@ -3,25 +3,26 @@
 //! A test program usually runs only the case in which they hold, so they are read from the source.
 
 use super::idiom;
-use super::mutex::{Mutex, statements};
+use super::mutex::Mutex;
 use super::setup::initializations;
+use super::written::statements;
 use crate::evidence::code::Code;
+use crate::syntax::conditions::{Fact, known, spelling, tested};
 use crate::syntax::declarations::Variable;
-use crate::syntax::facts::{Fact, known, spelling, tested};
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
 
 /// What must stand around a new lock statement and its unlocks.
 #[derive(Default)]
-pub(super) struct Conditions<'a> {
+pub(crate) struct Conditions<'a> {
     /// Expressions that must be true, in the order of their evaluation.
-    pub(super) tests: Vec<String>,
+    pub(crate) tests: Vec<String>,
     directive: Option<&'a str>,
 }
 
 impl<'a> Conditions<'a> {
     /// For a lock of `path` before some statements. `None` if these change what is tested, so that an unlock could not repeat the test.
-    pub(super) fn of(code: &Code<'a>, mutex: &Mutex<'a>, path: &str, run: Run<'a>) -> Option<Self> {
+    pub(crate) fn of(code: &Code<'a>, mutex: &Mutex<'a>, path: &str, run: Run<'a>) -> Option<Self> {
         let (mut tests, locks) = (untested_pointers(code, path, run), mutex.acquisitions(code));
         for flag in mutex.variable.map_or_else(Vec::new, |variable| flags(code, variable, path, run)) {
             tests.extend((!tests.contains(&flag)).then_some(flag));
@@ -37,8 +38,12 @@ impl<'a> Conditions<'a> {
         Some(Self { tests, directive: declared.into_iter().find(is_needed) })
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.tests.is_empty() && self.directive.is_none()
+    }
+
     /// A lock or an unlock under them.
-    pub(super) fn around(&self, statement: &str) -> String {
+    pub(crate) fn around(&self, statement: &str) -> String {
         let tested = if self.tests.is_empty() { statement.to_owned() } else { format!("if ({}) {statement}", self.tests.join(" && ")) };
         self.directive.map_or_else(|| tested.clone(), |line| format!("{line}\n{tested}\n#endif"))
     }
@@ -52,7 +57,7 @@ fn prefixes(path: &str) -> Vec<String> {
 }
 
 /// The pointers on a path that the function tests, but neither has tested nor has used without a test when it comes to some statements.
-pub(super) fn untested_pointers(code: &Code<'_>, path: &str, run: Run<'_>) -> Vec<String> {
+pub(crate) fn untested_pointers(code: &Code<'_>, path: &str, run: Run<'_>) -> Vec<String> {
     let (macros, Some(function)) = (&code.sources.macros, run.first.function()) else { return Vec::new() };
     let tests = tested(macros, function);
     let is_doubtful = |pointer: &String| {

@@ -7,14 +7,15 @@ use std::collections::BTreeSet;
 
 use model::program::Access;
 
+use super::callers::{self, Called};
 use super::idiom::{self, Operation};
 use super::mutex::{Mutex, holding_frame};
 use super::setup::Setup;
-use super::siblings::siblings;
+use super::uses::Uses;
 use super::waiters::Waiters;
-use super::waits::waited;
-use super::{callers, habits, section, split};
-use crate::draft::{Case, Draft, MOST_NAMED, function_of, listed};
+use super::written::statements;
+use super::{section, split};
+use crate::draft::{Case, Draft, MOST_NAMED, Siblings, function_of, listed};
 use crate::evidence::code::{Code, Point, awaits_condition, awaits_thread, pauses};
 use crate::evidence::suspect::{Region, Suspect};
 use crate::syntax::edits::Edits;
@@ -27,6 +28,8 @@ use crate::syntax::tree::LOOPS;
 pub(crate) enum Extent {
     /// Nothing.
     Regions,
+    /// In place of the regions: every use of their variables in the source. What foreign code needs of them is copied.
+    Uses,
     /// The accesses that conflict with them without a common mutex.
     Races,
     /// The same, each with all of its function.
@@ -52,19 +55,20 @@ struct Cover<'c, 'a> {
     mutex: &'c Mutex<'a>,
     /// The functions that may run under the mutex already.
     inside: BTreeSet<usize>,
-    /// Whether the data is accessed by tests alone, so that a patch may change them.
-    is_in_tests: bool,
+    uses: Uses<'c, 'a>,
     is_recursive: bool,
 }
 
 /// A patch that holds a mutex, or why there is none.
 pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> Result<Draft<'a>, String> {
     let (code, observed) = (case.code, case.observed);
-    let accessed = case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses);
-    let accessed: BTreeSet<Point> = accessed.filter_map(|n| observed.accesses[n].stack.last().copied()).collect();
-    let is_in_tests = accessed.into_iter().filter_map(|point| code.token(point)).all(|token| token.file.is_test());
     let setup = Setup::of(case, mutex);
-    let mut cover = Cover { case, code, mutex, inside: inside(case, mutex), is_in_tests, is_recursive: setup.is_recursive() };
+    let (inside, is_recursive) = (inside(case, mutex), setup.is_recursive());
+    let waiters = Waiters::of(code, &setup.variable.map_or_else(Vec::new, |variable| statements(code, variable)));
+    let mut cover = Cover { case, code, mutex, uses: Uses::of(case, mutex, &inside), inside: inside.functions, is_recursive };
+    if extent == Extent::Uses {
+        return cover.all_uses(&waiters);
+    }
     let needs = cover.needs(extent);
     let (mut runs, skipped) = loop {
         let (runs, skipped) = cover.place(&needs, extent)?;
@@ -81,38 +85,32 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
         }
         cover.inside.extend(nested);
     };
-    let (mut edits, mut moved, waiters) = (Edits::default(), Vec::new(), Waiters::of(code, setup.variable, &mutex.idiom.lock));
+    let (mut edits, mut moved) = (Edits::default(), Vec::new());
     for run in &mut runs {
         moved.extend(setup.precede(&mutex.at(code, *run).map(|idiom| idiom.mutex).unwrap_or_default(), run, &mut edits)?);
     }
     let mut sections = Vec::new();
     for &run in &runs {
-        waiters.allow(run)?;
+        waiters.allow(code, run)?;
         let place = || code.points(run).first().map_or_else(|| function_of(run.first), |&point| code.place(point));
         let reader = mutex.for_reading().filter(|_| cover.only_reads(run));
         let held = section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits)
             .ok_or_else(|| format!("{}: a macro leaves the statements, or the mutex is only used under a condition", place()))?;
-        if let Some(call) = waited(case, mutex, held) {
-            return Err(format!("{}: the call waits, and would do so with {} held", code.place(call), mutex.name()));
-        }
         sections.push(held);
         cover.avoid_relocking(run, &mut edits)?;
     }
     let (name, functions) = (mutex.name(), listed(runs.iter().map(|run| function_of(run.first))));
-    let grows =
-        |run: &Run<'a>| mutex.at(code, *run).is_some_and(|idiom| run.descendants().into_iter().any(|item| idiom.operation(item).is_some()));
+    let grows = |run: &Run<'a>| {
+        mutex.at(code, *run).is_some_and(|idiom| run.descendants().into_iter().any(|item| idiom.operation(code, item).is_some()))
+    };
     let title = if runs.iter().all(grows) {
         format!("Widen the critical section of {name} in {functions}")
     } else {
         format!("Hold {name} in {functions}")
     };
     let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
-    let mut draft = Draft {
-        siblings: siblings(case, mutex, &sections, &cover.inside, &waiters),
-        runs,
-        is_in_owner: mutex.is_of_owner,
-        ..Draft::new(title, why, edits)
-    };
+    let mut draft =
+        Draft { siblings: cover.uses.guard(&sections, &waiters), runs, is_in_owner: mutex.is_of_owner, ..Draft::new(title, why, edits) };
     let calls = listed(moved.iter().map(|call| call.text().trim_end_matches(';')));
     draft.sentences.extend((!moved.is_empty()).then(|| format!("{calls} now comes first, since it may initialize the mutex.")));
     draft.sentences.extend(cover.cautions(&draft.runs, &skipped));
@@ -120,17 +118,30 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
 }
 
 /// The functions that are called under a mutex: in the source, or in an execution.
-fn inside<'a>(case: &Case<'a>, mutex: &Mutex<'a>) -> BTreeSet<usize> {
+fn inside<'a>(case: &Case<'a>, mutex: &Mutex<'a>) -> Called<'a> {
     let mut found = callers::called_under(case.code, mutex);
     for access in &case.observed.accesses {
         for taken in access.held.iter().map(|&n| &case.observed.acquisitions[n]).filter(|taken| Some(taken.mutex) == mutex.observed) {
-            found.extend(access.stack.iter().skip(holding_frame(&taken.stack, &access.stack) + 1).map(|&(f, _)| f));
+            found.functions.extend(access.stack.iter().skip(holding_frame(&taken.stack, &access.stack) + 1).map(|&(f, _)| f));
         }
     }
     found
 }
 
 impl<'a> Cover<'_, 'a> {
+    fn all_uses(&self, waiters: &Waiters<'a>) -> Result<Draft<'a>, String> {
+        let (Siblings { mended, edits, left }, name) = (self.uses.guard(&[], waiters), self.mutex.name());
+        if mended.is_empty() || !left.is_empty() {
+            return Err(format!(
+                "{name} cannot be held around the uses of the data in {}",
+                if left.is_empty() { "its owner".into() } else { listed(left) }
+            ));
+        }
+        let why = format!("Every use of the data now holds {name}. Callbacks and virtual calls get a copy, and run without it.");
+        let title = format!("Hold {name} in {}", listed(mended.iter().copied().map(function_of)));
+        Ok(Draft { siblings: Siblings { mended, ..Siblings::default() }, ..Draft::new(title, why, edits) })
+    }
+
     fn needs(&self, extent: Extent) -> BTreeSet<Need> {
         let Case { observed, suspect, spared, .. } = self.case;
         let is_wanted = |is_locked: bool| extent == Extent::Conflicts || (extent != Extent::Regions && !is_locked);
@@ -139,6 +150,8 @@ impl<'a> Cover<'_, 'a> {
         let (mut needs, mut unseen) = (BTreeSet::new(), suspect.regions.clone());
         let sides = suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses.map(|n| (n, conflict.is_locked)));
         let sides = sides.filter(|(n, _)| !spared.contains(n));
+        // No other thread has an object while it is made.
+        unseen.retain(|region| observed.accesses.is_empty() || !self.code.is_constructor(region.head.0));
         for (access, is_locked) in sides.collect::<BTreeSet<_>>().into_iter().map(|(n, is_locked)| (&observed.accesses[n], is_locked)) {
             let held = access.held.iter().map(|&n| &observed.acquisitions[n]).filter(|taken| Some(taken.mutex) == self.mutex.observed);
             let held: Vec<&[Point]> = held.map(|taken| &taken.stack[..]).collect();
@@ -174,7 +187,7 @@ impl<'a> Cover<'_, 'a> {
         let is_unbroken = || {
             let (run, lock) = (region.run(self.code)?, self.code.token(taken[frame])?);
             let idiom = self.mutex.at(self.code, run).unwrap_or_else(|| self.mutex.idiom.clone());
-            Some(lock.start() < run.first.start() && run.descendants().into_iter().all(|item| idiom.operation(item).is_none()))
+            Some(lock.start() < run.first.start() && run.descendants().into_iter().all(|item| idiom.operation(self.code, item).is_none()))
         };
         frame < depth || (region.head == region.tail && !region.iterates) || (frame == depth && is_unbroken() == Some(true))
     }
@@ -182,8 +195,7 @@ impl<'a> Cover<'_, 'a> {
     /// The statements for all needs, and the accesses that fit nowhere.
     fn place(&self, needs: &BTreeSet<Need>, extent: Extent) -> Result<(Vec<Run<'a>>, Vec<Skipped>), String> {
         let (mut runs, mut skipped) = (Vec::<Run<'a>>::new(), Vec::new());
-        let (mut placed, takers) = (BTreeSet::new(), self.mutex.acquisitions(self.code));
-        let data = if extent == Extent::Races && !takers.is_empty() { habits::guarded(self.case, self.mutex) } else { Vec::new() };
+        let mut placed = BTreeSet::new();
         for need in needs {
             if placed.contains(&need.frames[0]) {
                 continue;
@@ -195,8 +207,7 @@ impl<'a> Cover<'_, 'a> {
                     let is_outermost = frame + 1 == need.frames.len();
                     let whole = run.first.function().and_then(Run::body).filter(|_| extent == Extent::Functions && !is_outermost);
                     let run = self.with_neighbors(whole.filter(|&whole| !self.code.may(whole, pauses)).unwrap_or(run));
-                    let has_forgotten = !data.is_empty() && takers.iter().all(|lock| lock.function() != run.first.function());
-                    self.add(&mut runs, if has_forgotten { habits::with_other_uses(self.code, &data, run) } else { run }, is_outermost);
+                    self.add(&mut runs, if extent == Extent::Races { self.uses.around(run) } else { run }, is_outermost);
                 }
                 Err(why) if need.is_region && (!is_single || needs.len() == 1) => {
                     return Err(format!("{}: {why}", self.code.place(need.frames[0].head)));
@@ -212,7 +223,7 @@ impl<'a> Cover<'_, 'a> {
     fn fit(&self, need: &Need) -> Result<(Run<'a>, usize), &'static str> {
         let mut reasons = Vec::new();
         let is_callers_job = |frames: &[Region]| {
-            habits::leaves_to_caller(self.code, &self.inside, frames[0].head.0, frames[1].head.0)
+            self.leaves_to_caller(frames[0].head.0, frames[1].head.0)
                 && self.statements(frames[1]).is_ok_and(|run| frames[0].run(self.code).is_some_and(|own| own.file() == run.file()))
         };
         for (n, frame) in need.frames.iter().enumerate().skip(need.frames.windows(2).take_while(|frames| is_callers_job(frames)).count()) {
@@ -220,7 +231,6 @@ impl<'a> Cover<'_, 'a> {
                 Ok(run) if self.code.may(run, awaits_thread) || (self.mutex.observed.is_none() && self.code.may(run, awaits_condition)) => {
                     return Err("the statements wait for another thread");
                 }
-                Ok(run) if waited(self.case, self.mutex, run).is_some() => return Err("the statements wait or sleep"),
                 Ok(run) if frame.head == frame.tail && self.polls(run, frame.head) => {
                     return Err("a loop waits for the variable to change");
                 }
@@ -234,6 +244,20 @@ impl<'a> Cover<'_, 'a> {
         Err(reasons[0])
     }
 
+    /// Whether a function is local to its file and has one caller, while the mutex's sections all leave the data to such functions.
+    fn leaves_to_caller(&self, f: usize, caller: usize) -> bool {
+        let (code, takers) = (self.code, self.mutex.acquisitions(self.code));
+        let has_data =
+            |function: Item<'a>| self.case.variables.iter().any(|(variable, _)| Run::from(function).mentions(variable.name.text()));
+        let is_local = |f: usize| code.program.functions[f].local;
+        is_local(f)
+            && code.definition(f).is_some_and(has_data)
+            && code.callers(f).eq([caller])
+            && self.inside.iter().any(|&other| is_local(other) && code.definition(other).is_some_and(has_data))
+            && !takers.is_empty()
+            && !takers.into_iter().filter_map(Item::function).any(has_data)
+    }
+
     fn belongs_in(&self, caller: Region, run: Run<'a>) -> bool {
         self.statements(caller).is_ok_and(|outer| callers::belongs_in_public_caller(self.code, self.mutex, run, outer))
     }
@@ -242,12 +266,11 @@ impl<'a> Cover<'_, 'a> {
         if model::rust::is_source(&self.code.position(frame.head).ok_or("there is no source position; build with -g")?.file) {
             return Err("locks are not patched into Rust; by hand, hold one guard across the lines below, or make them one atomic update");
         }
-        self.code.token(frame.head).ok_or("the file is missing, not UTF-8, newer than the program, or a system header")?;
+        self.code.token(frame.head).ok_or("the file is missing, newer than the program, or a system header")?;
         let run = frame.run(self.code).ok_or("the code is in an initializer, or parses only after preprocessing")?;
         let is_constexpr = run.first.definition().is_some_and(|function| function.children().iter().any(|part| part.text() == "constexpr"));
         match () {
             () if run.file().is_generated() => Err("the file is generated; change what it is made from"),
-            () if run.file().is_test() && !self.is_in_tests => Err("only a lock in the test would exclude the failure"),
             () if is_constexpr => Err("a constexpr function cannot lock"),
             () if self.inside.contains(&frame.head.0) && !self.is_recursive => Err("the function is also called under the mutex"),
             () => self.mutex.at(self.code, run).map(|_| run).ok_or("the mutex cannot be named there"),
@@ -285,9 +308,9 @@ impl<'a> Cover<'_, 'a> {
     fn with_neighbors(&self, run: Run<'a>) -> Run<'a> {
         let Some(idiom) = self.mutex.at(self.code, run).filter(|_| !run.is_bare()) else { return run };
         let is = |item: &Item<'a>, operations: &[Operation]| {
-            idiom.operation(*item).is_some_and(|own| operations.contains(&own)) || section::is_guarded_block(&idiom, *item)
+            idiom.operation(self.code, *item).is_some_and(|own| operations.contains(&own)) || idiom.is_guarded_block(self.code, *item)
         };
-        let has_operation = run.descendants().into_iter().any(|item| idiom.operation(item).is_some());
+        let has_operation = run.descendants().into_iter().any(|item| idiom.operation(self.code, item).is_some());
         let before = run.first.previous().filter(|item| is(item, &[Operation::Unlock]));
         let after = run.rest().map(|rest| rest.first).filter(|item| is(item, &[Operation::Lock, Operation::Guard]));
         before.into_iter().chain(after).filter(|_| !has_operation).fold(run, |run, item| run.joined(&item.bytes()).unwrap_or(run))
@@ -298,7 +321,7 @@ impl<'a> Cover<'_, 'a> {
     fn add(&self, runs: &mut Vec<Run<'a>>, run: Run<'a>, is_outermost: bool) {
         let operations = |run: Run<'a>| {
             let idiom = self.mutex.at(self.code, run)?;
-            Some(run.descendants().into_iter().filter(|item| idiom.operation(*item).is_some()).count())
+            Some(run.descendants().into_iter().filter(|item| idiom.operation(self.code, *item).is_some()).count())
         };
         let joined = |other: &Run<'a>| {
             let both = run.joined(&other.bytes()).filter(|_| other.first.function() == run.first.function())?;
@@ -320,8 +343,10 @@ impl<'a> Cover<'_, 'a> {
     /// Whether some statements have only one end of another mutex's section.
     fn crosses_section(&self, run: Run<'a>) -> bool {
         let own = self.mutex.at(self.code, run);
-        let others = run.statements().into_iter().filter(|item| own.as_ref().is_none_or(|idiom| idiom.operation(*item).is_none()));
-        let operations: Vec<Operation> = others.filter_map(idiom::operation).filter(|own| *own != Operation::Guard).collect();
+        let others =
+            run.statements().into_iter().filter(|item| own.as_ref().is_none_or(|idiom| idiom.operation(self.code, *item).is_none()));
+        let operations: Vec<Operation> =
+            others.filter_map(|item| idiom::operation(self.code, item)).filter(|own| *own != Operation::Guard).collect();
         operations.first() == Some(&Operation::Unlock) || operations.last() == Some(&Operation::Lock)
     }
 
@@ -335,12 +360,13 @@ impl<'a> Cover<'_, 'a> {
             mutex.acquisitions(code).into_iter().flat_map(|lock| code.points(lock.into())).map(|(f, _)| f).collect();
         let taken = || self.case.observed.acquisitions.iter().filter(|taken| Some(taken.mutex) == mutex.observed);
         for point in code.points(run) {
-            let is_operation = code.token(point).is_some_and(|token| token.ancestors().any(|item| idiom.operation(item).is_some()));
+            let is_operation =
+                code.token(point).is_some_and(|token| token.ancestors().any(|item| idiom.operation(self.code, item).is_some()));
             if !is_operation && (taken().any(|taken| taken.stack.contains(&point)) || !code.reached(&[point]).is_disjoint(&takers)) {
                 let why = || format!("{}: the call takes {} itself", code.place(point), mutex.name());
                 let mut redirect = || {
                     let callee = code.nodes(code.callee(point)?).find_map(|point| code.token(point)?.definition())?;
-                    split::call_unlocked(code.sources, &mutex.at(code, Run::body(callee)?)?, code.token(point)?, callee, edits)
+                    split::call_unlocked(code, &mutex.at(code, Run::body(callee)?)?, code.token(point)?, callee, edits)
                 };
                 redirect().ok_or_else(why)?;
             }

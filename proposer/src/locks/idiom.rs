@@ -1,64 +1,54 @@
-//! How a project takes and releases its mutexes, read from its own statements.
+//! How a project takes and releases its mutexes. What a statement does is a fact of the compiler; its text is only copied.
+
+use std::ops::Range;
 
 use crate::evidence::code::Code;
+use crate::evidence::effects::Effects;
 use crate::evidence::observed::Acquisition;
+use crate::evidence::statements::span;
+use crate::facts::{MUTEXES, Shape, Type};
 use crate::syntax::declarations::Variable;
 use crate::syntax::item::Item;
-use crate::syntax::preprocessed::{is_word, words};
-
-/// Parts of the names that take a lock as a reader, and of those that take it as a writer.
-const EXCLUSIVE: [[&str; 2]; 11] = [
-    ["shared_lock", "unique_lock"],
-    ["lock_shared", "lock"],
-    ["rdlock", "wrlock"],
-    ["RDLOCK", "WRLOCK"],
-    ["Reader", "Writer"],
-    ["reader", "writer"],
-    ["Read", "Write"],
-    ["read", "write"],
-    ["READ", "WRITE"],
-    ["rlock", "wlock"],
-    ["RLOCK", "WLOCK"],
-];
+use crate::syntax::preprocessed::{has_word, is_word};
 
 /// The statements that take and release one mutex.
 #[derive(Clone, PartialEq)]
-pub(super) struct Idiom {
-    pub(super) lock: String,
+pub(crate) struct Idiom {
+    pub(crate) lock: String,
     /// `None` for a guard, which releases at the end of its scope.
-    pub(super) unlock: Option<String>,
+    pub(crate) unlock: Option<String>,
     /// The expression in them that names the mutex; empty if a macro or function hides it.
-    pub(super) mutex: String,
+    pub(crate) mutex: String,
 }
 
 /// What a statement does to a mutex.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Operation {
+pub(crate) enum Operation {
     Guard,
     Lock,
     Unlock,
 }
 
 impl Idiom {
-    /// The usual one for a mutex of a standard type.
-    pub(super) fn standard(type_text: &str, mutex: &str) -> Option<Self> {
+    /// The usual one for a mutex of a standard type, by that type's name without its scope.
+    pub(crate) fn standard(type_name: &str, mutex: &str) -> Option<Self> {
         let calls = |prefix: &str| (format!("{prefix}_lock(&{mutex});"), Some(format!("{prefix}_unlock(&{mutex});")));
-        let (lock, unlock) = match type_text {
+        let (lock, unlock) = match type_name {
             "pthread_mutex_t" => calls("pthread_mutex"),
             "mtx_t" => calls("mtx"),
-            _ if type_text.starts_with("std::") && type_text.ends_with("mutex") => {
-                (format!("std::lock_guard<{type_text}> lock({mutex});"), None)
-            }
+            "pthread_spinlock_t" => calls("pthread_spin"),
+            "pthread_rwlock_t" => (format!("pthread_rwlock_wrlock(&{mutex});"), calls("pthread_rwlock").1),
+            _ if MUTEXES.contains(&type_name) => (format!("std::lock_guard<std::{type_name}> lock({mutex});"), None),
             _ => return None,
         };
         Some(Self { lock, unlock, mutex: mutex.to_owned() })
     }
 
     /// That of an acquisition, as the frame at `depth` writes it; with the statement.
-    pub(super) fn observed<'a>(code: &Code<'a>, acquisition: &Acquisition, depth: usize) -> Option<(Self, Item<'a>)> {
+    pub(crate) fn observed<'a>(code: &Code<'a>, acquisition: &Acquisition, depth: usize) -> Option<(Self, Item<'a>)> {
         let point = *acquisition.stack.get(depth)?;
         let statement = statement_at(code.token(point)?)?;
-        let statement = guard_named(statement).map_or(statement, |guard| guard.declaration);
+        let statement = guard_named(code, statement).map_or(statement, |guard| guard.declaration);
         let mutex = operand(statement).to_owned();
         let releases = acquisition.releases.iter().filter_map(|stack| stack.get(depth).filter(|release| release.0 == point.0));
         let releases: Vec<Item<'a>> = releases.filter_map(|&release| code.token(release)).collect();
@@ -70,7 +60,7 @@ impl Idiom {
     }
 
     /// The same for another expression.
-    pub(super) fn naming(&self, mutex: &str) -> Self {
+    pub(crate) fn naming(&self, mutex: &str) -> Self {
         let renamed = |text: &str| {
             let is_whole = |&at: &usize| !text[..at].ends_with(is_word) && !text[at + self.mutex.len()..].starts_with(is_word);
             let at = text.rmatch_indices(&self.mutex).map(|(at, _)| at).find(is_whole).filter(|_| !self.mutex.is_empty());
@@ -79,89 +69,154 @@ impl Idiom {
         Self { lock: renamed(&self.lock), unlock: self.unlock.as_deref().map(renamed), mutex: mutex.to_owned() }
     }
 
-    /// The writer's form of a reader's idiom, if its names have a usual counterpart.
-    pub(super) fn exclusive(&self) -> Option<Self> {
-        let turned = |text: &str| {
-            let end = text.rfind(&self.mutex).filter(|&at| at > 0).unwrap_or(text.len());
-            EXCLUSIVE.iter().find_map(|[shared, exclusive]| {
-                let (at, _) = text[..end].match_indices(shared).find(|(at, _)| !text[..*at].to_lowercase().ends_with("th"))?;
-                Some(format!("{}{exclusive}{}", &text[..at], &text[at + shared.len()..]))
-            })
+    /// The idiom of a statement that takes a mutex, with the unlock that follows it.
+    pub(crate) fn of<'a>(code: &Code<'a>, lock: Item<'a>) -> Option<Self> {
+        let mutex = operand(lock);
+        let is_unlock =
+            |item: &Item<'a>| item.start() > lock.start() && operand(*item) == mutex && operation(code, *item) == Some(Operation::Unlock);
+        let unlock = match operation(code, lock)? {
+            Operation::Guard => None,
+            Operation::Lock => Some(lock.function()?.descendants().into_iter().find(is_unlock)?.text().to_owned()),
+            Operation::Unlock => return None,
         };
-        let unlock = self.unlock.as_ref().map(|unlock| turned(unlock).unwrap_or_else(|| unlock.clone()));
-        Some(Self { lock: turned(&self.lock)?, unlock, mutex: self.mutex.clone() })
+        Some(Self { lock: lock.text().to_owned(), unlock, mutex: mutex.to_owned() })
     }
 
     /// What a statement does to this mutex.
-    pub(super) fn operation(&self, statement: Item<'_>) -> Option<Operation> {
+    pub(crate) fn operation<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> Option<Operation> {
         match statement.text() {
             _ if !matches!(statement.kind(), "declaration" | "expression_statement") => None,
             text if text == self.lock => Some(if self.unlock.is_some() { Operation::Lock } else { Operation::Guard }),
             text if Some(text) == self.unlock.as_deref() => Some(Operation::Unlock),
             _ => {
-                let named = operand(guard_named(statement).map_or(statement, |guard| guard.declaration));
-                operation(statement).filter(|_| !named.is_empty() && unqualified(named) == unqualified(&self.mutex))
+                let named = mutex_of(code, statement);
+                (!named.is_empty() && unqualified(named) == unqualified(&self.mutex)).then(|| operation(code, statement))?
             }
         }
     }
+
+    /// Whether the last operation on the way to a statement of its function took the mutex.
+    pub(crate) fn is_held_before<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {
+        let scopes = statement.ancestors().take_while(|item| Some(*item) != statement.function());
+        let earlier =
+            scopes.flat_map(|scope| std::iter::successors(scope.previous(), |item| item.previous())).filter(|item| !item.is_body());
+        let unlabeled = |item: Item<'a>| item.children().pop().filter(|_| item.is("labeled_statement")).unwrap_or(item);
+        earlier.into_iter().find_map(|item| self.operation(code, unlabeled(item))).is_some_and(|operation| operation != Operation::Unlock)
+    }
+
+    pub(crate) fn is_held_after<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {
+        self.operation(code, statement).map_or_else(|| self.is_held_before(code, statement), |operation| operation != Operation::Unlock)
+    }
+
+    /// Whether a statement is a block that only limits the scope of a guard.
+    pub(crate) fn is_guarded_block<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {
+        let has_guard = || statement.children().into_iter().any(|item| self.operation(code, item) == Some(Operation::Guard));
+        statement.is("compound_statement") && statement.is_statement() && has_guard()
+    }
 }
 
-pub(super) fn is_shared(lock: &str) -> bool {
-    ["shared_lock", "lock_shared", "rdlock", "read"].iter().any(|word| lock.to_lowercase().replace("thread", "").contains(word))
+/// Whether a statement takes its mutex as a reader.
+pub(crate) fn is_shared<'a>(code: &Code<'a>, lock: Item<'a>) -> bool {
+    code.effects(lock).has(Effects::SHARES) || declared(lock).any(|own| own.is(&["shared_lock"]))
 }
 
-/// What a statement does to its [`operand`], to judge by the names in it.
-pub(super) fn operation(statement: Item<'_>) -> Option<Operation> {
-    let (text, mutex) = (statement.text(), operand(statement));
-    let at = if text.starts_with(mutex) { 0 } else { text.rfind(mutex)? };
-    let rest = format!("{}{}", &text[..at], &text[at + mutex.len()..]).to_lowercase();
-    let has = |parts: &[&str]| parts.iter().any(|part| rest.contains(part));
-    match statement.kind() {
-        _ if has(&["try", "defer", "adopt", "wait", "init", "destroy", "assert"]) => None,
-        // `locked = 1;`
-        _ if text.contains('=') && !text.contains(['(', '{']) => None,
-        "declaration" => has(&["lock", "guard"]).then_some(Operation::Guard),
-        "expression_statement" if has(&["unlock", "release", "leave"]) => Some(Operation::Unlock),
-        "expression_statement" if has(&["guard", "scoped"]) => Some(Operation::Guard),
-        "expression_statement" if has(&["lock", "acquire", "enter"]) => Some(Operation::Lock),
-        _ => None,
+/// Whether a guard's declaration has a type that can unlock early.
+pub(crate) fn is_movable(guard: Item<'_>) -> bool {
+    declared(guard).any(|own| own.is(&["unique_lock", "shared_lock"]))
+}
+
+/// The declaration of a standard guard, with a type that can unlock early.
+pub(crate) fn as_movable(guard: &str) -> Option<String> {
+    let rest = ["std::lock_guard", "std::scoped_lock", "std::unique_lock"].iter().find_map(|name| guard.strip_prefix(name))?;
+    Some(format!("std::unique_lock{rest}"))
+}
+
+/// The types of the variables that a statement declares, also through a macro.
+fn declared(statement: Item<'_>) -> impl Iterator<Item = &Type> {
+    let lambda = statement.descendants().into_iter().find(|item| item.is("lambda_expression")).map_or(usize::MAX, |item| span(item).start);
+    statement.file.facts().variables.range(span(statement)).filter(move |(at, _)| **at < lambda).map(|(_, own)| own)
+}
+
+/// What a statement does to its [`operand`].
+pub(crate) fn operation<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Operation> {
+    if !matches!(statement.kind(), "declaration" | "expression_statement") {
+        return None;
+    }
+    let (effects, text) = (code.effects(statement), statement.text());
+    let has_tag = ["defer_lock", "try_to_lock", "adopt_lock"].iter().any(|tag| has_word(text, tag));
+    // `Guard (m);` declares a guard of nothing.
+    let has_argument = !statement.is("declaration") || guard_name(text).is_some();
+    match () {
+        () if has_tag || (effects.has(Effects::TRIES) && !effects.has(Effects::ACQUIRES)) => None,
+        () if declared(statement).any(|own| code.is_guard(own)) => has_argument.then_some(Operation::Guard),
+        () if effects.has(Effects::ACQUIRES) && declared(statement).any(|own| own.shape == Shape::Class) => Some(Operation::Guard),
+        () if statement.is("declaration") => None,
+        () if effects.has(Effects::ACQUIRES) => Some(Operation::Lock),
+        () => effects.has(Effects::RELEASES).then_some(Operation::Unlock),
     }
 }
 
 /// The innermost first argument in a statement without its `&`, or else the object whose method it calls.
-pub(super) fn operand(statement: Item<'_>) -> &str {
+pub(crate) fn operand(statement: Item<'_>) -> &str {
+    &statement.file.text[operand_bytes(statement)]
+}
+
+pub(crate) fn operand_bytes(statement: Item<'_>) -> Range<usize> {
     let whole = statement.text().trim_start_matches("(void)").trim_end_matches(';').trim();
     let mut text = whole;
-    while let Some(open) = text.find(['(', '{']).filter(|_| text.ends_with([')', '}']))
-        && let Some(first) = text[open + 1..text.len() - 1].split(',').next().map(str::trim).filter(|first| !first.is_empty())
-        && first.matches('(').count() == first.matches(')').count()
-        && !first.starts_with(')')
-    {
+    while let Some(first) = last_brackets(text).map(|open| first_argument(&text[open + 1..text.len() - 1])).filter(|own| !own.is_empty()) {
         text = first.trim_start_matches('&');
     }
-    if text.len() < whole.len() {
-        return text;
+    if text.len() == whole.len() {
+        let receiver = whole.strip_suffix("()").map(|call| call.trim_end_matches(is_word)).filter(|_| !statement.is("declaration"));
+        text = receiver.and_then(|object| object.strip_suffix('.').or(object.strip_suffix("->"))).unwrap_or(&whole[..0]);
     }
-    let receiver = whole.strip_suffix("()").map(|call| call.trim_end_matches(is_word)).filter(|_| !statement.is("declaration"));
-    receiver.and_then(|object| object.strip_suffix('.').or(object.strip_suffix("->"))).unwrap_or_default()
+    let start = text.as_ptr().addr() - statement.file.text.as_ptr().addr();
+    start..start + text.len()
+}
+
+/// Where the brackets open that a text ends with.
+pub(crate) fn last_brackets(text: &str) -> Option<usize> {
+    let mut depth = 0;
+    let opens = |byte: u8| {
+        depth += i32::from(b")}".contains(&byte)) - i32::from(b"({".contains(&byte));
+        depth == 0
+    };
+    text.ends_with([')', '}']).then(|| text.bytes().rposition(opens))?
+}
+
+fn first_argument(list: &str) -> &str {
+    let mut depth = 0;
+    let ends = |byte: u8| {
+        depth += i32::from(b"([{".contains(&byte)) - i32::from(b")]}".contains(&byte));
+        byte == b',' && depth == 0
+    };
+    list[..list.bytes().position(ends).unwrap_or(list.len())].trim()
+}
+
+/// The operand of a statement; for a method of a guard, that of the guard.
+pub(crate) fn mutex_of<'a>(code: &Code<'a>, statement: Item<'a>) -> &'a str {
+    operand(guard_named(code, statement).map_or(statement, |guard| guard.declaration))
 }
 
 /// The mutex of a statement, for a message.
-pub(super) fn name(statement: Item<'_>) -> &str {
+pub(crate) fn name(statement: Item<'_>) -> &str {
     Some(operand(statement)).filter(|operand| !operand.is_empty()).unwrap_or(statement.text().trim_end_matches(';'))
 }
 
 /// The guard whose `lock` or `unlock` a statement calls.
-pub(super) fn guard_named(statement: Item<'_>) -> Option<Variable<'_>> {
+pub(crate) fn guard_named<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Variable<'a>> {
     let name = Some(operand(statement)).filter(|name| !name.is_empty() && statement.text().starts_with(&format!("{name}.")))?;
     let local = Variable::in_scope(statement).into_iter().find(|local| local.name.text() == name)?;
-    (operation(local.declaration) == Some(Operation::Guard)).then_some(local)
+    (code.is_guard(local.of_type()) || operation(code, local.declaration) == Some(Operation::Guard)).then_some(local)
 }
 
 /// The name that a guard's declaration gives it.
-pub(super) fn guard_name(declaration: &str) -> Option<&str> {
-    let head = &declaration[..declaration.find(['(', '{', '='])?];
-    words(head).last().filter(|&(at, _)| at > 0).map(|(_, name)| name)
+pub(crate) fn guard_name(declaration: &str) -> Option<&str> {
+    let whole = declaration.trim_end_matches(';').trim_end();
+    let head = whole[..whole.find('=').or_else(|| last_brackets(whole))?].trim_end();
+    let name = &head[head.trim_end_matches(is_word).len()..];
+    head.strip_suffix(name).filter(|rest| !name.is_empty() && rest.ends_with([' ', '\t', '\n', '>', '&'])).map(|_| name)
 }
 
 fn unqualified(mutex: &str) -> &str {
@@ -169,7 +224,7 @@ fn unqualified(mutex: &str) -> &str {
 }
 
 /// The guard's declaration or the call that a token is part of.
-pub(super) fn statement_at(token: Item<'_>) -> Option<Item<'_>> {
+pub(crate) fn statement_at(token: Item<'_>) -> Option<Item<'_>> {
     let call = token.ancestors().find(|item| matches!(item.kind(), "call_expression" | "declaration" | "expression_statement"))?;
     let whole = call.ancestors().find(|item| item.is("declaration")).filter(|whole| whole.text().starts_with("auto"));
     let parent = call.ancestors().skip(1).find(|parent| !parent.is("cast_expression"));

@@ -13,7 +13,7 @@ pub(crate) fn peers<'a>(sources: &'a Sources, function: Item<'a>) -> Vec<Item<'a
 }
 
 /// The calls `f(..)` and `this->f(..)` in a function, each as its name with the peers that have it.
-pub(super) fn own_calls<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<(Item<'a>, Vec<Item<'a>>)> {
+pub(crate) fn own_calls<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<(Item<'a>, Vec<Item<'a>>)> {
     let named =
         |name: Item<'a>| peers.iter().copied().filter(|peer| peer.function_name().is_some_and(|own| own.text() == name.text())).collect();
     let calls = function.descendants().into_iter().filter_map(called_name).map(|name| (name, named(name)));
@@ -21,7 +21,7 @@ pub(super) fn own_calls<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<(Item
 }
 
 /// The `f` of a call `f(..)` or `this->f(..)`.
-pub(super) fn called_name(call: Item<'_>) -> Option<Item<'_>> {
+pub(crate) fn called_name(call: Item<'_>) -> Option<Item<'_>> {
     let called = call.field("function").filter(|_| call.is("call_expression"))?;
     match called.field("argument") {
         Some(object) => called.field("field").filter(|_| object.is("this")),
@@ -30,7 +30,7 @@ pub(super) fn called_name(call: Item<'_>) -> Option<Item<'_>> {
 }
 
 /// The peers that a function may call, directly or not.
-pub(super) fn reached<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<Item<'a>> {
+pub(crate) fn reached<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<Item<'a>> {
     let (mut found, mut work) = (Vec::new(), vec![function]);
     while let Some(next) = work.pop() {
         for callee in own_calls(next, peers).into_iter().flat_map(|(_, callees)| callees) {
@@ -44,7 +44,7 @@ pub(super) fn reached<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<Item<'a
 }
 
 /// Whether all of a class's methods with this one's name are public.
-pub(super) fn is_public(sources: &Sources, method: Item<'_>) -> bool {
+pub(crate) fn is_public(sources: &Sources, method: Item<'_>) -> bool {
     let members = method.class().and_then(|class| class_named(sources, class)?.field("body")).map_or_else(Vec::new, Item::children);
     let is_named = |member: &Item<'_>| {
         let own = if member.is("template_declaration") { member.children().pop() } else { Some(*member) };

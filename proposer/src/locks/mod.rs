@@ -1,6 +1,8 @@
-//! Patches that hold a mutex: one that the program has, or a new one.
+//! Patches that hold a mutex over more statements: one that the program has, or a new one.
 
-mod idiom;
+pub(crate) mod idiom;
+
+pub(crate) mod written;
 
 mod owners;
 
@@ -10,34 +12,22 @@ pub(crate) mod methods;
 
 mod callers;
 
-mod setup;
+pub(crate) mod setup;
 
-mod conditional;
+pub(crate) mod conditional;
 
-mod waits;
+pub(crate) mod waiters;
 
-mod waiters;
+pub(crate) mod split;
 
-mod split;
+pub(crate) mod section;
 
-mod section;
+mod snapshot;
 
-mod twins;
-
-mod siblings;
-
-mod habits;
+mod uses;
 
 pub(crate) mod cover;
 
+mod objects;
+
 pub(crate) mod new;
-
-pub(crate) mod unnamed;
-
-pub(crate) mod skipped;
-
-pub(crate) mod upgrade;
-
-pub(crate) mod widen;
-
-pub(crate) mod deadlock;

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::idiom::{self, Idiom, Operation};
 use super::owners::enclosing_fields;
+use super::written::{exclusive, simple_statement, statements, variable_in, written};
 use crate::draft::Case;
 use crate::evidence::code::{Code, Point};
+use crate::facts::MUTEXES;
 use crate::syntax::declarations::{Variable, class_named, derives};
 use crate::syntax::item::Item;
 use crate::syntax::preprocessed::{has_word, words};
@@ -17,21 +19,21 @@ const MOST_HELD: usize = 2;
 
 #[derive(Clone)]
 pub(crate) struct Mutex<'a> {
-    pub(super) idiom: Idiom,
+    pub(crate) idiom: Idiom,
     /// How readers take it, if any did.
-    pub(super) reader: Option<Idiom>,
-    pub(super) home: Home<'a>,
+    pub(crate) reader: Option<Idiom>,
+    pub(crate) home: Home<'a>,
     /// `None` for a new one, and for one that a macro hides.
-    pub(super) variable: Option<Variable<'a>>,
+    pub(crate) variable: Option<Variable<'a>>,
     /// See `Acquisition::mutex`.
-    pub(super) observed: Option<usize>,
+    pub(crate) observed: Option<usize>,
     /// Whether it belongs to an object that the data's own object is part of.
-    pub(super) is_of_owner: bool,
+    pub(crate) is_of_owner: bool,
 }
 
 /// What it takes to name a mutex.
 #[derive(Clone, Copy)]
-pub(super) enum Home<'a> {
+pub(crate) enum Home<'a> {
     Global,
     /// An object of this class.
     Field(Item<'a>),
@@ -56,30 +58,30 @@ impl<'a> Mutex<'a> {
     }
 
     /// From acquisitions, each with the frame that holds it. A plain exclusive guard is the idiom of choice.
-    pub(super) fn of_acquisitions(case: &Case<'a>, mut uses: Vec<(usize, usize)>) -> Option<Self> {
+    pub(crate) fn of_acquisitions(case: &Case<'a>, mut uses: Vec<(usize, usize)>) -> Option<Self> {
         uses.sort_unstable();
         uses.dedup();
         let acquisitions = &case.observed.acquisitions;
         let idioms =
             uses.iter().filter_map(|&(n, depth)| Some((acquisitions[n].is_shared, Idiom::observed(case.code, &acquisitions[n], depth)?)));
         let (is_shared, (idiom, statement)) =
-            idioms.min_by_key(|(is_shared, (idiom, _))| (*is_shared, idiom.unlock.is_some(), idiom.lock.contains("unique_lock")))?;
+            idioms.min_by_key(|(is_shared, (idiom, lock))| (*is_shared, idiom.unlock.is_some(), idiom::is_movable(*lock)))?;
         let (variable, mutex) = (variable_in(case.code, statement), acquisitions[uses.first()?.0].mutex);
         let reader = case.observed.accesses.iter().find_map(|access| {
             let taken = access.held.iter().map(|&n| &acquisitions[n]).find(|taken| taken.is_shared && taken.mutex == mutex)?;
             Some(Idiom::observed(case.code, taken, holding_frame(&taken.stack, &access.stack))?.0)
         });
-        let idiom = idiom.exclusive().filter(|_| is_shared).unwrap_or(idiom);
+        let idiom = is_shared.then(|| exclusive(case.code, &idiom, statement)).flatten().unwrap_or(idiom);
         Some(Self { idiom, reader, home: variable.map_or(Home::Global, home), variable, observed: Some(mutex), is_of_owner: false })
     }
 
     /// One that a patch adds.
-    pub(super) fn new(idiom: Idiom, home: Home<'a>) -> Self {
+    pub(crate) fn new(idiom: Idiom, home: Home<'a>) -> Self {
         Self { idiom, reader: None, home, variable: None, observed: None, is_of_owner: false }
     }
 
     /// The same mutex as its readers take it.
-    pub(super) fn for_reading(&self) -> Option<Self> {
+    pub(crate) fn for_reading(&self) -> Option<Self> {
         Some(Self { idiom: self.reader.clone()?, ..self.clone() })
     }
 
@@ -103,9 +105,9 @@ impl<'a> Mutex<'a> {
     fn of_scopes(case: &Case<'a>, scopes: Vec<Item<'a>>) -> Vec<Self> {
         let mut found: Vec<Self> = Vec::new();
         for variable in scopes.into_iter().flat_map(Variable::members).filter(|variable| !variable.is_array()) {
-            let is_mutex = ["mutex", "mtx", "lock"]
-                .iter()
-                .any(|word| variable.type_text().to_lowercase().replace("block", "").replace("clock", "").contains(word));
+            // An object with a mutex and data of its own is no mutex, unless the source locks it as a whole.
+            let is_mutex =
+                variable.of_type().mutex.is_some() && (variable.of_type().is(&MUTEXES) || !statements(case.code, variable).is_empty());
             if !is_mutex || found.iter().any(|other| other.variable == Some(variable)) {
                 continue;
             }
@@ -116,9 +118,8 @@ impl<'a> Mutex<'a> {
                     .any(|statement| variable_in(case.code, statement) == Some(variable))
             };
             let observed = (0..case.observed.acquisitions.len()).find(is_its).map(|n| case.observed.acquisitions[n].mutex);
-            let guard = statements(case.code, variable)
-                .into_iter()
-                .find(|item| item.is("declaration") && !idiom::is_shared(&item.text().replace(variable.name.text(), "")));
+            let guard =
+                statements(case.code, variable).into_iter().find(|item| item.is("declaration") && !idiom::is_shared(case.code, *item));
             let copied = guard.map(|guard| Idiom { lock: guard.text().to_owned(), unlock: None, mutex: idiom::operand(guard).to_owned() });
             let seen = || {
                 let mut uses = case.observed.accesses.iter().flat_map(|access| access.held.iter().map(move |&n| (n, access)));
@@ -126,8 +127,8 @@ impl<'a> Mutex<'a> {
                 Some(Self::of_acquisitions(case, vec![(n, holding_frame(&case.observed.acquisitions[n].stack, &access.stack))])?.idiom)
             };
             let idiom = copied.or_else(seen).or_else(|| written(case.code, variable));
-            let idiom =
-                idiom.or_else(|| Idiom::standard(variable.type_text(), variable.name.text()).filter(|_| variable.stars().is_empty()));
+            let standard = || Idiom::standard(variable.of_type().library_name.as_deref()?, variable.name.text());
+            let idiom = idiom.or_else(|| standard().filter(|_| variable.arrow() == "."));
             found.extend(idiom.map(|idiom| Self {
                 idiom,
                 reader: None,
@@ -148,7 +149,7 @@ impl<'a> Mutex<'a> {
     /// How many of its critical sections name a variable of the bug.
     pub(crate) fn sections_with_data(&self, case: &Case<'a>) -> usize {
         let has_data = |lock: &Item<'a>| {
-            let mut section = lock.following().into_iter().take_while(|item| idiom::operation(*item) != Some(Operation::Unlock));
+            let mut section = lock.following().into_iter().take_while(|item| idiom::operation(case.code, *item) != Some(Operation::Unlock));
             section.any(|item| case.variables.iter().any(|(variable, _)| Run::from(item).mentions(variable.name.text())))
         };
         self.acquisitions(case.code).into_iter().filter(has_data).count()
@@ -158,7 +159,7 @@ impl<'a> Mutex<'a> {
         matches!(self.home, Home::Field(_))
     }
 
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         match self.variable.filter(|_| !matches!(self.home, Home::Local(_))) {
             Some(variable) => variable.name.text(),
             None if self.idiom.mutex.is_empty() || self.variable.is_some() => self.idiom.lock.trim_end_matches(';'),
@@ -167,12 +168,12 @@ impl<'a> Mutex<'a> {
     }
 
     /// The statements that take it anywhere in the project.
-    pub(super) fn acquisitions(&self, code: &Code<'a>) -> Vec<Item<'a>> {
+    pub(crate) fn acquisitions(&self, code: &Code<'a>) -> Vec<Item<'a>> {
         self.variable.map_or_else(Vec::new, |variable| statements(code, variable))
     }
 
     /// How to take it before some statements, if it can be named there.
-    pub(super) fn at(&self, code: &Code<'a>, run: Run<'a>) -> Option<Idiom> {
+    pub(crate) fn at(&self, code: &Code<'a>, run: Run<'a>) -> Option<Idiom> {
         let locals = Variable::in_scope(run.first);
         let local = |fits: &dyn Fn(Variable<'a>) -> bool| {
             locals.iter().copied().filter(|local| fits(*local)).min_by_key(|local| !run.mentions(local.name.text()))
@@ -190,18 +191,19 @@ impl<'a> Mutex<'a> {
         };
         let (name, class_name) = (self.name(), class.class_name().unwrap_or_default());
         let lambdas = run.first.ancestors().filter_map(|item| item.field("captures"));
-        let has_this = lambdas.map(Item::text).all(|captures| ["this", "[&]", "[=", "[&,"].iter().any(|part| captures.contains(part)));
+        let has_this =
+            lambdas.map(Item::text).all(|own| has_word(own, "this") || ["[&]", "[=", "[&,"].iter().any(|part| own.starts_with(part)));
         let is_inside = has_this && run.first.class().is_some_and(|own| derives(code.sources, own, class_name));
         let own_class = run.first.class().and_then(|own| class_named(code.sources, own));
         let is_friend = |part: &Item<'a>| part.is("friend_declaration") && run.first.class().is_some_and(|own| has_word(part.text(), own));
-        let has_access = own_class.is_some_and(|own| own != class && class.contains(own))
+        let has_access = own_class.is_some_and(|own| class.contains(own))
             || class.field("body").is_some_and(|body| body.children().iter().any(is_friend));
         if !is_inside && !has_access && self.variable.is_some_and(|own| !own.is_public()) {
             return None;
         }
         let declared: Vec<Variable<'a>> = run.descendants().into_iter().flat_map(Variable::all_of).collect();
         let prefix = |point: Point| {
-            let field = code.token(point)?.accessed()?;
+            let field = code.accessed(point)?;
             let prefix = &field.text()[..field.field("field").map_or(0, |name| name.start() - field.start())];
             let is_ready = !prefix.contains('(') && words(prefix).all(|(_, word)| declared.iter().all(|local| local.name.text() != word));
             (is_ready && Variable::of(code.sources, field)?.owner() == Some(class)).then(|| prefix.to_owned())
@@ -221,7 +223,7 @@ impl<'a> Mutex<'a> {
 }
 
 /// The innermost frame of an acquisition that is still there at an access.
-pub(super) fn holding_frame(acquisition: &[Point], access: &[Point]) -> usize {
+pub(crate) fn holding_frame(acquisition: &[Point], access: &[Point]) -> usize {
     let common = acquisition.iter().zip(access).take_while(|(one, other)| one == other).count();
     let is_same_function = acquisition.get(common).zip(access.get(common)).is_some_and(|(one, other)| one.0 == other.0);
     if is_same_function { common } else { common.saturating_sub(1) }
@@ -233,44 +235,4 @@ fn home(variable: Variable<'_>) -> Home<'_> {
         Some(class) => Home::Field(class),
         None => Home::Local(variable.type_text()),
     }
-}
-
-pub(super) fn simple_statement(token: Item<'_>) -> Option<Item<'_>> {
-    token.ancestors().find(|item| matches!(item.kind(), "declaration" | "expression_statement")).filter(|item| item.function().is_some())
-}
-
-/// The mutex that a statement names.
-pub(super) fn variable_in<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Variable<'a>> {
-    let operand = Some(idiom::operand(statement)).filter(|operand| !operand.is_empty())?;
-    let start = statement.start() + if statement.text().starts_with(operand) { 0 } else { statement.text().rfind(operand)? };
-    Variable::of(code.sources, Item::around(statement.file, &(start..start + operand.len()))?.bare())
-}
-
-/// The first lock statement of a mutex in the source, with its unlock.
-pub(super) fn written<'a>(code: &Code<'a>, variable: Variable<'a>) -> Option<Idiom> {
-    statements(code, variable).into_iter().filter(|lock| !idiom::is_shared(&lock.text().replace(variable.name.text(), ""))).find_map(
-        |lock| {
-            let mutex = idiom::operand(lock);
-            let unlock = lock
-                .following()
-                .into_iter()
-                .flat_map(Item::descendants)
-                .filter(|item| item.is("expression_statement"))
-                .find(|item| idiom::operation(*item) == Some(Operation::Unlock) && idiom::operand(*item) == mutex);
-            let is_whole = unlock.is_some() || idiom::operation(lock) == Some(Operation::Guard);
-            is_whole.then(|| Idiom {
-                lock: lock.text().to_owned(),
-                unlock: unlock.map(|item| item.text().to_owned()),
-                mutex: mutex.to_owned(),
-            })
-        },
-    )
-}
-
-/// The statements that take a mutex.
-pub(super) fn statements<'a>(code: &Code<'a>, variable: Variable<'a>) -> Vec<Item<'a>> {
-    let name = variable.name.text();
-    let uses = code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(simple_statement);
-    let takes = |item: &Item<'a>| matches!(idiom::operation(*item), Some(Operation::Guard | Operation::Lock));
-    uses.filter(takes).filter(|&item| variable_in(code, item) == Some(variable)).collect()
 }

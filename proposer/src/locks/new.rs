@@ -3,16 +3,25 @@
 use std::collections::BTreeSet;
 
 use super::cover::{Extent, cover};
-use super::idiom::Idiom;
-use super::mutex::{Home, Mutex, holding_frame, written};
+use super::idiom::{self, Idiom, Operation};
+use super::mutex::{Home, Mutex, holding_frame};
+use super::objects::initializations;
+use super::written::{variable_in, written};
 use crate::draft::{Case, Draft, function_of, listed};
+use crate::evidence::code::Point;
+use crate::evidence::effects::Effects;
 use crate::evidence::observed::Access;
-use crate::syntax::declarations::{Variable, class_named, derives, unused_name};
+use crate::facts::Shape;
+use crate::syntax::declarations::{Variable, class_named, derives, referent, unused_name};
 use crate::syntax::edits::Edits;
 use crate::syntax::file::File;
 use crate::syntax::item::Item;
-use crate::syntax::preprocessed::{has_word, words};
+use crate::syntax::preprocessed::{Standard, has_word};
 use crate::syntax::run::Run;
+
+/// So many locks elsewhere are looked at for the project's own mutex class. Each may cost the parsing of a unit.
+const MOST_MODELS: usize = 4;
+const INITIALIZER: &str = "PTHREAD_MUTEX_INITIALIZER";
 
 /// The type of a new mutex, and how it is taken.
 struct Style<'a> {
@@ -29,6 +38,8 @@ struct Style<'a> {
 pub(crate) enum Origin {
     Project,
     Standard,
+    /// The standard one that its holder may take again.
+    Recursive,
 }
 
 /// The project's class may not be visible where it is needed, so the standard one is tried too.
@@ -37,17 +48,17 @@ const ORIGINS: [Origin; 2] = [Origin::Project, Origin::Standard];
 impl<'a> Style<'a> {
     /// That of a mutex which the project takes elsewhere, or else the standard library's.
     fn of(case: &Case<'a>, name: &str, origin: Origin) -> Self {
-        let (observed, is_cpp) = (case.observed, case.is_cpp());
+        let (observed, is_cpp) = (case.observed, case.is_cpp11());
+        if origin == Origin::Recursive {
+            return Self::standard(name, if is_cpp { "std::recursive_mutex" } else { "pthread_mutex_t" });
+        }
         let model = |access: &Access| {
             let &n = access.held.first()?;
             let mutex = Mutex::of_acquisitions(case, vec![(n, holding_frame(&observed.acquisitions[n].stack, &access.stack))])?;
-            let own = mutex
-                .variable
-                .filter(|own| own.stars().is_empty() && !own.name.file.is_test() && mutex.idiom.mutex.ends_with(own.name.text()))?;
-            let initializer =
-                own.initializer().map(Item::text).or((own.type_text() == "pthread_mutex_t").then_some("PTHREAD_MUTEX_INITIALIZER"));
-            let is_plain = !matches!(mutex.home, Home::Local(_)) && is_plain(own.type_text());
-            let is_class = own.type_text().contains("::") || class_named(case.code.sources, own.type_text()).is_some();
+            let own = mutex.variable.filter(|own| own.stars().is_empty() && mutex.idiom.mutex.ends_with(own.name.text()))?;
+            let initializer = own.initializer().map(Item::text).or(own.of_type().is(&["pthread_mutex_t"]).then_some(INITIALIZER));
+            let is_plain = !matches!(mutex.home, Home::Local(_)) && is_plain(own);
+            let is_class = own.of_type().shape == Shape::Class;
             let is_usable = if is_cpp { is_class && mutex.idiom.unlock.is_none() } else { initializer.is_some() };
             let idiom = Idiom { lock: mutex.idiom.lock.replace("std::unique_lock", "std::lock_guard"), ..mutex.idiom }.naming(name);
             (is_plain && is_usable).then_some(Self {
@@ -59,31 +70,38 @@ impl<'a> Style<'a> {
         };
         let mut seen = BTreeSet::new();
         let taken = observed.accesses.iter().filter(|access| seen.insert(access.held.first())).find_map(model);
-        taken.or_else(|| (is_cpp && origin == Origin::Project).then(|| Self::of_project(case, name))?).unwrap_or_else(|| {
-            let (type_text, initializer) =
-                if is_cpp { ("std::mutex", None) } else { ("pthread_mutex_t", Some("PTHREAD_MUTEX_INITIALIZER")) };
-            Self { type_text, initializer, idiom: Idiom::standard(type_text, name).expect("the type is a standard one"), header: None }
-        })
+        taken
+            .or_else(|| (is_cpp && origin == Origin::Project).then(|| Self::of_project(case, name))?)
+            .unwrap_or_else(|| Self::standard(name, if is_cpp { "std::mutex" } else { "pthread_mutex_t" }))
     }
 
-    /// The project's own mutex class, with the guard that some function of the source takes it by.
+    fn standard(name: &str, type_text: &'a str) -> Self {
+        let idiom = Idiom::standard(type_text.trim_start_matches("std::"), name).expect("the type is a standard one");
+        Self { type_text, initializer: idiom.unlock.is_some().then_some(INITIALIZER), idiom, header: None }
+    }
+
+    /// The project's own mutex class, with the guard that the source takes it by.
     fn of_project(case: &Case<'a>, name: &str) -> Option<Self> {
         let (code, sources) = (case.code, case.code.sources);
-        let files = || sources.files().iter().filter(|file| !file.is_test());
-        let is_mutex = |word: &&str| word.to_lowercase().ends_with("mutex") && is_plain(word);
-        let types: BTreeSet<&str> = files().flat_map(|file| words(&file.plain)).map(|(_, word)| word).filter(is_mutex).collect();
-        types.into_iter().filter_map(|word| Some((word, class_named(sources, word)?.file))).find_map(|(word, header)| {
-            let declarations = files()
-                .flat_map(|file| Item::uses(file, word))
-                .filter_map(|token| token.ancestors().find(|item| item.field("type").is_some()));
-            let mut variables =
-                declarations.flat_map(Variable::all_of).filter(|own| own.stars().is_empty() && own.type_text().ends_with(word));
-            let (own, idiom) = variables.find_map(|own| Some((own, written(code, own).filter(|idiom| idiom.unlock.is_none())?)))?;
+        let mut files: Vec<&File> = case.suspect.regions.iter().filter_map(|region| Some(code.token(region.head)?.file)).collect();
+        let calls = (0..code.is_users.len()).filter(|&f| code.is_users[f]).flat_map(|f| code.nodes(f));
+        let is_own_lock =
+            |point: &Point| code.callee(*point).is_some_and(|f| code.is_users[f]) && code.effects_at(*point).has(Effects::ACQUIRES);
+        files.extend(calls.filter(is_own_lock).filter_map(|point| sources.file(&code.position(point)?.file)).take(MOST_MODELS));
+        files.dedup();
+        let guards = files.iter().flat_map(|file| {
+            let variables = file.facts().variables.iter().filter(|(_, own)| own.class.is_some() && code.is_guard(own));
+            variables.filter_map(|(&at, _)| Item::around(file, &(file.in_text(at)..file.in_text(at) + 1))?.statement())
+        });
+        let mutexes =
+            guards.filter(|&guard| idiom::operation(code, guard) == Some(Operation::Guard)).filter_map(|guard| variable_in(code, guard));
+        mutexes.filter(|own| own.stars().is_empty() && is_plain(*own)).find_map(|own| {
+            let (header, idiom) = (own.class_of_type(sources)?.file, written(code, own).filter(|idiom| idiom.unlock.is_none())?);
             let names_header = |line: &&str| {
                 let path = line.strip_prefix("#include").map(|rest| rest.trim().trim_matches(['<', '>', '"']).trim_start_matches("../"));
                 path.is_some_and(|path| header.path.ends_with(&format!("/{path}")))
             };
-            let directive = std::iter::once(own.name.file).chain(files()).flat_map(|file| file.plain.lines()).find(names_header);
+            let directive = std::iter::once(own.name.file).chain(sources.files()).flat_map(|file| file.plain.lines()).find(names_header);
             let header = directive.map(|line| (header, line.trim_end()));
             Some(Self { type_text: own.type_text(), initializer: None, idiom: idiom.naming(name), header })
         })
@@ -93,20 +111,21 @@ impl<'a> Style<'a> {
         match self.type_text {
             _ if has_word(&file.plain, self.type_text) => {}
             _ if let Some((_, line)) = self.header.filter(|(header, _)| *header != file) => edits.include_line(file, line.to_owned()),
-            "std::mutex" => edits.include(file, "mutex"),
+            "std::mutex" | "std::recursive_mutex" => edits.include(file, "mutex"),
             "pthread_mutex_t" => edits.include(file, "pthread.h"),
             _ => {}
         }
     }
 }
 
-fn is_plain(type_text: &str) -> bool {
-    !["shared", "recursive", "rw"].iter().any(|word| type_text.to_lowercase().contains(word))
+/// Whether a mutex is exclusive and not recursive.
+fn is_plain(mutex: Variable<'_>) -> bool {
+    matches!(mutex.of_type().mutex.as_deref(), Some("mutex" | "pthread_mutex_t" | "mtx_t"))
 }
 
 /// Those that a project offers.
 fn origins(case: &Case<'_>) -> &'static [Origin] {
-    if case.is_cpp() && Style::of_project(case, "").is_some() { &ORIGINS } else { &ORIGINS[1..] }
+    if case.is_cpp11() && Style::of_project(case, "").is_some() { &ORIGINS } else { &ORIGINS[1..] }
 }
 
 /// A mutex in each object, for each class that could hold it.
@@ -118,11 +137,25 @@ pub(crate) fn members<'a>(case: &Case<'a>, extent: Extent) -> Vec<Result<Draft<'
         case.suspect.regions.iter().filter(|region| region.head != region.tail).filter_map(|region| case.code.token(region.head)?.class());
     let mut classes: Vec<Item<'a>> = methods.filter_map(|class| class_named(case.code.sources, class)).take(1).collect();
     classes.extend(case.variables.iter().filter_map(|(variable, _)| variable.owner()).take(1));
+    let is_written = |(_, named): &&(Variable<'a>, Item<'a>)| {
+        let mut writes = case.observed.accesses.iter().filter(|access| access.writes).filter_map(|access| access.stack.last());
+        writes.any(|&point| case.code.accessed(point).is_some_and(|own| own.name() == named.name()))
+    };
+    classes.extend(case.variables.iter().filter(is_written).filter_map(|(variable, _)| variable.owner()).take(1));
     classes.dedup();
-    origins(case).iter().flat_map(|&origin| classes.iter().filter_map(move |&class| member(case, class, extent, origin))).collect()
+    origins(case)
+        .iter()
+        .flat_map(|&origin| classes.iter().filter_map(move |&class| member(case, class, origin, |mutex| cover(case, mutex, extent))))
+        .collect()
 }
 
-fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent, origin: Origin) -> Option<Result<Draft<'a>, String>> {
+/// Adds a mutex to a class, for the patch that `hold` makes with it.
+pub(crate) fn member<'a>(
+    case: &Case<'a>,
+    class: Item<'a>,
+    origin: Origin,
+    hold: impl FnOnce(&Mutex<'a>) -> Result<Draft<'a>, String>,
+) -> Option<Result<Draft<'a>, String>> {
     let (class_name, fields) = (class.class_name()?, Variable::members(class));
     let data = case.variables.iter().map(|(variable, _)| *variable).find(|variable| variable.owner() == Some(class));
     let neighbor = data.or(fields.first().copied())?;
@@ -131,10 +164,14 @@ fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent, origin: Origin) 
     let plain = format!("{prefix}{}{suffix}", if case.is_cpp() { "mutex" } else { "lock" });
     let name = if Run::from(class).mentions(&plain) { unused_name(&[class.file], &name_after(case, neighbor.name.text())) } else { plain };
     let style = Style::of(case, &name, origin);
-    let allocations =
-        if case.is_cpp() { Vec::new() } else { allocations(case, class_name).filter(|_| style.type_text == "pthread_mutex_t")? };
+    let setup = match style.initializer {
+        Some(_) if style.type_text != "pthread_mutex_t" => return None,
+        Some(_) if origin == Origin::Recursive => initializations(case, class, (&name, None), &recursive)?,
+        Some(value) => initializations(case, class, (&name, Some(value)), &|path| vec![format!("pthread_mutex_init(&{path}, NULL);")])?,
+        None => Edits::default(),
+    };
     let mutex = Mutex::new(style.idiom.clone(), Home::Field(class));
-    Some(cover(case, &mutex, extent).map(|mut draft| {
+    Some(hold(&mutex).map(|mut draft| {
         let is_mutable = draft.runs.iter().map(|run| run.first).chain(draft.siblings.mended.iter().copied()).any(Item::is_const);
         let line = format!("{}{} {name};", if is_mutable { "mutable " } else { "" }, style.type_text);
         let is_private = draft.runs.iter().all(|run| run.first.class().is_some_and(|own| derives(case.code.sources, own, class_name)));
@@ -151,64 +188,34 @@ fn member<'a>(case: &Case<'a>, class: Item<'a>, extent: Extent, origin: Origin) 
             _ => draft.edits.before(neighbor.declaration.into(), &[&line]),
         }
         style.include(class.file, &mut draft.edits);
-        for (statement, object) in allocations {
-            draft.edits.after(statement.into(), &[&format!("pthread_mutex_init(&{object}->{name}, NULL);")]);
+        // An object is initialized before a section that begins at the same place.
+        draft.edits = [setup, draft.edits].into_iter().collect();
+        if origin != Origin::Recursive {
+            let data = data.map_or_else(|| class_name.to_owned(), |data| format!("{class_name}::{}", data.name.text()));
+            draft.title = format!("Protect {data} with a mutex");
         }
-        draft.title = format!(
-            "Protect {} with a mutex",
-            data.map_or_else(|| class_name.to_owned(), |data| format!("{class_name}::{}", data.name.text()))
-        );
         draft
     }))
 }
 
-/// For a C struct that only lives on the heap: after which statement each new one can be initialized, and its name there.
-fn allocations<'a>(case: &Case<'a>, class: &str) -> Option<Vec<(Item<'a>, &'a str)>> {
-    let sources = case.code.sources;
-    let mut found = Vec::new();
-    for item in sources.with_word(class).into_iter().flat_map(|file| Item::root(file).descendants()) {
-        let mut declared = Variable::all_of(item).into_iter().filter(|own| own.has_class(sources, class));
-        if declared.any(|own| !own.stars().contains('*'))
-            || (item.is("struct_specifier")
-                && item.class_name() == Some(class)
-                && item.parent()?.is("declaration")
-                && item.field("body").is_some())
-        {
-            return None;
-        }
-        let (target, value) = match item.kind() {
-            "init_declarator" => (item.descendants().into_iter().find(|part| part.is("identifier"))?, item.field("value")?),
-            "assignment_expression" => (item.field("left")?, item.field("right")?),
-            _ => continue,
-        };
-        let (Some(statement), true) = (item.parent(), value.bare().is("call_expression") && value.text().contains("sizeof")) else {
-            continue;
-        };
-        let variable = Variable::all_of(statement).into_iter().find(|own| own.name == target).or_else(|| Variable::of(sources, target));
-        if variable.is_some_and(|own| own.has_class(sources, class) && own.stars().trim() == "*") {
-            let arguments = value.bare().field("arguments")?.children();
-            if statement.is_body() || !arguments.iter().all(|one| one.text() == "1" || one.is("sizeof_expression")) {
-                return None;
-            }
-            let is_null_test = |test: Item<'a>| {
-                [format!("({}==", target.text()), format!("(!{}|", target.text())]
-                    .iter()
-                    .any(|start| test.text().replace(' ', "").starts_with(start))
-            };
-            let prepares = |next: &Item<'a>| {
-                (next.is("if_statement") && next.field("condition").is_some_and(|test| !test.text().contains("->") || is_null_test(test)))
-                    || next.text().starts_with("memset")
-                    || next.text().starts_with('*')
-            };
-            let uses = statement.following().into_iter().filter(|next| next.text().contains(target.text()));
-            found.push((uses.take_while(prepares).last().unwrap_or(statement), target.text()));
-        }
-    }
-    Some(found).filter(|found| !found.is_empty())
+fn recursive(path: &str) -> Vec<String> {
+    let make =
+        ["pthread_mutexattr_t kind;", "pthread_mutexattr_init(&kind);", "pthread_mutexattr_settype(&kind, PTHREAD_MUTEX_RECURSIVE);"];
+    make.map(str::to_owned)
+        .into_iter()
+        .chain([format!("pthread_mutex_init(&{path}, &kind);"), "pthread_mutexattr_destroy(&kind);".into()])
+        .collect()
 }
 
-/// One mutex for the process.
+/// One mutex for the process, unless all the data is that of objects, of which there may be many.
 pub(crate) fn globals<'a>(case: &Case<'a>, extent: Extent) -> Vec<Result<Draft<'a>, String>> {
+    let is_of_object = |(variable, named): &(Variable<'a>, Item<'a>)| {
+        let root = std::iter::successors(Some(*named), |item| Some(referent(item.field("argument")?.bare()))).last();
+        !variable.is_global() && !root.and_then(|root| Variable::of(case.code.sources, root)).is_some_and(Variable::is_global)
+    };
+    if !case.variables.is_empty() && case.variables.iter().all(is_of_object) {
+        return Vec::new();
+    }
     origins(case).iter().map(|&origin| global(case, extent, origin)).collect()
 }
 
@@ -219,10 +226,25 @@ pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Res
     let files: Vec<&File> = tokens.iter().map(|token| token.file).collect();
     let name = unused_name(&files, &name_after(case, stem.trim_matches('_')));
     let style = Style::of(case, &name, origin);
+    let sections = |draft: &Draft<'a>| {
+        let mended = draft.siblings.mended.iter().filter_map(|function| function.field("body"));
+        let mut firsts: Vec<Item<'a>> = draft.runs.iter().map(|run| run.first).chain(mended).collect();
+        firsts.sort_by_key(|item| (&item.file.path, item.start()));
+        firsts
+    };
     let mut draft = cover(case, &Mutex::new(style.idiom.clone(), Home::Global), extent)?;
-    let definition = format!("{} {name}{};", style.type_text, style.initializer.map(|value| format!(" = {value}")).unwrap_or_default());
-    let mut firsts: Vec<Item<'a>> = draft.runs.iter().map(|run| run.first).collect();
+    let mut firsts = sections(&draft);
     let is_in_one_function = firsts.iter().all(|item| item.definition() == firsts[0].definition());
+    // Before C++17, only a function can define a variable in a header.
+    let is_in_function = case.is_cpp()
+        && case.code.sources.standard < Some(Standard::Cpp17)
+        && !is_in_one_function
+        && firsts.iter().any(|item| item.file.is_header());
+    if is_in_function {
+        draft = cover(case, &Mutex::new(style.idiom.naming(&format!("{name}()")), Home::Global), extent)?;
+    }
+    let (type_text, value) = (style.type_text, style.initializer.map(|value| format!(" = {value}")).unwrap_or_default());
+    let definition = format!("{type_text} {name}{value};");
     firsts.dedup_by(|one, other| one.file == other.file);
     for (n, &first) in firsts.iter().enumerate() {
         let (file, has_header) = (first.file, firsts.iter().any(|item| item.file.is_header()));
@@ -233,11 +255,12 @@ pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Res
         {
             let mut edits = Edits::default();
             edits.before(body, &[&format!("static {definition}")]);
-            edits.extend(draft.edits);
-            draft.edits = edits;
+            draft.edits = [edits, draft.edits].into_iter().collect();
             continue;
         }
         let line = match n {
+            _ if is_in_function && Some(n) != firsts.iter().position(|item| item.file.is_header()) => continue,
+            _ if is_in_function => format!("inline {type_text} &{name}() {{ static {type_text} mutex{value}; return mutex; }}"),
             0 if firsts.len() == 1 && !has_header => format!("static {definition}"),
             _ if n != firsts.iter().position(|item| item.file.is_header()).unwrap_or_default() => {
                 format!("extern {} {name};", style.type_text)
@@ -259,9 +282,6 @@ pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Res
     }
     let protected = data.map_or_else(|| listed(draft.runs.iter().map(|run| function_of(run.first))), |data| data.name.text().to_owned());
     draft.title = format!("Protect {protected} with a mutex");
-    if data.is_some_and(|data| !data.is_global()) {
-        draft.sentences.push("All objects share this one mutex; if they are many and busy, give each its own.".to_owned());
-    }
     Ok(draft)
 }
 

@@ -9,7 +9,7 @@ use crate::syntax::declarations::{Variable, referent};
 use crate::syntax::item::Item;
 
 /// The fields that callers pass down to the conflicting accesses, as an argument or as the object of a method.
-pub(super) fn enclosing_fields<'a>(case: &Case<'a>) -> Vec<Variable<'a>> {
+pub(crate) fn enclosing_fields<'a>(case: &Case<'a>) -> Vec<Variable<'a>> {
     let Case { code, observed, suspect, variables, .. } = case;
     if variables.iter().any(|(variable, _)| variable.is_global()) {
         return Vec::new();
@@ -18,7 +18,7 @@ pub(super) fn enclosing_fields<'a>(case: &Case<'a>) -> Vec<Variable<'a>> {
     let stacks: BTreeSet<&[Point]> = conflicts.flat_map(|conflict| conflict.accesses).map(|n| &observed.accesses[n].stack[..]).collect();
     let mut found = Vec::new();
     for stack in stacks {
-        let mut data = stack.last().and_then(|&point| code.token(point)?.accessed());
+        let mut data = stack.last().and_then(|&point| code.accessed(point));
         for &call in stack.iter().rev().skip(1) {
             data = data.and_then(|data| passed(code, data, call));
             let field = data.and_then(|data| Variable::of(code.sources, data)).filter(|own| own.owner().is_some());

@@ -5,7 +5,7 @@ use super::idiom::{self, Idiom, Operation};
 use super::mutex::Mutex;
 use super::split;
 use crate::evidence::code::{Code, locks, pauses};
-use crate::syntax::declarations::{Variable, with_word_replaced};
+use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::preprocessed::{has_word, words};
@@ -15,16 +15,17 @@ use crate::syntax::run::Run;
 const MOST_EXITS: usize = 3;
 
 /// The statements that then hold the mutex, which may be more; `None` if these cannot be made a section. `all` are those of the whole patch.
-pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[Run<'a>], edits: &mut Edits<'a>) -> Option<Run<'a>> {
+pub(crate) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[Run<'a>], edits: &mut Edits<'a>) -> Option<Run<'a>> {
     let idiom = mutex.at(code, run)?;
-    let inner: Vec<(Item<'a>, Operation)> = run.descendants().into_iter().filter_map(|item| Some((item, idiom.operation(item)?))).collect();
+    let inner: Vec<(Item<'a>, Operation)> =
+        run.descendants().into_iter().filter_map(|item| Some((item, idiom.operation(code, item)?))).collect();
     let jumps_in_macro = words(&run.file().plain[run.bytes()]).any(|(_, word)| code.sources.macros.jumps(word));
     if idiom.unlock.is_some() && inner.is_empty() && (jumps_in_macro || run.exits().len() > MOST_EXITS) {
         let body = Run::body(run.first.function()?)?;
         let Idiom { lock, unlock, mutex: path } = mutex.at(code, body)?;
         let conditions = Conditions::of(code, mutex, &path, body)?;
         let idiom = Idiom { lock: conditions.around(&lock), unlock: unlock.map(|unlock| conditions.around(&unlock)), mutex: path };
-        return split::wrap(&idiom, run.first.function()?, edits).map(|()| body);
+        return split::wrap(code, &idiom, run.first.function()?, "", edits).map(|()| body);
     }
     if inner.iter().any(|(item, _)| item.is_body()) {
         return None;
@@ -33,8 +34,8 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
     make_mutable(mutex, &idiom, run, edits);
 
     let acquisitions = inner.iter().filter(|(_, operation)| *operation != Operation::Unlock);
-    let own = acquisitions.min_by_key(|(item, _)| (idiom::is_shared(item.text()), !item.text().contains("unique_lock")));
-    let (starts_held, ends_held) = (is_held(&idiom, run.first, Moment::Before), is_held(&idiom, run.last, Moment::After));
+    let own = acquisitions.min_by_key(|(item, _)| (idiom::is_shared(code, *item), !idiom::is_movable(*item)));
+    let (starts_held, ends_held) = (idiom.is_held_before(code, run.first), idiom.is_held_after(code, run.last));
     let conditions = if starts_held { Conditions::default() } else { Conditions::of(code, mutex, &idiom.mutex, run)? };
     // A guard cannot stand under a test, and a section that is there would have to keep its own.
     if !conditions.tests.is_empty() && (idiom.unlock.is_none() || !inner.is_empty()) {
@@ -45,10 +46,12 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
         return guard(code, &idiom, run, all, (&lock, &conditions), edits);
     }
     let release = inner.iter().find(|(_, operation)| *operation == Operation::Unlock).map(|&(item, _)| item);
-    let unlock =
-        release.map(|item| item.text().to_owned()).or(idiom.unlock.clone()).or_else(|| Some(own?.0.text().replace(".lock", ".unlock")))?;
+    let unlock = release
+        .map(|item| item.text().to_owned())
+        .or(idiom.unlock.clone())
+        .or_else(|| Some(format!("{}.unlock();", idiom::guard_named(code, own?.0)?.name.text())))?;
     // A guard releases the mutex when its block is left.
-    let guard = release.and_then(idiom::guard_named).map(|guard| guard.declaration);
+    let guard = release.and_then(|release| idiom::guard_named(code, release)).map(|guard| guard.declaration);
     if jumps_in_macro && guard.is_none() {
         return None;
     }
@@ -56,37 +59,25 @@ pub(super) fn hold<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, all: &[
     let unlock = conditions.around(&unlock);
     let is_released = run.ends_in_jump() || (run.rest().is_none() && guard.is_some_and(|guard| guard.parent() == run.first.parent()));
     let (before, after) = (Vec::from_iter(lock.as_deref()), Vec::from_iter((!ends_held && !is_released).then_some(&*unlock)));
+    // A lone jump gets its braces with its unlock.
+    if run.is_bare() && run.first == run.last && run.ends_in_jump() {
+        let value = run.first.child().filter(|_| run.first.is("return_statement"));
+        let kept = value.zip(split::result_of(run.first.function()?)).map(|(value, (declaration, name))| {
+            edits.replace(value, name);
+            format!("{declaration} = {};", value.text())
+        });
+        edits.braced(run, &before.into_iter().chain(kept.as_deref()).chain([&*unlock]).collect::<Vec<_>>(), &[]);
+        return Some(run);
+    }
     if run.is_bare() {
         edits.braced(run, &before, &after);
     } else {
         edits.before(run, &before);
         edits.after(run, &after);
     }
-    let exits = run.exits().into_iter().filter(|&exit| !is_held(&idiom, exit, Moment::Before));
-    exits
-        .filter(|exit| guard.is_none() || !exit.is("return_statement"))
-        .try_for_each(|exit| release_before(code, run, exit, &unlock, edits))?;
+    let exits = run.exits().into_iter().filter(|&exit| !idiom.is_held_before(code, exit));
+    exits.filter(|exit| guard.is_none() || !exit.is("return_statement")).try_for_each(|exit| release_before(code, exit, &unlock, edits))?;
     Some(run)
-}
-
-#[derive(Clone, Copy, PartialEq)]
-enum Moment {
-    Before,
-    After,
-}
-
-/// Whether the last operation on the way to a statement took the mutex.
-fn is_held(idiom: &Idiom, statement: Item<'_>, moment: Moment) -> bool {
-    let scopes = statement.ancestors().take_while(|item| Some(*item) != statement.function());
-    let earlier = scopes.flat_map(|scope| std::iter::successors(scope.previous(), |item| item.previous())).filter(|item| !item.is_body());
-    let mut operations = (moment == Moment::After).then_some(statement).into_iter().chain(earlier).filter_map(|item| idiom.operation(item));
-    operations.next().is_some_and(|operation| operation != Operation::Unlock)
-}
-
-/// Whether a statement is a block that only limits the scope of a guard.
-pub(super) fn is_guarded_block(idiom: &Idiom, statement: Item<'_>) -> bool {
-    let has_guard = || statement.children().into_iter().any(|item| idiom.operation(item) == Some(Operation::Guard));
-    statement.is("compound_statement") && statement.parent().is_some_and(|parent| parent.is("compound_statement")) && has_guard()
 }
 
 /// A guard lasts to the end of its block if nothing there locks, waits, loops or calls back.
@@ -98,34 +89,28 @@ fn guard<'a>(
     (lock, conditions): (&str, &Conditions<'a>),
     edits: &mut Edits<'a>,
 ) -> Option<Run<'a>> {
-    let file = run.file();
-    let blocks: Vec<Item<'a>> = run.statements().into_iter().filter(|item| is_guarded_block(idiom, *item)).collect();
-    for block in &blocks {
-        edits.delete_bytes(file, block.start()..block.start() + 1);
-        edits.delete_bytes(file, block.end() - 1..block.end());
-        edits.shift(file, block.start() + 1..block.end() - 1, -1);
-    }
+    let blocks: Vec<Item<'a>> = run.statements().into_iter().filter(|item| idiom.is_guarded_block(code, *item)).collect();
+    blocks.iter().for_each(|&block| edits.unwrap(block));
     let is_quiet = |rest: Run<'a>| {
         let has_label = rest.descendants().iter().any(|item| item.is("labeled_statement"));
         blocks.is_empty()
             && !all.iter().any(|other| other.overlaps(rest))
             && !has_label
             && rest.loops() == 0
-            && code.callback(rest).is_none()
+            && !code.calls_foreign(rest)
             && !code.may(rest, |call| locks(call) || pauses(call))
     };
     let is_in_block = !run.is_bare() && run.first.parent()?.is("compound_statement");
     let declared: Vec<Variable<'a>> = run.statements().into_iter().flat_map(Variable::all_of).collect();
     let is_needed = |item: &Item<'a>| declared.iter().any(|local| Run::from(*item).mentions(local.name.text()));
     let last_use = run.rest().and_then(|rest| rest.statements().into_iter().rfind(is_needed));
-    let movable = lock.replacen("std::lock_guard", "std::unique_lock", 1);
     match last_use {
-        _ if is_in_block && (is_held(idiom, run.last, Moment::After) || run.rest().is_none_or(is_quiet)) => {}
+        _ if is_in_block && (idiom.is_held_after(code, run.last) || run.rest().is_none_or(is_quiet)) => {}
         None => {
             edits.braced(run, &[&conditions.around(lock)], &[]);
             return Some(run);
         }
-        Some(_) if movable.contains("unique_lock") => {
+        Some(_) if let Some(movable) = idiom::as_movable(lock) => {
             edits.before(run, &[&conditions.around(&movable)]);
             edits.after(run, &[&conditions.around(&format!("{}.unlock();", idiom::guard_name(lock)?))]);
             return Some(run);
@@ -137,7 +122,7 @@ fn guard<'a>(
 }
 
 /// The idiom's guard in its simplest form, under a name that neither the function nor an earlier guard of the patch uses.
-fn with_free_name<'a>(idiom: &Idiom, run: Run<'a>, all: &[Run<'a>]) -> String {
+pub(crate) fn with_free_name<'a>(idiom: &Idiom, run: Run<'a>, all: &[Run<'a>]) -> String {
     let Some(name) = idiom::guard_name(&idiom.lock) else { return idiom.lock.clone() };
     let (locals, scope) = (Variable::in_scope(run.first), run.first.parent().map_or(run, Run::from));
     let is_free =
@@ -146,31 +131,31 @@ fn with_free_name<'a>(idiom: &Idiom, run: Run<'a>, all: &[Run<'a>]) -> String {
         |other: &&Run<'a>| other.first.start() < run.first.start() && other.first.parent().is_some_and(|block| block.contains(run.first));
     let names = [name.to_owned(), "guard".to_owned()].into_iter().chain((2_u32..).map(|number| format!("{name}{number}")));
     let free = names.filter(is_free).nth(all.iter().filter(is_around).count()).unwrap_or_default();
-    let (head, arguments) = idiom.lock.split_at(idiom.lock.find(['(', '{', '=']).unwrap_or_default());
+    let (head, arguments) = idiom.lock.split_at(name.as_ptr().addr() - idiom.lock.as_ptr().addr());
     let simplest = if run.file().plain.contains("std::lock_guard") { "std::lock_guard" } else { "std::unique_lock" };
-    with_word_replaced(&head.replace("std::unique_lock", simplest), name, &free) + arguments
+    format!("{}{free}{}", head.replace("std::unique_lock", simplest), &arguments[name.len()..])
 }
 
-fn release_before<'a>(code: &Code<'a>, run: Run<'a>, exit: Item<'a>, unlock: &str, edits: &mut Edits<'a>) -> Option<()> {
-    let mut lines = vec![unlock.to_owned()];
-    if let Some(value) = exit.child().filter(|_| exit.is("return_statement") && !code.points(exit.into()).is_empty()) {
-        let (declaration, name) = split::result_of(exit.function()?)?;
-        lines.insert(0, format!("{declaration} = {};", value.text()));
-        edits.replace(value, name);
-    }
-    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
+/// Unlocks before a jump, but after its value is computed.
+pub(crate) fn release_before<'a>(code: &Code<'a>, exit: Item<'a>, unlock: &str, edits: &mut Edits<'a>) -> Option<()> {
+    let Some(value) = exit.child().filter(|_| exit.is("return_statement") && !code.points(exit.into()).is_empty()) else {
+        edits.precede(exit.into(), &[unlock]);
+        return Some(());
+    };
+    let (declaration, name) = split::result_of(exit.function()?)?;
+    edits.replace(value, &*name);
     // C allows no declaration right after a label.
-    let follows_label = lines.len() > 1 && !exit.parent()?.is("compound_statement");
-    if (Run::from(exit).is_bare() || follows_label) && run != exit.into() {
-        edits.braced(exit.into(), &lines, &[]);
+    if exit.is_statement() {
+        edits.declare(exit.into(), declaration, &name, value.text());
+        edits.before(exit.into(), &[unlock]);
     } else {
-        edits.before(exit.into(), &lines);
+        edits.braced(exit.into(), &[&format!("{declaration} = {};", value.text()), unlock], &[]);
     }
     Some(())
 }
 
 /// A const method can only lock a mutable member.
-fn make_mutable<'a>(mutex: &Mutex<'a>, idiom: &Idiom, run: Run<'a>, edits: &mut Edits<'a>) {
+pub(crate) fn make_mutable<'a>(mutex: &Mutex<'a>, idiom: &Idiom, run: Run<'a>, edits: &mut Edits<'a>) {
     let is_const = run.first.is_const();
     let is_own = !idiom.mutex.trim_start_matches("this->").contains(['.', '>']);
     if let Some(field) =

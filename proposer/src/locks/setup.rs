@@ -3,24 +3,31 @@
 use std::collections::BTreeSet;
 
 use super::idiom;
-use super::mutex::{Mutex, simple_statement, variable_in};
+use super::mutex::Mutex;
+use super::written::{about, simple_statement, variable_in};
 use crate::draft::{Case, function_of};
 use crate::evidence::code::Code;
+use crate::evidence::effects::Effects;
 use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
+use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
 
-pub(super) struct Setup<'a> {
+/// The constants of POSIX and C that make a mutex recursive.
+const RECURSIVE: [&str; 4] =
+    ["PTHREAD_MUTEX_RECURSIVE", "PTHREAD_MUTEX_RECURSIVE_NP", "PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP", "mtx_recursive"];
+
+pub(crate) struct Setup<'a> {
     code: &'a Code<'a>,
     /// The mutex, also if a function such as `lock()` hides it.
-    pub(super) variable: Option<Variable<'a>>,
+    pub(crate) variable: Option<Variable<'a>>,
     /// The statements that initialize it.
     statements: Vec<Item<'a>>,
 }
 
 impl<'a> Setup<'a> {
-    pub(super) fn of(case: &Case<'a>, mutex: &Mutex<'a>) -> Self {
+    pub(crate) fn of(case: &Case<'a>, mutex: &Mutex<'a>) -> Self {
         let code = case.code;
         let variable = mutex.variable.or_else(|| {
             let taken = case.observed.acquisitions.iter().filter(|taken| Some(taken.mutex) == mutex.observed);
@@ -30,8 +37,10 @@ impl<'a> Setup<'a> {
     }
 
     /// Whether a thread that holds it may take it again.
-    pub(super) fn is_recursive(&self) -> bool {
-        let says_so = |item: Item<'a>| item.file.plain[item.bytes()].to_lowercase().contains("recursive");
+    pub(crate) fn is_recursive(&self) -> bool {
+        let says_so =
+            |item: Item<'a>| words(item.text()).any(|(_, word)| RECURSIVE.contains(&word) || item.file.macros.leads_to(word, &RECURSIVE));
+        let has_type = |own: Variable<'a>| matches!(own.of_type().mutex.as_deref(), Some("recursive_mutex" | "recursive_timed_mutex"));
         let has_attribute = |statement: &Item<'a>| {
             let attribute = statement.child().and_then(|call| call.field("arguments")?.children().get(1).copied());
             let sets = |other: Item<'a>| {
@@ -41,13 +50,13 @@ impl<'a> Setup<'a> {
             };
             attribute.is_some_and(says_so) || statement.function().into_iter().flat_map(Item::descendants).any(sets)
         };
-        self.variable.is_some_and(|own| own.type_text().contains("recursive") || own.initializer().is_some_and(says_so))
+        self.variable.is_some_and(|own| has_type(own) || own.initializer().is_some_and(says_so))
             || (!self.statements.is_empty() && self.statements.iter().all(has_attribute))
     }
 
     /// Makes a section begin after each call of its function that may initialize the mutex, which it names as `mutex`. A later call moves
     /// up if it is a plain one on the way; the result says which did.
-    pub(super) fn precede(&self, mutex: &str, run: &mut Run<'a>, edits: &mut Edits<'a>) -> Result<Vec<Item<'a>>, String> {
+    pub(crate) fn precede(&self, mutex: &str, run: &mut Run<'a>, edits: &mut Edits<'a>) -> Result<Vec<Item<'a>>, String> {
         let mut moved = Vec::new();
         for call in self.calls(mutex, *run) {
             if call == run.first && call != run.last {
@@ -91,12 +100,8 @@ impl<'a> Setup<'a> {
 }
 
 /// The statements that initialize a mutex.
-pub(super) fn initializations<'a>(code: &Code<'a>, variable: Option<Variable<'a>>) -> Vec<Item<'a>> {
-    let initializes = |item: &Item<'a>| {
-        let called = item.child().and_then(|call| call.field("function"));
-        called.is_some_and(|called| called.name().to_lowercase().contains("init")) && variable_in(code, *item) == variable
-    };
-    variable.into_iter().flat_map(|own| uses(code, own.name.text())).filter_map(simple_statement).filter(initializes).collect()
+pub(crate) fn initializations<'a>(code: &Code<'a>, variable: Option<Variable<'a>>) -> Vec<Item<'a>> {
+    variable.into_iter().flat_map(|own| about(code, own)).filter(|&item| code.effects(item).has(Effects::INITIALIZES)).collect()
 }
 
 fn uses<'a>(code: &Code<'a>, word: &str) -> Vec<Item<'a>> {

@@ -1,13 +1,12 @@
 //! Makes an integer atomic, and each region that updates it one atomic operation.
 
 use crate::draft::{Case, Draft};
-use crate::syntax::declarations::Variable;
+use crate::facts::Shape;
+use crate::syntax::declarations::{Variable, with_word_replaced};
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
-use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
 
-const INTEGERS: [&str; 7] = ["int", "long", "short", "unsigned", "size_t", "ssize_t", "bool"];
 const ORDER: &str = "__ATOMIC_SEQ_CST";
 
 /// What an expression does to a variable.
@@ -23,7 +22,8 @@ enum Use<'a> {
 enum Dialect {
     Cpp,
     C11,
-    /// The `__atomic` functions of GCC and Clang, on a plain variable: C++ users of a C header cannot compile `_Atomic`.
+    /// The `__atomic` functions of GCC and Clang, on a plain variable: C++98 has no atomic types, and C++ users of a C
+    /// header cannot compile `_Atomic`.
     Builtins,
 }
 
@@ -36,15 +36,15 @@ struct Rewrite<'a> {
 pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let [(variable, _)] = case.variables[..] else { return None };
     let is_atomic = variable.is_atomic();
-    let is_integer =
-        words(variable.type_text()).any(|(_, word)| INTEGERS.contains(&word) || (word.contains("int") && word.ends_with("_t")));
+    let is_integer = variable.of_type().shape == Shape::Integer;
     let is_scalar = variable.stars().is_empty()
         && !variable.is_array()
         && !variable.declaration.children().iter().any(|part| part.is("bitfield_clause"));
     let file = variable.name.file;
     let dialect = match file.is_header() && file.text.contains("__cplusplus") && file.text.contains("extern \"C\"") {
         true if !is_atomic => Dialect::Builtins,
-        _ if case.is_cpp() => Dialect::Cpp,
+        _ if case.is_cpp11() => Dialect::Cpp,
+        _ if case.is_cpp() => Dialect::Builtins,
         _ => Dialect::C11,
     };
     let mut rewrite = Rewrite { variable, dialect, edits: Edits::default() };
@@ -99,7 +99,7 @@ impl<'a> Rewrite<'a> {
             "call_expression" => {
                 let (function, mut arguments) = (item.field("function")?, item.field("arguments")?.children().into_iter());
                 let target = function.field("argument").or_else(|| arguments.next().map(Item::bare))?;
-                let what = match function.name().trim_start_matches("atomic_").trim_end_matches("_explicit") {
+                let what = match item.library_call()?.trim_start_matches("atomic_").trim_end_matches("_explicit") {
                     "load" => Use::Load,
                     "store" => Use::Store(arguments.next()?),
                     "fetch_add" => Use::Step('+', arguments.next()?.text()),
@@ -253,18 +253,22 @@ impl<'a> Rewrite<'a> {
     fn declare(&mut self) {
         let Variable { declaration, declarator, name } = self.variable;
         let (file, all) = (name.file, Variable::all_of(declaration));
-        let storage: String = ["extern", "static", "mutable", "inline"]
-            .iter()
-            .filter(|word| self.variable.has(word))
-            .map(|word| format!("{word} "))
-            .collect();
-        let (written, value) = (self.variable.type_text(), self.variable.initializer());
+        let Some(written) = declaration.field("type") else { return };
+        // Storage, alignment and attributes stay as they are. A volatile atomic would only be slower.
+        let first = all.first().map_or(declarator, |first| first.declarator);
+        let around = [declaration.start()..written.start(), written.end()..first.start()];
+        let [storage, between] = around.map(|bytes| with_word_replaced(&file.text[bytes], "volatile", "\0").replace("\0 ", ""));
+        let (written, value) = (written.text(), self.variable.initializer());
+        let end = |one: &Variable<'a>| one.initializer().unwrap_or(one.declarator).end();
+        let rest = if all.len() == 1 { &file.text[end(&self.variable)..declaration.end()] } else { ";" };
+        let named = file.text[declarator.start()..value.map_or(declarator.end(), Item::start)].trim_end_matches([' ', '=']);
         let line = match (self.dialect == Dialect::Cpp, value.map(Item::text)) {
             (true, Some(value)) => {
-                format!("{storage}std::atomic<{written}> {}{{{}}};", name.text(), value.trim_matches(['{', '}', '(', ')']))
+                let inner = value.strip_prefix(['{', '(']).and_then(|own| own.strip_suffix(['}', ')'])).filter(|own| !own.contains(')'));
+                format!("{storage}std::atomic<{written}>{between}{named}{{{}}}{rest}", inner.unwrap_or(value))
             }
-            (true, None) => format!("{storage}std::atomic<{written}> {};", name.text()),
-            (false, _) => format!("{storage}_Atomic {written} {};", declarator.text()),
+            (true, None) => format!("{storage}std::atomic<{written}>{between}{named}{rest}"),
+            (false, _) => format!("{storage}_Atomic {written}{between}{}{rest}", &file.text[declarator.start()..end(&self.variable)]),
         };
         if self.dialect == Dialect::Cpp {
             self.edits.include(file, "atomic");
@@ -272,7 +276,6 @@ impl<'a> Rewrite<'a> {
         if all.len() == 1 {
             return self.edits.replace(declaration, line);
         }
-        let end = |one: &Variable<'a>| one.initializer().unwrap_or(one.declarator).end();
         let own = all.iter().position(|one| *one == self.variable).unwrap_or_default();
         let bytes = if own == 0 { declarator.start()..all[1].declarator.start() } else { end(&all[own - 1])..end(&all[own]) };
         self.edits.splice(file, bytes, "");

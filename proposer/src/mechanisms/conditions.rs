@@ -2,6 +2,7 @@
 
 use crate::draft::{Draft, function_of, listed};
 use crate::evidence::code::{Code, Point};
+use crate::evidence::effects::Effects;
 use crate::evidence::observed::Observed;
 use crate::syntax::declarations::with_word_replaced;
 use crate::syntax::edits::Edits;
@@ -15,7 +16,7 @@ pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draf
     let test_of = |wait: Item<'a>| {
         let body = wait.parent().filter(|parent| parent.is("compound_statement")).unwrap_or(wait);
         let test = body.parent().filter(|test| test.is("if_statement") && test.field("alternative").is_none())?;
-        let is_timed = ["timed", "_for", "_until"].iter().any(|word| wait.text().to_lowercase().contains(word));
+        let is_timed = code.effects(wait).has(Effects::TIMED);
         (!is_timed && Run::from(body).exits().is_empty()).then_some(test)
     };
     let mut waits: Vec<Item<'a>> = Vec::new();
@@ -43,12 +44,11 @@ pub(crate) fn update_in_notifier<'a>(code: &Code<'a>, observed: &Observed) -> Op
         let update = *wait.following().first().filter(|next| next.is("expression_statement"))?;
         let changed = update.child().and_then(|change| change.field("left").or(change.field("argument")))?;
         let (signal, read) = notification.iter().rev().take(2).find_map(|&at| {
-            let is_stale =
-                |read: &&Point| read.0 == at.0 && code.token(**read).and_then(Item::accessed).map(Item::name) == Some(changed.name());
+            let is_stale = |read: &&Point| read.0 == at.0 && code.accessed(**read).map(Item::name) == Some(changed.name());
             Some((code.token(at)?.statement()?, *reads.iter().find(is_stale)?))
         })?;
         let object = |expression: Item<'a>| words(expression.text()).next().map_or("", |(_, word)| word);
-        let text = with_word_replaced(update.text(), object(changed), object(code.token(read)?.accessed()?));
+        let text = with_word_replaced(update.text(), object(changed), object(code.accessed(read)?));
         let (name, notifier, mut edits) = (changed.name(), function_of(signal), Edits::default());
         edits.delete(update);
         edits.before(signal.into(), &[&text]);
@@ -65,8 +65,10 @@ pub(crate) fn update_in_notifier<'a>(code: &Code<'a>, observed: &Observed) -> Op
 pub(super) fn wait_of<'a>(code: &Code<'a>, stack: &[Point]) -> Option<Item<'a>> {
     let statement = |point: &Point| code.token(*point)?.ancestors().find(|item| item.is("expression_statement"));
     let is_wrapper = |wait: &Item<'a>| {
-        wait.function().and_then(Run::body).is_some_and(|body| body.statements().contains(wait) && body.loops() == 0)
-            && wait.function_name().is_some_and(|name| name.text().to_lowercase().contains("wait"))
+        // A wrapper leaves the locking, and the test, to its caller.
+        let is_thin =
+            |body: Run<'a>| body.statements().contains(wait) && body.loops() == 0 && !code.effects(body).has(Effects::LOCKS_WITHIN);
+        wait.function().and_then(Run::body).is_some_and(is_thin)
     };
     stack.iter().rev().map_while(statement).find(|wait| !is_wrapper(wait))
 }

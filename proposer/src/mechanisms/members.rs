@@ -17,7 +17,7 @@ pub(crate) fn thread_last<'a>(code: &Code<'a>, observed: &Observed) -> Option<Dr
 
 fn moved<'a>(code: &Code<'a>, write: Point, other: &Access) -> Option<Draft<'a>> {
     let start = other.origin.iter().find(|start| start.0 == write.0 && **start != write);
-    if start.is_none() && !code.program.functions[write.0].name.contains("D2E") {
+    if start.is_none() && !code.is_destructor(write.0) {
         return None;
     }
     let token = code.token(write)?;
@@ -31,9 +31,7 @@ fn moved<'a>(code: &Code<'a>, write: Point, other: &Access) -> Option<Draft<'a>>
             *fields.iter().find(|field| Some(field.name.text()) == initializer || field.declaration.contains(start))?
         }
         // Only these wait for their thread when they are destroyed.
-        None => {
-            *fields.iter().find(|field| ["jthread", "future"].iter().any(|word| field.type_text().contains(word)) && !is_in_body(token))?
-        }
+        None => *fields.iter().find(|field| field.of_type().is(&["jthread", "future"]) && !is_in_body(token))?,
     };
     if is_in_body(token) { start_in_body(thread, token.definition()?) } else { declare_last(code, thread, *fields.last()?, token) }
 }

@@ -4,6 +4,8 @@ pub(super) mod atomic;
 
 pub(super) mod conditions;
 
+pub(super) mod loads;
+
 pub(super) mod members;
 
 pub(super) mod memory_orders;
@@ -11,6 +13,8 @@ pub(super) mod memory_orders;
 pub(super) mod order;
 
 pub(super) mod private;
+
+pub(super) mod teardown;
 
 pub(super) mod wake_ups;
 

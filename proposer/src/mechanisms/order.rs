@@ -33,9 +33,8 @@ pub(crate) fn start_later<'a>(code: &Code<'a>, observed: &Observed) -> Option<Dr
 }
 
 pub(crate) fn join_earlier<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
-    let tears_down = |own: &Access, other: &Access| {
-        frees(code, own) || other.sync.is_some() || own.stack.iter().any(|&(f, _)| code.function_name(f).contains('~'))
-    };
+    let tears_down =
+        |own: &Access, other: &Access| frees(code, own) || other.sync.is_some() || own.stack.iter().any(|&(f, _)| code.is_destructor(f));
     // Where both threads run the function that frees, either may be the last owner.
     let function = |access: &Access| access.stack.last().map(|&(f, _)| f);
     let teardowns = observed.races().filter(|(own, other)| own.writes && tears_down(own, other) && function(own) != function(other));

@@ -5,6 +5,7 @@ use model::program::Callee;
 
 use crate::draft::{Case, Draft, function_of, listed};
 use crate::evidence::code::{Code, Point};
+use crate::evidence::effects::Effects;
 use crate::evidence::observed::Observed;
 use crate::syntax::declarations::{Variable, unused_name};
 use crate::syntax::edits::Edits;
@@ -27,15 +28,15 @@ pub(crate) fn local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     for region in case.suspect.regions.iter().filter(|region| region.head != region.tail) {
         let mut ends = case.observed.accesses.iter().filter(|access| region.depth(&access.stack).is_some());
         let run = region.run(case.code).filter(|run| !run.is_bare() && run.loops() == 0 && ends.all(|access| !access.writes))?;
-        let read = case.code.token(region.head)?.accessed().filter(|read| read.name() == name)?;
+        let read = case.code.accessed(region.head).filter(|read| read.name() == name)?;
         let copy = unused_name(&[run.file()], &format!("seen_{}", name.trim_matches('_')));
         let uses: Vec<Item<'a>> =
             run.descendants().into_iter().filter(|item| item.kind() == read.kind() && item.text() == read.text()).collect();
         if uses.len() < 2 || variable.is_array() || runs.iter().any(|other| other.overlaps(run)) {
             continue;
         }
-        let declared = match case.is_cpp() {
-            true if variable.type_text().contains("atomic") => format!("const auto {copy} = {}.load();", read.text()),
+        let declared = match case.is_cpp11() {
+            true if variable.of_type().is(&["atomic"]) => format!("const auto {copy} = {}.load();", read.text()),
             true => format!("const auto {copy} = {};", read.text()),
             false => format!("{} {}{copy} = {};", variable.type_text(), "*".repeat(variable.stars().matches('*').count()), read.text()),
         };
@@ -61,7 +62,7 @@ pub(crate) fn copy<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let calls = readers.filter_map(|access| access.stack.last()).flat_map(|&(f, _)| code.nodes(f));
     let mut getters = calls.filter_map(|call| code.nodes(code.callee(call)?).find_map(|point| code.token(point)?.definition()));
     let returns_data = |getter: Item<'a>| {
-        let returned = Run::body(getter).filter(|body| body.first.text().to_lowercase().contains("lock")).map(|body| body.last);
+        let returned = Run::body(getter).filter(|body| code.effects(body.first).has(Effects::ACQUIRES)).map(|body| body.last);
         returned.is_some_and(|last| case.variables.iter().any(|(variable, _)| Run::from(last).mentions(variable.name.text())))
     };
     let is_reference = |item: Item<'a>| {
@@ -95,7 +96,7 @@ pub(crate) fn thread_local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let (buffer, _) = case.variables.iter().find(|(variable, _)| is_buffer(variable)).filter(|_| is_scratch && !conflicts.is_empty())?;
     let (name, mut edits) = (buffer.name.text(), Edits::default());
     let keyword = buffer.declaration.children().into_iter().find(|part| part.text() == "static")?;
-    edits.replace(keyword, if case.is_cpp() { "static thread_local" } else { "static _Thread_local" });
+    edits.replace(keyword, format!("static {}", thread_keyword(case.code, case.suspect.regions.first()?.head.0)));
     let why = format!("Every thread writes {name} before it reads it, so each can have its own.");
     Some(Draft::new(format!("Make {name} thread-local"), why, edits))
 }
@@ -113,16 +114,14 @@ pub(crate) fn reentrant<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
         done.push(function);
         let mut declared = Vec::new();
         for call in body.descendants().into_iter().filter(|item| item.is("call_expression")) {
-            let Some((called, [name, type_text, local, extent])) = call.field("function").and_then(|own| Some((own, entry(own.name())?)))
+            let Some((called, [name, type_text, local, extent])) =
+                call.field("function").and_then(|own| Some((own, entry(call.library_call()?)?)))
             else {
                 continue;
             };
             let local = unused_name(&[body.file()], local);
-            let storage = match (returns_pointer && *name != "strtok", code.is_cpp(points[0].0)) {
-                (false, _) => "",
-                (true, true) => "static thread_local ",
-                (true, false) => "static _Thread_local ",
-            };
+            let is_kept = returns_pointer && *name != "strtok";
+            let storage = if is_kept { format!("static {} ", thread_keyword(code, points[0].0)) } else { String::new() };
             // A call that goes on with a string must share its state with the one that began it.
             if *name == "strtok"
                 && !declared.contains(&local)
@@ -144,6 +143,14 @@ pub(crate) fn reentrant<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
     (!replaced.is_empty()).then(|| Draft::new(format!("Use {}", listed(&replaced)), why, edits).about(points))
 }
 
+fn thread_keyword(code: &Code<'_>, f: usize) -> &'static str {
+    match (code.is_cpp11(f), code.is_cpp(f)) {
+        (true, _) => "thread_local",
+        (false, true) => "__thread",
+        (false, false) => "_Thread_local",
+    }
+}
+
 fn entry(function: &str) -> Option<&'static [&'static str; 4]> {
     REENTRANT.iter().find(|[name, ..]| *name == function)
 }
@@ -151,7 +158,7 @@ fn entry(function: &str) -> Option<&'static [&'static str; 4]> {
 /// Runs the lazy initialization of a global in `std::call_once`, if nothing else changes the global.
 pub(crate) fn once<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let (code, observed) = (case.code, case.observed);
-    let (variable, _) = case.variables.iter().find(|(variable, _)| variable.is_global() && case.is_cpp())?;
+    let (variable, _) = case.variables.iter().find(|(variable, _)| variable.is_global() && case.is_cpp11())?;
     let name = variable.name.text();
     let is_unset = |test: &str| {
         [format!("!{name}"), format!("{name}==nullptr"), format!("{name}==NULL"), format!("{name}.empty()")]

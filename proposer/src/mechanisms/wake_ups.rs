@@ -5,16 +5,20 @@ use model::event::EventKind;
 use super::conditions::wait_of;
 use crate::draft::{Draft, function_of, listed};
 use crate::evidence::code::{Code, Point};
+use crate::evidence::effects::Effects;
 use crate::evidence::observed::{Observed, Stack};
+use crate::locks::written::{about, counterpart};
 use crate::syntax::declarations::{Variable, with_word_replaced};
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
 
-/// The ends of the names that wake one waiter, and of those that wake all.
-const WAKES: [[&str; 2]; 5] =
-    [["notify_one", "notify_all"], ["_signal", "_broadcast"], ["_SIGNAL", "_BROADCAST"], ["Signal", "SignalAll"], ["Signal", "Broadcast"]];
+/// The standard names that wake one waiter, each with the one that wakes all.
+const WAKES: [[&str; 2]; 3] =
+    [["notify_one", "notify_all"], ["pthread_cond_signal", "pthread_cond_broadcast"], ["cnd_signal", "cnd_broadcast"]];
+/// The methods of the standard containers that add an element.
+const INSERTIONS: [&str; 6] = ["push", "push_back", "push_front", "emplace", "emplace_back", "emplace_front"];
 
 /// A wait that never returned.
 struct Stuck<'o, 'a> {
@@ -68,12 +72,12 @@ impl<'a> Stuck<'_, 'a> {
             terms.extend((!terms.contains(&term)).then_some(term));
         }
         let (predicate, mut edits) = (terms.join(" || "), Edits::default());
-        match (self.call.field("function")?.name(), arguments.children().len()) {
+        match (self.call.library_call(), arguments.children().len()) {
             _ if !is_new => return None,
-            ("wait", 1) if self.is_method() => {
+            (Some("wait"), 1) if self.is_method() => {
                 edits.insert(arguments.file, arguments.end() - 1, format!(", [&] {{ return {predicate}; }}"))
             }
-            (name, _) if self.is_method() && name.starts_with("wait") => return None,
+            (Some(_), _) if self.is_method() => return None,
             _ => {
                 let negated = |term: &String| term.strip_prefix('!').map_or_else(|| format!("!{term}"), str::to_owned);
                 let (test, file) = (terms.iter().map(negated).collect::<Vec<_>>().join(" && "), self.statement.file);
@@ -106,9 +110,15 @@ impl<'a> Stuck<'_, 'a> {
         let statement = token.statement().filter(|own| own.function().is_some_and(|function| !Run::from(function).mentions(name)))?;
         let condition = renamed(self.condition.text(), self.condition, token.accessed()?);
         let called = self.call.field("function")?;
-        let line = match called.name() {
-            "wait" if self.is_method() => format!("{condition}{}notify_all();", if called.text().ends_with("->wait") { "->" } else { "." }),
-            name => format!("{}broadcast({condition});", name.strip_suffix("wait").filter(|_| !self.is_method())?),
+        let line = match self.call.library_call() {
+            Some(_) if self.is_method() => format!("{condition}{}notify_all();", called.field("operator")?.text()),
+            Some(name) => format!("{}_broadcast({condition});", name.rsplit_once('_')?.0),
+            None => {
+                let others = about(code, Variable::of(code.sources, self.condition.bare())?);
+                let wakes = |effects| others.iter().find(|own| code.effects(**own).has(effects));
+                let model = wakes(Effects::BROADCASTS).or_else(|| wakes(Effects::SIGNALS))?;
+                renamed(model.text(), condition_of(model.child()?)?, token.accessed()?)
+            }
         };
         let (notifier, mut edits) = (function_of(statement), Edits::default());
         edits.after(statement.into(), &[&line]);
@@ -119,9 +129,9 @@ impl<'a> Stuck<'_, 'a> {
     fn wake_all(&self, code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
         let all_for = |point: Point| {
             let token = code.token(point)?;
-            let mut names = WAKES.iter().filter_map(|[one, all]| Some(format!("{}{all}", token.text().strip_suffix(one)?)));
-            let is_standard = |name: &str| ["notify_all", "pthread_cond_broadcast", "cnd_broadcast"].contains(&name);
-            names.find(|name| is_standard(name) || code.sources.knows(name)).map(|name| (token, name))
+            let call =
+                token.ancestors().find(|item| item.is("call_expression")).filter(|_| code.effects_at(point).has(Effects::SIGNALS))?;
+            Some((token, counterpart(code, call, &WAKES, |effects| effects.has(Effects::BROADCASTS))?))
         };
         // One waiter is woken by either.
         let waiters = observed.ends.iter().filter(|end| observed.notifications.iter().any(|[_, wait]| *wait == end.stack)).count();
@@ -145,9 +155,9 @@ fn condition_of(call: Item<'_>) -> Option<Item<'_>> {
 fn established<'a>(code: &Code<'a>, item: Item<'a>) -> Option<(Item<'a>, String)> {
     let (variable, value) = match item.kind() {
         "assignment_expression" if item.field("operator")?.text() == "=" => (item.field("left")?, item.field("right")),
-        "call_expression" => match item.field("function").map(|called| (called.field("argument"), called.name()))? {
+        "call_expression" => match (item.field("function")?.field("argument"), item.library_call()?) {
             (object, "store") => (object?, item.field("arguments")?.child()),
-            (object, name) if name.starts_with("push") || name.starts_with("emplace") => (object?, None),
+            (object, name) if INSERTIONS.contains(&name) => (object?, None),
             _ => return None,
         },
         _ => return None,

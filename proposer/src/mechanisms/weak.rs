@@ -38,7 +38,7 @@ pub(crate) fn lock_once<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
 
 /// For the name in `POINTER.expired()` in the condition of an `if`: the statements from there to the end of the block, and the pointer.
 fn test_of(token: Item<'_>) -> Option<(Run<'_>, &str)> {
-    let pointer = token.parent().filter(|method| method.text().ends_with(".expired"))?.field("argument")?;
+    let pointer = token.parent().filter(|method| method.parent().and_then(Item::library_call) == Some("expired"))?.field("argument")?;
     let test =
         token.statement().filter(|test| test.is("if_statement") && test.field("condition").is_some_and(|own| own.contains(token)))?;
     Some((Run { first: test, last: test.following().pop().unwrap_or(test) }, pointer.text()))

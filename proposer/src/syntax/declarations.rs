@@ -1,11 +1,18 @@
-//! Finds the declarations of variables, fields and classes by name. What it gets wrong, the compiler rejects.
+//! The declarations of variables, fields and classes.
+//!
+//! The compiler's facts say what a name refers to, and what type a variable has. A name that depends on a template parameter has no such
+//! fact, and is looked up by scope.
 
 use super::file::{File, Sources};
 use super::item::{CLASSES, Item};
 use super::preprocessed::{has_word, words};
+use super::run::Run;
+use crate::facts::{Location, Shape, Type};
 
 const DECLARATIONS: [&str; 5] =
     ["declaration", "field_declaration", "parameter_declaration", "optional_parameter_declaration", "for_range_loop"];
+
+static UNKNOWN: Type = Type { shape: Shape::Other, library_name: None, class: None, destructor: None, mutex: None };
 
 /// A declared variable, field or parameter.
 #[derive(Clone, Copy, PartialEq)]
@@ -20,10 +27,12 @@ impl<'a> Variable<'a> {
     /// Those that one item declares.
     pub(crate) fn all_of(declaration: Item<'a>) -> Vec<Self> {
         let variable = |declarator: Item<'a>| {
-            let inner = |item: &Item<'a>| item.field("declarator").or_else(|| item.child().filter(|_| item.is("reference_declarator")));
+            let wraps = |item: &Item<'a>| item.is("reference_declarator") || item.is("parenthesized_declarator");
+            let inner = |item: &Item<'a>| item.field("declarator").or_else(|| item.child().filter(|_| wraps(item)));
             let chain: Vec<Item<'a>> = std::iter::successors(Some(declarator), inner).collect();
             // In a function, `T a(b);` declares a variable.
-            let is_function = chain.iter().any(|item| item.is("function_declarator")) && declaration.function().is_none();
+            let is_function =
+                chain.iter().rev().nth(1).is_some_and(|item| item.is("function_declarator")) && declaration.function().is_none();
             let name = *chain.last().filter(|name| matches!(name.kind(), "identifier" | "field_identifier") && !is_function)?;
             Some(Self { declaration, declarator, name })
         };
@@ -48,6 +57,27 @@ impl<'a> Variable<'a> {
 
     /// The declaration of a variable or field that an expression names.
     pub(crate) fn of(sources: &'a Sources, expression: Item<'a>) -> Option<Self> {
+        let Some(declared) = expression.reference() else { return Self::looked_up(sources, expression) };
+        let first = Self::at(token_at(sources, declared)?)?;
+        let is_definition = |other: &Self| other.owner().is_none() && !other.has("extern") && !other.has("static");
+        let definition = || Self::everywhere(sources, first.name.text()).into_iter().find(is_definition);
+        Some(first.has("extern").then(definition).flatten().unwrap_or(first))
+    }
+
+    /// The one that is declared with this token as its name.
+    fn at(token: Item<'a>) -> Option<Self> {
+        let declaration = token.ancestors().find(|item| DECLARATIONS.contains(&item.kind()))?;
+        Self::all_of(declaration).into_iter().find(|variable| variable.name == token)
+    }
+
+    /// The expressions in functions that name it, whether they have code or not.
+    pub(crate) fn uses(self, sources: &'a Sources) -> Vec<Item<'a>> {
+        let tokens = sources.with_word(self.name.text()).into_iter().flat_map(|file| Item::uses(file, self.name.text()));
+        let is_use = |token: &Item<'a>| token.statement().is_some() && !token.is("statement_identifier") && Self::at(*token).is_none();
+        tokens.filter(is_use).map(Item::expression).filter(|&named| Self::of(sources, named) == Some(self)).collect()
+    }
+
+    fn looked_up(sources: &'a Sources, expression: Item<'a>) -> Option<Self> {
         let object = expression.field("argument").map(Item::bare).filter(|object| !object.is("this"));
         match object {
             None => Self::named(sources, expression.name(), expression),
@@ -78,9 +108,7 @@ impl<'a> Variable<'a> {
     /// The globals and fields of a name.
     pub(crate) fn everywhere(sources: &'a Sources, name: &str) -> Vec<Self> {
         let declared = |token: Item<'a>| {
-            let declaration = token.ancestors().find(|item| DECLARATIONS.contains(&item.kind()))?;
-            let is_outside = declaration.is("field_declaration") || (declaration.is("declaration") && token.function().is_none());
-            Self::all_of(declaration).into_iter().find(|variable| is_outside && variable.name == token)
+            Self::at(token).filter(|own| own.owner().is_some() || (own.declaration.is("declaration") && token.function().is_none()))
         };
         sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(declared).collect()
     }
@@ -104,27 +132,38 @@ impl<'a> Variable<'a> {
         self.declaration.field("type").map_or("", Item::text)
     }
 
-    /// Whether it is an object of a class, or points to one.
-    pub(crate) fn has_class(self, sources: &Sources, class: &str) -> bool {
-        let is_alias = |word: &str| {
-            // A type's name has many uses, but few of them end a declaration.
-            let ends = |file: &File, at: usize| file.plain[at + word.len()..].trim_start().starts_with([';', ',']);
-            let uses = sources.with_word(word).into_iter().flat_map(|file| file.offsets(word).iter().map(move |&at| (file, at)));
-            let tokens = uses.filter(|&(file, at)| ends(file, at)).filter_map(|(file, at)| Item::around(file, &(at..at + word.len())));
-            let mut aliases = tokens.filter_map(|token| token.parent().filter(|parent| parent.is("type_definition")));
-            aliases.any(|alias| alias.field("type").is_some_and(|aliased| aliased.unqualified().text() == class))
-        };
-        let named = self.declaration.field("type").map_or("", |written| written.unqualified().text());
-        named == class || (self.is_smart_pointer() && has_word(self.type_text(), class)) || (!named.is_empty() && is_alias(named))
+    /// What the compiler says of its type.
+    pub(crate) fn of_type(self) -> &'a Type {
+        self.name.file.facts().variables.get(&self.name.file.on_disk(self.name.start())).unwrap_or(&UNKNOWN)
     }
 
-    fn is_smart_pointer(self) -> bool {
-        self.type_text().contains("_ptr<")
+    /// The class or struct that it is an object of, or points to.
+    pub(crate) fn class_of_type(self, sources: &'a Sources) -> Option<Item<'a>> {
+        token_at(sources, self.of_type().class.as_ref()?)?.ancestors().find(|item| CLASSES.contains(&item.kind()))
+    }
+
+    pub(crate) fn has_class(self, sources: &'a Sources, class: &str) -> bool {
+        self.class_of_type(sources).and_then(Item::class_name) == Some(class)
     }
 
     /// What comes between its name and a member's.
     pub(crate) fn arrow(self) -> &'static str {
-        if self.stars().contains('*') || self.is_smart_pointer() { "->" } else { "." }
+        if matches!(self.of_type().shape, Shape::Pointer | Shape::SmartPointer) { "->" } else { "." }
+    }
+
+    /// The declaration of a local of its type, without an initializer or a semicolon.
+    pub(crate) fn declared_as(self, name: &str) -> String {
+        let declarator = self.declarator.field("declarator").filter(|_| self.declarator.is("init_declarator")).unwrap_or(self.declarator);
+        let constant = if self.has("const") && self.stars().contains('*') { "const " } else { "" };
+        let stars = self.stars().replace("volatile ", "");
+        format!("{constant}{} {stars}{name}{}", self.type_text(), &self.name.file.text[self.name.end()..declarator.end()])
+    }
+
+    /// A name for a copy of it that no other thing has in a function.
+    pub(crate) fn name_of_copy(self, function: Item<'a>) -> String {
+        let stem = self.name.text().trim_matches('_');
+        let names = [stem.to_owned(), format!("{stem}_copy")].into_iter().chain((2_u32..).map(|number| format!("{stem}_copy{number}")));
+        names.into_iter().find(|name| !Run::from(function).mentions(name)).unwrap_or_default()
     }
 
     /// What its declarator has before its name.
@@ -157,8 +196,12 @@ impl<'a> Variable<'a> {
     }
 
     pub(crate) fn is_atomic(self) -> bool {
-        self.name.file.text[self.declaration.start()..self.name.start()].to_lowercase().contains("atomic")
+        self.of_type().shape == Shape::Atomic || (self.is_array() && (self.of_type().is(&["atomic"]) || self.has("_Atomic")))
     }
+}
+
+fn token_at<'a>(sources: &'a Sources, location: &Location) -> Option<Item<'a>> {
+    sources.locate(location).and_then(|(file, at)| Item::around(file, &(at..at + 1)))
 }
 
 /// What a local reference or pointer was initialized with, if that is a variable or a field; or else the expression itself.

@@ -1,34 +1,84 @@
-//! Edits of source files that keep their indentation and line ends.
+//! The edits that mechanisms make. They name statements and declarations, and leave the layout to `render`.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::file::File;
 use super::item::Item;
 use super::run::Run;
 
-/// Edits, by the path of their file.
+/// Insertions at one place keep their order.
 #[derive(Clone, Default)]
-pub(crate) struct Edits<'a>(BTreeMap<&'a str, OfFile<'a>>);
+pub(crate) struct Edits<'a>(pub(super) Vec<Edit<'a>>);
 
-#[derive(Clone)]
-struct OfFile<'a> {
-    file: &'a File,
-    /// Insertions at one offset keep their order.
-    replacements: Vec<(Range<usize>, String)>,
-    /// The levels by which the lines at these offsets are indented.
-    shifts: BTreeMap<usize, i32>,
+#[derive(Clone, PartialEq)]
+pub(super) enum Edit<'a> {
+    /// New statements or members.
+    Insert {
+        at: Anchor<'a>,
+        lines: Vec<String>,
+    },
+    /// A new local. `declaration` has its type and name.
+    Declare {
+        before: Run<'a>,
+        declaration: String,
+        name: String,
+        value: String,
+    },
+    /// A statement or a member, with its comments.
+    Move {
+        item: Item<'a>,
+        to: Anchor<'a>,
+    },
+    Delete(Item<'a>),
+    /// A part of an expression or of a declaration.
+    Replace {
+        file: &'a File,
+        bytes: Range<usize>,
+        text: String,
+    },
+    /// Statements around a run, and braces around these.
+    Enclose {
+        run: Run<'a>,
+        before: Vec<String>,
+        after: Vec<String>,
+    },
+    /// An `if` around a run.
+    Condition {
+        run: Run<'a>,
+        test: String,
+    },
+    /// The braces of a block go.
+    Unwrap(Item<'a>),
+    Include {
+        file: &'a File,
+        directive: String,
+    },
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Anchor<'a> {
+    Before(Run<'a>),
+    After(Run<'a>),
+}
+
+fn owned(lines: &[impl AsRef<str>]) -> Vec<String> {
+    lines.iter().map(|line| line.as_ref().to_owned()).collect()
 }
 
 impl<'a> Edits<'a> {
-    fn of(&mut self, file: &'a File) -> &mut OfFile<'a> {
-        self.0.entry(&file.path).or_insert_with(|| OfFile { file, replacements: Vec::new(), shifts: BTreeMap::new() })
+    /// An edit that is there already is not repeated.
+    fn add(&mut self, edit: Edit<'a>) {
+        if !self.0.contains(&edit) {
+            self.0.push(edit);
+        }
     }
 
-    /// An edit that is there already is not repeated.
+    pub(crate) fn extend(&mut self, other: Self) {
+        other.0.into_iter().for_each(|edit| self.add(edit));
+    }
+
     pub(crate) fn splice(&mut self, file: &'a File, bytes: Range<usize>, text: impl Into<String>) {
-        let (edit, all) = ((bytes, text.into()), &mut self.of(file).replacements);
-        all.extend((!all.contains(&edit)).then_some(edit));
+        self.add(Edit::Replace { file, bytes, text: text.into() });
     }
 
     pub(crate) fn insert(&mut self, file: &'a File, at: usize, text: impl Into<String>) {
@@ -40,202 +90,70 @@ impl<'a> Edits<'a> {
     }
 
     pub(crate) fn delete(&mut self, item: Item<'a>) {
-        self.delete_bytes(item.file, item.bytes());
+        self.add(Edit::Delete(item));
     }
 
-    /// With its line, if it has that to itself.
-    pub(crate) fn delete_bytes(&mut self, file: &'a File, Range { start, end }: Range<usize>) {
-        let bytes = match file.starts_line(start) && file.text[end..file.line_end(end)].trim().is_empty() {
-            true => file.line_start(start)..file.line_end(end),
-            false => start..end + usize::from(file.text[end..].starts_with(' ')),
-        };
-        self.splice(file, bytes, "");
+    pub(crate) fn before(&mut self, run: Run<'a>, lines: &[impl AsRef<str>]) {
+        self.add(Edit::Insert { at: Anchor::Before(run), lines: owned(lines) });
     }
 
-    /// Lines before a run, above the comment that introduces it, and outside any `#if` that ends within it.
-    pub(crate) fn before(&mut self, run: Run<'a>, lines: &[&str]) {
-        let (file, start) = (run.file(), run.first.start());
-        if !file.starts_line(start) {
-            return self.insert(file, start, lines.iter().map(|line| format!("{} ", line.trim())).collect::<String>());
-        }
-        self.insert(file, first_line(run), indented(file.indentation(start), lines));
+    pub(crate) fn after(&mut self, run: Run<'a>, lines: &[impl AsRef<str>]) {
+        self.add(Edit::Insert { at: Anchor::After(run), lines: owned(lines) });
     }
 
-    /// Lines after a run, outside any `#if` that begins within it.
-    pub(crate) fn after(&mut self, run: Run<'a>, lines: &[&str]) {
-        let (file, end) = (run.file(), run.last.end());
-        if !file.starts_line(run.first.start()) || !file.ends_line(end) {
-            return self.insert(file, end, lines.iter().map(|line| format!(" {}", line.trim())).collect::<String>());
-        }
-        self.insert(file, end_of_lines(run), indented(file.indentation(run.first.start()), lines));
+    /// Statements before others, with braces around both if these have none.
+    pub(crate) fn precede(&mut self, run: Run<'a>, lines: &[impl AsRef<str>]) {
+        if run.is_bare() { self.add(Edit::Enclose { run, before: owned(lines), after: Vec::new() }) } else { self.before(run, lines) }
     }
 
-    /// Moves a statement, with its comments, before a run.
+    pub(crate) fn declare(&mut self, before: Run<'a>, declaration: String, name: &str, value: &str) {
+        self.add(Edit::Declare { before, declaration, name: name.to_owned(), value: value.to_owned() });
+    }
+
     pub(crate) fn move_before(&mut self, item: Item<'a>, run: Run<'a>) {
-        let (mut lines, is_paragraph) = self.take(item);
-        lines.extend(is_paragraph.then_some(""));
-        self.before(run, &lines);
+        self.add(Edit::Move { item, to: Anchor::Before(run) });
     }
 
-    /// Moves a statement or a member, with its comments, after a run.
     pub(crate) fn move_after(&mut self, item: Item<'a>, run: Run<'a>) {
-        let (lines, is_paragraph) = self.take(item);
-        self.after(run, &is_paragraph.then_some("").into_iter().chain(lines).collect::<Vec<_>>());
+        self.add(Edit::Move { item, to: Anchor::After(run) });
     }
 
-    /// Deletes an item. Returns its lines without their indentation, and whether blank lines stood around them.
-    fn take(&mut self, item: Item<'a>) -> (Vec<&'a str>, bool) {
-        let (file, indentation) = (item.file, item.file.indentation(item.start()));
-        let lines = |text: &'a str| text.lines().map(|line| line.strip_prefix(indentation).unwrap_or(line)).collect();
-        if !file.starts_line(item.start()) || !file.ends_line(item.end()) {
-            self.delete(item);
-            return (lines(item.text()), false);
-        }
-        let (start, end) = (first_line(item.into()), file.line_end(item.end()));
-        let is_blank = |at: usize| file.text[file.line_start(at)..file.line_end(at)].trim().is_empty();
-        let is_paragraph = start > 0 && is_blank(start - 1) && is_blank(end);
-        self.splice(file, start..if is_paragraph { file.line_end(end) } else { end }, "");
-        (lines(&file.text[start..end]), is_paragraph)
-    }
-
-    /// Whether an edit replaces a part of an item.
-    pub(crate) fn touches(&self, item: Item<'a>) -> bool {
-        let mut all = self.0.get(&*item.file.path).into_iter().flat_map(|edited| &edited.replacements);
-        all.any(|(bytes, _)| bytes.start < item.end() && item.start() < bytes.end)
-    }
-
-    /// Puts lines around a run, and braces around these.
     pub(crate) fn braced(&mut self, run: Run<'a>, before: &[&str], after: &[&str]) {
-        let (file, unit) = (run.file(), run.file().indent_unit());
-        let has_lines = file.starts_line(run.first.start()) && file.ends_line(run.last.end());
-        match run.first.parent().filter(|_| run.is_bare() && has_lines) {
-            Some(control) => {
-                let head = file.plain[..run.first.start()].trim_end().len();
-                let comment = file.plain[file.line_start(head)..head].find("//").map(|at| file.line_start(head) + at);
-                self.insert(file, comment.map_or(head, |at| file.plain[..at].trim_end().len()), " {");
-                self.before(run, before);
-                self.after(run, after);
-                self.insert(file, end_of_lines(run), indented(file.indentation(control.start()), &["}"]));
-            }
-            None => {
-                let inside = |lines: &[&str]| lines.iter().map(|&line| indented(unit, &[line]).trim_end().to_owned()).collect::<Vec<_>>();
-                let (before, after) = (inside(before), inside(after));
-                self.before(run, &std::iter::once("{").chain(before.iter().map(String::as_str)).collect::<Vec<_>>());
-                self.after(run, &after.iter().map(String::as_str).chain(["}"]).collect::<Vec<_>>());
-                if has_lines {
-                    self.shift(file, first_line(run)..end_of_lines(run), 1);
-                }
-            }
-        }
+        self.add(Edit::Enclose { run, before: owned(before), after: owned(after) });
     }
 
-    /// Indents the lines that begin within some bytes.
-    pub(crate) fn shift(&mut self, file: &'a File, bytes: Range<usize>, levels: i32) {
-        let first = if file.line_start(bytes.start) == bytes.start { bytes.start } else { file.line_end(bytes.start) };
-        for start in std::iter::successors(Some(first), |&at| Some(file.line_end(at))).take_while(|&at| at < bytes.end) {
-            let line = file.text[start..file.line_end(start)].trim();
-            if !line.is_empty() && !line.starts_with('#') {
-                *self.of(file).shifts.entry(start).or_default() += levels;
-            }
-        }
+    pub(crate) fn condition(&mut self, run: Run<'a>, test: &str) {
+        self.add(Edit::Condition { run, test: test.to_owned() });
     }
 
-    /// Includes a standard header, in its alphabetical place among the first ones.
+    pub(crate) fn unwrap(&mut self, block: Item<'a>) {
+        self.add(Edit::Unwrap(block));
+    }
+
+    /// Includes a standard header.
     pub(crate) fn include(&mut self, file: &'a File, header: &str) {
         self.include_line(file, format!("#include <{header}>"));
     }
 
-    /// The same for a whole directive.
-    pub(crate) fn include_line(&mut self, file: &'a File, line: String) {
-        let items = Item::root(file).children();
-        let is_standard = |item: &&Item<'_>| item.is("preproc_include") && item.text().contains('<');
-        let is_unconditional = |item: &&Item<'_>| {
-            file.conditionals
-                .iter()
-                .all(|group| !group.contains(&item.start()) || items.last().is_some_and(|last| group.contains(&last.start())))
-        };
-        if items.iter().any(|item| item.text().starts_with(&line)) {
-            return;
-        }
-        let head = || items.iter().take_while(|item| item.is("preproc_include")).filter(is_unconditional);
-        let next = head().filter(is_standard).find(|item| line.contains('<') && item.text() > &*line).map(|item| item.start());
-        let last = head().filter(is_standard).last().or(head().last()).map(|item| file.line_end(item.start()));
-        let at = next.or(last).or(items.first().map(|item| item.start())).unwrap_or_default();
-        self.insert(file, at, line + "\n");
+    pub(crate) fn include_line(&mut self, file: &'a File, directive: String) {
+        self.add(Edit::Include { file, directive });
     }
 
-    pub(crate) fn files(&self) -> impl Iterator<Item = &'a File> {
-        self.0.values().map(|edited| edited.file)
-    }
-
-    /// Adds the edits of another set.
-    pub(crate) fn extend(&mut self, other: Self) {
-        for OfFile { file, replacements, shifts } in other.0.into_values() {
-            replacements.into_iter().for_each(|(bytes, text)| self.splice(file, bytes, text));
-            shifts.into_iter().for_each(|(at, levels)| *self.of(file).shifts.entry(at).or_default() += levels);
-        }
-    }
-
-    /// The files that change, each with its new text. `None` if edits overlap.
-    pub(crate) fn applied(&self) -> Option<Vec<(&'a File, String)>> {
-        let all: Option<Vec<_>> = self.0.values().map(|edited| Some((edited.file, edited.applied()?))).collect();
-        Some(all?.into_iter().filter(|(file, new)| file.text != *new).collect())
+    /// Whether an edit replaces or deletes a part of an item.
+    pub(crate) fn touches(&self, item: Item<'a>) -> bool {
+        let overlaps = |file: &File, bytes: &Range<usize>| file == item.file && bytes.start < item.end() && item.start() < bytes.end;
+        self.0.iter().any(|edit| match edit {
+            Edit::Replace { file, bytes, .. } => overlaps(file, bytes),
+            Edit::Delete(gone) => overlaps(gone.file, &gone.bytes()),
+            _ => false,
+        })
     }
 }
 
-impl OfFile<'_> {
-    fn applied(&self) -> Option<String> {
-        let (old, unit) = (&self.file.text, self.file.indent_unit());
-        let mut edits = self.replacements.clone();
-        for (&at, &levels) in self.shifts.iter().filter(|(at, _)| !self.replacements.iter().any(|(bytes, _)| bytes.contains(at))) {
-            let step = unit.repeat(levels.unsigned_abs() as usize);
-            edits.extend(if levels > 0 {
-                Some((at..at, step))
-            } else {
-                old[at..].starts_with(&step).then(|| (at..at + step.len(), String::new()))
-            });
-        }
-        edits.sort_by_key(|(bytes, _)| (bytes.start, bytes.end));
-        let (mut new, mut done, line_end) = (String::new(), 0, if old.contains("\r\n") { "\r\n" } else { "\n" });
-        for (bytes, text) in edits {
-            new += old.get(done..bytes.start)?;
-            new += &text.replace("\r\n", "\n").replace('\n', line_end);
-            done = bytes.end;
-        }
-        Some(new + &old[done..])
-    }
-}
-
-fn first_line(run: Run<'_>) -> usize {
-    let (file, bytes) = (run.file(), run.bytes());
-    let cut = file.conditionals.iter().filter(|group| group.contains(&bytes.start) && group.end <= bytes.end);
-    let mut at = cut.map(|group| group.start).min().unwrap_or(file.line_start(bytes.start));
-    while let Some(above) = at.checked_sub(1).map(|end| file.line_start(end))
-        && let line = file.text[above..at].trim()
-        && (line.starts_with("//") || (line.starts_with("/*") && line.find("*/") == Some(line.len() - 2)))
-    {
-        at = above;
-    }
-    at
-}
-
-fn end_of_lines(run: Run<'_>) -> usize {
-    let (file, bytes) = (run.file(), run.bytes());
-    let cut = file.conditionals.iter().filter(|group| group.start > bytes.start && group.contains(&(bytes.end - 1)));
-    cut.map(|group| group.end).max().unwrap_or(file.line_end(bytes.end))
-}
-
-/// An entry may be several lines, of which directives stay at the margin.
-pub(crate) fn indented(indentation: &str, lines: &[&str]) -> String {
-    let line = |line: &str| match line.trim_start() {
-        bare if bare.is_empty() || bare.starts_with('#') => format!("{bare}\n"),
-        _ => format!("{indentation}{line}\n"),
-    };
-    lines.iter().flat_map(|entry| entry.split('\n')).map(line).collect()
-}
-
-impl<'a> From<Item<'a>> for Run<'a> {
-    fn from(item: Item<'a>) -> Self {
-        Self { first: item, last: item }
+impl FromIterator<Self> for Edits<'_> {
+    fn from_iter<I: IntoIterator<Item = Self>>(parts: I) -> Self {
+        let mut all = Self::default();
+        parts.into_iter().for_each(|part| all.extend(part));
+        all
     }
 }

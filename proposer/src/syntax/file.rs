@@ -3,15 +3,22 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
+use std::sync::Arc;
 
 use model::site::Position;
 
-use super::preprocessed::{self, Macros, Preprocessed};
+use super::preprocessed::{self, Macros, Preprocessed, Standard};
 use super::tree::Syntax;
-use crate::change::SourceFile;
+use crate::change::{SourceFile, escaped};
+use crate::facts::{FileFacts, Location};
 
 /// A generator leaves its notice within so many lines.
 const NOTICE_LINES: usize = 12;
+/// An escaped byte is so many bytes longer in the text.
+const ESCAPE_GROWTH: usize = 3;
+
+/// Gives the facts of a file, by its path.
+type Reader = Arc<dyn Fn(&str) -> FileFacts + Send + Sync>;
 
 /// The source files of a program.
 #[derive(Default)]
@@ -19,7 +26,9 @@ pub struct Sources {
     files: Vec<File>,
     /// Indices of `files`, by the compiler's names.
     names: BTreeMap<String, usize>,
-    pub(crate) macros: Macros,
+    pub(crate) macros: Arc<Macros>,
+    /// The oldest standard of a C++ unit.
+    pub(crate) standard: Option<Standard>,
 }
 
 /// One file, which is parsed when it is needed.
@@ -30,6 +39,11 @@ pub(crate) struct File {
     pub(crate) plain: String,
     /// From each `#if` to its `#endif`.
     pub(crate) conditionals: Vec<Range<usize>>,
+    pub(crate) macros: Arc<Macros>,
+    /// The offsets of the characters that stand for one byte of the file on disk.
+    escapes: Vec<usize>,
+    reader: Option<Reader>,
+    facts: OnceCell<FileFacts>,
     syntax: OnceCell<Syntax>,
     /// The offsets of each word of the plain text.
     words: OnceCell<HashMap<String, Vec<usize>>>,
@@ -39,12 +53,12 @@ impl Sources {
     /// `files` are by the names that the compiler and the debug information have for them.
     #[must_use]
     pub fn new(files: &BTreeMap<String, SourceFile>, units: &[Preprocessed]) -> Self {
-        let macros = Macros(units.iter().flat_map(|unit| unit.macros.0.clone()).collect());
+        let macros = Arc::new(Macros(units.iter().flat_map(|unit| unit.macros.0.clone()).collect()));
         let mut compiled: BTreeMap<&str, BTreeSet<usize>> = BTreeMap::new();
         for (file, lines) in units.iter().flat_map(|unit| &unit.lines).filter_map(|(name, lines)| Some((files.get(name)?, lines))) {
             compiled.entry(&file.path).or_default().extend(lines);
         }
-        let mut sources = Self { macros, ..Self::default() };
+        let mut sources = Self { macros, standard: units.iter().filter_map(|unit| unit.standard).min(), ..Self::default() };
         for (name, SourceFile { path, text }) in files {
             let index = sources.files.iter().position(|file| file.path == *path).unwrap_or(sources.files.len());
             if index == sources.files.len() {
@@ -54,6 +68,10 @@ impl Sources {
                     text: text.clone(),
                     plain,
                     conditionals,
+                    macros: Arc::clone(&sources.macros),
+                    escapes: text.match_indices(|letter| escaped(letter).is_some()).map(|(at, _)| at).collect(),
+                    reader: None,
+                    facts: OnceCell::new(),
                     syntax: OnceCell::new(),
                     words: OnceCell::new(),
                 });
@@ -63,18 +81,31 @@ impl Sources {
         sources
     }
 
+    /// `read` gives the compiler's facts of a file, by its path, when they are first needed. Without them, names are looked up by scope,
+    /// and no mechanism that needs a type applies.
+    #[must_use]
+    pub fn with_facts(mut self, read: impl Fn(&str) -> FileFacts + Send + Sync + 'static) -> Self {
+        let reader: Reader = Arc::new(read);
+        self.files.iter_mut().for_each(|file| file.reader = Some(Arc::clone(&reader)));
+        self
+    }
+
+    pub(crate) fn with_path(&self, path: &str) -> Option<&File> {
+        self.files.iter().find(|file| file.path == path)
+    }
+
+    pub(crate) fn locate(&self, location: &Location) -> Option<(&File, usize)> {
+        self.with_path(&location.path).map(|file| (file, file.in_text(location.offset)))
+    }
+
     pub(crate) fn file(&self, name: &str) -> Option<&File> {
         Some(&self.files[*self.names.get(name)?])
     }
 
     pub(crate) fn at(&self, position: &Position) -> Option<(&File, usize)> {
         let file = self.file(&position.file)?;
-        Some((file, file.syntax().offset(position.line, position.column).filter(|&at| at < file.text.len())?))
-    }
-
-    /// Whether a word is in a file, or is a macro.
-    pub(crate) fn knows(&self, word: &str) -> bool {
-        self.macros.0.contains_key(word) || !self.with_word(word).is_empty()
+        let line = file.on_disk(file.syntax().offset(position.line, 1)?);
+        Some((file, file.in_text(line + position.column.checked_sub(1)? as usize))).filter(|&(_, at)| at < file.text.len())
     }
 
     pub(crate) fn files(&self) -> &[File] {
@@ -98,6 +129,20 @@ impl File {
         self.syntax.get_or_init(|| Syntax::of(&self.plain))
     }
 
+    pub(crate) fn facts(&self) -> &FileFacts {
+        self.facts.get_or_init(|| self.reader.as_ref().map(|read| read(&self.path)).unwrap_or_default())
+    }
+
+    /// The compiler's offset for one in the text.
+    pub(crate) fn on_disk(&self, at: usize) -> usize {
+        at - ESCAPE_GROWTH * self.escapes.partition_point(|&escape| escape < at)
+    }
+
+    /// The reverse.
+    pub(crate) fn in_text(&self, at: usize) -> usize {
+        self.escapes.iter().fold(at, |at, &escape| if escape < at { at + ESCAPE_GROWTH } else { at })
+    }
+
     /// Where a word is.
     pub(crate) fn offsets(&self, word: &str) -> &[usize] {
         let index = self.words.get_or_init(|| {
@@ -108,6 +153,11 @@ impl File {
         index.get(word).map_or(&[], Vec::as_slice)
     }
 
+    /// Where a word is in a directive, or in a branch of `#if` that is not compiled.
+    pub(crate) fn uncompiled(&self, word: &str) -> impl Iterator<Item = usize> {
+        preprocessed::words(&self.text).filter(move |&(at, own)| own == word && self.plain.as_bytes()[at] == b' ').map(|(at, _)| at)
+    }
+
     pub(crate) fn is_header(&self) -> bool {
         ![".c", ".cc", ".cpp", ".cxx", ".C"].iter().any(|extension| self.path.ends_with(extension))
     }
@@ -115,12 +165,6 @@ impl File {
     pub(crate) fn is_generated(&self) -> bool {
         let head = self.text.lines().take(NOTICE_LINES).collect::<String>().to_lowercase();
         head.contains("@generated") || (head.contains("generated") && (head.contains("do not edit") || head.contains("do not modify")))
-    }
-
-    /// Whether its name, or that of its folder, says that it holds tests.
-    pub(crate) fn is_test(&self) -> bool {
-        let mut words = self.path.rsplit('/').take(2).flat_map(|part| part.split(['_', '-', '.']));
-        words.any(|word| matches!(word, "test" | "tests" | "unittest" | "unittests") || word.ends_with("Test") || word.ends_with("Tests"))
     }
 
     pub(crate) fn line_start(&self, at: usize) -> usize {

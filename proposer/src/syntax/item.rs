@@ -6,6 +6,7 @@ use tree_sitter::Node;
 
 use super::file::File;
 use super::tree::{ancestors, children, descendants_through, is_body};
+use crate::facts::Location;
 
 const FUNCTIONS: [&str; 2] = ["function_definition", "lambda_expression"];
 pub(crate) const CLASSES: [&str; 2] = ["class_specifier", "struct_specifier"];
@@ -95,6 +96,11 @@ impl<'a> Item<'a> {
     /// Itself and all below it in the order of the text, but for the inside of lambdas.
     pub(crate) fn descendants(self) -> Vec<Self> {
         descendants_through(self.node, |node| node == self.node || node.kind() != "lambda_expression").map(|node| self.to(node)).collect()
+    }
+
+    /// The statements of a block, or else itself.
+    pub(crate) fn unbraced(self) -> Vec<Self> {
+        if self.is("compound_statement") { self.children() } else { vec![self] }
     }
 
     /// The later children of its parent.
@@ -188,6 +194,35 @@ impl<'a> Item<'a> {
     /// Of a variable or a field: its last name.
     pub(crate) fn name(self) -> &'a str {
         self.field("field").unwrap_or(self).unqualified().text()
+    }
+
+    /// Of a name, or of the function of a call: the declaration that the compiler resolves it to, if that is the project's.
+    pub(crate) fn reference(self) -> Option<&'a Location> {
+        self.file.facts().references.get(&self.file.on_disk(self.field("field").unwrap_or(self).unqualified().start()))
+    }
+
+    /// Of a call: the name of its function, unless the project declares that. So the result can be compared with standard names.
+    pub(crate) fn library_call(self) -> Option<&'a str> {
+        let called = self.field("function").filter(|_| self.is("call_expression"))?;
+        (called.reference().is_none() && self.file.macros.body(called.name()).is_none()).then(|| called.name())
+    }
+
+    /// For the last name of a variable or field: the whole expression, with its object or scopes.
+    pub(crate) fn expression(self) -> Self {
+        let is_named = |outer: &Self| outer.field("field").or(outer.field("name")) == Some(self) && !outer.kind().ends_with("_specifier");
+        self.parent().filter(is_named).map_or(self, |outer| if outer.is("qualified_identifier") { outer.expression() } else { outer })
+    }
+
+    /// Whether an expression, or a part of its value, is assigned to or stepped.
+    pub(crate) fn is_assigned(self) -> bool {
+        self.parent().is_some_and(|outer| match outer.kind() {
+            "assignment_expression" => outer.field("left") == Some(self),
+            "update_expression" => true,
+            "parenthesized_expression" => outer.is_assigned(),
+            "subscript_expression" => outer.field("argument") == Some(self) && outer.is_assigned(),
+            "field_expression" => outer.field("operator").is_some_and(|own| own.text() == ".") && outer.is_assigned(),
+            _ => false,
+        })
     }
 
     /// For the token at which debug information places an access or a library call: the variable or field that it is about.

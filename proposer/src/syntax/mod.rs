@@ -10,12 +10,16 @@ pub(crate) mod file;
 
 pub(crate) mod item;
 
-pub(crate) mod declarations;
-
 pub(crate) mod run;
 
-pub(crate) mod facts;
+pub(crate) mod declarations;
+
+pub(crate) mod conditions;
 
 pub(crate) mod edits;
+
+pub(crate) mod render;
+
+pub(crate) mod c89;
 
 pub(crate) mod revert;

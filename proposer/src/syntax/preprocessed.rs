@@ -29,6 +29,18 @@ pub struct Preprocessed {
     /// For each file, by the compiler's name for it, the lines that gave any output.
     pub(crate) lines: BTreeMap<String, BTreeSet<usize>>,
     pub(crate) macros: Macros,
+    /// `None` for C.
+    pub(crate) standard: Option<Standard>,
+}
+
+/// The versions of C++ that patches are written for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Standard {
+    /// Without threads and atomics.
+    Cpp98,
+    /// Without inline variables.
+    Cpp11,
+    Cpp17,
 }
 
 /// The project's macros, by name.
@@ -52,6 +64,10 @@ impl Preprocessed {
                 (file, number) = (is_own.then_some(name), at);
                 file.iter().for_each(|name| _ = unit.lines.entry(name.clone()).or_default());
                 continue;
+            }
+            if let Some(date) = line.strip_prefix("#define __cplusplus ") {
+                let since = [("2017", Standard::Cpp17), ("2011", Standard::Cpp11)].into_iter().find(|(year, _)| date >= *year);
+                unit.standard = Some(since.map_or(Standard::Cpp98, |(_, standard)| standard));
             }
             if let Some(lines) = file.as_ref().and_then(|name| unit.lines.get_mut(name)).filter(|_| !line.trim().is_empty()) {
                 lines.insert(number);
@@ -117,12 +133,26 @@ pub fn has_word(text: &str, word: &str) -> bool {
 impl Macros {
     /// Whether a name is a macro that may leave the statements around it.
     pub(crate) fn jumps(&self, name: &str) -> bool {
-        self.jumps_within(name, DEEPEST)
+        self.leads_to(name, &["return", "goto"])
     }
 
-    fn jumps_within(&self, name: &str, depth: u32) -> bool {
-        let jumps = |word: &str| matches!(word, "return" | "goto") || (depth > 0 && self.jumps_within(word, depth - 1));
-        self.0.get(name).is_some_and(|known| words(&known.body).any(|(_, word)| jumps(word)))
+    /// Whether a name is a macro whose expansion has one of these keywords or standard names.
+    pub(crate) fn leads_to(&self, name: &str, wanted: &[&str]) -> bool {
+        self.leads_within(name, wanted, DEEPEST)
+    }
+
+    fn leads_within(&self, name: &str, wanted: &[&str], depth: u32) -> bool {
+        let is_wanted = |word: &str| wanted.contains(&word) || (depth > 0 && self.leads_within(word, wanted, depth - 1));
+        self.body(name).is_some_and(|body| words(body).any(|(_, word)| is_wanted(word)))
+    }
+
+    pub(crate) fn body(&self, name: &str) -> Option<&str> {
+        Some(&self.0.get(name)?.body)
+    }
+
+    /// The macro that is defined as this text.
+    pub(crate) fn with_body(&self, body: &str) -> Option<&str> {
+        self.0.iter().find(|(_, known)| known.body == body).map(|(name, _)| &**name)
     }
 
     /// What a parser should see in place of a macro that is no expression or statement.

@@ -144,3 +144,9 @@ impl<'a> Run<'a> {
         self.descendants().iter().filter(|item| LOOPS.contains(&item.kind())).count()
     }
 }
+
+impl<'a> From<Item<'a>> for Run<'a> {
+    fn from(item: Item<'a>) -> Self {
+        Self { first: item, last: item }
+    }
+}

@@ -30,7 +30,6 @@ impl Syntax {
         self.tree.root_node()
     }
 
-    #[must_use]
     /// The offset of a line and a column, both counted from 1.
     #[must_use]
     pub fn offset(&self, line: u32, column: u32) -> Option<usize> {

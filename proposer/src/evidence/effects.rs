@@ -1,0 +1,132 @@
+//! What a call does to mutexes, condition variables and threads, through any depth of wrappers.
+//!
+//! A function that both acquires and releases does neither for its caller. So this sees wrappers and guards, and needs no names; it does
+//! not see which mutex is meant, or a wrapper that releases on some path what it has acquired.
+
+use std::ops::BitOr;
+
+use model::external::{self, SyncOp};
+
+/// A set of effects.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Effects(u16);
+
+impl Effects {
+    pub(crate) const NONE: Self = Self(0);
+    pub(crate) const ACQUIRES: Self = Self(1);
+    /// With `ACQUIRES` or `TRIES`: as a reader.
+    pub(crate) const SHARES: Self = Self(1 << 1);
+    pub(crate) const TRIES: Self = Self(1 << 2);
+    pub(crate) const RELEASES: Self = Self(1 << 3);
+    /// Of a mutex.
+    pub(crate) const INITIALIZES: Self = Self(1 << 4);
+    /// On a condition variable.
+    pub(crate) const WAITS: Self = Self(1 << 5);
+    /// With `WAITS`: with a time limit.
+    pub(crate) const TIMED: Self = Self(1 << 6);
+    pub(crate) const SIGNALS: Self = Self(1 << 7);
+    pub(crate) const BROADCASTS: Self = Self(1 << 8);
+    pub(crate) const STARTS: Self = Self(1 << 9);
+    pub(crate) const JOINS: Self = Self(1 << 10);
+    /// Somewhere within, a whole critical section.
+    pub(crate) const LOCKS_WITHIN: Self = Self(1 << 11);
+
+    /// Whether it has any of these.
+    pub(crate) fn has(self, others: Self) -> bool {
+        self.0 & others.0 != 0
+    }
+
+    /// Whether it acquires or releases any mutex, at any depth.
+    pub(crate) fn touches_mutex(self) -> bool {
+        self.has(Self::ACQUIRES | Self::TRIES | Self::RELEASES | Self::LOCKS_WITHIN)
+    }
+
+    /// What is left for the code around.
+    pub(crate) fn net(self) -> Self {
+        let locking = Self::ACQUIRES | Self::SHARES | Self::TRIES | Self::RELEASES;
+        let is_balanced = self.has(Self::ACQUIRES | Self::TRIES) && self.has(Self::RELEASES);
+        if is_balanced { Self(self.0 & !locking.0) | Self::LOCKS_WITHIN } else { self }
+    }
+
+    /// Of a function of POSIX, C or C++, by its linkage name.
+    pub(crate) fn of_external(name: &str) -> Self {
+        let when = |part: &str, effects: Self| if name.contains(part) { effects } else { Self::NONE };
+        match external::lookup(name).and_then(|known| known.sync).map(|(operation, _)| operation) {
+            Some(SyncOp::Lock) => Self::ACQUIRES,
+            Some(SyncOp::ReadLock) => Self::ACQUIRES | Self::SHARES,
+            Some(SyncOp::TryLock) => Self::TRIES,
+            Some(SyncOp::TryReadLock) => Self::TRIES | Self::SHARES,
+            Some(SyncOp::Unlock) => Self::RELEASES,
+            Some(SyncOp::Wait) => Self::WAITS | when("timedwait", Self::TIMED) | when("clockwait", Self::TIMED),
+            Some(SyncOp::Signal) if name.contains("broadcast") || name.contains("notify_all") => Self::BROADCASTS,
+            Some(SyncOp::Signal) => Self::SIGNALS,
+            Some(SyncOp::Create) => Self::STARTS,
+            Some(SyncOp::Join) => Self::JOINS,
+            _ if ["pthread_mutex_init", "pthread_rwlock_init", "pthread_spin_init", "mtx_init"].contains(&name) => Self::INITIALIZES,
+            // `std::lock` backs off, and so also releases.
+            _ if name.starts_with("_ZSt4lockI") => Self::ACQUIRES,
+            _ => Self::NONE,
+        }
+    }
+
+    /// Of a method of the C++ library, by its name.
+    pub(crate) fn of_method(name: &str) -> Self {
+        match name {
+            "lock" => Self::ACQUIRES,
+            "lock_shared" => Self::ACQUIRES | Self::SHARES,
+            "try_lock" | "try_lock_for" | "try_lock_until" | "try_lock_shared" => Self::TRIES,
+            "unlock" | "unlock_shared" => Self::RELEASES,
+            "wait" => Self::WAITS,
+            "wait_for" | "wait_until" => Self::WAITS | Self::TIMED,
+            "notify_one" => Self::SIGNALS,
+            "notify_all" => Self::BROADCASTS,
+            "join" => Self::JOINS,
+            _ => Self::NONE,
+        }
+    }
+}
+
+impl BitOr for Effects {
+    type Output = Self;
+
+    fn bitor(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
+impl FromIterator<Self> for Effects {
+    fn from_iter<I: IntoIterator<Item = Self>>(all: I) -> Self {
+        all.into_iter().fold(Self::NONE, BitOr::bitor)
+    }
+}
+
+/// The net effects of each function, from its own and from the functions that it calls. A recursive call adds nothing.
+pub(super) fn summaries(functions: &[(Effects, Vec<usize>)]) -> Vec<Effects> {
+    let (mut done, mut seen) = (vec![Effects::NONE; functions.len()], vec![false; functions.len()]);
+    for root in 0..functions.len() {
+        let mut stack = Vec::from_iter((!std::mem::replace(&mut seen[root], true)).then_some((root, 0)));
+        while let Some((f, next)) = stack.pop() {
+            let (own, callees) = &functions[f];
+            match callees.get(next) {
+                Some(&callee) => {
+                    stack.push((f, next + 1));
+                    stack.extend((!std::mem::replace(&mut seen[callee], true)).then_some((callee, 0)));
+                }
+                None => done[f] = (*own | callees.iter().map(|&callee| done[callee]).collect()).net(),
+            }
+        }
+    }
+    done
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrapper_has_the_effect_of_its_callee_and_a_whole_section_has_none() {
+        let [lock, unlock] = ["pthread_rwlock_rdlock", "pthread_rwlock_unlock"].map(Effects::of_external);
+        let functions = [(Effects::NONE, vec![0, 1]), (unlock, vec![2]), (Effects::NONE, vec![3]), (lock, vec![])];
+        assert_eq!(summaries(&functions), [Effects::LOCKS_WITHIN, Effects::LOCKS_WITHIN, lock, lock]);
+    }
+}

@@ -63,14 +63,9 @@ fn to_bitcode(unit: &Unit, source: &str, more: &[OsString], warnings: &[&str], s
 }
 
 fn front_end(unit: &Unit, source: &str, more: &[OsString], flags: &[&str]) -> Result<Command, CaptureError> {
-    let is_cpp = |argument: &String| argument == "-fdeprecated-macro" || (argument.starts_with("-std=") && argument.contains("++"));
     let mut clang = Command::new(toolchain::find(Tool::Clang)?);
-    clang.args(
-        command::again(&unit.command).iter().filter(|argument| !["-emit-obj", "-w", "-fcolor-diagnostics"].contains(&argument.as_str())),
-    );
-    clang.args(unit.command.windows(2).filter(|pair| pair[0] == "-include").flatten()).args(more).args(flags);
-    clang.args(unit.command.iter().any(is_cpp).then_some("-xc++")).arg(source);
-    if let Some(folder) = command::folder(&unit.command) {
+    clang.args(unit.parsing_arguments()).args(more).args(flags).arg(source);
+    if let Some(folder) = unit.folder() {
         clang.current_dir(folder);
     }
     Ok(clang)

@@ -20,8 +20,8 @@ use crate::revoke::revoke;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::{deadlock, inspect, lobby, options};
 
-/// Rounds of spinning, at most.
-const SPIN_MOST: u32 = 100;
+/// Rounds of spinning, at most: some microseconds in all.
+const SPIN_MOST: u32 = 24;
 /// A parked waiter looks again after this long, whatever happens; and is overdue.
 pub(crate) const MOMENT: Nanoseconds = Nanoseconds::milliseconds(5);
 /// Rounds of a pause after which stores of other processors have arrived: a microsecond or so.
@@ -53,6 +53,7 @@ fn queue(me: Me, lock: &Lock, request: Request, order: Order) {
 }
 
 /// Tries for a short while. How long is the average of what was enough lately, as in glibc's adaptive mutex.
+/// Each round has one more pause, since each look takes the lock's cache line from its holder.
 fn spin(me: Me, lock: &Lock, request: Request) -> bool {
     if options::processors() < 2 {
         return false;
@@ -65,7 +66,7 @@ fn spin(me: Me, lock: &Lock, request: Request) -> bool {
             break false;
         }
         rounds += 1;
-        core::hint::spin_loop();
+        (0..rounds).for_each(|_| core::hint::spin_loop());
         let word = lock.word();
         let closed = if request.mode == Mode::R { word.bars_readers() } else { !word.is_open() };
         let mine = word.owner() == Some(me.slot());

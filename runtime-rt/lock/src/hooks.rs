@@ -19,7 +19,7 @@ use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::RESUMES;
-use crate::{deadlock, options, process};
+use crate::{deadlock, options, process, sys};
 
 /// `model::abi::LOCK_ACQUIRE`.
 ///
@@ -30,6 +30,9 @@ use crate::{deadlock, options, process};
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3 (plus `MODE_RESUMES`), and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    if !Bits::passed(mode).is_read() {
+        sys::memory::claim_line(lock.address());
+    }
     if mode & model::abi::MODE_RESUMES != 0 && !lock.word().has(RESUMES) {
         core::hint::cold_path();
         lock.set(RESUMES);

@@ -357,18 +357,21 @@ impl Scopes {
         }
     }
 
+    /// Records a pin in the state `ONE_SCOPE`.
+    #[inline(always)]
+    #[must_use]
+    #[cfg(not(feature = "loom"))]
+    pub(crate) fn pin_first(&self) -> State {
+        self.scope(0).pinned.store(self.tick().0, Relaxed);
+        self.later.clear();
+        State(SCOPE | PINNED)
+    }
+
     /// Records a pin in the open scopes of `lock`.
     #[inline(always)]
     #[must_use]
     pub fn pin(&self, state: State, lock: &Lock) -> State {
         let (now, mut after) = (self.tick(), state);
-        if state.depth() == 1 && self.scope(0).mode_of(lock).is_some() {
-            self.scope(0).pinned.store(now.0, Relaxed);
-            if !state.is_pinned() {
-                self.later.clear();
-            }
-            return State(state.0 | PINNED);
-        }
         for scope in self.all(state) {
             if scope.mode_of(lock).is_some() {
                 scope.pinned.store(now.0, Relaxed);

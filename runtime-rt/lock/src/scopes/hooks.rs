@@ -207,7 +207,17 @@ extern "C" fn close_among_others(lock: &'static Lock, label: u32, frame: usize, 
 #[inline(never)]
 pub unsafe extern "C" fn __atomfix_scope_pin(lock: &'static Lock) {
     let Some(me) = process::me() else { return };
-    let (scopes, state) = (&me.thread.scopes, me.thread.scopes.state());
+    let scopes = &me.thread.scopes;
+    if scopes.state() != State::ONE_SCOPE || scopes.scope(0).mode_of(lock).is_none() {
+        return pin_among_others(lock, me.thread);
+    }
+    scopes.begin();
+    scopes.commit(scopes.pin_first());
+}
+
+#[inline(never)]
+extern "C" fn pin_among_others(lock: &'static Lock, thread: &'static Thread) {
+    let (scopes, state) = (&thread.scopes, thread.scopes.state());
     if state.depth() != 0 {
         scopes.begin();
         scopes.commit(scopes.pin(state, lock));

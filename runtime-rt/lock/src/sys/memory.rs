@@ -41,3 +41,15 @@ pub(crate) unsafe fn unmap<T>(memory: *mut T) {
     // SAFETY: the caller's duty.
     let _ = unsafe { call(libc::SYS_munmap, [memory.addr(), size_of::<T>(), 0, 0, 0, 0]) };
 }
+
+/// Comes before a load of what this thread is about to write. The load alone would fetch the cache line twice: to share, and then to own.
+#[inline(always)]
+pub(crate) fn claim_line(address: usize) {
+    #[cfg(all(target_arch = "x86_64", not(miri)))]
+    // SAFETY: a prefetch has no effect on the program, and never faults.
+    unsafe {
+        core::arch::asm!("prefetchw [{}]", in(reg) address, options(nostack, preserves_flags, readonly));
+    }
+    #[cfg(not(all(target_arch = "x86_64", not(miri))))]
+    let _ = address;
+}

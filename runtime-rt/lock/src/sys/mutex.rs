@@ -25,17 +25,13 @@ const LIST: usize = 24;
 #[repr(transparent)]
 pub(crate) struct Mutex(usize);
 
-/// The first word of a lock that this thread is about to write. A load alone would fetch the cache line twice: to share, and then to own.
+/// The first word of a lock that this thread is about to write.
 ///
 /// # Safety
 /// A lock lives at `address`.
 #[inline(always)]
 pub(crate) unsafe fn peek(address: usize) -> u32 {
-    #[cfg(target_arch = "x86_64")]
-    // SAFETY: a prefetch has no effect on the program, and never faults.
-    unsafe {
-        core::arch::asm!("prefetchw [{}]", in(reg) address, options(nostack, preserves_flags, readonly));
-    }
+    super::memory::claim_line(address);
     // SAFETY: an aligned field of the caller's lock.
     unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(address) }.load(Ordering::Relaxed)
 }

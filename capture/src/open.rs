@@ -32,6 +32,21 @@ pub struct Capture {
     pub properties: Option<Vec<u8>>,
     /// One for each input of the record.
     pub(super) parts: Vec<Part>,
+    pub(super) data_ends: DataEnds,
+}
+
+/// The sections of writable data, each with its type.
+pub(super) const DATA_SECTIONS: [(&str, &str); 2] = [("data", "progbits"), ("bss", "nobits")];
+
+/// The address at which each of those ends in a linked file.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct DataEnds(pub(super) [Option<u64>; 2]);
+
+impl DataEnds {
+    pub(super) fn of(file: &object::File<'_>) -> Self {
+        let end = |(name, _)| file.section_by_name(&format!(".{name}")).map(|section| section.address().wrapping_add(section.size()));
+        Self(DATA_SECTIONS.map(end))
+    }
 }
 
 impl Capture {
@@ -123,7 +138,8 @@ pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
     let Located { record, contents, moved } = locate(program, record, data(OBJECTS_SECTION).unwrap_or_default())?;
     let linked = bitcode::units_of(&file).unwrap_or_default();
     let properties = data(PROPERTIES_SECTION).map(<[u8]>::to_vec);
-    let mut capture = Capture { build, record, properties, units: Vec::new(), uncovered: Vec::new(), parts: Vec::new() };
+    let data_ends = DataEnds::of(&file);
+    let mut capture = Capture { build, record, properties, data_ends, units: Vec::new(), uncovered: Vec::new(), parts: Vec::new() };
     for (index, content) in contents.into_iter().enumerate() {
         let input = capture.record.inputs[index].clone();
         let earlier = capture.record.inputs[..index].iter().position(|earlier| earlier.kept.is_none() && earlier.path == input.path);

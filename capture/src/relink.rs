@@ -24,7 +24,7 @@ use tempfile::{NamedTempFile, TempDir};
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::{Cache, Entry};
 use super::files::{archive, fresh, read, store, unpack};
-use super::open::{Capture, Part, Piece, Unit};
+use super::open::{Capture, DataEnds, Part, Piece, Unit};
 use super::record::{
     Giver, HARDENED_SECTION, Hardened, InputKind, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION,
 };
@@ -83,9 +83,20 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
             version_script::open_up(&mut line, capture, &exported, temporary.path())?
         }
     };
-    let mut linker = Command::new(&capture.record.linker);
-    linker.current_dir(&capture.record.folder).args(line).arg("-o").arg(&program);
-    command::run(&mut linker, &capture.record.linker.display().to_string(), &relink.out.display().to_string())?;
+    let link = |line: &[String]| {
+        let mut linker = Command::new(&capture.record.linker);
+        linker.current_dir(&capture.record.folder).args(line).arg("-o").arg(&program);
+        command::run(&mut linker, &capture.record.linker.display().to_string(), &relink.out.display().to_string())
+    };
+    link(&line)?;
+    if let Some(end) = runtime.end_in(&line).filter(|_| relink.hardened.is_some() || runtime.has_stand_ins()) {
+        let moved = object::File::parse(&*read(&program)?).map(|file| DataEnds::of(&file)).unwrap_or_default();
+        let padding = calls::padding(capture.data_ends, moved, temporary.path())?;
+        if !padding.is_empty() {
+            line.splice(end..end, padding);
+            link(&line)?;
+        }
+    }
     version_script::unversion(&program, &versioned)?;
     if let Some(hardened) = &relink.hardened {
         record(capture, hardened, &program)?;
@@ -270,6 +281,16 @@ impl Runtime {
             doors.extend(version_script::defined(&object));
         }
         Ok(Self { objects, doors })
+    }
+
+    fn has_stand_ins(&self) -> bool {
+        self.doors.iter().any(|symbol| symbol.starts_with(calls::STAND_IN))
+    }
+
+    /// The place behind its last object on a link line.
+    fn end_in(&self, line: &[String]) -> Option<usize> {
+        let last = self.objects.last()?;
+        Some(line.iter().position(|argument| Path::new(argument) == last)? + 1)
     }
 
     /// Functions that stand in front of a library's: the others are hooks, which only transformed modules call.

@@ -3,12 +3,13 @@
 //! `redirect` points the relocations of calls at the runtime's stand-ins. That happens after the compiler has chosen its library calls, and also
 //! works for objects without bitcode. `interpose` defines the few names that shared libraries must reach, and `prune` drops what is then unused
 //! of the runtime. `elf` edits the objects, and `link` does all of this for one link, whose inputs `survey` reads. `bypass` finds the calls on mutexes
-//! that get past the runtime all the same.
+//! that get past the runtime all the same, and `padding` keeps the runtime's data from shifting the program's within cache lines.
 
 mod bypass;
 mod elf;
 mod interpose;
 mod link;
+mod padding;
 mod prune;
 mod redirect;
 mod survey;
@@ -17,4 +18,6 @@ pub(super) use bypass::bypasses;
 pub use bypass::{Bypass, Route};
 pub(super) use link::lead;
 pub use link::with_lock_runtime;
+pub(super) use padding::padding;
+pub(super) use redirect::STAND_IN;
 pub(super) use survey::SANITIZER;

@@ -7,7 +7,7 @@ use object::elf::STB_GLOBAL;
 use super::elf::{Form, Object, Reference};
 
 /// The start of the symbol of a stand-in, which the name of its original follows.
-pub(super) const STAND_IN: &str = "__atomfix_instead_of_";
+pub(crate) const STAND_IN: &str = "__atomfix_instead_of_";
 
 /// The functions that reservations depend on.
 pub(super) const MUTEX_CALLS: [&str; 14] = [

@@ -84,6 +84,31 @@ fn a_program_of_cpp_exports_nothing_more() {
 }
 
 #[test]
+fn variables_keep_their_offsets_within_cache_lines() {
+    let source = "#include <pthread.h>
+long first[3] = {1}, second[3];
+static void *work(void *p) { long seen = first[0]; second[0] = seen; first[0] = second[0] + 1; return p; }
+int main(void) { pthread_t t; pthread_create(&t, 0, work, 0); work(0); return pthread_join(t, 0); }
+";
+    for flags in ["", "-fuse-ld=lld -fdata-sections -Wl,--gc-sections"] {
+        let folder = folder();
+        fs::write(folder.path().join("lines.c"), source).expect("a writable folder");
+        let text = format!(
+            r#""$ATOMFIX" cc -g -O2 -pthread lines.c -o app {flags}
+"$ATOMFIX" profile ./app --no-experiments --seed 1; locks ./app app.hard; ./app.hard"#
+        );
+        script(folder.path(), &text);
+        let offsets = |name: &str| {
+            let content = fs::read(folder.path().join(name)).expect("a file");
+            let file = ElfFile64::<Endianness>::parse(&*content).expect("an ELF file");
+            ["first", "second"].map(|name| file.symbol_by_name(name).expect("a variable").address() % 64)
+        };
+        compare(&folder.path().join("app"), &folder.path().join("app.hard"));
+        assert_eq!(offsets("app.hard"), offsets("app"), "{flags}");
+    }
+}
+
+#[test]
 fn a_program_that_opens_libraries_exports_the_documented_functions() {
     let folder = folder();
     script(folder.path(), "program mlockall opens.c");

@@ -1,8 +1,8 @@
-//! Locks whose mechanism is `atomic`: each pair becomes one instruction (`update`), and every other access a relaxed atomic one.
+//! Locks whose mechanism is `atomic`: pairs that overlap become one update (`update`, `sequence`), and every other access a relaxed atomic one.
 //!
-//! Hooks of the gate and the recorder see a pair as what it becomes: one atomic update, at the site of its load.
+//! Hooks of the gate and the recorder see them as what they become: one atomic update, at the site of the first load.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{FunctionKey, NodeId};
@@ -10,6 +10,7 @@ use model::pair::Rw;
 use model::plan::{Action, At, Operation};
 use model::repair::{Key, Lock, Repair};
 
+use super::sequence::Sequence;
 use super::update::Pair;
 use crate::PassError;
 use crate::extract::{Act, Body};
@@ -18,24 +19,54 @@ use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Ordering, Valu
 /// What becomes atomic in one body.
 #[derive(Default)]
 pub(crate) struct Atomics<'m> {
-    /// By the node of the load. That of the store is the next one.
-    pairs: BTreeMap<NodeId, Pair<'m>>,
+    /// By the nodes of their accesses.
+    updates: BTreeMap<BTreeSet<NodeId>, Update<'m>>,
     singles: BTreeMap<NodeId, Instruction<'m>>,
 }
 
-/// The locks to inject beside a plan's atomic ones, if it has any. What they take for the store of a pair, they take before its load.
+enum Update<'m> {
+    Pair(Pair<'m>),
+    Sequence(Sequence<'m>),
+}
+
+/// The ends of a lock's pairs in one function, joined where the pairs overlap.
+fn updates(lock: &Lock, function: FunctionKey) -> Vec<BTreeSet<NodeId>> {
+    let pairs: BTreeSet<[NodeId; 2]> =
+        lock.pairs.iter().filter(|pair| pair.function == function).map(|pair| [pair.head, pair.tail]).collect();
+    let mut found: Vec<BTreeSet<NodeId>> = Vec::new();
+    for ends in pairs {
+        match found.last_mut().filter(|known| known.last() >= Some(&ends[0])) {
+            Some(known) => known.extend(ends),
+            None => found.push(ends.into()),
+        }
+    }
+    found
+}
+
+/// The load and the store of an update that has no node between them.
+fn adjacent(nodes: &BTreeSet<NodeId>) -> Option<[NodeId; 2]> {
+    nodes.first().zip(nodes.last()).map(|(load, store)| [*load, *store]).filter(|[load, store]| store.index() == load.index() + 1)
+}
+
+/// The locks to inject beside a plan's atomic ones, if it has any. What they take for any access of an update, they take before its first.
 pub(crate) fn beside_atomics(plan: &Hardening) -> Option<Repair> {
     atomic_locks(plan).next()?;
     let mut others = plan.plan.clone();
     others.locks.retain(|lock| plan.mechanism(lock.id) != Mechanism::Atomic);
-    for pair in atomic_locks(plan).flat_map(|lock| &lock.pairs) {
-        others.locks.iter_mut().for_each(|lock| cover_update(lock, pair.function, [pair.head, pair.tail]));
+    for atomic in atomic_locks(plan) {
+        for function in atomic.pairs.iter().map(|pair| pair.function).collect::<BTreeSet<_>>() {
+            for nodes in updates(atomic, function) {
+                others.locks.iter_mut().for_each(|lock| cover_update(lock, function, &nodes));
+            }
+        }
     }
     Some(others)
 }
 
-fn cover_update(lock: &mut Lock, function: FunctionKey, [load, store]: [NodeId; 2]) {
-    lock.accesses.iter_mut().filter(|access| (access.function, access.node) == (function, store)).for_each(|access| access.node = load);
+fn cover_update(lock: &mut Lock, function: FunctionKey, nodes: &BTreeSet<NodeId>) {
+    let within = lock.accesses.iter_mut().filter(|access| access.function == function && nodes.contains(&access.node));
+    within.for_each(|access| access.node = nodes.first().copied().unwrap_or(access.node));
+    let Some([load, store]) = adjacent(nodes) else { return };
     let is_between = |one: &Operation| one.function == function && [At::Edge(load, store), At::Before(store)].contains(&one.at);
     let taken = |one: &Operation| if let Action::Acquire(mode, label) = one.action { Some((mode, label)) } else { None };
     let Some((mode, label)) = lock.operations.iter().filter(|one| is_between(one)).find_map(taken) else { return };
@@ -65,13 +96,13 @@ impl<'m> Atomics<'m> {
                 touch.atomic = true;
             }
         }
-        for (node, pair) in &atomics.pairs {
+        for (nodes, Update::Pair(Pair { load, .. }) | Update::Sequence(Sequence { load, .. })) in &atomics.updates {
             // As a lock would, it orders what stands around it: a count of references may decide who frees an object.
-            pair.load.set_ordering(Ordering::LLVMAtomicOrderingSequentiallyConsistent);
-            if let Act::Access(touch) = &mut body.points[node.index()].act {
+            load.set_ordering(Ordering::LLVMAtomicOrderingSequentiallyConsistent);
+            if let Some(Act::Access(touch)) = nodes.first().map(|node| &mut body.points[node.index()].act) {
                 (touch.rw, touch.is_ordered) = (Rw::Update, false);
             }
-            body.points[node.index() + 1].site = None;
+            nodes.iter().skip(1).for_each(|node| body.points[node.index()].site = None);
         }
         Ok(atomics)
     }
@@ -83,25 +114,34 @@ impl<'m> Atomics<'m> {
 
     /// Replaces the pairs. Comes after all else is inserted, since that may stand before their instructions.
     pub(crate) fn lower(self, module: Module<'m>, function: Function<'m>) {
-        self.pairs.into_values().for_each(|pair| pair.lower(&Builder::new(module, function)));
+        for update in self.updates.into_values() {
+            match update {
+                Update::Pair(pair) => pair.lower(&Builder::new(module, function)),
+                Update::Sequence(sequence) => sequence.lower(&Builder::new(module, function)),
+            }
+        }
     }
 
     pub(super) fn add(&mut self, body: &Body<'m>, lock: &Lock, plan: &Hardening) -> Result<(), &'static str> {
         if !lock.functions().any(|function| function == body.key) {
             return Ok(());
         }
-        if lock.by != Key::Type || !lock.order.is_empty() || plan.class(lock.id) != Class::Repair {
-            return Err("only a repair by type can be atomic");
+        if lock.by == Key::Mutex || plan.address(lock.id).is_some() || !lock.order.is_empty() || plan.class(lock.id) != Class::Repair {
+            return Err("only a repair by type, or by the accessed object, can be atomic");
         }
-        for pair in lock.pairs.iter().filter(|pair| pair.function == body.key) {
-            let (load, store) = (self.access(body, pair.head)?, self.access(body, pair.tail)?);
+        for nodes in updates(lock, body.key) {
+            let accesses = nodes.iter().map(|&node| self.access(body, node)).collect::<Result<Vec<_>, _>>()?;
             if let Some(refusal) = body.refused {
                 return Err(refusal.why);
             }
-            if pair.tail.index() != pair.head.index() + 1 {
-                return Err("a call, a branch or another access lies between the ends of a pair");
-            }
-            self.pairs.insert(pair.head, Pair::of(load, store)?);
+            let update = match adjacent(&nodes) {
+                Some(_) => Update::Pair(Pair::of(accesses[0], accesses[1])?),
+                None => Update::Sequence(Sequence::of(body, &nodes, &accesses)?),
+            };
+            self.updates.insert(nodes, update);
+        }
+        if lock.pairs.iter().any(|pair| pair.function == body.key && pair.tail <= pair.head) {
+            return Err("a pair spans iterations of a loop");
         }
         let mut accesses = lock.accesses.iter().filter(|access| access.function == body.key && body.refused.is_none());
         accesses.try_for_each(|access| self.access(body, access.node).map(drop))

@@ -1,6 +1,6 @@
 //! A plan's locks into a module: `place` turns the plan's places into instructions, `apply` inserts the operations, `glance`
 //! makes those cheap that guard one load, `accesses` adds the hooks of keyed locks and `address` finds what they take, `reach` says what can stay as it was,
-//! `switches` lets locks pause, `table` makes the module that defines the locks. `atomics` and `update` make atomic instructions in
+//! `switches` lets locks pause, `table` makes the module that defines the locks. `atomics`, `update` and `sequence` make atomic instructions in
 //! the place of a lock, and `memory_orders` strengthens those that there are.
 
 mod accesses;
@@ -11,6 +11,7 @@ mod glance;
 mod memory_orders;
 mod place;
 mod reach;
+mod sequence;
 mod switches;
 mod table;
 mod unlowered;

@@ -70,7 +70,7 @@ impl<'m> Pair<'m> {
         } else {
             let behind = load.next().expect("its store is behind it");
             builder.before(behind);
-            load.swap_in_loop(compute(builder, steps.iter(), stored(store)), behind);
+            load.swap_in_loop(compute(builder, steps.iter(), stored(store)), None, behind);
         }
         store.erase();
     }
@@ -123,7 +123,7 @@ fn step<'m>(instruction: Instruction<'m>, earlier: &[Instruction<'m>]) -> Option
 }
 
 /// Whether two values are equal because they are computed alike, as the two addresses in `p->n = p->n + 1` are.
-fn is_same<'m>(first: Value<'m>, second: Value<'m>) -> bool {
+pub(super) fn is_same<'m>(first: Value<'m>, second: Value<'m>) -> bool {
     let Some((a, b)) = first.as_instruction().zip(second.as_instruction()).filter(|_| first != second) else { return first == second };
     let is_alike = a.opcode() == b.opcode()
         && first.ty() == second.ty()
@@ -146,7 +146,7 @@ fn is_reloaded<'m>(first: Instruction<'m>, second: Instruction<'m>) -> bool {
     is_local(from) && !first.is_volatile() && !from.may_be_captured() && behind.any(|one| one == second)
 }
 
-fn is_pure(instruction: Instruction<'_>) -> bool {
+pub(super) fn is_pure(instruction: Instruction<'_>) -> bool {
     use Opcode as O;
     match instruction.opcode() {
         O::LLVMCall => instruction.called().as_function().is_some_and(|callee| callee.is_intrinsic() && callee.has("speculatable")),
@@ -177,10 +177,10 @@ fn are_distinct_locals<'m>(a: Value<'m>, b: Value<'m>) -> bool {
 }
 
 /// Of a load or a store.
-fn address(access: Instruction<'_>) -> Value<'_> {
+pub(super) fn address(access: Instruction<'_>) -> Value<'_> {
     access.operands().last().expect("an access has an address")
 }
 
-fn stored(store: Instruction<'_>) -> Value<'_> {
+pub(super) fn stored(store: Instruction<'_>) -> Value<'_> {
     store.operands().next().expect("a store has a value")
 }

@@ -32,6 +32,10 @@ impl<'m> Builder<'m> {
         Value::new(llvm!(core::LLVMBuildOr(self.raw, a.raw, b.raw, c"".as_ptr())))
     }
 
+    pub(crate) fn not(&self, value: Value<'m>) -> Value<'m> {
+        Value::new(llvm!(core::LLVMBuildNot(self.raw, value.raw, c"".as_ptr())))
+    }
+
     /// A copy of an instruction, with each operand mapped.
     pub(crate) fn copy(&self, original: Instruction<'m>, map: impl Fn(Value<'m>) -> Value<'m>) -> Value<'m> {
         let copy = Instruction::new(llvm!(core::LLVMInstructionClone(original.raw)));
@@ -96,8 +100,10 @@ impl<'m> Instruction<'m> {
     }
 
     /// Repeats what stands between this atomic load and `before` until a compare-and-swap has replaced the loaded value by `next`.
-    pub(crate) fn swap_in_loop(self, next: Value<'m>, before: Self) {
-        llvm!(shim::atomfix_swap_in_loop(self.raw, next.raw, before.raw));
+    /// Nothing is written if a `condition` is false.
+    pub(crate) fn swap_in_loop(self, next: Value<'m>, condition: Option<Value<'m>>, before: Self) {
+        let condition = condition.map_or(std::ptr::null_mut(), |condition| condition.raw);
+        llvm!(shim::atomfix_swap_in_loop(self.raw, next.raw, condition, before.raw));
     }
 }
 

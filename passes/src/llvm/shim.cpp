@@ -320,8 +320,8 @@ void atomfix_only_if(LLVMValueRef firstRef, LLVMValueRef lastRef, LLVMValueRef c
 }
 
 /// Repeats what stands between an atomic load and `before` until a compare-and-swap has replaced the loaded value by `next`. The
-/// load's users get the value that was replaced.
-void atomfix_swap_in_loop(LLVMValueRef loadRef, LLVMValueRef nextRef, LLVMValueRef before) {
+/// load's users get the value that was replaced. If there is a `condition` and it is false, nothing is written.
+void atomfix_swap_in_loop(LLVMValueRef loadRef, LLVMValueRef nextRef, LLVMValueRef condition, LLVMValueRef before) {
   auto *load = unwrap<LoadInst>(loadRef);
   Type *type = load->getType();
   BasicBlock *head = load->getParent();
@@ -332,6 +332,11 @@ void atomfix_swap_in_loop(LLVMValueRef loadRef, LLVMValueRef nextRef, LLVMValueR
   Value *next = unwrap(nextRef) == load ? old : unwrap(nextRef);
 
   Instruction *onward = loop->getTerminator();
+  if (condition) {
+    BasicBlock *writing = loop->splitBasicBlock(onward);
+    loop->getTerminator()->eraseFromParent();
+    IRBuilder<>(loop).CreateCondBr(unwrap(condition), writing, tail);
+  }
   IRBuilder<> builder(onward);
   builder.SetCurrentDebugLocation(load->getDebugLoc());
   Type *bits = type->isFloatingPointTy() ? builder.getIntNTy(type->getScalarSizeInBits()) : type;
@@ -340,7 +345,7 @@ void atomfix_swap_in_loop(LLVMValueRef loadRef, LLVMValueRef nextRef, LLVMValueR
                                                         load->getAlign(), load->getOrdering(), load->getOrdering());
   swap->setVolatile(load->isVolatile());
   old->addIncoming(load, head);
-  old->addIncoming(builder.CreateBitCast(builder.CreateExtractValue(swap, 0), type), loop);
+  old->addIncoming(builder.CreateBitCast(builder.CreateExtractValue(swap, 0), type), onward->getParent());
   builder.CreateCondBr(builder.CreateExtractValue(swap, 1), tail, loop);
   onward->eraseFromParent();
 }

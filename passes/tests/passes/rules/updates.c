@@ -15,6 +15,10 @@
 // ATOMIC: lock0 sum n1 n2
 // ATOMIC: lock0 flag n1 n2
 // ATOMIC: lock0 unoptimized n1 n2
+// ATOMIC: lock0 guarded n1 n3
+// ATOMIC: lock0 guarded n3 n4
+// ATOMIC: lock0 reread n1 n2
+// ATOMIC: lock0 reread n2 n3
 // ACCESS: lock0 peek n1 read
 struct stats {
   long n;
@@ -86,3 +90,29 @@ int peek(void) { return x; }
 // GATE-NOT: __atomfix_acquire
 // GATE: call void @__atomfix_release({{.*}}, i32 2,
 void covered(void) { x |= 4; }
+
+// A check and its update: nothing is written if the check fails.
+// CHECK-LABEL: @guarded(
+// CHECK: [[OLD:%.*]] = phi i32
+// CHECK-NEXT: [[GO:%.*]] = icmp ne i32 [[OLD]], -1
+// CHECK-NEXT: [[NEW:%.*]] = add nsw i32 [[OLD]], 1
+// CHECK-NEXT: br i1 [[GO]]
+// CHECK: cmpxchg ptr @x, i32 [[OLD]], i32 [[NEW]] seq_cst
+// CHECK-NOT: {{load|store|call}}
+// CHECK: ret
+// GATE-LABEL: @guarded(
+// GATE-NEXT: call void @__atomfix_gate_access(ptr @x, i32 4, i32 258,
+// GATE-NOT: call
+// GATE: ret
+void guarded(void) {
+  if (x != -1) x++;
+}
+
+// CHECK-LABEL: @reread(
+// CHECK: cmpxchg ptr @x
+// CHECK-NOT: {{load|store|call}}
+// CHECK: ret
+int reread(void) {
+  x--;
+  return x;
+}

@@ -119,10 +119,16 @@ pub fn check(program: &Program, plan: &Hardening) -> Certificate {
 }
 
 /// Classifies the locks anew that were meant to be atomic instructions and cannot be: those that no failure asks for become precautions.
+/// A chain stays a repair, since it did not become one by its mechanism.
 /// Returns the new certificate if the plan has changed.
 pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId]) -> Option<Certificate> {
     let is_demonstrated = |lock: &LockId| plan.locks[lock.index()].pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
-    let demoted: Vec<LockId> = unlowered.iter().copied().filter(|lock| !is_demonstrated(lock)).collect();
+    let is_chain = |lock: &LockId| {
+        let pairs = &plan.locks[lock.index()].pairs;
+        let heads: BTreeSet<_> = pairs.iter().map(|pair| (pair.function, pair.head)).collect();
+        pairs.iter().any(|pair| pair.tail.index() != pair.head.index() + 1 || heads.contains(&(pair.function, pair.tail)))
+    };
+    let demoted: Vec<LockId> = unlowered.iter().copied().filter(|lock| !is_demonstrated(lock) && !is_chain(lock)).collect();
     demoted.iter().for_each(|&lock| plan.terms.entry(lock).or_default().class = Class::Precaution);
     (!demoted.is_empty()).then(|| certify(&analyzed(program).0, plan))
 }

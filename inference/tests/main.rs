@@ -2,6 +2,7 @@
 
 mod admission;
 mod budget;
+mod coarsen;
 mod correlate;
 mod deadlock;
 mod degrade;

@@ -223,12 +223,12 @@ fn a_lost_update_is_one_atomic_instruction_and_other_pairs_of_its_variable_are_p
 #[test]
 fn the_check_before_a_racing_update_belongs_to_its_repair() {
     let case = scalars("fn f\n1: read x -> 2 4\n2: read x -> 3\n3: write x -> 4\n4: return\npair f 1 2 X\npair f 2 3 X");
-    assert_eq!(classes(&case, &Options::default()), ["repair Lock Type: 1..2 certified, 2..3 certified"]);
+    assert_eq!(classes(&case, &Options::default()), ["repair Atomic Type: 1..2 certified, 2..3 certified"]);
 }
 
 #[test]
 fn a_harmful_race_that_needs_a_lock_of_ours_is_a_precaution_until_a_failure_shows_it() {
-    let case = scalars("fn f\n1: read x -> 2\n2: - -> 3\n3: write x -> 4\n4: return\npair f 1 3 X");
+    let case = scalars("fn f\n1: read x -> 2\n2: read y -> 3\n3: write x -> 4\n4: return\npair f 1 3 X");
     assert_eq!(classes(&case, &Options::default()), ["precaution Lock Type: 1..3 certified"]);
     let options = Options { implicated: [[site("f", 1), site("f", 3)]].into(), ..Options::default() };
     assert_eq!(classes(&case, &options), ["repair Lock Type: 1..3 certified"]);
@@ -292,6 +292,10 @@ fn update_and(between: &str, [third, fourth]: [&str; 2]) -> Case {
 #[test]
 fn an_update_and_the_wrap_around_after_it_are_one_repair() {
     let case = update_and("-", ["read x -> 5 6", "write x"]);
+    assert_eq!(classes(&case, &Options::default()), ["repair Atomic Type: 1..2 certified, 2..4 certified, 4..5 certified"]);
+    let mut plan = hardening(&case, &[run(&case)], &Options::default());
+    assert!(decide::reclassify(&case.program, &mut plan, &[LockId(0)]).is_none(), "it is a repair also as a lock");
+    let case = update_and("read y", ["read x -> 5 6", "write x"]);
     assert_eq!(classes(&case, &Options::default()), ["repair Lock Type: 1..2 certified, 2..4 certified, 4..5 certified"]);
 }
 

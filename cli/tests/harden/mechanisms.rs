@@ -78,3 +78,48 @@ fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load() {
     assert!(said.contains(" pauses=") && !said.contains(" pauses=0 "), "{said}");
     statistics(&sandbox, "flicker=1", "100000 any");
 }
+
+/// A count of references that constant objects do not keep, and a cursor that wraps around.
+const SEQUENCES: &str = "#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+struct value { long references; };
+static const struct value constant = {-1};
+static struct value shared = {1};
+static int turn, divisor = 3;
+static long rounds = 2;
+static void retain(struct value *v) { if (v->references != -1) v->references++; }
+static int release(struct value *v) { return v->references != -1 && --v->references == 0; }
+static void advance(int size) { turn++; if (turn == size) turn = WRAPPED; }
+static void *work(void *unused) {
+  for (long i = 0; i < rounds; i++) {
+    struct value *v = i % 2 ? (struct value *)&constant : &shared;
+    retain(v);
+    advance(divisor);
+    assert(!release(v));
+  }
+  return unused;
+}
+int main(int argc, char **argv) {
+  pthread_t threads[2];
+  if (argc > 1) rounds = atol(argv[1]);
+  for (int i = 0; i < 2; i++) pthread_create(&threads[i], 0, work, 0);
+  for (int i = 0; i < 2; i++) pthread_join(threads[i], 0);
+  assert(shared.references == 1 && turn == 2 * rounds % divisor);
+}
+";
+
+#[test]
+fn a_check_with_its_update_is_one_swap_that_writes_no_constant_or_a_lock_if_it_could_trap() {
+    for (flags, swaps) in [("-O2 -DWRAPPED=0", 2), ("-O0 -DWRAPPED=turn%size", 1)] {
+        let sandbox = Sandbox::new();
+        fs::write(sandbox.path("counter.c"), SEQUENCES).expect("a writable folder");
+        sandbox.succeed(&format!("cc -g {flags} counter.c -o counter -pthread"));
+        sandbox.succeed("profile ./counter --seed 1");
+        sandbox.succeed("harden ./counter -o counter.hard");
+        let plan = fs::read_to_string(sandbox.path("counter.atomfix/plan.toml")).expect("a plan");
+        assert_eq!((plan.matches("class = \"repair\"").count(), plan.matches(ATOMIC).count()), (2, swaps), "{plan}");
+        statistics(&sandbox, "max_overhead=0", "200000");
+        sandbox.succeed("check ./counter.hard --require-complete");
+    }
+}

@@ -14,6 +14,8 @@ use crate::observed::execution::{Behavior, Execution};
 const UNCONTENDED_NS: f64 = 30.0;
 /// The transfer of the lock's cache line from another core.
 const TRANSFER_NS: f64 = 180.0;
+/// An acquisition and release of a lock that another thread had last.
+pub(super) const CONTENDED_NS: f64 = UNCONTENDED_NS + TRANSFER_NS;
 /// Opening and closing a scope.
 const SCOPE_NS: f64 = 25.0;
 /// Locking an address in a scope.

@@ -81,7 +81,7 @@ pub(super) fn is_free(context: &Context<'_>, point: Point) -> bool {
         || context.code.call(point).is_some_and(|call| call.gives_back())
 }
 
-fn scalar<'a>(context: &Context<'a>, point: Point) -> Option<&'a Access> {
+pub(super) fn scalar<'a>(context: &Context<'a>, point: Point) -> Option<&'a Access> {
     let NodeKind::Access(access) = &context.code.node(point).kind else { return None };
     Some(access).filter(|access| access.bytes.is_some_and(|bytes| bytes <= SCALAR_BYTES))
 }

@@ -18,10 +18,14 @@ mod addressed;
 
 mod order;
 
+mod place;
+
+mod sequences;
+
+mod coarsen;
+
 mod repairs;
 
 mod precautions;
-
-mod place;
 
 pub(super) mod select;

@@ -23,7 +23,7 @@ use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
     let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
     let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
-    let exclusive = exclusive_points(nesting, group, &regions);
+    let exclusive = exclusive_points(nesting, group);
     let mode = |point: &Point| if exclusive.contains(point) { Mode::X } else { Mode::R };
     let mut functions: BTreeMap<FunctionId, (Vec<Constraint>, BTreeMap<NodeId, Mode>)> = BTreeMap::new();
     for &(Region { frontier, interior, .. }, origin) in &regions {
@@ -55,9 +55,10 @@ fn before_loop(context: &Context<'_>, function: FunctionId, constraint: &Constra
     (context.code.call((function, head)).is_none() && !synchronizes).then_some(Constraint { head, tail, interior, ..*constraint })
 }
 
-fn exclusive_points(nesting: &Nesting<'_>, group: &Group, regions: &[(&Region, Origin)]) -> BTreeSet<Point> {
+/// The nodes that run under an exclusive hold, or call code that takes one.
+pub(super) fn exclusive_points(nesting: &Nesting<'_>, group: &Group) -> BTreeSet<Point> {
     let mut exclusive: BTreeSet<Point> = group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point).collect();
-    let mut shared: Vec<&Region> = regions.iter().map(|(region, _)| *region).collect();
+    let mut shared: Vec<&Region> = group.regions.iter().chain(&group.hoists).collect();
     loop {
         let before = shared.len();
         exclusive.extend(nesting.with_callers(exclusive.iter().copied()));

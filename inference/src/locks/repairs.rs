@@ -12,12 +12,14 @@ use model::ids::FunctionId;
 use model::repair::{Key, Risk};
 
 use super::addressed::addressed;
+use super::coarsen::coarsen;
 use super::group::{Allowance, Group};
 use super::grow::Locks;
 use super::mechanism::{is_atomic, is_free};
 use super::mutexes::Mutexes;
 use super::nesting::Nesting;
 use super::order::resolve;
+use super::sequences::sequences;
 use crate::pairs::candidate::{Candidate, Region};
 use crate::pairs::chains::Chain;
 
@@ -74,8 +76,12 @@ pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[K
 
     for group in &mut found.atomic {
         group.key = Key::Type;
+    }
+    let is_lock = |group: &Group| sequences(context, group).is_none();
+    for group in found.atomic.iter_mut().chain(found.locks.iter_mut().filter(|group| !is_lock(group))) {
         group.usage.retain(|&point, _| !is_free(context, point));
     }
+    coarsen(nesting, &mut found.locks, is_lock);
     Repairs { locks: resolve(nesting, found.locks, &[], Allowance::UNLIMITED), ..found }
 }
 

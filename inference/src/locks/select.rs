@@ -14,8 +14,10 @@ use super::nesting::{Nesting, Paths};
 use super::place::placements;
 use super::precautions::precautions;
 use super::repairs::repairs;
+use super::sequences::{cover, sequences};
 use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
+use crate::observed::code::Point;
 use crate::pairs::candidate::{Candidate, Refusal};
 use crate::pairs::chains::chains;
 use crate::place::operation::Placement;
@@ -38,6 +40,10 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candid
         precautions.drain(..).flat_map(|group| group.candidates).for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
     }
 
+    for sequence in repairs.locks.iter().filter_map(|group| sequences(context, group)).flatten() {
+        precautions.iter_mut().for_each(|precaution| cover(context, precaution, &sequence));
+    }
+
     let mut chosen = Vec::new();
     for (groups, nesting, class, mechanism) in [
         (precautions, &executed, Class::Precaution, Mechanism::Lock),
@@ -46,5 +52,17 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candid
     ] {
         chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, class, mechanism }));
     }
+    for n in 0..chosen.len() {
+        if chosen[n].class == Class::Repair && is_one_swap(context, &chosen, n) {
+            chosen[n].mechanism = Mechanism::Atomic;
+        }
+    }
     chosen
+}
+
+/// Whether a lock has only sequences, and no other lock is acquired in the middle of one.
+fn is_one_swap(context: &Context<'_>, chosen: &[Chosen], n: usize) -> bool {
+    let others = || chosen.iter().enumerate().filter(|&(other, _)| other != n).map(|(_, lock)| &lock.placements);
+    let acquires = |(function, node): Point| others().filter_map(|all| all.get(&function)).any(|own| own.acquires.contains_key(&node));
+    sequences(context, &chosen[n].group).is_some_and(|all| !all.iter().flat_map(|sequence| sequence.points().skip(1)).any(acquires))
 }

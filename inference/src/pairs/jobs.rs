@@ -40,7 +40,7 @@ fn work(context: &Context<'_>, point: Point) -> Work {
 }
 
 /// The executed nodes that may take any time: loops, synchronization, callbacks, I/O and unknown code, and the calls that lead to these.
-pub(super) fn open_ended(context: &Context<'_>) -> BTreeSet<Point> {
+pub(crate) fn open_ended(context: &Context<'_>) -> BTreeSet<Point> {
     let (code, ran) = (&context.code, |point: Point| context.execution.at(point).ran);
     let is_open = |&point: &Point| match (code.call(point), work(context, point)) {
         (None, Work::Code) => code.loops(point.0)[&point.1].iter().any(|node| ran((point.0, node))),

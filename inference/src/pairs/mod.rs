@@ -6,7 +6,7 @@ pub(super) mod loops;
 
 pub(super) mod region;
 
-mod jobs;
+pub(super) mod jobs;
 
 pub(super) mod chains;
 

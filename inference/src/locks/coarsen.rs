@@ -1,0 +1,122 @@
+//! Joins the holds of a repair that follow each other closely, as a JIT compiler coarsens locks: an operation then acquires once.
+//!
+//! A *bridge* is one more region, from a node under the lock to the next one that would acquire it. It has no loop, wait, callback, I/O or
+//! other lock, and is shorter than the acquisition that it saves. It makes a read exclusive only if a write always precedes or follows
+//! that read, so readers of read-mostly data stay readers.
+//!
+//! Not joined: locks by address. A longer scope would hold two instances at once, which two threads may take in opposite orders.
+
+use std::collections::BTreeSet;
+
+use model::address::Address;
+use model::ids::{FunctionId, NodeId};
+use model::repair::Key;
+
+use super::cost::CONTENDED_NS;
+use super::group::Group;
+use super::nesting::Nesting;
+use super::place::exclusive_points;
+use crate::base::sets::Set;
+use crate::config::Optimization;
+use crate::context::Context;
+use crate::observed::code::Point;
+use crate::observed::totals::Frontier;
+use crate::pairs::candidate::Region;
+use crate::pairs::jobs::open_ended;
+use crate::pairs::region::measured;
+
+/// Adds the bridges of each lock that `is_wanted`.
+pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: impl Fn(&Group) -> bool) {
+    let context = nesting.context;
+    let is_one_lock = |group: &Group| group.key == Key::Type || matches!(group.address, Some(Address::Global { .. }));
+    let wanted: Vec<usize> = (0..groups.len()).filter(|&n| is_one_lock(&groups[n]) && is_wanted(&groups[n])).collect();
+    if wanted.is_empty() || !context.options.config.optimizations.has(Optimization::Sequences) {
+        return;
+    }
+    let open_ended = open_ended(context);
+    for n in wanted {
+        let others = groups.iter().enumerate().filter(|&(other, _)| other != n).flat_map(|(_, group)| group.acquirers());
+        let (group, foreign) = (&groups[n], nesting.with_callers(others));
+        let (held, exclusive) = (nesting.held_on_arrival(group), exclusive_points(nesting, group));
+        let is_end = |point: &Point| context.execution.at(*point).waits == 0.0 && !foreign.contains(point);
+        let is_quiet = |point: &Point| {
+            let is_known = context.code.call(*point).is_none() || context.execution.at(*point).ran;
+            let is_header = context.code.loops(point.0).contains_key(&point.1);
+            is_end(point) && is_known && !is_header && !open_ended.contains(point) && !nesting.mutexes.contains(point)
+        };
+        let mut bridges = Vec::new();
+        for function in group.acquirers().filter(|&point| context.execution.at(point).ran).map(|point| point.0).collect::<BTreeSet<_>>() {
+            let nodes = |test: &dyn Fn(&Point) -> bool| context.code.points(function).filter(test).map(|point| point.1).collect();
+            let acquires = |point: &Point| group.usage.get(point).is_some_and(|usage| usage.acquires);
+            let body = Body {
+                context,
+                function,
+                sources: nodes(&|point| is_end(point) && (acquires(point) || held.contains(point))),
+                targets: nodes(&|point| is_end(point) && acquires(point) && !held.contains(point)),
+                quiet: nodes(&is_quiet),
+            };
+            bridges.extend(body.bridges(&body.writing(group, nodes(&|point| exclusive.contains(point)))));
+        }
+        for (bridge, is_exclusive) in bridges {
+            groups[n].add_region(context, &bridge, |_| is_exclusive);
+            groups[n].regions.push(bridge);
+        }
+    }
+}
+
+/// One lock in one function.
+struct Body<'a> {
+    context: &'a Context<'a>,
+    function: FunctionId,
+    /// The nodes at which a bridge can begin, those at which it can end, and those that it can cover.
+    sources: Set<NodeId>,
+    targets: Set<NodeId>,
+    quiet: Set<NodeId>,
+}
+
+impl Body<'_> {
+    /// The nodes that may run under an exclusive hold: the `exclusive` ones, and those that never run without one close by.
+    fn writing(&self, group: &Group, exclusive: Set<NodeId>) -> Set<NodeId> {
+        let (code, flow) = (&self.context.code, self.context.code.flow(self.function));
+        let mut open: Vec<NodeId> = flow.nodes().filter(|&node| self.quiet.contains(node) || self.sources.contains(node)).collect();
+        open.sort_by_key(|&node| flow.rank(node));
+        let all_in = |set: &Set<NodeId>, nodes: &[NodeId]| !nodes.is_empty() && nodes.iter().all(|&node| set.contains(node));
+        let (mut before, mut after) = (exclusive.clone(), exclusive.clone());
+        for &node in open.iter().rev() {
+            let mut onward = flow.successors(node).to_vec();
+            if onward.iter().any(|&next| before.contains(next)) {
+                onward.retain(|&next| before.contains(next) || code.may_go_on((self.function, next), node));
+            }
+            before.extend(all_in(&before, &onward).then_some(node));
+        }
+        for &node in &open {
+            after.extend(all_in(&after, flow.predecessors(node)).then_some(node));
+        }
+        before.unite(&after);
+        // A shared region would become exclusive as a whole, also on its paths without a write.
+        let wide = group.regions.iter().filter(|region| region.frontier.function == self.function && !region.is_single());
+        let stays: Set<NodeId> = wide.flat_map(Region::points).map(|point| point.1).filter(|&node| !exclusive.contains(node)).collect();
+        before.iter().filter(|&node| !stays.contains(node)).collect()
+    }
+
+    /// The bridges, each with whether it is exclusive.
+    fn bridges(&self, writing: &Set<NodeId>) -> Vec<(Region, bool)> {
+        let (flow, function) = (self.context.code.flow(self.function), self.function);
+        let mut found = Vec::new();
+        for is_exclusive in [false, true] {
+            let is_alike = |node: NodeId| writing.contains(node) == is_exclusive;
+            let is_free = |node: NodeId| self.quiet.contains(node) && is_alike(node) && !self.sources.contains(node);
+            let barred: Set<NodeId> = flow.nodes().filter(|&node| !is_free(node)).collect();
+            for head in self.sources.iter().filter(|&head| is_alike(head) && self.context.execution.at((function, head)).ran) {
+                for tail in self.targets.iter().filter(|&tail| is_alike(tail) && flow.rank(head) < flow.rank(tail)) {
+                    let Some(interior) = flow.between(head, tail, &barred) else { continue };
+                    let time: f64 = interior.iter().map(|node| self.context.execution.at((function, node)).time).sum();
+                    if time <= CONTENDED_NS {
+                        found.push((measured(self.context, Frontier { function, head, tail }, interior), is_exclusive));
+                    }
+                }
+            }
+        }
+        found
+    }
+}

@@ -1,59 +1,65 @@
-//! Builds, profiles and hardens one program, and skips each step that an earlier run has finished with the same inputs.
-//!
-//! A step leaves a stamp when it has succeeded. The profile does not depend on which `atomfix` made it, so another one only hardens again.
+//! Profiles and hardens one program with one seed, unless an earlier run has finished that with the same test and the same `atomfix`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use model::hardening::Hardening;
+use model::repair::Lock;
 
 use super::profiling;
 use super::programs::{Compiler, Program};
 use super::workload::Workload;
 use crate::real::{Environment, session};
 
-/// Both builds of a program.
+/// The hardened build that one profile gave.
 pub(super) struct Prepared {
-    pub original: PathBuf,
     pub hardened: PathBuf,
     pub plan: Hardening,
 }
 
-/// The stamps lie in the original's `.atomfix` folder, so they go with its profile.
-pub(super) const PROFILED: &str = "profiled-by";
-const HARDENED: &str = "hardened-by";
-
-/// Deletes the profiles of a program and of its tests.
-pub(super) fn forget(environment: &Environment, program: &Program, original: &Path) -> Result<()> {
-    session::forget(original)?;
-    session::forget(&program.folder(&environment.work, Compiler::Atomfix).join("build-tree"))
+impl Prepared {
+    /// Whether both inject the same, and so differ only in their counts.
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        let same =
+            |(one, other): (&Lock, &Lock)| (one.by, &one.accesses, &one.operations) == (other.by, &other.accesses, &other.operations);
+        self.plan.terms == other.plan.terms
+            && self.plan.locks.len() == other.plan.locks.len()
+            && self.plan.locks.iter().zip(&other.plan.locks).all(same)
+    }
 }
 
-/// What `profile` and `harden` print is kept in `profile.log` and `harden.log` in the program's tree.
-pub(super) fn prepare(environment: &Environment, program: &Program, original: PathBuf) -> Result<Prepared> {
-    let (tree, own) = (program.folder(&environment.work, Compiler::Atomfix), original.with_added_extension("atomfix"));
-    let test = Workload::profiled(program, &environment.work);
-    let profiled_by = program.suite.map_or_else(|| format!("{} {}", program.arguments, program.size), str::to_owned);
-    once(&own.join(PROFILED), &profiled_by, || {
-        forget(environment, program, &original)?;
-        let profile = match program.suite {
-            Some(script) => session::shell(environment, &tree, script),
-            None => profiling::command(environment, &test, &original, &[])?,
-        };
-        profile.stdout(&tree.join("profile.log")).run()?.succeeded().map(drop)
-    })?;
+/// The folder of what one seed gave: the hardened build, its plan, and what `profile` and `harden` printed.
+fn results(environment: &Environment, program: &Program, seed: u16) -> PathBuf {
+    program.folder(&environment.work, Compiler::Atomfix).join(format!("seed-{seed}"))
+}
 
-    let hardened = original.with_added_extension("hard");
-    let hardened_by = format!("{} {:?}", environment.atomfix.display(), fs::metadata(&environment.atomfix)?.modified()?);
-    once(&own.join(HARDENED), &hardened_by, || {
-        let harden = session::atomfix(environment, &tree, "harden").arg(&original).arg("-o").arg(&hardened);
-        harden.stdout(&tree.join("harden.log")).run()?.succeeded().map(drop)
+/// Has [`prepare`] do its work again.
+pub(super) fn forget(environment: &Environment, program: &Program, seed: u16) -> Result<()> {
+    let folder = results(environment, program, seed);
+    if folder.exists() { fs::remove_dir_all(&folder).with_context(|| folder.display().to_string()) } else { Ok(()) }
+}
+
+/// Makes a new profile with this seed, and hardens the program by it. Profiles share the build cache.
+pub(super) fn prepare(environment: &Environment, program: &Program, original: &Path, seed: u16) -> Result<Prepared> {
+    let (tree, folder) = (program.folder(&environment.work, Compiler::Atomfix), results(environment, program, seed));
+    let (hardened, plan) = (folder.join("hardened"), folder.join("plan.toml"));
+    let test = program.suite.map_or_else(|| format!("{} {}", program.arguments, program.size), str::to_owned);
+    let made_by = format!("{} {:?}\n{test}", environment.atomfix.display(), fs::metadata(&environment.atomfix)?.modified()?);
+    once(&folder.join("made-by"), &made_by, || {
+        fs::create_dir_all(&folder)?;
+        [original, &tree.join("build-tree")].into_iter().try_for_each(session::forget_results)?;
+        let profile = match program.suite {
+            Some(script) => session::shell(environment, &tree, script).env("SEED", seed.to_string()),
+            None => profiling::command(environment, &Workload::profiled(program, &environment.work), original, seed, &[])?,
+        };
+        profile.stdout(&folder.join("profile.log")).run()?.succeeded()?;
+        let harden = session::atomfix(environment, &tree, "harden").arg(original).arg("-o").arg(&hardened);
+        harden.stdout(&folder.join("harden.log")).run()?.succeeded()?;
+        Ok(fs::copy(original.with_added_extension("atomfix").join("plan.toml"), &plan).map(drop)?)
     })?;
-    let path = own.join("plan.toml");
-    let read = || Ok::<_, anyhow::Error>(toml::from_str(&fs::read_to_string(&path)?)?);
-    let plan = read().with_context(|| path.display().to_string())?;
-    Ok(Prepared { original, hardened, plan })
+    let read = || Ok::<_, anyhow::Error>(toml::from_str(&fs::read_to_string(&plan)?)?);
+    Ok(Prepared { hardened, plan: read().with_context(|| plan.display().to_string())? })
 }
 
 /// Does a step, unless its stamp says that it was last done with these inputs.

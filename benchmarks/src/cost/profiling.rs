@@ -1,12 +1,10 @@
 //! Profiles a program's workload at the size of a test, and compares the time of that with ThreadSanitizer's.
 
 use std::ffi::{OsStr, OsString};
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::prepare::PROFILED;
 use super::programs::{Compiler, Kind, Program};
 use super::workload::Workload;
 use crate::child::Child;
@@ -17,9 +15,9 @@ use crate::real::{Environment, session};
 const RUNS: u32 = 20;
 
 /// `atomfix profile` for a workload, with these flags besides.
-pub(super) fn command(environment: &Environment, workload: &Workload<'_>, original: &Path, flags: &[&str]) -> Result<Child> {
+pub(super) fn command(environment: &Environment, workload: &Workload<'_>, original: &Path, seed: u16, flags: &[&str]) -> Result<Child> {
     let profile = session::atomfix(environment, original.parent().context("a program lies in a folder")?, "profile");
-    let profile = profile.arg(original).args(["--seed", "1"]).args(flags);
+    let profile = profile.arg(original).args(["--seed", &seed.to_string()]).args(flags);
     Ok(match workload.program.kind {
         Kind::Server { .. } => profile.args(["--swap", "--"]).args(driver(environment, workload.program, original)?),
         Kind::Batch | Kind::Filter => profile.arg("--").args(workload.words(workload.program.arguments)?),
@@ -37,9 +35,10 @@ fn driver(Environment { atomfix, work, .. }: &Environment, program: &Program, ex
 pub(super) fn against_tsan(environment: &Environment, program: &Program, original: &Path, rounds: usize) -> Result<String> {
     let workload = Workload::profiled(program, &environment.work);
     let sanitized = program.build(environment, Compiler::ThreadSanitizer)?;
-    let profile = |runs: u32| session::cost(command(environment, &workload, original, &["--no-experiments", "--runs", &runs.to_string()])?);
+    let profile =
+        |runs: u32| session::cost(command(environment, &workload, original, 1, &["--no-experiments", "--runs", &runs.to_string()])?);
     // The first compiles the recording build, which is no more timed than ThreadSanitizer's.
-    let profiled = apart(&original.with_added_extension("atomfix"), || profile(1).and_then(|_| profile(RUNS)))?;
+    let profiled = profile(1).and_then(|_| profile(RUNS))?;
     let driver = driver(environment, program, &sanitized)?;
     let mut run = || match program.kind {
         Kind::Server { .. } => session::cost(Child::new(&driver[0], session::LIMIT).args(&driver[1..])),
@@ -47,17 +46,4 @@ pub(super) fn against_tsan(environment: &Environment, program: &Program, origina
     };
     let tsan = alternate(rounds, &mut [&mut run])?[0];
     Ok(format!("{:.2} ({:.2})", ratio(profiled.wall / RUNS, tsan.wall), ratio(profiled.cpu / RUNS, tsan.cpu)))
-}
-
-/// Profiles without adding to the profile in this folder. Its stamp leaves first and returns last, so an interruption loses both.
-fn apart(folder: &Path, profile: impl FnOnce() -> Result<Cost>) -> Result<Cost> {
-    let stored = folder.join("profile");
-    let kept: Vec<_> = [folder.join(PROFILED), stored.clone()].into_iter().filter(|file| file.exists()).collect();
-    kept.iter().try_for_each(|file| fs::rename(file, file.with_extension("kept")))?;
-    let cost = profile();
-    if stored.exists() {
-        fs::remove_file(&stored)?;
-    }
-    kept.iter().rev().try_for_each(|file| fs::rename(file.with_extension("kept"), file))?;
-    cost
 }

@@ -22,7 +22,7 @@ pub(crate) struct Program {
     pub size: u64,
     /// The size that is timed: about a second on two cores.
     pub load: u64,
-    /// A bash script that profiles it under the project's own tests. Without one, the workload is profiled at the size of a test.
+    /// A bash script that profiles it under the project's own tests, with `$SEED`. Without one, the workload is profiled at the size of a test.
     pub suite: Option<&'static str>,
     pub kind: Kind,
 }
@@ -57,10 +57,10 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         load: 100_000,
         // `MultiThreaded` alone takes 40 seconds. The test program would also run microbenchmarks.
         suite: Some(
-            r#""$ATOMFIX" c++ -O2 -g -std=c++14 -fno-exceptions -DNDEBUG -DLEVELDB_PLATFORM_POSIX -I. -Iinclude db/db_test.cc \
+            r#"test -e db_test || "$ATOMFIX" c++ -O2 -g -std=c++14 -fno-exceptions -DNDEBUG -DLEVELDB_PLATFORM_POSIX -I. -Iinclude db/db_test.cc \
                    !(db_bench).o -lgmock -lgtest -lbenchmark -pthread -o db_test
                mkdir -p scratch; export TEST_TMPDIR="$PWD/scratch/" BENCHMARK_FILTER=none
-               "$ATOMFIX" profile --project . --seed 1 --runs 1 -- ./db_test --gtest_filter='*.Get*:*.Iter*:*.Recover*:*.Snapshot:*.M*'"#,
+               "$ATOMFIX" profile --project . --seed $SEED --runs 1 -- ./db_test --gtest_filter='*.Get*:*.Iter*:*.Recover*:*.Snapshot:*.M*'"#,
         ),
         kind: Kind::Batch,
     },
@@ -75,7 +75,7 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         // The suite starts `memcached-debug`, with an option that only that build has. These tests use Unix sockets.
         suite: Some(
             r#"cc timedrun.c -o timedrun; ln -sf memcached memcached-debug; sed -i 's/-o relaxed_privileges//' t/lib/MemcachedTest.pm
-             "$ATOMFIX" profile ./memcached --seed 1 --swap -- prove -j 4 \
+             "$ATOMFIX" profile ./memcached --seed $SEED --swap -- prove -j 4 \
                  t/{cas,dash-M,flags,flush-all,getset,incrdecr,issue_140,issue_42,lru,multiversioning,noreply,stats,touch}.t"#,
         ),
         kind: Kind::Server { client: "memcaslap -s 127.0.0.1:{port} -T 2 -c 16 -x {size}", shutdown: "shutdown\r\n" },
@@ -139,7 +139,7 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         load: 128,
         suite: Some(
             r#"make -C tests datagen CC=cc
-             "$ATOMFIX" profile programs/zstd --seed 1 --swap -- python3 tests/cli-tests/run.py compression/{adapt,basic,multi-threaded}.sh"#,
+             "$ATOMFIX" profile programs/zstd --seed $SEED --swap -- python3 tests/cli-tests/run.py compression/{adapt,basic,multi-threaded}.sh"#,
         ),
         kind: Kind::Filter,
     },

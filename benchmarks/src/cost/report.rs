@@ -1,11 +1,12 @@
-//! Profiles each program under its tests, hardens it with default flags, and measures it under load.
+//! Profiles each program several times under its tests, hardens it with default flags by each profile, and measures the builds under load.
 //!
 //! Times are reported, not judged. A failing run, a different output, and a cycle through a certified lock are errors.
 
 use std::fs;
+use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use model::hardening::Class;
+use model::hardening::{Class, Hardening};
 
 use super::prepare::{self, Prepared};
 use super::programs::{Compiler, Kind, PROGRAMS, Program};
@@ -19,8 +20,11 @@ use crate::table::Table;
 /// What to measure.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
+    /// Make this many profiles of each program, with the seeds from 1 on
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..))]
+    profiles: u16,
     /// Take the median of this many alternating runs
-    #[arg(long, default_value_t = 15, value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(1..))]
     rounds: u16,
     /// Measure with these numbers of threads
     #[arg(long, value_delimiter = ',', default_value = "2,8", value_parser = clap::value_parser!(u32).range(1..))]
@@ -31,7 +35,7 @@ pub struct Options {
     /// Leave out the timing under load; with --no-tsan this only builds, profiles and hardens
     #[arg(long)]
     no_load: bool,
-    /// Profile again, although an earlier run has kept its profile
+    /// Profile again, although an earlier run has kept its hardened builds
     #[arg(long)]
     profile_again: bool,
     /// Programs to take: leveldb, memcached, sqlite, redis, x264, xz, zstd, pbzip2; all if none is named
@@ -40,12 +44,14 @@ pub struct Options {
 
 /// How to read the table.
 pub const LEGEND: &str = "\
-test: what was profiled, the project's own suite or a small input. certified: repairs whose pairs are all certified.
+test: what was profiled, the project's own suite or a small input. plans: how many of the profiles gave different locks.
+certified: repairs whose pairs are all certified, in the first plan.
 profile/TSan: one profiled run of the small input against one under ThreadSanitizer, wall (CPU).
-seconds, MiB: the original's wall time and peak memory. wall, CPU: hardened / original. off=1: the same with all locks off, wall (CPU).
-stayed on: precautions that never paused in a run. time on: their mean share of a run. revoked: holds, in all rounds.";
+seconds, MiB: the original's wall time and peak memory. wall, CPU: hardened / original, the median over the profiles (the worst).
+off=1: the first build with all locks off, wall (CPU). MiB more: in the worst profile.
+stayed on: precautions that never paused in a run. time on: their mean share of a run. revoked: holds. All three are of all runs.";
 
-const OF_PROGRAM: [&str; 4] = ["program", "test", "certified", "profile/TSan"];
+const OF_PROGRAM: [&str; 5] = ["program", "test", "plans", "certified", "profile/TSan"];
 const OF_LOAD: [&str; 10] = ["threads", "seconds", "wall", "CPU", "off=1", "MiB", "MiB more", "stayed on", "time on", "revoked"];
 
 /// The table, and what went wrong.
@@ -74,33 +80,47 @@ impl Report<'_> {
     fn add(&mut self, program: &Program) -> Result<()> {
         let (environment, options) = (self.environment, self.options);
         let original = program.build(environment, Compiler::Atomfix)?;
-        if options.profile_again {
-            prepare::forget(environment, program, &original)?;
+        // The builds that differ, and for each profile the number of its own among them.
+        let (mut builds, mut of_profiles): (Vec<Prepared>, _) = (Vec::new(), Vec::new());
+        for seed in 1..=options.profiles {
+            if options.profile_again {
+                prepare::forget(environment, program, seed)?;
+            }
+            let new = prepare::prepare(environment, program, &original, seed).with_context(|| format!("seed {seed}"))?;
+            let known = builds.iter().position(|build| build.is_like(&new));
+            of_profiles.push(known.unwrap_or(builds.len()));
+            builds.extend(known.is_none().then_some(new));
         }
-        let builds = prepare::prepare(environment, program, original)?;
         let profiling = match options.no_tsan {
             true => "-".to_owned(),
-            false => profiling::against_tsan(environment, program, &builds.original, options.rounds.into())?,
+            false => profiling::against_tsan(environment, program, &original, options.rounds.into())?,
         };
         let test = if program.suite.is_some() { "suite" } else { "input" };
-        let mut of_program = [program.name.to_owned(), test.to_owned(), revocations::certified_repairs(&builds.plan), profiling];
+        let certified = revocations::certified_repairs(&builds[0].plan);
+        let mut of_program = [program.name.to_owned(), test.to_owned(), builds.len().to_string(), certified, profiling];
         if options.no_load {
             self.table.row(of_program);
             return Ok(());
         }
         for &threads in &options.threads {
             let load = Workload { program, work: &environment.work, threads, size: program.load };
-            let of_load = self.compare(&load, &builds).with_context(|| format!("{threads} threads"))?;
+            let of_load = self.compare(&load, &original, &builds, &of_profiles).with_context(|| format!("{threads} threads"))?;
             self.table.push(std::mem::take(&mut of_program).into_iter().chain(of_load).collect());
         }
         Ok(())
     }
 
-    /// The cells under `OF_LOAD`.
-    fn compare(&mut self, load: &Workload<'_>, Prepared { original, hardened, plan }: &Prepared) -> Result<[String; OF_LOAD.len()]> {
-        let log = hardened.with_added_extension("stats");
-        fs::write(&log, "")?;
-        let run_hardened = |options: &str| {
+    /// The cells under `OF_LOAD`. Each round runs the original once, and each build.
+    fn compare(
+        &mut self,
+        load: &Workload<'_>,
+        original: &Path,
+        builds: &[Prepared],
+        of_profiles: &[usize],
+    ) -> Result<[String; OF_LOAD.len()]> {
+        let log = |build: &Prepared| build.hardened.with_added_extension("stats");
+        builds.iter().try_for_each(|build| fs::write(log(build), ""))?;
+        let run_hardened = |Prepared { hardened, .. }: &Prepared, options: &str| {
             let cost = load.run(hardened, options)?.into();
             if load.program.kind == Kind::Filter
                 && let Some(why) = session::difference(&original.with_added_extension("out"), &hardened.with_added_extension("out"))?
@@ -109,38 +129,50 @@ impl Report<'_> {
             }
             Ok(cost)
         };
-        let medians = alternate(
-            self.options.rounds.into(),
-            &mut [
-                &mut || load.run(original, "").map(Cost::from),
-                &mut || run_hardened(&format!("stats=1:log={}", log.display())),
-                &mut || run_hardened("off=1"),
-            ],
-        )?;
-        let counters = fs::read_to_string(&log)?;
-        let mut problems = Vec::new();
-        if counters.is_empty() && plan.of_class(Class::Precaution).next().is_some() {
-            problems.push(format!("the hardened build wrote no counters to {}", log.display()));
-        }
-        let revoked = revocations::parse(&counters);
-        for wrong in revoked.iter().filter(|revoked| revoked.contradicts(plan)) {
-            problems.push(format!("lock{} is certified, but was revoked {} times ({})", wrong.lock, wrong.count, wrong.cause.name()));
-        }
-        self.problems.extend(problems.iter().map(|problem| format!("{}: {} threads: {problem}", load.program.name, load.threads)));
+        let (mut plain, mut off) = (|| load.run(original, "").map(Cost::from), || run_hardened(&builds[0], "off=1"));
+        let mut hardened: Vec<_> =
+            builds.iter().map(|build| || run_hardened(build, &format!("stats=1:log={}", log(build).display()))).collect();
+        let mut ways: Vec<&mut dyn FnMut() -> Result<Cost>> = vec![&mut plain, &mut off];
+        ways.extend(hardened.iter_mut().map(|way| way as &mut dyn FnMut() -> Result<Cost>));
+        let medians = alternate(self.options.rounds.into(), &mut ways)?;
 
-        let (before, after, off) = (medians[0], medians[1], medians[2]);
-        let [stayed_on, time_on] = revocations::precautions_on(&counters);
+        let mut all = String::new();
+        for build in builds {
+            let counters = fs::read_to_string(log(build))?;
+            let at = format!("{}: {} threads", build.hardened.display(), load.threads);
+            self.problems.extend(problems(&build.plan, &counters).iter().map(|problem| format!("{at}: {problem}")));
+            all.push_str(&counters);
+        }
+        let (before, off, after) = (medians[0], medians[1], &medians[2..]);
+        let spread = |of: &dyn Fn(Cost) -> f64| median_and_worst(of_profiles.iter().map(|&build| of(after[build])).collect());
+        let shown = |[median, worst]: [f64; 2]| format!("{median:.2} ({worst:.2})");
+        let [stayed_on, time_on] = revocations::precautions_on(&all);
         Ok([
             load.threads.to_string(),
             format!("{:.2}", before.wall.as_secs_f64()),
-            format!("{:.2}", ratio(after.wall, before.wall)),
-            format!("{:.2}", ratio(after.cpu, before.cpu)),
-            format!("{:.2} ({:.2})", ratio(off.wall, before.wall), ratio(off.cpu, before.cpu)),
+            shown(spread(&|after| ratio(after.wall, before.wall))),
+            shown(spread(&|after| ratio(after.cpu, before.cpu))),
+            shown([ratio(off.wall, before.wall), ratio(off.cpu, before.cpu)]),
             format!("{:.0}", mebibytes(before.memory)),
-            format!("{:.1}", mebibytes(after.memory) - mebibytes(before.memory)),
+            format!("{:.1}", spread(&|after| mebibytes(after.memory) - mebibytes(before.memory))[1]),
             stayed_on,
             time_on,
-            revoked.iter().map(|revoked| revoked.count).sum::<u64>().to_string(),
+            revocations::parse(&all).iter().map(|revoked| revoked.count).sum::<u64>().to_string(),
         ])
     }
+}
+
+/// What the counters of a build's runs show to be wrong.
+fn problems(plan: &Hardening, counters: &str) -> Vec<String> {
+    let is_silent = counters.is_empty() && plan.of_class(Class::Precaution).next().is_some();
+    let wrong = revocations::parse(counters).into_iter().filter(|revoked| revoked.contradicts(plan));
+    let wrong =
+        wrong.map(|wrong| format!("lock{} is certified, but was revoked {} times ({})", wrong.lock, wrong.count, wrong.cause.name()));
+    wrong.chain(is_silent.then(|| "it wrote no counters".to_owned())).collect()
+}
+
+/// Of at least one value. The median of an even number is the upper one.
+fn median_and_worst(mut values: Vec<f64>) -> [f64; 2] {
+    values.sort_by(f64::total_cmp);
+    [values[values.len() / 2], values[values.len() - 1]]
 }

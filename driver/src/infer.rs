@@ -248,6 +248,16 @@ impl Inputs {
         }
     }
 
+    /// Wider ones, each for all races of one function on one variable.
+    pub(crate) fn operations(&self, constraints: &[Constraint]) -> Vec<Proposal> {
+        decide::operations(&self.program, &self.observations, &self.options(&[]), constraints)
+    }
+
+    /// The pairs that experiments force, the riskiest first.
+    pub(crate) fn suspects(&self) -> Vec<[SiteKey; 2]> {
+        inference::pauses::suspects(&self.program, &self.observations, &self.options(&[]))
+    }
+
     /// Forgets which interleavings the failing runs showed, so that the plan does not depend on the luck of the profile.
     pub(crate) fn without_statistics(mut self) -> Self {
         let failed = self.observations.runs.values_mut().filter(|run| run.outcome == Outcome::Failed);
@@ -265,8 +275,7 @@ impl Inputs {
         let constraints = decision.unenforced.iter().filter_map(|&n| self.constraints.get(n));
         let lost = |known: &Stored| format!("a constraint no longer applies, so run `atomfix fix` again: {}", known.summary);
         let on = self.given.repair.config.optimizations;
-        let off =
-            [Optimization::Loops, Optimization::Sequences].into_iter().filter(|&one| on.has(Optimization::Acquisitions) && !on.has(one));
+        let off = Some(Optimization::Loops).filter(|&one| on.has(Optimization::Acquisitions) && !on.has(one));
         let idle = off.map(|one| format!("--no-opt {one} has no effect: only --paper has this optimization"));
         rules.chain(constraints.map(lost)).chain(idle).collect()
     }

@@ -88,6 +88,25 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
     found
 }
 
+/// Wider ways, for a failure that no few pairs exclude: all racing pairs of one function on one variable, the likeliest first.
+/// An operation that builds a message in a shared buffer has a pair for each of its steps.
+#[must_use]
+pub fn operations(program: &Program, observations: &Observations, options: &Options, constraints: &[Constraint]) -> Vec<Proposal> {
+    let (program, points_to) = analyzed(program);
+    let context = Context::of(&program, &points_to, observations, options);
+    let loops = Loops::of(&context);
+    let candidates = pairs::candidates(&context, &loops);
+    let mut found: Vec<Proposal> = Vec::new();
+    for mut regions in constrained::operations(&context, &candidates, constraints) {
+        regions.retain(|&region| can_enforce(&context, &loops, &Constraint::Exclusive(vec![region])));
+        let pairs: Vec<[SiteKey; 2]> = regions.iter().map(|region| [region.from, region.to]).collect();
+        if pairs.len() > 1 && found.iter().all(|known| known.pairs != pairs) {
+            found.push(Proposal { constraint: Constraint::Exclusive(regions), pairs });
+        }
+    }
+    found
+}
+
 fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> bool {
     orders::order(&context.code, constraint).is_some() || constrained::regions(context, loops, constraint).is_some()
 }

@@ -1,4 +1,4 @@
-//! Where to pause a real thread so that another can interleave a pair, and which pairs a failure after such a pause implicates.
+//! Which pairs the experiments force, where to pause a real thread so that another can interleave one, and which pairs a failure after such a pause implicates.
 //!
 //! Without a data race, the other thread needs a mutex, so the pause comes before a node of the region that locks. Otherwise it comes
 //! before the tail. A pause is in the frontier's own function, so it tells apart the callers of one accessor.
@@ -43,9 +43,8 @@ pub fn places(program: &Program, observations: &Observations, options: &Options)
     let (program, points_to) = analyzed(program);
     let context = Context::of(&program, &points_to, observations, options);
     let candidates = pairs::candidates(&context, &Loops::of(&context));
-    let can_be_forced = |one: &&Candidate| one.unit != Unit::Call && one.risk != Risk::UnrunWrite;
     let mut regions: Vec<(&Candidate, &Region)> =
-        candidates.iter().filter(can_be_forced).filter_map(|one| Some((one, one.region.as_ref().ok()?))).collect();
+        candidates.iter().filter(|one| can_be_forced(one)).filter_map(|one| Some((one, one.region.as_ref().ok()?))).collect();
     regions.sort_by_key(|(_, region)| region.interior.len());
 
     let mut firsts: BTreeMap<Point, BTreeSet<SiteKey>> = BTreeMap::new();
@@ -62,6 +61,22 @@ pub fn places(program: &Program, observations: &Observations, options: &Options)
     }
     let place = |(point, firsts)| Some(Place { site: context.code.node(point).site?, firsts, pairs: pairs.remove(&point)? });
     firsts.into_iter().filter_map(place).collect()
+}
+
+/// The frontiers of the pairs that an experiment could make repairs, the riskiest first: harmful data races, then by risk, a check with its
+/// update before other pairs, and a short region before a long one.
+#[must_use]
+pub fn suspects(program: &Program, observations: &Observations, options: &Options) -> Vec<[SiteKey; 2]> {
+    let (program, points_to) = analyzed(program);
+    let context = Context::of(&program, &points_to, observations, options);
+    let mut candidates = pairs::candidates(&context, &Loops::of(&context));
+    candidates.retain(|one| can_be_forced(one) && one.region.is_ok() && !is_demonstrated(&context, one));
+    candidates.sort_by_cached_key(|one| {
+        let length = one.region.as_ref().map_or(0, |region| region.interior.len());
+        (!one.is_harmful_race(&context), one.risk, !one.checks_then_acts(&context), length)
+    });
+    let mut seen = BTreeSet::new();
+    candidates.iter().filter_map(|one| frontier(&context, one)).filter(|sites| seen.insert(*sites)).collect()
 }
 
 impl Place {
@@ -89,6 +104,10 @@ impl Place {
     pub fn is_within(&self, frontiers: &BTreeSet<[SiteKey; 2]>) -> bool {
         self.pairs.iter().any(|pair| frontiers.contains(&pair.frontier))
     }
+}
+
+fn can_be_forced(candidate: &Candidate) -> bool {
+    candidate.unit != Unit::Call && candidate.risk != Risk::UnrunWrite
 }
 
 fn is_demonstrated(context: &Context<'_>, candidate: &Candidate) -> bool {

@@ -30,7 +30,7 @@ pub(crate) fn profiled(
         "processes": tally.observations.passing().count(),
         "conflicting_accesses": tally.conflicting.len(),
         "converged": tally.has_converged(),
-        "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left, "timed_out": done.timed_out })),
+        "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left, "pairs": done.pairs, "unreached": done.unreached, "timed_out": done.timed_out })),
         "forced": forced,
         "libraries": profiled.libraries.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
         "not_covered": uncovered(&profiled.program.uncovered),

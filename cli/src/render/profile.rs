@@ -61,6 +61,10 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
         Experiments { .. } => "a forced interleaving fails the test".to_owned(),
     };
     println!("experiments: {verdict}");
+    if experiments.unreached > 0 {
+        let pairs = counted(experiments.pairs, "pair");
+        println!("  {} of {pairs} not reached: a bug there may get only a precaution", experiments.unreached);
+    }
     if experiments.timed_out {
         println!("  a search hit its time limit, so another profile may give other repairs");
     }

@@ -194,3 +194,72 @@ int main(void) {\n  pthread_t t;\n  length = 9;\n  pthread_create(&t, 0, flush, 
         .has(0, &["with 1 lock", "app.c:3 (consume)", "app.c:5 .. app.c:6 (flush)"]);
     assert!(!said.out.contains("always on"), "{}", said.out);
 }
+
+#[test]
+fn an_operation_with_more_racing_pairs_than_are_tried_one_by_one_is_repaired_whole() {
+    // The loops keep the pairs from chaining.
+    let steps = "  mark = id; work(); wrong |= mark != id; work();\n".repeat(12);
+    let source = format!(
+        "#include <assert.h>\n#include <pthread.h>\nstatic long mark;\nstatic void work(void) {{ for (volatile int i = 0; i < 2; i++); }}
+static void *operate(void *p) {{\n  long id = (long)p, wrong = 0;\n{steps}  assert(!wrong);\n  return p;\n}}
+int main(void) {{ pthread_t t; pthread_create(&t, 0, operate, (void *)1); operate(0); return pthread_join(t, 0); }}\n"
+    );
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", &source, &[]);
+    let said = sandbox.shell("atomfix profile ./app --seed 1; atomfix harden ./app -o hard; atomfix check ./hard --max-schedules 500");
+    let said = said.has(0, &["the repairs exclude it", "1 repair, always on", "no failure found"]);
+    assert!(!said.out.contains("only precautions"), "{}", said.out);
+}
+
+#[test]
+fn experiments_force_each_pair_after_a_sample_and_count_those_that_they_do_not_reach() {
+    // A write of `open` can come between its two reads. One of `closed` cannot, since it waits for the flag behind them.
+    let source = "#include <pthread.h>
+#include <sched.h>
+#define LOCKED(name, work) static int name(void) { pthread_mutex_lock(&m); int n = work; pthread_mutex_unlock(&m); return n; }
+static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;
+static int open, closed, flag, steps;
+LOCKED(get_open, open) LOCKED(set_open, open = 1) LOCKED(get_closed, closed) LOCKED(set_closed, closed = 1)
+LOCKED(get_flag, flag) LOCKED(set_flag, flag = 1) LOCKED(step, steps++)
+static void busy(void) { for (int i = 0; i < 30; i++) step(); }
+static int twice_open(void) { return get_open() + get_open(); }
+static int twice_closed(void) { return get_closed() + get_closed(); }
+static void *writer(void *p) { busy(); set_open(); while (!get_flag()) sched_yield(); busy(); set_closed(); return p; }
+int main(void) {
+  pthread_t t;
+  pthread_create(&t, 0, writer, 0);
+  twice_open(); busy(); twice_closed(); busy(); set_flag();
+  return pthread_join(t, 0);
+}
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    let said = sandbox.shell("atomfix profile ./app --seed 1 --runs 3 --json said.json; cat said.json");
+    said.has(0, &["experiments: no failure", "1 of 2 pairs not reached", "\"pairs\": 2", "\"unreached\": 1"]);
+}
+
+#[test]
+fn a_use_far_into_a_freed_block_is_repaired_as_one_at_its_start() {
+    let source = "#include <pthread.h>
+#include <stdlib.h>
+#include <unistd.h>
+static struct settings { char text[100000]; int level; } *current;
+static void *reload(void *p) {
+  struct settings *next = calloc(1, sizeof *next);
+  usleep(2000);
+  free(current);
+  current = next;
+  return p;
+}
+int main(void) {
+  pthread_t t;
+  current = calloc(1, sizeof *current);
+  pthread_create(&t, 0, reload, 0);
+  int level = current->level;
+  return pthread_join(t, 0) + level;
+}
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    sandbox.shell("atomfix fix ./app -o fixed --timeout 60").has(0, &["added: one lock around", "app.c:8 .. app.c:9 (reload)"]);
+}

@@ -20,6 +20,10 @@ const RECORD: Duration = Duration::from_nanos(20);
 /// The round of the longest tests.
 const LEAST_ROUND: u64 = 20;
 
+/// The directed executions that force pairs may do the work of so many rounds, and at most this much.
+const DIRECTED_ROUNDS: u32 = 10;
+const MOST_DIRECTED: Duration = Duration::from_secs(30);
+
 /// The work of a round of `fix`, at those prices.
 const WORK: Duration = Duration::from_secs(4);
 /// Its share of `--timeout`, once the result depends on time anyway. Until then a round may take [`MARGIN`] times as long.
@@ -42,6 +46,7 @@ pub(crate) struct Budget<'a> {
     /// The round that the user chose.
     chosen: Option<u64>,
     round: Cell<u64>,
+    directed: Cell<u64>,
     work: Duration,
     share: Duration,
     /// No search begins later.
@@ -68,12 +73,23 @@ impl<'a> Budget<'a> {
 
     /// One whose rounds do this `work`, and get this `share` of the time.
     pub(super) fn of(work: Duration, share: Duration, deadline: Instant, observer: Observer<'a>) -> Self {
-        Self { seed: 0, chosen: None, round: Cell::new(LEAST_ROUND), work, share, deadline, has_timed_out: Cell::new(false), observer }
+        let (round, directed) = (Cell::new(LEAST_ROUND), Cell::new(LEAST_ROUND));
+        Self { seed: 0, chosen: None, round, directed, work, share, deadline, has_timed_out: Cell::new(false), observer }
     }
 
     /// Sets the round from the full trace of an execution, which is empty if that was too long to trace.
     pub(super) fn calibrate(&self, start: Start, trace: &[Record]) {
         self.round.set(self.chosen.unwrap_or_else(|| round(self.work, start, trace)));
+        self.directed.set(round(self.directed_work(), Start::Fork, trace));
+    }
+
+    fn directed_work(&self) -> Duration {
+        (self.work * DIRECTED_ROUNDS).min(MOST_DIRECTED)
+    }
+
+    /// That of the executions that force pairs. Each has a process of its own.
+    pub(super) fn directed(&self) -> Bound {
+        Bound { executions: self.directed.get(), time: (self.directed_work() * MARGIN).min(self.left()).max(self.share) }
     }
 
     pub(crate) fn seed(&self) -> u64 {

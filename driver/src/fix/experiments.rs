@@ -2,13 +2,18 @@
 //!
 //! So the luck of the profiled runs does not decide whether a bug stays excluded under load.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
+use model::hardening::{Class, Hardening};
+use model::ids::SiteKey;
+use model::repair::Pair;
 use model::report::Build;
 use profiler::run::Statuses;
 
 use super::budget::Budget;
+use super::forcing::{Forcing, is_complete};
 use super::parts::{Part, parts};
 use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
@@ -39,6 +44,10 @@ pub struct Experiments {
     pub left: Vec<String>,
     /// The schedules that were explored with the repairs, unless that was all of them.
     pub sampled: Option<u64>,
+    /// The pairs that a failure could have made repairs.
+    pub pairs: usize,
+    /// Those that are no repairs, and that no directed execution interleaved. None if a search was complete.
+    pub unreached: usize,
     /// Whether a time limit ended a search, so that another run may give other repairs.
     pub timed_out: bool,
 }
@@ -69,7 +78,7 @@ pub fn experiment(
     let share = (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND);
     let started = Instant::now();
     subject.gated(Build::Original, observer)?;
-    let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS;
+    let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS + LONGEST_ROUND;
     let budget = &Budget::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
     let done = explore(options, subject, Conditions { arguments: &options.arguments, limits: limits(share, stop), budget, observer });
     let done = done.map(|done| Experiments { timed_out: budget.has_timed_out(), ..done });
@@ -78,24 +87,41 @@ pub fn experiment(
     done.and_then(|done| last.map(|()| Some(done)))
 }
 
-/// Explores the original for one round, and searches for repairs if it fails.
+/// Explores the original for one round and forces each pair, and searches for repairs if it fails.
 fn explore(options: &Options, subject: Subject, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
     let original = Trial::build(subject, Build::Original, conditions)?;
     original.calibrate()?;
-    let before = original.search(End::FirstFailure, conditions.budget.round())?;
-    let failed = fails(&before);
-    let mut done = Experiments { schedules: before.counts.schedules, failed, ..Experiments::default() };
+    let searched = original.search(End::FirstFailure, conditions.budget.round())?;
+    let parts = parts(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
+    let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
+    let forcing = Forcing::of(parts.iter().flat_map(|part| part.inputs.suspects()).collect());
+    let before = forcing.after(&original, End::FirstFailure, searched)?;
+    let (failed, pairs) = (fails(&before), forcing.pairs.len());
+    let mut done = Experiments { schedules: before.counts.schedules, failed, pairs, ..Experiments::default() };
     if !failed {
+        done.unreached = if is_complete(&before) { 0 } else { forcing.unreached().len() };
         return Ok(done);
     }
 
-    let parts = parts(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
-    let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
     let (goal, output) = (Goal::Atomicity, &*options.program);
     let mut search = Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output, conditions });
+    search.forcing = forcing;
     let (best, added) = search.repair_and_store()?;
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
     done.sampled = (!best.is_exhausted()).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();
+    if !best.is_exhausted() {
+        let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| repaired(part, &decision.plan)).collect();
+        done.unreached = search.forcing.unreached().iter().filter(|pair| !repaired.contains(*pair)).count();
+    }
     Ok(done)
+}
+
+/// The frontiers of the pairs that a plan repairs.
+fn repaired(part: &Part, plan: &Hardening) -> Vec<[SiteKey; 2]> {
+    let frontier = |pair: &Pair| {
+        let function = part.inputs.program.functions.iter().find(|function| function.key == pair.function)?;
+        Some([function.node(pair.head).site?, function.node(pair.tail).site?])
+    };
+    plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter_map(frontier).collect()
 }

@@ -16,6 +16,8 @@ mod proposals;
 
 mod parts;
 
+mod forcing;
+
 mod search;
 
 mod experiments;

@@ -19,6 +19,8 @@ const SAMPLES: u64 = 128;
 /// So many of the threads that a failure cut short are followed, for so many entries.
 const THREADS_FOLLOWED: usize = 4;
 const ENTRIES_FOLLOWED: usize = 2000;
+/// A summary names no more regions.
+const MOST_LISTED: usize = 5;
 
 /// Random executions that pass.
 pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
@@ -72,7 +74,10 @@ fn performed(mut trace: Vec<Record>) -> Vec<Record> {
 /// A constraint in words.
 pub(super) fn summary(code: &UserCode<'_>, constraint: &Constraint) -> String {
     let region = |region: &Region| span(&code.place(region.from), &code.place(region.to));
-    let listed = |places: BTreeSet<String>| Vec::from_iter(places).join(" and ");
+    let listed = |places: BTreeSet<String>| match Vec::from_iter(places) {
+        places if places.len() > MOST_LISTED => format!("{} and {} more regions", places[0], places.len() - 1),
+        places => places.join(" and "),
+    };
     readable(&match constraint {
         Constraint::Exclusive(regions) => format!("one lock around {}", listed(regions.iter().map(region).collect())),
         Constraint::First { first, then } => format!("{} waits for {}", code.place(*then), code.place(*first)),

@@ -15,6 +15,7 @@ use model::ids::fnv1a;
 use model::memory::Strengthened;
 use model::report::{Build, FailureKind};
 
+use super::forcing::Forcing;
 use super::options::Unrepaired;
 use super::parts::Part;
 use super::proposals;
@@ -30,6 +31,8 @@ use crate::project::constraints::Stored;
 
 /// An order forbids more than a lock, so that many locks are tried before each order.
 const LOCKS_FIRST: usize = 2;
+/// When no narrower lock is left against an atomicity violation, so many are tried that each cover a whole operation.
+const OPERATIONS: usize = 2;
 /// A search with repairs runs at least so many times the executions that found a failure.
 const EFFORT: u64 = 3;
 
@@ -97,6 +100,8 @@ pub(super) struct Search<'a> {
     given_up: BTreeMap<Class, Unrepaired>,
     /// The memory orders that this search has strengthened.
     pub(super) memory_orders: Vec<Strengthened>,
+    /// The pairs that are forced in each build.
+    pub(super) forcing: Forcing,
 }
 
 impl Added {
@@ -109,7 +114,7 @@ impl Added {
 impl Goal {
     /// A failure is given up after so many constraints.
     fn most_tried(self) -> usize {
-        if self == Self::Everything { 24 } else { 8 }
+        if self == Self::Everything { 24 } else { 8 + OPERATIONS }
     }
 
     /// Why a failure is not even tried.
@@ -127,7 +132,8 @@ impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
         let sources = Sources::of(&problem.original.subject, problem.conditions.observer);
-        Self { problem, code, sources, tried: BTreeMap::new(), locks_in_a_row: 0, given_up: BTreeMap::new(), memory_orders: Vec::new() }
+        let (tried, given_up, memory_orders, forcing) = Default::default();
+        Self { problem, code, sources, tried, locks_in_a_row: 0, given_up, memory_orders, forcing }
     }
 
     /// Why a failure of the last state is left.
@@ -185,6 +191,7 @@ impl<'a> Search<'a> {
         let latest =
             self.problem.before.0.found.failures.iter().map(|found| found.first).chain(added.iter().filter_map(Added::found_after)).max();
         let explored = trial.search(end, conditions.budget.at_least(1, latest.unwrap_or(0).saturating_mul(EFFORT)))?;
+        let explored = self.forcing.after(&trial, end, explored)?;
         Ok(Some(State { added, decisions, trial, explored }))
     }
 
@@ -342,7 +349,11 @@ impl<'a> Search<'a> {
         for (n, constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             let inputs = &parts[n].inputs;
             let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
-            if let Some(new) = inputs.proposals(constraints).into_iter().find(|new| !self.tried.contains_key(new) && !is_stored(new)) {
+            let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);
+            let is_late = goal == Goal::Atomicity && tried + OPERATIONS >= goal.most_tried();
+            let narrow = if is_late { None } else { inputs.proposals(constraints.clone()).into_iter().find(is_new) };
+            let whole = || inputs.operations(&constraints).into_iter().take(OPERATIONS).find(is_new);
+            if let Some(new) = narrow.or_else(|| (goal == Goal::Atomicity).then(whole).flatten()) {
                 return Ok(Ok((n, new)));
             }
         }

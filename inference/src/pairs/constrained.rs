@@ -1,5 +1,8 @@
 //! The regions of `Constraint::Exclusive` as required candidates. Each constraint has a variable of its own, which its regions write.
 
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
 use model::constraint::{self, Constraint};
 use model::repair::Risk;
 
@@ -40,6 +43,27 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     };
     let found: Vec<constraint::Region> = regions.iter().copied().filter(is_observed).collect();
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
+}
+
+/// The racing pairs of each function on each variable: first where one is a region of these constraints, and then the most numerous.
+pub(crate) fn operations(context: &Context<'_>, candidates: &[Candidate], constraints: &[Constraint]) -> Vec<Vec<constraint::Region>> {
+    let races = |pair: &&Candidate| {
+        pair.unit != Unit::Constraint && pair.region.is_ok() && pair.sites().any(|site| context.shared.conflicts(site).races)
+    };
+    let region = |pair: &Candidate| {
+        Some(constraint::Region { from: context.code.node(pair.head()).site?, to: context.code.node(pair.tail()).site?, iterates: false })
+    };
+    let racing: Vec<(&Candidate, constraint::Region)> =
+        candidates.iter().filter(races).filter_map(|pair| Some((pair, region(pair)?))).collect();
+    let mut by_subject: BTreeMap<_, BTreeSet<constraint::Region>> = BTreeMap::new();
+    for (pair, region) in racing {
+        pair.variables.iter().for_each(|&id| _ = by_subject.entry((pair.frontier.function, id)).or_default().insert(region));
+    }
+    let named: Vec<_> =
+        constraints.iter().flat_map(|one| if let Constraint::Exclusive(regions) = one { &regions[..] } else { &[] }).collect();
+    let mut found = Vec::from_iter(by_subject.into_values());
+    found.sort_by_cached_key(|own| (!named.iter().any(|region| own.contains(region)), Reverse(own.len())));
+    found.into_iter().map(Vec::from_iter).collect()
 }
 
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.

@@ -3,6 +3,7 @@
 mod causal;
 mod launcher;
 mod options;
+mod pairs;
 mod patterns;
 mod runs;
 mod search;
@@ -11,4 +12,5 @@ mod traces;
 
 pub(crate) use options::Division;
 pub use options::{Method, Prediction, Units};
+pub(crate) use pairs::force;
 pub(crate) use search::{portfolio, predict};

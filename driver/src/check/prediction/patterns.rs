@@ -20,7 +20,7 @@ use crate::base::wording::counted;
 /// The time slices of successive observations, in steps. The first is not preempted, and so is the likeliest to pass.
 const SLICES: [u32; 10] = [0, 64, 2, 1024, 8, 1, 256, 4, 16, 1];
 /// Each candidate is tried twice: the interleaved thread goes on at once, or last.
-const ATTEMPTS: usize = 2;
+pub(super) const ATTEMPTS: usize = 2;
 /// So many candidates of the first observation are tried before the second is made. The number grows with each.
 const FIRST_ROUND: usize = 32;
 /// The executions of a strategy that samples, unless a limit is given.
@@ -78,17 +78,8 @@ impl Search<'_, '_> {
         Ok(())
     }
 
-    /// A trace has only the accesses to memory that is known to be shared, so the first execution is made twice.
     fn observe(&mut self, round: usize) -> Result<Option<Execution>, Failure> {
-        let seed = mix(self.runs.task.setup.strategy.seed, round as u64);
-        let direction = Direction { slice: SLICES[round % SLICES.len()], seed, ..Direction::default() };
-        if round == 0 && self.runs.longest == 0 && !self.runs.is_over() {
-            self.runs.observe(direction.clone())?;
-        }
-        if self.runs.is_over() {
-            return Ok(None);
-        }
-        let run = self.runs.observe(Direction { traced: true, ..direction })?;
+        let Some(run) = observe(self.runs, round)? else { return Ok(None) };
         if let Some(path) = self.options.save_trace.as_ref().filter(|_| round == 0 && run.execution.is_some()) {
             traces::save(&run.file, path)?;
         }
@@ -120,8 +111,11 @@ impl Search<'_, '_> {
             }
             self.attempts.extend(batch.iter().map(|&(_, attempt, candidate)| (candidate.key, attempt + 1)));
             let own = batch.iter().filter(|(.., candidate)| (candidate.key >> 32) % u64::from(shard.of) + 1 == u64::from(shard.index));
-            let (tried, directions): (Vec<&Candidate>, _) =
-                own.filter_map(|&(_, attempt, candidate)| Some((candidate, self.direction(execution, candidate, attempt)?))).unzip();
+            let (tried, directions): (Vec<&Candidate>, _) = own
+                .filter_map(|&(_, attempt, candidate)| {
+                    Some((candidate, direction(self.runs, self.options.method, execution, candidate, attempt)?))
+                })
+                .unzip();
             for (candidate, run) in tried.into_iter().zip(self.runs.launcher.launch_all(directions)?) {
                 self.count(run, candidate.frontier(execution))?;
             }
@@ -143,29 +137,46 @@ impl Search<'_, '_> {
         self.implicated.extend(frontier.filter(|_| is_new && is_followed && run.direction.aim != Aim::Race));
         Ok(())
     }
+}
 
-    fn direction(&self, execution: &Execution, candidate: &Candidate, attempt: usize) -> Option<Direction> {
-        let mut direction = fuzzer::direction(execution, candidate);
-        let victim = candidate.victim(execution);
-        let is_planned = match self.options.method {
-            Method::Penelope => true,
-            Method::Mixed => attempt == 0 && candidate.events.len() == 3,
-            _ => false,
-        };
-        if is_planned {
-            direction = Direction { legs: penelope::plan(execution, candidate)?, ..Direction::default() };
-        } else if attempt > 0 && candidate.pattern == Pattern::Race {
-            direction.targets.reverse();
-        } else if attempt > 0 && self.options.method == Method::Mixed {
-            direction.targets.truncate(2);
-        }
-        Some(Direction {
-            bias: if attempt == 0 { Bias::Resume(victim) } else { Bias::Delay(victim) },
-            seed: mix(self.runs.task.setup.strategy.seed, candidate.key ^ attempt as u64),
-            patience: self.runs.patience(),
-            ..direction
-        })
+/// Traces the execution of a round. A trace has only the accesses to memory that is known to be shared, so the first is made twice.
+pub(super) fn observe(runs: &mut Runs<'_>, round: usize) -> Result<Option<Run>, Failure> {
+    let seed = mix(runs.task.setup.strategy.seed, round as u64);
+    let direction = Direction { slice: SLICES[round % SLICES.len()], seed, ..Direction::default() };
+    if round == 0 && runs.longest == 0 && !runs.is_over() {
+        runs.observe(direction.clone())?;
     }
+    if runs.is_over() { Ok(None) } else { runs.observe(Direction { traced: true, ..direction }).map(Some) }
+}
+
+/// How to bring a candidate about, in one of its attempts.
+pub(super) fn direction(
+    runs: &Runs<'_>,
+    method: Method,
+    execution: &Execution,
+    candidate: &Candidate,
+    attempt: usize,
+) -> Option<Direction> {
+    let mut direction = fuzzer::direction(execution, candidate);
+    let victim = candidate.victim(execution);
+    let is_planned = match method {
+        Method::Penelope => true,
+        Method::Mixed => attempt == 0 && candidate.events.len() == 3,
+        _ => false,
+    };
+    if is_planned {
+        direction = Direction { legs: penelope::plan(execution, candidate)?, ..Direction::default() };
+    } else if attempt > 0 && candidate.pattern == Pattern::Race {
+        direction.targets.reverse();
+    } else if attempt > 0 && method == Method::Mixed {
+        direction.targets.truncate(2);
+    }
+    Some(Direction {
+        bias: if attempt == 0 { Bias::Resume(victim) } else { Bias::Delay(victim) },
+        seed: mix(runs.task.setup.strategy.seed, candidate.key ^ attempt as u64),
+        patience: runs.patience(),
+        ..direction
+    })
 }
 
 /// The baselines without a first phase: random schedules that are only monitored, or in which AtomFuzzer pauses threads.

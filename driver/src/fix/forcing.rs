@@ -1,0 +1,59 @@
+//! The second half of an experiment's search: directed executions that interleave each suspect pair.
+//!
+//! A sample of schedules seldom meets one given pair of a long test. The search of every build ends with them, so a failure that they find
+//! is looked for in the same way after its repair.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use explorer::target::setup::{End, Setup};
+use explorer::target::watch::Explored;
+use model::ids::SiteKey;
+
+use super::trial::Trial;
+use crate::base::error::Failure;
+use crate::check::exploration::fails;
+use crate::check::prediction::force;
+use crate::check::sequence::followed_by;
+
+/// Pairs by their frontiers, the riskiest first, and what became of them.
+#[derive(Default)]
+pub(super) struct Forcing {
+    pub(super) pairs: Vec<[SiteKey; 2]>,
+    reached: RefCell<BTreeSet<[SiteKey; 2]>>,
+}
+
+impl Forcing {
+    pub(super) fn of(pairs: Vec<[SiteKey; 2]>) -> Self {
+        Self { pairs, reached: RefCell::default() }
+    }
+
+    /// Continues a search that has this `end`, unless it was complete, has found what it looks for, or saw no execution end.
+    pub(super) fn after(&self, trial: &Trial<'_>, end: End, searched: Explored) -> Result<Explored, Failure> {
+        let has_found = end == End::FirstFailure && fails(&searched);
+        if self.pairs.is_empty()
+            || searched.counts.schedules == 0
+            || has_found
+            || is_complete(&searched)
+            || (trial.conditions.limits.stop)()
+        {
+            return Ok(searched);
+        }
+        let (coverage, setup) =
+            (searched.found.coverage, Setup { shared: searched.found.shared.clone(), habits: searched.habits, end, ..trial.searching() });
+        let forced =
+            trial.within(trial.conditions.budget.directed(), setup, |task| force(task, &self.pairs, &mut self.reached.borrow_mut()))?;
+        let mut both = followed_by(&searched, forced);
+        both.found.coverage = coverage;
+        Ok(both)
+    }
+
+    /// The pairs that no directed execution has interleaved.
+    pub(super) fn unreached(&self) -> Vec<[SiteKey; 2]> {
+        self.pairs.iter().copied().filter(|pair| !self.reached.borrow().contains(pair)).collect()
+    }
+}
+
+pub(super) fn is_complete(explored: &Explored) -> bool {
+    explored.found.coverage.is_some_and(|coverage| coverage.is_complete())
+}

@@ -48,7 +48,7 @@ impl<'u> Compared<'u> {
         let [before, after] = units.map(|units| Version::new(units, is_project));
         let guards = Guards::of(&[&before, &after]);
         let racing = Data::written(&before.accesses_at(witness.racing.iter().map(|side| before.stack(side))));
-        let failing = before.accesses_at(witness.conflicts.iter().flatten().map(|side| before.stack(side)));
+        let failing = before.accesses_at(witness.failing().map(|side| before.stack(side)));
         let build = |version: Version<'u>, tag: ChangeTag| {
             let changed = edits.iter().map(|edit| (edit.file.to_owned(), changed(edit, tag))).collect();
             Build { nested: version.nested(&guards), version, changed }

@@ -50,6 +50,11 @@ struct Thread {
 }
 
 impl Witness {
+    /// The accesses that the failure is about. If it came before the second of them, there is no conflict, and the races stand in.
+    pub(crate) fn failing(&self) -> impl Iterator<Item = &Side> {
+        self.conflicts.iter().flatten().chain(self.racing.iter().filter(|_| self.conflicts.is_empty()))
+    }
+
     /// Adds a full trace of a program. `is_project` tells the project's files from the system's.
     pub fn add(&mut self, program: &Program, is_project: &dyn Fn(&str) -> bool, trace: &[Record], outcome: Outcome) {
         let sites: BTreeMap<SiteKey, (FunctionId, NodeId)> = program.sites();

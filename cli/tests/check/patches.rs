@@ -180,7 +180,6 @@ mechanisms! {
     a_new_mutex_is_of_the_projects_class_though_the_test_takes_none: "own_mutex.cpp",
     a_new_global_stays_in_its_namespace: "first_in_namespace.cpp",
     an_edit_that_a_later_one_makes_needless_is_dropped: "needless_edit.c",
-    a_lock_in_the_client_says_that_the_library_is_not_repaired: "client_only.c",
     a_lock_repeats_the_test_of_its_pointer: "null_pointer.c",
     a_lock_stands_under_the_flag_and_the_directive_of_the_others: "optional_lock.c",
     a_flag_no_longer_skips_the_lock: "skipped_lock.c",
@@ -231,6 +230,10 @@ fn a_section_may_cover_the_initialization_of_a_local_static() {
 class Table {
 public:
     static Table &instance() { static Table table; return table; }
+    static void ensure() {
+        if (!instance().has())
+            instance().add();
+    }
     bool has() { std::lock_guard<std::mutex> lock(mutex); return entries > first; }
     void add() { std::lock_guard<std::mutex> lock(mutex); assert(entries++ == first); }
 private:
@@ -238,15 +241,19 @@ private:
     std::mutex mutex;
     int first, entries;
 };
-static void ensure() {
-    if (!Table::instance().has())
-        Table::instance().add();
-}
-int main() { std::thread other(ensure); ensure(); other.join(); }
+int main() { std::thread other([] { Table::ensure(); }); Table::ensure(); other.join(); }
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &[]);
     sandbox.shell("atomfix fix ./app --patch app.patch").has(0, &["verified patches for 1 of 1 bug", "ensure"]);
+}
+
+#[test]
+fn a_test_that_relies_on_two_calls_being_atomic_gets_no_lock_of_its_own() {
+    let sandbox = Sandbox::new();
+    sandbox.write("tickets.h", include_str!("../patches/tickets.h"));
+    sandbox.compile("app.c", include_str!("../patches/client_only.c"), &[]);
+    sandbox.atomfix(&["fix", "./app", "--patch", "app.patch"]).has(1, &["app.patch is empty: no patch was verified", "a mere caller"]);
 }
 
 #[test]

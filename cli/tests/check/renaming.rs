@@ -40,7 +40,13 @@ impl Renaming {
             let name = format!("{MISLEADING}{n:03}{}", if stem.contains(char::is_uppercase) { "X" } else { "x" });
             (stem, name)
         };
-        let renaming = Self(stems.into_iter().enumerate().map(new).collect());
+        let mut names: BTreeMap<String, String> = stems.iter().cloned().enumerate().map(new).collect();
+        // `sent_lock` stays the name that a mutex for `sent` would get, so that a new one must avoid it under any names.
+        for (stem, (first, rest)) in stems.iter().filter_map(|stem| Some((stem, stem.split_once('_')?))) {
+            let composed = names.get(first).map(|first| format!("{first}_{rest}"));
+            names.extend(composed.filter(|_| rest == "lock").map(|name| (stem.clone(), name)));
+        }
+        let renaming = Self(names);
         for (file, text) in files.iter().zip(&texts) {
             let renamed = |name: &str| {
                 let stem = name.trim_end_matches('_');

@@ -1,6 +1,4 @@
 // The program relies on two calls of a library being atomic.
-// patch: changes the callers only, since no patch of tickets.h
-// not: a/tickets.h
 #include <assert.h>
 #include <pthread.h>
 #include "tickets.h"

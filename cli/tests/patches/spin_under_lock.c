@@ -1,6 +1,6 @@
 // drain, which never runs, holds `queue` until `busy` is 0. So `busy` must not need `queue` to go down.
 // patch: busy
-// patch: only the code that
+// patch: +static _Atomic int busy;
 // not: +  pthread_mutex_lock(&queue);
 #include <assert.h>
 #include <pthread.h>

@@ -1,24 +1,24 @@
-// set_width() forgets the mutex. The store is in a virtual function, which set_layout() calls under the mutex; but that has no code.
-// patch:   void set_width(int width) {\n+    Guard guard(mutex_);
-// not: {\n+    Guard guard(mutex_);\n     layout_ = layout;
-// not: {\n+    Guard guard(mutex_);\n     apply_layout(
+// set_width() forgets the mutex, but may not call its virtual function under it. The store is in another one, which set_layout() calls
+// under the mutex; and that has no code. So only a mutex of its own can guard the data.
+// patch: Protect Sink::layout_ with a mutex
+// not: +    Guard hold(sink_mutex_);
 #include "guard.h"
 
 template <class Layout> class Sink {
 public:
   void grow() {
-    Guard guard(mutex_);
+    Guard hold(sink_mutex_);
     layout_ += 1;
   }
   void set_layout(Layout layout) {
-    Guard guard(mutex_);
+    Guard hold(sink_mutex_);
     apply_layout(layout);
   }
   void set_width(int width) {
     apply_width(width);
   }
   Layout layout() {
-    Guard guard(mutex_);
+    Guard hold(sink_mutex_);
     return layout_;
   }
 
@@ -29,7 +29,7 @@ protected:
   virtual void apply_layout(Layout layout) {
     layout_ = layout;
   }
-  Mutex mutex_;
+  Mutex sink_mutex_;
   Layout layout_ = 0;
 };
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use diffy::patch_set::{FileOperation, ParseOptions, PatchSet};
+use proposer::change::{decode, encode};
 
 use super::workspace::Overlay;
 use crate::base::error::Failure;
@@ -39,7 +40,7 @@ pub(super) fn applied(file: &Path, roots: &[PathBuf]) -> Result<Overlay, Failure
         let real = real_path(&path).filter(|real| real.starts_with(&root)).ok_or_else(outside)?;
         let name = real.to_str().ok_or_else(|| wrong(format!("{}: the name is not UTF-8", path.display()), "rename the file"))?;
         let old = match overlay.get(name) {
-            Some(text) => text.clone().into_bytes(),
+            Some(text) => encode(text),
             None if part.is_new && real.exists() => {
                 return Err(wrong(format!("it creates {name}, which exists"), "make the diff against the sources as they are"));
             }
@@ -52,7 +53,7 @@ pub(super) fn applied(file: &Path, roots: &[PathBuf]) -> Result<Overlay, Failure
                 "make the diff against the sources that the program was built from",
             )
         })?;
-        overlay.insert(name.to_owned(), String::from_utf8_lossy(&new).into_owned());
+        overlay.insert(name.to_owned(), decode(&new));
     }
     Ok(overlay)
 }

@@ -11,7 +11,7 @@ use crate::code::FunctionId;
 use crate::compared::Compared;
 use crate::data::{Data, Leaf};
 use crate::flow::pointer::{Name, Pointer, Root};
-use crate::flow::site::Act;
+use crate::flow::site::{Act, Site};
 use crate::mutexes::Under;
 use crate::verdict::{Refusal, Rule};
 use crate::version::Version;
@@ -78,8 +78,12 @@ impl Claims {
             for claim in claims {
                 let is_owned = |reached: &&Reached| reached.access().is_some_and(|(at, _)| at.names().any(|name| name == claim.owner));
                 let all = self.accesses.get(leaf).map_or(&[][..], Vec::as_slice);
-                let shared: Vec<&Reached> =
+                let mut shared: Vec<&Reached> =
                     all.iter().filter(is_owned).filter(|reached| !is_unshared(compared, claim, reached, all)).collect();
+                if is_optional(compared, &claim.mutex) {
+                    let held: BTreeSet<_> = shared.iter().filter(|own| holds(compared, own, &claim.mutex)).map(|own| &own.stack).collect();
+                    shared.retain(|own| holds(compared, own, &claim.mutex) || !held.contains(&own.stack));
+                }
                 // Data that the patch makes atomic may be read without the mutex.
                 let is_atomic = shared.iter().all(|reached| matches!(reached.act, Act::Access { is_atomic: true, .. }));
                 let mutexes: BTreeSet<Name> =
@@ -136,6 +140,17 @@ fn owner(at: &Pointer, mutex: &Name) -> Name {
     let beside = at.names().rev().find(|name| name.record().is_some() && name.record() == mutex.record());
     let global = at.names().next().filter(|name| name.record().is_none());
     beside.or(global).or_else(|| at.names().next_back()).expect("the data has a name")
+}
+
+/// Whether the original takes a mutex only under a condition, as a library does that can also run without threads.
+fn is_optional(compared: &Compared<'_>, mutex: &Name) -> bool {
+    let before = &compared.before.version;
+    before.standing().any(|function| {
+        let accesses = before.own_sites(function).filter(|site| matches!(site.act, Act::Access { writes: true, .. }));
+        let (held, bare): (Vec<&Site>, Vec<&Site>) =
+            accesses.partition(|site| site.held.iter().any(|hold| compared.guards.name(&hold.mutex).as_ref() == Some(mutex)));
+        held.iter().any(|one| bare.iter().any(|other| one.place == other.place))
+    })
 }
 
 /// A reader's hold covers no write.

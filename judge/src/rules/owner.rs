@@ -7,11 +7,12 @@ use std::collections::BTreeSet;
 use outline::{Operation, Role};
 
 use crate::code::{Field, FunctionId};
-use crate::compared::Compared;
-use crate::flow::pointer::{Name, Pointer};
-use crate::flow::site::{Act, Site};
+use crate::compared::{Build, Compared};
+use crate::flow::pointer::{Name, Root};
+use crate::flow::site::{Act, Frame, Site};
 use crate::verdict::{Refusal, Rule};
 use crate::version::Version;
+use crate::walk::Reached;
 use crate::witness::Side;
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
@@ -53,7 +54,7 @@ fn is_client(version: &Version<'_>, function: FunctionId) -> bool {
 fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -> bool {
     let version = &compared.before.version;
     let (code, own) = (&version.code, &version.code.functions[function]);
-    let of = |side: &Side, depth: usize| code.function(&side.stack[side.stack.len() - 1 - depth].0);
+    let of = |side: &Side| code.function(&side.stack.last()?.0);
     let is_neighbor = |other: FunctionId| code.functions[other].outline.file == own.outline.file && !is_member(version, other);
     let ends_life = |side: &Side| {
         let below = side.stack.iter().skip_while(|(symbol, _)| **symbol != *own.symbol);
@@ -61,18 +62,19 @@ fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -
             && (side.frees
                 || below.filter_map(|(symbol, _)| code.function(symbol)).any(|callee| code.functions[callee].outline.role != Role::Plain))
     };
-    let is_party = compared.witness.conflicts.iter().flat_map(|[one, other]| [(one, other), (other, one)]).any(|(side, other)| {
-        // Whoever makes or frees an object answers to the threads that it gave it to, but not for what the object's own members do.
-        let is_own = of(side, 0) == Some(function) && !side.frees;
-        is_own || (ends_life(side) && of(other, 0).is_some_and(is_neighbor))
-    });
+    let is_party = compared.witness.failing().any(|side| of(side) == Some(function) && !side.frees);
+    // Whoever makes or frees an object answers to the threads that it gave it to, but not for what the object's own members do.
+    let mut sides = compared.witness.conflicts.iter().flat_map(|[one, other]| [(one, other), (other, one)]);
+    let is_party = is_party || sides.any(|(side, other)| ends_life(side) && of(other).is_some_and(is_neighbor));
     let synchronizes = version.own_sites(function).any(|site| matches!(site.act, Act::Acquire { .. } | Act::Notify));
     let is_member = names.iter().filter_map(Name::record).any(|record| own.is_within(record));
-    let is_plain_global = |at: &Pointer| at.names().all(|name| name.record().is_none());
-    let shares_file = compared
-        .failing
-        .iter()
-        .any(|reached| reached.access().is_some_and(|(at, _)| is_plain_global(at)) && is_neighbor(reached.frame().function));
+    // A file owns the globals that its functions name, and the type whose functions it has, but for the test in it.
+    let names_global = |frame: &Frame| {
+        let mut sites = version.own_sites(frame.function).filter(|site| site.stack[0] == *frame);
+        sites.any(|site| site.act.pointers().any(|at| matches!(at.root, Root::Global(_))))
+    };
+    let mut accessors = compared.failing.iter().map(Reached::frame).filter(|frame| is_neighbor(frame.function));
+    let shares_file = accessors.any(|frame| names_global(frame) || !is_client(version, function));
     let globals = version.facts[function]
         .sites
         .iter()
@@ -106,11 +108,7 @@ fn is_member(version: &Version<'_>, function: FunctionId) -> bool {
 fn is_caller(compared: &Compared<'_>, (function, earlier): (FunctionId, FunctionId)) -> bool {
     let (before, after) = (&compared.before, &compared.after);
     if is_client(&before.version, earlier) {
-        // A program that fills in a structure by hand must also initialize its new mutex.
-        let is_new = |site: &&Site| after.is_changed(&after.version.code.functions[function], site.stack[0].position[0]);
-        let mut new = after.version.facts[function].sites.iter().filter(is_new).peekable();
-        let only_manages = new.peek().is_some() && new.all(|site| matches!(site.act, Act::Initialize { .. } | Act::Destroy(_)));
-        return !only_manages || before.changed_lines(earlier).next().is_some();
+        return !only_initializes(compared, (function, earlier));
     }
     let locks = |version: &Version<'_>, function: FunctionId| {
         version.facts[function].sites.iter().any(|site| matches!(site.act, Act::Acquire { .. }))
@@ -122,4 +120,33 @@ fn is_caller(compared: &Compared<'_>, (function, earlier): (FunctionId, Function
         .flatten()
         .any(|side| side.stack.iter().any(|(symbol, _)| **symbol == *before.version.code.functions[earlier].symbol));
     is_above && locks(&after.version, function) && !locks(&before.version, earlier)
+}
+
+/// A program that fills in a structure by hand must also initialize its new mutex, by a call or in the structure's initializer.
+fn only_initializes(compared: &Compared<'_>, (function, earlier): (FunctionId, FunctionId)) -> bool {
+    let is_setting_up = |build: &Build<'_>, function: FunctionId| {
+        let own = &build.version.code.functions[function];
+        let operations = || own.outline.blocks.iter().flat_map(|block| &block.operations);
+        let is_managed = |line| {
+            build
+                .version
+                .own_sites(function)
+                .any(|site| site.stack[0].position[0] == line && matches!(site.act, Act::Initialize { .. } | Act::Destroy(_)))
+        };
+        let is_filled = |line| {
+            let mut own = operations().filter(|(_, position)| position[0] == line).map(|(operation, _)| operation);
+            own.clone().any(|operation| matches!(operation, Operation::CopyBytes { .. }))
+                && !own.any(|operation| matches!(operation, Operation::Call { .. }))
+        };
+        build.changed_lines(function).all(|line| is_managed(line) || is_filled(line))
+    };
+    let mutexes = |version: &Version<'_>| {
+        let sites = version.facts.iter().flat_map(|facts| &facts.sites);
+        sites
+            .filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None })
+            .collect::<BTreeSet<Name>>()
+    };
+    is_setting_up(&compared.after, function)
+        && is_setting_up(&compared.before, earlier)
+        && !mutexes(&compared.after.version).is_subset(&mutexes(&compared.before.version))
 }

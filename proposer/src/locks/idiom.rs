@@ -97,11 +97,27 @@ impl Idiom {
 
     /// Whether the last operation on the way to a statement of its function took the mutex.
     pub(crate) fn is_held_before<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {
+        self.last_takes(code, statement, |item| item)
+    }
+
+    /// The same, where an operation may be all that an `if` does. That is how a mutex is taken that only some objects use.
+    pub(crate) fn may_be_held_before<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {
+        self.last_takes(code, statement, |item| {
+            let branch = item.field("consequence").filter(|_| item.is("if_statement") && item.field("alternative").is_none());
+            let only = |block: Item<'a>| block.children().pop().filter(|_| block.is("compound_statement") && block.children().len() == 1);
+            branch.map_or(item, |branch| only(branch).unwrap_or(branch))
+        })
+    }
+
+    fn last_takes<'a>(&self, code: &Code<'a>, statement: Item<'a>, inner: impl Fn(Item<'a>) -> Item<'a>) -> bool {
         let scopes = statement.ancestors().take_while(|item| Some(*item) != statement.function());
         let earlier =
             scopes.flat_map(|scope| std::iter::successors(scope.previous(), |item| item.previous())).filter(|item| !item.is_body());
         let unlabeled = |item: Item<'a>| item.children().pop().filter(|_| item.is("labeled_statement")).unwrap_or(item);
-        earlier.into_iter().find_map(|item| self.operation(code, unlabeled(item))).is_some_and(|operation| operation != Operation::Unlock)
+        earlier
+            .into_iter()
+            .find_map(|item| self.operation(code, inner(unlabeled(item))))
+            .is_some_and(|operation| operation != Operation::Unlock)
     }
 
     pub(crate) fn is_held_after<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {

@@ -43,7 +43,7 @@ impl<'c, 'a> Uses<'c, 'a> {
             let (function, run) = (named.function()?, Run::around(named.file, &named.bytes())?);
             let (points, effects) = (code.points(run), code.effects(Run::body(function)?));
             let has = |set: &BTreeSet<Point>| points.iter().any(|point| set.contains(point));
-            let is_held = |item: Item<'a>| mutex.at(code, item.into()).is_some_and(|idiom| idiom.is_held_before(code, item));
+            let is_held = |item: Item<'a>| mutex.at(code, item.into()).is_some_and(|idiom| idiom.may_be_held_before(code, item));
             let is_under = is_held(run.first) || function.statement().is_some_and(is_held) || inside.has(code, function);
             let is_client = variable
                 .class()

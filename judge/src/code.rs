@@ -47,13 +47,15 @@ pub(crate) struct Function<'u> {
     unit: usize,
 }
 
+/// The names of a unit's symbols after aliases are resolved, and its fields if they are the project's.
+type Table = (Vec<Rc<str>>, Vec<Option<Field>>);
+
 pub(crate) struct Code<'u> {
     /// Sorted by symbol.
     pub(crate) functions: Vec<Function<'u>>,
     pub(crate) symbols: BTreeMap<Rc<str>, Symbol<'u>>,
     pub(crate) units: Vec<Linked<'u>>,
-    /// For each unit, the names of its symbols after aliases are resolved, and its fields if they are the project's.
-    tables: Vec<(Vec<Rc<str>>, Vec<Option<Field>>)>,
+    tables: Vec<Table>,
     /// For each unit and record, whether it is the project's.
     own_records: Vec<Vec<bool>>,
 }

@@ -216,32 +216,27 @@ fn no_section_covers_a_call_that_waited() {
 
 /// A mutex around the updates of `n` ends the lost update, but hangs in `await`, where the program can hang already when `late` comes first.
 const HANGS_ALREADY: &str = "#include <assert.h>\n#include <pthread.h>\n#include <sched.h>\nint n;\n_Atomic int done, late;
-void await(void) {\n  while (!done)\n    sched_yield();\n}\nvoid (*volatile meet)(void) = await;
+void await(void) {\n  while (!done)\n    sched_yield();\n}
 void *work(void *p) {\n  n = n * 2 + 1;\n  done = 1;\n  return p;\n}\nvoid *maybe(void *p) {\n  done = !late;\n  return p;\n}
-void update(void) {\n  int old = n;\n  meet();\n  n = old * 2 + 1;\n}
+void update(void) {\n  int old = n;\n  await();\n  n = old * 2 + 1;\n}
 int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  update();\n  pthread_join(t, 0);\n  assert(n == 3);
-  pthread_create(&t, 0, maybe, 0);\n  late = 1;\n  pthread_join(t, 0);\n  meet();\n}\n";
+  pthread_create(&t, 0, maybe, 0);\n  late = 1;\n  pthread_join(t, 0);\n  await();\n}\n";
 
 #[test]
 fn a_section_may_cover_the_initialization_of_a_local_static() {
     let source = "#include <cassert>
 #include <mutex>
 #include <thread>
-class Table {
-public:
-    static Table &instance() { static Table table; return table; }
-    static void ensure() {
-        if (!instance().has())
-            instance().add();
-    }
-    bool has() { std::lock_guard<std::mutex> lock(mutex); return entries > first; }
-    void add() { std::lock_guard<std::mutex> lock(mutex); assert(entries++ == first); }
-private:
-    Table() { first = entries = rand(); }
-    std::mutex mutex;
-    int first, entries;
-};
-int main() { std::thread other([] { Table::ensure(); }); Table::ensure(); other.join(); }
+static std::mutex mutex;
+static int entries;
+static int first() { static int value = rand(); return value; }
+static bool has() { std::lock_guard<std::mutex> lock(mutex); return entries > 0; }
+static void add(int value) { std::lock_guard<std::mutex> lock(mutex); assert(entries++ == 0 && value >= 0); }
+static void ensure() {
+    if (!has())
+        add(first());
+}
+int main() { std::thread other([] { ensure(); }); ensure(); other.join(); }
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &[]);

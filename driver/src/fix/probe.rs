@@ -77,6 +77,11 @@ impl<'a> Probe<'a> {
         }
     }
 
+    /// Whether the schedule of a failure leads to it again.
+    pub(crate) fn replays(&self, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
+        suite::fails_again(&self.trial.task(&self.trial.searching()), found, explored.habits)
+    }
+
     /// Whether a failure only happens if a sleep or a timeout ends early.
     pub(crate) fn needs_early_timer(&self, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
         suite::needs_early_timer(&self.trial.task(&self.trial.searching()), explored, found)

@@ -36,6 +36,9 @@ pub(super) enum Warnings {
     Common,
 }
 
+/// Bitcode, and the warnings that came with it.
+type Compiled = (Vec<u8>, Vec<String>);
+
 /// A unit of the program or of one of its libraries.
 struct Part {
     /// Indices of the linked file and of the unit in it.
@@ -45,7 +48,7 @@ struct Part {
     /// `None` if its source is gone.
     preprocessed: Option<Preprocessed>,
     /// Its warnings and its bitcode when it is compiled again without edits, for each kind of [`Warnings`].
-    unedited: [OnceLock<Option<(Vec<u8>, Vec<String>)>>; 2],
+    unedited: [OnceLock<Option<Compiled>>; 2],
     /// Whether its debug information names all members that it uses.
     is_described: OnceLock<bool>,
 }
@@ -274,7 +277,7 @@ impl Part {
         Some(Preprocessed::parse(&capture::preprocess(&self.unit, &self.source, remaps).ok()?))
     }
 
-    fn recompile(&self, remaps: &[OsString], warnings: Warnings) -> Result<Result<(Vec<u8>, Vec<String>), CaptureError>, Failure> {
+    fn recompile(&self, remaps: &[OsString], warnings: Warnings) -> Result<Result<Compiled, CaptureError>, Failure> {
         let debug = FULL_DEBUG_INFORMATION.iter().filter(|_| self.is_described.get() == Some(&false)).map(OsString::from);
         let compile = match warnings {
             Warnings::Own => capture::recompile_with_own_warnings,
@@ -283,7 +286,7 @@ impl Part {
         Ok(compile(&self.unit, &self.source, &remaps.iter().cloned().chain(debug).collect::<Vec<_>>(), input::scratch()?.path()))
     }
 
-    fn unedited(&self, warnings: Warnings) -> Option<&(Vec<u8>, Vec<String>)> {
+    fn unedited(&self, warnings: Warnings) -> Option<&Compiled> {
         self.unedited[warnings as usize].get_or_init(|| self.recompile(&[], warnings).ok()?.ok()).as_ref()
     }
 

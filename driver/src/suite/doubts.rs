@@ -62,7 +62,7 @@ pub(super) fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
 }
 
 /// Whether its schedule leads to the same kind of failure, with these habits.
-pub(super) fn fails_again(task: &Task<'_>, found: &FoundFailure, habits: u64) -> Result<bool, Failure> {
+pub(crate) fn fails_again(task: &Task<'_>, found: &FoundFailure, habits: u64) -> Result<bool, Failure> {
     let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
     let again = exploration::run(&Task { setup: &setup, ..*task })?;
     Ok(again.found.divergence.is_none() && again.found.failures.iter().any(|again| again.kind == found.kind))

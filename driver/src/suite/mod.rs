@@ -24,7 +24,7 @@ mod reports;
 mod stage;
 
 pub(crate) use discovery::{Case, LISTING, neighbors};
-pub(crate) use doubts::needs_early_timer;
+pub(crate) use doubts::{fails_again, needs_early_timer};
 pub use options::Options;
 pub use outcome::{Bug, Outcome, Status, Tested};
 pub use stage::test;

@@ -47,7 +47,7 @@ fn is_client(version: &Version<'_>, function: FunctionId) -> bool {
     let own = &version.code.functions[function];
     let has_records = |site: &Site| matches!(&site.act, Act::Access { at, .. } if !at.is_private() && at.names().next().is_some());
     let is_library = !version.is_beside_main(function) && own.scope.is_empty() && version.own_sites(function).any(has_records);
-    version.is_thread_code(function) && !is_library && !is_member(version, function)
+    version.is_thread_code(function) && own.outline.role == Role::Plain && !is_library && !is_member(version, function)
 }
 
 /// Whether a function of the original owns some of the failure's data, whose `names` these are.

@@ -139,6 +139,7 @@ pub(crate) fn reentrant<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
             declared.push(local);
         }
     }
+    replaced.sort();
     let why = "The result is now the thread's own, not in a buffer of the C library that all threads share.".to_owned();
     (!replaced.is_empty()).then(|| Draft::new(format!("Use {}", listed(&replaced)), why, edits).about(points))
 }

@@ -256,7 +256,8 @@ impl<'a> Search<'a> {
         }
         // The last one was added because all the others left a failure.
         let is_known = |added: &&Added| all.last() == Some(added) && added.found_after().is_some();
-        all.iter().filter(|added| !is_known(added)).try_for_each(|one| self.drop_if_needless(best, |added| added == one))
+        // Of two that would each do, the earlier stays: it was proposed first because it forbids less.
+        all.iter().rev().filter(|added| !is_known(added)).try_for_each(|one| self.drop_if_needless(best, |added| added == one))
     }
 
     /// Searches from the inferred plan, and stores the constraints that removed their failures. Returns those, after the last state.

@@ -195,11 +195,21 @@ impl<'a> Search<'a> {
         if depth == Depth::Patches {
             probe.passing(|trace| observed.add(&code, trace))?;
         }
-        // The nodes of the plan are those of the original.
-        let repairs = if version.overlay.is_empty() { self.repairs } else { &[] };
-        let evidence = Evidence::new(&code, &observed, found.kind, repairs, &constraints);
-        let (candidates, reasons) = if depth == Depth::Patches { evidence.candidates() } else { Default::default() };
-        (bug.location, bug.accesses, bug.reasons) = (probe.location(found, habits), evidence.accesses(), reasons);
+        let evidence = |repairs| Evidence::new(&code, &observed, found.kind, repairs, &constraints);
+        (bug.location, bug.accesses) = (probe.location(found, habits), evidence(&[]).accesses());
+        let mut candidates = Vec::new();
+        if depth == Depth::Patches {
+            (candidates, bug.reasons) = evidence(&[]).candidates();
+        }
+        // The plan comes second: it depends on how the profiled runs happened to go. Its nodes are those of the original.
+        if version.overlay.is_empty() && !self.repairs.is_empty() {
+            if bug.accesses.is_empty() {
+                bug.accesses = evidence(self.repairs).accesses();
+            }
+            let mut planned = if depth == Depth::Patches { evidence(self.repairs).candidates().0 } else { Vec::new() };
+            planned.retain(|new| candidates.iter().all(|known: &Candidate| known.changes != new.changes));
+            candidates.extend(planned);
+        }
         declarations.and_then(|own| own.failure()).map_or(Ok((bug, candidates)), Err)
     }
 

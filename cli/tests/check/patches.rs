@@ -197,6 +197,7 @@ mechanisms! {
     a_cancellation_in_c_waits_for_its_callback: "late_callback.c",
     a_struct_gets_a_mutex_in_each_object: "struct_member.c",
     a_twin_function_notifies_under_the_mutex_too: "twin_notifier.c",
+    a_twin_function_widens_its_section_too: "twin_sections.c",
 }
 
 /// Two threads update `n` around a call of `pause_here`.

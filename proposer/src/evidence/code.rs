@@ -193,6 +193,12 @@ impl<'a> Code<'a> {
         placed[start..end.max(start)].iter().map(|&(_, point)| point).collect()
     }
 
+    /// Whether some statements write to memory that may be shared, or call a function of the program.
+    pub(crate) fn may_write(&self, run: Run<'_>) -> bool {
+        let writes = |(f, node): Point| self.program.functions[f].node(node).accesses().iter().any(|own| own.rw.writes());
+        self.points(run).into_iter().any(|point| self.callee(point).is_some() || writes(point))
+    }
+
     pub(crate) fn nodes(&self, f: usize) -> impl Iterator<Item = Point> + use<> {
         (0..self.program.functions[f].nodes.len()).map(move |node| (f, NodeId::new(node)))
     }

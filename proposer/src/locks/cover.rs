@@ -103,14 +103,15 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
     let grows = |run: &Run<'a>| {
         mutex.at(code, *run).is_some_and(|idiom| run.descendants().into_iter().any(|item| idiom.operation(code, item).is_some()))
     };
-    let title = if runs.iter().all(grows) {
-        format!("Widen the critical section of {name} in {functions}")
-    } else {
-        format!("Hold {name} in {functions}")
-    };
+    let widens = runs.iter().all(grows);
+    let title = if widens { format!("Widen the critical section of {name} in {functions}") } else { format!("Hold {name} in {functions}") };
     let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
-    let mut draft =
-        Draft { siblings: cover.uses.guard(&sections, &waiters), runs, is_in_owner: mutex.is_of_owner, ..Draft::new(title, why, edits) };
+    let mut draft = Draft {
+        siblings: cover.uses.guard(&sections, widens, &waiters),
+        runs,
+        is_in_owner: mutex.is_of_owner,
+        ..Draft::new(title, why, edits)
+    };
     let calls = listed(moved.iter().map(|call| call.text().trim_end_matches(';')));
     draft.sentences.extend((!moved.is_empty()).then(|| format!("{calls} now comes first, since it may initialize the mutex.")));
     draft.sentences.extend(cover.cautions(&draft.runs, &skipped));
@@ -130,7 +131,7 @@ fn inside<'a>(case: &Case<'a>, mutex: &Mutex<'a>) -> Called<'a> {
 
 impl<'a> Cover<'_, 'a> {
     fn all_uses(&self, waiters: &Waiters<'a>) -> Result<Draft<'a>, String> {
-        let (Siblings { mended, edits, left }, name) = (self.uses.guard(&[], waiters), self.mutex.name());
+        let (Siblings { mended, edits, left }, name) = (self.uses.guard(&[], false, waiters), self.mutex.name());
         if mended.is_empty() || !left.is_empty() {
             return Err(format!(
                 "{name} cannot be held around the uses of the data in {}",
@@ -281,10 +282,7 @@ impl<'a> Cover<'_, 'a> {
     fn only_reads(&self, run: Run<'a>) -> bool {
         let (observed, points) = (self.case.observed, self.code.points(run));
         let mut accesses = observed.conflicts.iter().flat_map(|conflict| conflict.accesses).map(|n| &observed.accesses[n]);
-        let may_write = |&(f, node): &Point| {
-            self.code.callee((f, node)).is_some() || self.code.program.functions[f].node(node).accesses().iter().any(|own| own.rw.writes())
-        };
-        (run.first.is_const() || !points.iter().any(may_write))
+        (run.first.is_const() || !self.code.may_write(run))
             && !accesses.any(|access| access.writes && access.stack.iter().any(|at| points.contains(at)))
     }
 

@@ -190,6 +190,11 @@ pub(crate) fn member<'a>(
         style.include(class.file, &mut draft.edits);
         // An object is initialized before a section that begins at the same place.
         draft.edits = [setup, draft.edits].into_iter().collect();
+        if case.is_cpp() && style.initializer.is_none() && !fields.iter().any(|own| own.of_type().mutex.is_some()) {
+            draft.sentences.push(format!(
+                "A mutex cannot be copied or moved, so code outside this build that does either with a {class_name} may no longer compile."
+            ));
+        }
         if origin != Origin::Recursive {
             let data = data.map_or_else(|| class_name.to_owned(), |data| format!("{class_name}::{}", data.name.text()));
             draft.title = format!("Protect {data} with a mutex");

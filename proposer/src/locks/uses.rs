@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use model::program::Place;
+
 use super::callers::{Called, called_by};
 use super::idiom::{self, Operation};
 use super::mutex::{Home, Mutex};
@@ -17,7 +19,7 @@ use crate::evidence::effects::Effects;
 use crate::syntax::declarations::{Variable, derives};
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
-use crate::syntax::run::Run;
+use crate::syntax::run::{Run, hull};
 use crate::syntax::tree::LOOPS;
 
 /// The uses of the data that lack the mutex.
@@ -26,6 +28,8 @@ pub(super) struct Uses<'c, 'a> {
     mutex: &'c Mutex<'a>,
     /// In the order of the text.
     all: Vec<Item<'a>>,
+    /// Uses of any data that races in this bug, as the bitcode has them: also those in macros.
+    compiled: Vec<(&'a Place, Item<'a>)>,
     /// The functions that take the mutex, or will.
     takers: Vec<Item<'a>>,
 }
@@ -39,29 +43,31 @@ impl<'c, 'a> Uses<'c, 'a> {
         let is_locked = |n: &usize| observed.accesses[*n].held.iter().any(|&own| Some(observed.acquisitions[own].mutex) == mutex.observed);
         let (locked, unlocked): (Vec<usize>, Vec<usize>) = (0..observed.accesses.len()).partition(is_locked);
         let [locked, unlocked] = [locked, unlocked].map(|all| all.into_iter().flat_map(frames).collect::<BTreeSet<Point>>());
-        let needs_mutex = |variable: Variable<'a>, named: Item<'a>| {
+        let needs_mutex = |variable: Option<Variable<'a>>, named: Item<'a>| {
             let (function, run) = (named.function()?, Run::around(named.file, &named.bytes())?);
             let (points, effects) = (code.points(run), code.effects(Run::body(function)?));
             let has = |set: &BTreeSet<Point>| points.iter().any(|point| set.contains(point));
             let is_held = |item: Item<'a>| mutex.at(code, item.into()).is_some_and(|idiom| idiom.may_be_held_before(code, item));
             let is_under = is_held(run.first) || function.statement().is_some_and(is_held) || inside.has(code, function);
             let is_client = variable
-                .class()
+                .and_then(|own| own.class())
                 .is_some_and(|class| mutex.idiom.unlock.is_none() && !named.class().is_some_and(|own| derives(code.sources, own, class)));
             // No other thread runs yet, or any more.
             let is_alone = is_structor(function)
                 || effects.has(Effects::INITIALIZES)
-                || allocates(code, function, variable)
+                || variable.is_some_and(|own| allocates(code, function, own))
                 || ((is_client || effects.has(Effects::STARTS | Effects::JOINS)) && has(&unlocked));
             let is_read = !named.ancestors().any(|item| item.is("sizeof_expression") || item.is("decltype"));
             Some(is_read && !is_under && (!has(&locked) || has(&unlocked)) && (!is_alone || has(&conflicting)))
         };
         let of_variable =
-            |own: Variable<'a>| own.uses(code.sources).into_iter().filter(move |&named| needs_mutex(own, named) == Some(true));
+            |own: Variable<'a>| own.uses(code.sources).into_iter().filter(move |&named| needs_mutex(Some(own), named) == Some(true));
         let mut all: Vec<Item<'a>> = protected(case, mutex).into_iter().flat_map(of_variable).collect();
         all.sort_by_key(|named| (&named.file.path, named.start()));
+        let is_open = |named: Item<'a>| !all.contains(&named) && needs_mutex(Variable::of(code.sources, named), named) == Some(true);
+        let compiled = compiled_uses(case).into_iter().filter(|&(_, named)| is_open(named)).collect();
         let takers = mutex.acquisitions(code).into_iter().chain(all.iter().copied()).filter_map(Item::function).collect();
-        Self { case, mutex, all, takers }
+        Self { case, mutex, all, compiled, takers }
     }
 
     /// Some statements with the other uses in their function, as far as all between them can run under the mutex.
@@ -73,26 +79,34 @@ impl<'c, 'a> Uses<'c, 'a> {
         loops.last().and_then(|item| self.joined(wide, item)).unwrap_or(wide)
     }
 
-    /// Locks those that lie outside the `sections` of a patch.
-    pub(super) fn guard(&self, sections: &[Run<'a>], waiters: &Waiters<'a>) -> Siblings<'a> {
+    /// Locks those that lie outside the `sections` of a patch. If the patch `widens` sections, theirs grow too: a second section in a
+    /// function that has one would keep the bug.
+    pub(super) fn guard(&self, sections: &[Run<'a>], widens: bool, waiters: &Waiters<'a>) -> Siblings<'a> {
         let (code, mut found) = (self.case.code, Siblings::default());
         let under = called_by(code, sections.iter().flat_map(|run| run.statements()).collect());
         let is_open = |named: &Item<'a>| {
             sections.iter().all(|run| !run.contains(*named)) && !named.function().is_some_and(|own| under.has(code, own))
         };
-        let open: Vec<Item<'a>> = self.all.iter().copied().filter(is_open).collect();
+        let covered: BTreeSet<&Place> = sections.iter().flat_map(|&run| code.points(run)).flat_map(|point| places(code, point)).collect();
+        let is_apart = |named: &Item<'a>| sections.iter().all(|run| run.first.function() != named.function());
+        let compiled = self.compiled.iter().filter(|(place, _)| covered.contains(place)).map(|&(_, named)| named).filter(is_apart);
+        let mut open: Vec<Item<'a>> = self.all.iter().copied().chain(compiled).filter(is_open).collect();
+        open.sort_by_key(|named| (&named.file.path, named.start()));
+        open.dedup();
         for uses in open.chunk_by(|one, other| one.function() == other.function()) {
-            let (runs, mut edits) = (self.runs(uses, sections), Edits::default());
+            let grown = self.grown(uses, sections).filter(|_| widens && is_apart(&uses[0]));
+            let (runs, mut edits) = (grown.map_or_else(|| self.runs(uses, sections), |(run, _)| vec![run]), Edits::default());
             let all = [sections, &runs].concat();
             let guard = |&run: &Run<'a>| {
                 let within: Vec<Item<'a>> = uses.iter().copied().filter(|&named| run.contains(named)).collect();
-                let reader = self.mutex.for_reading().filter(|_| run.first.is_const());
+                let reader = self.mutex.for_reading().filter(|_| run.first.is_const() || !code.may_write(run));
                 let mutex = reader.as_ref().unwrap_or(self.mutex);
                 if code.calls_foreign(run) {
                     return snapshot(code, mutex, run, &within, &mut edits).is_some();
                 }
                 let is_apart = |held: Run<'a>| all.iter().all(|other| *other == run || !other.overlaps(held));
-                let is_safe = |held: Run<'a>| is_apart(held) && self.is_quiet(held, sections) && waiters.allow(code, held).is_ok();
+                let is_quiet = |held: Run<'a>| self.is_quiet(grown.map_or(held, |(_, added)| added), sections);
+                let is_safe = |held: Run<'a>| is_apart(held) && is_quiet(held) && waiters.allow(code, held).is_ok();
                 !within.iter().any(|&named| escapes(named)) && section::hold(code, mutex, run, &all, &mut edits).is_some_and(is_safe)
             };
             if !runs.is_empty() && runs.iter().all(guard) {
@@ -103,6 +117,26 @@ impl<'c, 'a> Uses<'c, 'a> {
             }
         }
         found
+    }
+
+    /// The uses of one function up to the end of its own section, if it has one in their block: with that lock or unlock, and without.
+    /// What a pointer from the section leads to is one record, so all its uses belong in there.
+    fn grown(&self, uses: &[Item<'a>], sections: &[Run<'a>]) -> Option<(Run<'a>, Run<'a>)> {
+        let (code, first) = (self.case.code, uses.first()?);
+        let run = Run::around(first.file, &hull(&first.bytes(), &uses.last()?.bytes()))?;
+        let idiom = self.mutex.at(code, run).filter(|_| !sections.iter().any(|other| other.overlaps(run)))?;
+        let operation = |item: Item<'a>| Some((item, idiom.operation(code, item)?));
+        let before = std::iter::successors(run.first.previous(), |item| item.previous()).find_map(operation);
+        if let Some((unlock, Operation::Unlock)) = before {
+            let locals = Variable::in_scope(unlock);
+            let bases = uses.iter().filter_map(|named| named.descendants().into_iter().find(|item| item.is("identifier")));
+            let bases: Vec<&str> = bases.map(Item::text).filter(|base| locals.iter().any(|own| own.name.text() == *base)).collect();
+            let last = run.last.following().into_iter().rfind(|item| bases.iter().any(|base| Run::from(*item).mentions(base)));
+            let added = Run { first: *unlock.following().first()?, last: last.unwrap_or(run.last) };
+            return Some((Run { first: unlock, ..added }, added));
+        }
+        let (lock, _) = run.last.following().into_iter().find_map(operation).filter(|(_, own)| *own != Operation::Unlock)?;
+        Some((Run { last: lock, ..run }, Run { last: lock.previous()?, ..run }))
     }
 
     /// The statements for the uses of one function.
@@ -162,6 +196,24 @@ impl<'c, 'a> Uses<'c, 'a> {
         let Some(test) = repeated.field("condition") else { return false };
         repeated.descendants().into_iter().any(|item| item.is_assigned() && Run::from(test).mentions(item.name()))
     }
+}
+
+/// The named memory that a node reads or writes, other than atomically.
+fn places<'a>(code: &Code<'a>, (f, node): Point) -> impl Iterator<Item = &'a Place> + use<'a> {
+    let plain = code.program.functions[f].node(node).accesses().iter().filter(|access| !access.atomic);
+    plain.map(|access| &access.place).filter(|place| !matches!(place, Place::Pointer { .. }))
+}
+
+/// The accesses of all the project's functions to the memory that races in a bug.
+fn compiled_uses<'a>(case: &Case<'a>) -> Vec<(&'a Place, Item<'a>)> {
+    let Case { code, observed, suspect, .. } = case;
+    let races = suspect.conflicts(observed).into_iter().filter(|conflict| !conflict.is_locked).flat_map(|conflict| conflict.accesses);
+    let racing: BTreeSet<&Place> = races.filter_map(|n| observed.accesses[n].stack.last()).flat_map(|&point| places(code, point)).collect();
+    let used = |point: Point| {
+        let place = places(code, point).find(|place| racing.contains(place))?;
+        Some((place, code.accessed(point).or_else(|| code.token(point))?))
+    };
+    code.sites.values().copied().filter_map(used).collect()
 }
 
 /// The variables of a bug that are the mutex's to protect.

@@ -307,6 +307,19 @@ fn a_chain_makes_no_lock_of_two_updates_nor_one_over_unknown_code() {
 }
 
 #[test]
+fn a_chain_goes_through_a_call_that_races_on_its_variable() {
+    // `if (x > limit) flush(); x = x + y;`
+    let case = scalars(
+        "fn f\n1: read x -> 2 3\n2: call g -> 3\n3: read x -> 4\n4: read y -> 5\n5: write x -> 6\n6: return
+         fn g\n1: icall t -> 2\n2: write x -> 3\n3: return
+         pair f 1 2 X via f 1 g 2\npair f 2 3 X via g 2 f 3\npair f 1 3 X\npair f 3 5 X",
+    );
+    let locks = classes(&case, &Options { implicated: [[site("f", 3), site("f", 5)]].into(), ..Options::default() });
+    let repair = locks.iter().find(|lock| lock.starts_with("repair")).expect("a repair");
+    assert!(["1..2", "1..3", "2..3", "3..5"].iter().all(|pair| repair.contains(pair)), "{locks:?}");
+}
+
+#[test]
 fn an_experiment_makes_a_pair_a_repair_with_the_same_mechanism() {
     let case = sections("read", "write", "");
     assert_eq!(classes(&case, &Options::default()), ["precaution Lock Mutex: 2..5 certified"]);

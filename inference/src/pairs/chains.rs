@@ -1,14 +1,16 @@
 //! Racing pairs that follow each other on one variable, as in `use(turn); turn++; if (turn == n) turn = 0`. They are one operation.
 //!
 //! A chain may become a repair without a failure of each pair, so it ends where an always-on lock would cover open-ended work.
+//! A call that itself races on the variable is no such work, but a step of the operation: `if (length + n > size) flush();`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use petgraph::unionfind::UnionFind;
 
-use super::candidate::{Candidate, Region, Unit};
+use super::candidate::{Candidate, Unit};
 use super::jobs::open_ended;
 use crate::context::Context;
+use crate::observed::code::Point;
 
 /// Candidates by number, each of which has an end in common with another.
 pub(crate) type Chain = BTreeSet<usize>;
@@ -16,10 +18,17 @@ pub(crate) type Chain = BTreeSet<usize>;
 /// The chains of two or more pairs.
 pub(crate) fn chains(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Chain> {
     let open_ended = open_ended(context);
+    let races = |pair: &Candidate| pair.unit == Unit::Address && pair.sites().any(|site| context.shared.conflicts(site).races);
+    let steps: BTreeSet<_> = candidates
+        .iter()
+        .filter(|pair| races(pair))
+        .flat_map(|pair| [pair.head(), pair.tail()].map(|end| (end, &pair.variables)))
+        .collect();
     let is_link = |pair: &Candidate| {
-        let is_brief = |region: &Region| pair.is_demonstrated() || !region.points().any(|point| open_ended.contains(&point));
-        let races = pair.sites().any(|site| context.shared.conflicts(site).races);
-        pair.unit == Unit::Address && races && pair.region.as_ref().is_ok_and(is_brief)
+        let is_other_work = |point: Point| {
+            open_ended.contains(&point) && !(context.code.call(point).is_some() && steps.contains(&(point, &pair.variables)))
+        };
+        races(pair) && pair.region.as_ref().is_ok_and(|region| pair.is_demonstrated() || !region.points().any(is_other_work))
     };
     let links: Vec<usize> = (0..candidates.len()).filter(|&n| is_link(&candidates[n])).collect();
     let (mut sets, mut first_at) = (UnionFind::new(candidates.len()), BTreeMap::new());

@@ -7,6 +7,7 @@ use similar::{ChangeTag, TextDiff};
 use crate::code::{Function, FunctionId, Linked};
 use crate::data::Data;
 use crate::flow::pointer::Name;
+use crate::flow::site::Frame;
 use crate::mutexes::{Guards, Under};
 use crate::version::Version;
 use crate::walk::Reached;
@@ -70,6 +71,13 @@ impl<'u> Compared<'u> {
 impl Build<'_> {
     pub(crate) fn is_changed(&self, function: &Function<'_>, line: u32) -> bool {
         self.changed.get(&function.outline.file).is_some_and(|lines| lines.contains(&line))
+    }
+
+    /// What is equal for a frame in both builds if the patch leaves its line: the file, and the line's place among those that are left.
+    pub(crate) fn unchanged(&self, frame: &Frame) -> Option<(&str, usize)> {
+        let (function, line) = (&self.version.code.functions[frame.function], frame.position[0]);
+        let above = self.changed.get(&function.outline.file).map_or(0, |lines| lines.range(..line).count());
+        (line > 0 && !self.is_changed(function, line)).then(|| (&*function.outline.file, line as usize - above))
     }
 
     /// The lines of a function that the other build lacks.

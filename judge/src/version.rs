@@ -41,7 +41,14 @@ impl<'u> Version<'u> {
                 routines.extend(own.callees.iter().filter(|_| function.outline.base == "_M_run"));
             }
         }
-        let is_open = |&(id, function): &(FunctionId, &Function<'u>)| callers[id].is_empty() || code.symbols[&function.symbol].is_taken;
+        // A module's call on a path that no execution can take still shows that the callee is its own.
+        let main_file = code.function("main").map(|main| &code.functions[main].outline.file);
+        let modules = code.functions.iter().enumerate().filter(|(_, own)| own.is_project && Some(&own.outline.file) != main_file);
+        let inner: BTreeSet<FunctionId> =
+            modules.flat_map(|(id, _)| code.called(id).filter_map(|symbol| code.function(symbol)).filter(move |&own| own != id)).collect();
+        let is_open = |&(id, function): &(FunctionId, &Function<'u>)| {
+            (callers[id].is_empty() && !inner.contains(&id)) || code.symbols[&function.symbol].is_taken
+        };
         entries.extend(code.functions.iter().enumerate().filter(|(_, function)| function.is_project).filter(is_open).map(|(id, _)| id));
         let manages = |act: &Act| match act {
             Act::Free(block) => matches!(block.root, Root::Parameter(_)) && block.hops.len() == 1,

@@ -79,6 +79,9 @@ impl Run<'_, '_> {
             }
             _ if external::gives_back(name) => Act::Free(object(0)),
             _ => {
+                if known.is_some_and(|known| known.blocking == Some(Blocking::Descriptor)) {
+                    self.record(&state, Act::Transfer);
+                }
                 self.touch(&mut state, known, arguments);
                 return vec![(state, Value::of(Pointer::new(Root::Unknown(result))))];
             }

@@ -60,6 +60,8 @@ pub(crate) enum Act {
     Notify,
     /// Waits in this function for a thread, a peer or the clock. A mutex that it releases meanwhile is not held at its site.
     Wait(Rc<str>),
+    /// Input or output.
+    Transfer,
     /// Starts a thread, with its function if that is an argument.
     Start(Option<FunctionId>),
     Join,

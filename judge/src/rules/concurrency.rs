@@ -16,7 +16,7 @@ use crate::version::Version;
 use crate::walk::Search;
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
-    process_wide(compared).or_else(|| closed_gap(compared))
+    process_wide(compared).or_else(|| closed_gap(compared)).or_else(|| transfers_in_gap(compared))
 }
 
 /// The data or the mutex of one object comes under a mutex of the whole process, which guarded nothing of that type before. That is
@@ -87,7 +87,8 @@ fn closed_gap(compared: &Compared<'_>) -> Option<Refusal> {
                     let found = after.searching(&data, |search| after.walk([site].into_iter(), search));
                     found.iter().filter_map(|reached| reached.access()?.0.leaf()).any(|leaf| data.leaves.contains(&leaf))
                 };
-                if is_in_gap(compared, before, earlier, work, mutex.as_ref()) && !uses_data() {
+                let is_work = |site: &Site| matches!(site.act, Act::Call { function, .. } if function == work);
+                if is_in_gap(compared, earlier, &is_work, mutex.as_ref()) && !uses_data() {
                     let (mutex, work) = (compared.told(mutex.as_ref()), after.code.functions[*function].name());
                     let message =
                         format!("holds {mutex} over {work}, for which the original releases it, so those calls no longer overlap");
@@ -99,10 +100,35 @@ fn closed_gap(compared: &Compared<'_>) -> Option<Refusal> {
     None
 }
 
-/// Whether a function calls `work` only without a mutex, after it has locked that and before it does again.
-fn is_in_gap(compared: &Compared<'_>, version: &Version<'_>, function: FunctionId, work: FunctionId, mutex: Option<&Name>) -> bool {
+/// The original released a mutex around a loop of input or output, and the patch keeps it.
+fn transfers_in_gap(compared: &Compared<'_>) -> Option<Refusal> {
+    let (before, after) = (&compared.before.version, &compared.after.version);
+    let is_repeated = |version: &Version<'_>, function: FunctionId, site: &Site| {
+        let (outline, block) = (version.code.functions[function].outline, site.place.0);
+        let outline::End::Jump { cases, others, .. } = &outline.blocks[block as usize].end else { return false };
+        let mut next = cases.iter().map(|case| case.1).chain(others.iter().copied());
+        site.act == Act::Transfer && next.any(|next| successors_of(outline, next).contains(&block))
+    };
+    for (holder, earlier) in after.standing().filter_map(|holder| Some((holder, compared.earlier(holder)?))) {
+        for site in after.facts[holder].sites.iter().filter(|site| !site.held.is_empty() && is_repeated(after, holder, site)) {
+            let mut mutexes = site.held.iter().map(|hold| compared.guards.name(&hold.mutex));
+            if let Some(mutex) =
+                mutexes.find(|mutex| is_in_gap(compared, earlier, &|own| is_repeated(before, earlier, own), mutex.as_ref()))
+            {
+                let message =
+                    format!("holds {} over a loop of input or output, for which the original releases it", compared.told(mutex.as_ref()));
+                return Some(Refusal::new(Rule::Concurrency, message).at(after.lines(&site.stack)));
+            }
+        }
+    }
+    None
+}
+
+/// Whether a function of the original does some work only without a mutex, after it has locked that and before it does again.
+fn is_in_gap(compared: &Compared<'_>, function: FunctionId, is_work: &dyn Fn(&Site) -> bool, mutex: Option<&Name>) -> bool {
+    let version = &compared.before.version;
     let (sites, is_it) = (&version.facts[function].sites, |own: &Pointer| compared.guards.name(own).as_ref() == mutex);
-    let calls = || sites.iter().filter(|site| matches!(site.act, Act::Call { function, .. } if function == work));
+    let calls = || sites.iter().filter(|site| is_work(site));
     let locks = || sites.iter().filter(|site| matches!(&site.act, Act::Acquire { hold, .. } if is_it(&hold.mutex)));
     let leads_to = |from: &Site, to: &Site| successors_of(version.code.functions[function].outline, from.place.0).contains(&to.place.0);
     let is_between =

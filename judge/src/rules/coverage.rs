@@ -44,7 +44,13 @@ impl Claims {
                 || compared.earlier(holder).is_none_or(|earlier| weight(before, earlier) != weight(after, holder))
         };
         let holders: Vec<FunctionId> = after.standing().filter(|&holder| weight(after, holder) > 0 && is_edited(holder)).collect();
-        let known = covered(compared, before, holders.iter().filter_map(|&holder| compared.earlier(holder)));
+        let mut known = covered(compared, before, holders.iter().filter_map(|&holder| compared.earlier(holder)));
+        // A function that takes over the critical section of a callee protects nothing new.
+        for (&holder, earlier) in holders.iter().filter_map(|holder| Some((holder, compared.earlier(*holder)?))) {
+            let kept: BTreeSet<FunctionId> = after.facts[holder].callees.iter().filter_map(|&callee| compared.earlier(callee)).collect();
+            let dropped = before.facts[earlier].callees.difference(&kept).copied();
+            covered(compared, before, dropped).into_iter().for_each(|(key, places)| *known.entry(key).or_default() += places);
+        }
         let mut claims = BTreeMap::<Leaf, BTreeSet<Claim>>::new();
         for (key, places) in covered(compared, after, holders.into_iter()) {
             if places > known.get(&key).copied().unwrap_or(0) {

@@ -57,6 +57,8 @@ pub fn preprocess(unit: &Unit, source: &str, more: &[OsString]) -> Result<String
 fn to_bitcode(unit: &Unit, source: &str, more: &[OsString], warnings: &[&str], scratch: &Path) -> Result<(Vec<u8>, String), CaptureError> {
     let out = scratch.join("recompiled.bc");
     let mut clang = front_end(unit, source, more, warnings)?;
+    // As when it was captured. With `optnone`, its functions would get other keys.
+    clang.arg("-disable-O0-optnone");
     let said = command::output(clang.args(["-emit-llvm-bc", "-disable-llvm-passes", "-o"]).arg(&out), "clang", source)?.stderr;
     let bitcode = fs::read(&out).map_err(|source| CaptureError::Read { path: out, source })?;
     Ok((bitcode, String::from_utf8_lossy(&said).into_owned()))

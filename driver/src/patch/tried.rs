@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use explorer::target::page::C11;
 use judge::{Refusal, Rule};
+use model::memory::MemoryModel;
 use report::bugs::Bug;
 
 use super::diff;
@@ -15,8 +17,10 @@ use super::workspace::{Overlay, Warnings};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
+use crate::build::units::order_sites;
 use crate::fix;
 use crate::fix::budget::Budget;
+use crate::fix::memory_orders::Classes;
 use crate::fix::probe::{Goal, Probe};
 use crate::fix::trial::{Conditions, limits};
 
@@ -51,12 +55,27 @@ pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, obs
     let mut search = opened.search(&[], conditions);
     search.verifier.warnings = Warnings::Own;
     let probe = Probe::first(opened.subject.clone(), conditions)?;
-    let original = first_failure(&mut search.verifier, probe, Failures::Unknown, Goal::DataRacesToo)?;
+    let mut original = first_failure(&mut search.verifier, probe, Failures::Unknown, Goal::DataRacesToo)?;
+    search_weak(&mut original, settings.memory_model)?;
     observer(Event::Patching(&file.display().to_string()));
-    Ok(Judged { unused, ..judge(&search, &original, overlay)? })
+    Ok(Judged { unused, ..judge(&search, &original, overlay, settings.memory_model)? })
 }
 
-fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay) -> Result<Judged, Failure> {
+/// If a version has passed so far, a failure in the C11 memory model takes the place of its search.
+fn search_weak(version: &mut Version<'_>, model: MemoryModel) -> Result<(), Failure> {
+    if model != MemoryModel::Sequential
+        && version.explored.found.failures.is_empty()
+        && !order_sites(&version.probe.subject().linked)?.is_empty()
+    {
+        let weak = version.probe.weak_failures(Classes::new())?;
+        if !weak.found.failures.is_empty() {
+            version.explored = weak;
+        }
+    }
+    Ok(())
+}
+
+fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {
     let verifier = &search.verifier;
     let Some(found) = original.explored.found.failures.first() else {
         let why =
@@ -67,13 +86,15 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay) -> R
     let mut bug = search.explain(original, found)?;
     search.add_uses(original, (found, original.explored.habits), &mut bug)?;
     let judged = Judged { bug: Some(bug), ..Judged::default() };
-    let version = match verifier.searched(&basis, overlay, found.first)? {
+    let mut version = match verifier.searched(&basis, overlay, found.first)? {
         Ok(version) => version,
         Err(refusals) => return Ok(Judged { refusals, ..judged }),
     };
+    search_weak(&mut version, model)?;
     if let Some(left) = version.explored.found.failures.first() {
         let bug = search.explain(&version, left)?;
-        let message = format!("leaves a failure: {} at {}: {}", bug.kind, bug.location, left.message);
+        let within = if version.explored.habits & C11 == 0 { "" } else { " in the C11 memory model" };
+        let message = format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, left.message);
         let schedule = original.probe.subject().project.store_text("tried.schedule", &version.probe.schedule(&version.explored, left))?;
         return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, message)], left: Some(bug), schedule: Some(schedule), ..judged });
     }

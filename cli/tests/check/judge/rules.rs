@@ -1,6 +1,6 @@
 //! Most of these patches remove the failure from their test, and are wrong for another caller.
 
-use super::{ADD, Edit, LOCKED_ADD, LOCKED_IS_EMPTY, accepts, built, cache, refuses, tried};
+use super::{ADD, Edit, LOCKED_ADD, LOCKED_IS_EMPTY, Sandbox, accepts, built, cache, refuses, tried};
 
 const LOCK: &str = "  pthread_mutex_lock(&cache->mutex);\n";
 const UNLOCK: &str = "  pthread_mutex_unlock(&cache->mutex);\n";
@@ -112,6 +112,47 @@ fn work_that_overlapped_still_does() {
 }
 
 #[test]
+fn a_loop_of_output_stays_outside_the_mutex() {
+    let (sandbox, unlock) = (built("atomfix cc -g -pthread journal.c -o app"), "  pthread_mutex_unlock(&mutex);\n");
+    let fill = "  entry->letter = 'a';\n";
+    let filled = ("journal.c", &*[unlock, fill].concat(), &*[fill, unlock].concat());
+    let kept =
+        [("journal.c", &*[unlock, "  for ("].concat(), "  for ("), ("journal.c", "  pthread_mutex_lock(&mutex);\n  flushes", "  flushes")];
+    refuses(&sandbox, &[filled, kept[0], kept[1]], &["concurrency: ", "holds mutex over a loop of input or output", "(flush)"]);
+}
+
+/// The cache with more code at the end of its file.
+fn cache_with(code: &str) -> Sandbox {
+    let sandbox = built(":");
+    sandbox.write("cache.c", sandbox.read("cache.c") + code);
+    sandbox.shell("atomfix cc -g -pthread cache.c cache_test.c -o app").has(0, &[]);
+    sandbox
+}
+
+#[test]
+fn a_function_that_is_called_only_on_a_dead_path_is_no_entry() {
+    let code =
+        "int cache_undo(struct cache *cache) { return cache->count--; }\nvoid cache_retry(struct cache *cache) {\n  int failed = 0;\n";
+    let sandbox = cache_with(&[code, LOCK, "  if (failed) cache_undo(cache);\n", UNLOCK, "}\n"].concat());
+    accepts(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY]);
+}
+
+#[test]
+fn a_wait_under_a_mutex_may_move_to_a_function_of_another_name() {
+    let code = "int usleep(unsigned);\nstatic void rest(void) {\n  usleep(1);\n}\nvoid cache_rest(struct cache *cache) {\n";
+    let sandbox = cache_with(&[code, LOCK, "  rest();\n", UNLOCK, "}\n"].concat());
+    accepts(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY, ("cache.c", "void rest(", "void nap("), ("cache.c", "  rest();", "  nap();")]);
+}
+
+#[test]
+fn taking_over_the_critical_section_of_a_callee_protects_nothing_new() {
+    let sandbox = built("atomfix cc -g -pthread rounds.c -o app");
+    let (lock, reset) = ("  pthread_mutex_lock(&mutex);\n", "  reset();\n");
+    let inlined = [lock, "  done = 0;\n  is_started = 1;\n  pthread_mutex_unlock(&mutex);\n"].concat();
+    accepts(&sandbox, &[("rounds.c", &[lock, "  is_started = 1;\n  pthread_mutex_unlock(&mutex);\n", reset].concat(), &inlined)]);
+}
+
+#[test]
 fn declarations_flags_and_other_branches_are_kept() {
     let sandbox = cache();
     let with =
@@ -145,6 +186,20 @@ fn an_early_timer_refuses_no_right_patch_and_excuses_no_sleep() {
     tried(&sandbox, &[("impatient.c", store, &locked)]).has(0, &["my.patch: verified"]);
     let sleeping = [store, "  nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);\n"].concat();
     refuses(&sandbox, &[("impatient.c", store, &sleeping)], &["failure: the patch leaves a failure: assert"]);
+}
+
+#[test]
+fn memory_orders_count_before_and_after_the_patch() {
+    let build = "atomfix cc -g -pthread publish.c -o app";
+    let (sandbox, value) = (built(build), "  atomic_store_explicit(&value, 1, memory_order_relaxed);\n");
+    let flag = |order: &str| format!("  atomic_store_explicit(&is_ready, 1, memory_order_{order});\n");
+    let (wrong, [weak, right]) = (flag("release") + value, ["relaxed", "release"].map(|order| [value, &flag(order)].concat()));
+    accepts(&sandbox, &[("publish.c", &wrong, &right)]);
+    refuses(&sandbox, &[("publish.c", &wrong, &weak)], &["leaves a failure in the C11 memory model: assert"]);
+    sandbox
+        .shell(&format!("patch -p1 <my.patch; {build}; atomfix replay app.atomfix/tried.schedule"))
+        .has(1, &["the same failure as recorded"]);
+    accepts(&sandbox, &[("publish.c", &weak, &right)]);
 }
 
 #[test]

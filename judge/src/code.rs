@@ -55,6 +55,8 @@ pub(crate) struct Code<'u> {
     pub(crate) functions: Vec<Function<'u>>,
     pub(crate) symbols: BTreeMap<Rc<str>, Symbol<'u>>,
     pub(crate) units: Vec<Linked<'u>>,
+    /// The functions whose address is taken, but kept nowhere.
+    pub(crate) lent: BTreeSet<FunctionId>,
     tables: Vec<Table>,
     /// For each unit and record, whether it is the project's.
     own_records: Vec<Vec<bool>>,
@@ -107,7 +109,7 @@ impl<'u> Code<'u> {
             symbols.entry(function.symbol.clone()).and_modify(|symbol| symbol.function = Some(id));
         }
         let own_records = units.iter().map(|linked| linked.unit.records.iter().map(|record| is_project(&record.file)).collect()).collect();
-        Self { functions, symbols, units: units.to_vec(), tables, own_records }
+        Self { functions, symbols, units: units.to_vec(), lent: BTreeSet::new(), tables, own_records }
     }
 
     /// A symbol that a function names.

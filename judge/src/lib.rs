@@ -13,6 +13,8 @@ mod witness;
 
 mod code;
 
+mod lent;
+
 mod flow;
 
 mod version;

@@ -8,6 +8,7 @@ use crate::code::{Code, Function, FunctionId, Linked};
 use crate::flow::analyze;
 use crate::flow::pointer::Root;
 use crate::flow::site::{Act, Facts, Frame, Site};
+use crate::lent::lent;
 use crate::verdict::Line;
 use crate::witness::{Side, Spot};
 
@@ -26,7 +27,8 @@ pub(crate) struct Version<'u> {
 
 impl<'u> Version<'u> {
     pub(crate) fn new(units: &[Linked<'u>], is_project: &dyn Fn(&str) -> bool) -> Self {
-        let code = Code::link(units, is_project);
+        let mut code = Code::link(units, is_project);
+        code.lent = lent(&code);
         let (facts, mut callers) = (analyze(&code), vec![Vec::new(); code.functions.len()]);
         let (mut entries, mut routines) = (BTreeSet::new(), BTreeSet::new());
         for ((id, function), own) in code.functions.iter().enumerate().zip(&facts) {
@@ -47,7 +49,7 @@ impl<'u> Version<'u> {
         let inner: BTreeSet<FunctionId> =
             modules.flat_map(|(id, _)| code.called(id).filter_map(|symbol| code.function(symbol)).filter(move |&own| own != id)).collect();
         let is_open = |&(id, function): &(FunctionId, &Function<'u>)| {
-            (callers[id].is_empty() && !inner.contains(&id)) || code.symbols[&function.symbol].is_taken
+            (callers[id].is_empty() && !inner.contains(&id)) || (code.symbols[&function.symbol].is_taken && !code.lent.contains(&id))
         };
         entries.extend(code.functions.iter().enumerate().filter(|(_, function)| function.is_project).filter(is_open).map(|(id, _)| id));
         let manages = |act: &Act| match act {

@@ -42,6 +42,8 @@ pub struct Symbol {
     pub definition: Option<Definition>,
     /// Whether it is a function that is used otherwise than by calling it, or runs before `main`.
     pub is_taken: bool,
+    /// Whether it is local, and only ever called or passed to a call.
+    pub is_only_passed: bool,
     /// What it is a second name of.
     pub alias_of: Option<SymbolId>,
 }

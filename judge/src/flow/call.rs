@@ -66,6 +66,7 @@ impl Run<'_, '_> {
         let is_for_project = code.functions[self.frames[0].function].is_project && self.facts.cost < EXHAUSTED;
         if function.is_project {
             self.note_callee(&state, id, arguments, is_invoked);
+            self.lend(&state, arguments);
         }
         // On a cycle of calls, a callee's facts were made without the others, and understate what following it takes.
         let may_follow = self.frames.iter().all(|frame| frame.function != id) && self.facts.cost < HOPELESS;
@@ -97,6 +98,18 @@ impl Run<'_, '_> {
             }
         }
         vec![(state, Value::of(returned.unwrap_or_else(|| Pointer::new(Root::Unknown(result)))))]
+    }
+
+    /// A function that is lent to a call runs under the mutexes that the caller holds.
+    fn lend(&mut self, state: &State, arguments: &[Value]) {
+        for argument in arguments.iter().filter_map(Value::pointer) {
+            if let Root::Global(symbol) = &argument.root
+                && let Some(function) = self.code.function(symbol).filter(|function| self.code.lent.contains(function))
+            {
+                self.facts.callees.insert(function);
+                self.record(state, Act::Call { function, arguments: Vec::new(), is_used: true, is_invoked: true });
+            }
+        }
     }
 
     /// Notes a call of the project's code, and whether that is a member of a type which the caller gets as a template argument.

@@ -39,6 +39,7 @@ impl<'m> Declarations<'m> {
                 name: places.symbol(value),
                 readable: demangle(&value.name()).filter(|_| value.name().starts_with("_Z")).unwrap_or_else(|| value.name()),
                 is_taken: variable.is_none() && (value.is_taken() || constructors.contains(&value)),
+                is_only_passed: value.is_local() && value.users().all(|user| user.as_instruction().is_some_and(|own| own.is_call())),
                 alias_of: value.aliasee().and_then(|_| symbols.get(&resolve(value)).copied()),
                 definition: is_defined.then(|| Definition {
                     linkage: value.linkage(),

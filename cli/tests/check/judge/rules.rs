@@ -138,6 +138,19 @@ fn a_function_that_is_called_only_on_a_dead_path_is_no_entry() {
 }
 
 #[test]
+fn a_function_that_is_passed_and_not_kept_runs_under_the_mutex_of_its_caller() {
+    let with = |body: &str, [lock, unlock]: [&str; 2]| {
+        let search = format!("int (*kept)(struct cache *);\nint search(struct cache *cache, int (*test)(struct cache *)) {{ {body} }}\n");
+        let test = "static int is_full(struct cache *cache) { return cache->count > 9; }\nvoid cache_trim(struct cache *cache) {\n";
+        cache_with(&[&search, test, lock, "  search(cache, is_full);\n", unlock, "}\n"].concat())
+    };
+    let (edits, bare) = ([LOCKED_ADD, LOCKED_IS_EMPTY], ["coverage: ", "is_full still reads it"]);
+    accepts(&with("return test && test(cache);", [LOCK, UNLOCK]), &edits);
+    refuses(&with("return test && test(cache);", ["", ""]), &edits, &bare);
+    refuses(&with("kept = test; return test(cache);", [LOCK, UNLOCK]), &edits, &bare);
+}
+
+#[test]
 fn a_wait_under_a_mutex_may_move_to_a_function_of_another_name() {
     let code = "int usleep(unsigned);\nstatic void rest(void) {\n  usleep(1);\n}\nvoid cache_rest(struct cache *cache) {\n";
     let sandbox = cache_with(&[code, LOCK, "  rest();\n", UNLOCK, "}\n"].concat());

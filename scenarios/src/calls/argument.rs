@@ -1,0 +1,174 @@
+//! The ways to write an argument for a parameter. The compiler decides later which of them it accepts.
+
+use std::collections::BTreeSet;
+
+use crate::declarations::{Language, Parameter, Shape, Type};
+
+/// Stands for the value in an argument's code.
+pub const HOLE: &str = "$";
+
+/// What the value of an argument means.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Domain {
+    /// It has none.
+    Fixed,
+    /// A small number.
+    Number,
+    /// One of these numbers.
+    Choice(Vec<i64>),
+    /// One of a few constant strings, which are also relative paths.
+    Name,
+    /// A block of the heap for this call alone, with such a string in it.
+    Item,
+    /// Which callback.
+    Callback,
+    /// The result of an earlier call, of the type with this spelling.
+    Handle(String),
+    /// The object of the call.
+    Object,
+    /// A second object.
+    Other,
+}
+
+/// One way to write an argument.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Argument {
+    /// What its value means.
+    pub domain: Domain,
+    /// The expression, with [`HOLE`] for the value.
+    pub code: String,
+    /// If the expression initializes a variable, which is passed in its place: the variable's type.
+    pub variable: Option<String>,
+    /// What the call may store there.
+    pub output: Option<Type>,
+    /// The result and the parameters of the function that it needs.
+    pub function: Option<(String, Vec<String>)>,
+}
+
+/// What the ways depend on.
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub(super) language: Language,
+    /// The types that some function returns.
+    pub(super) handles: &'a BTreeSet<String>,
+}
+
+impl Argument {
+    pub(super) fn new(domain: Domain, code: impl Into<String>) -> Self {
+        Self { domain, code: code.into(), variable: None, output: None, function: None }
+    }
+
+    fn within(self, wrap: impl Fn(&str) -> String) -> Self {
+        Self { code: wrap(&self.code), ..self }
+    }
+
+    fn stored(self, of: &str, output: Option<&Type>) -> Self {
+        Self { variable: Some(of.to_owned()), output: output.cloned(), ..self }
+    }
+}
+
+/// Lists of arguments for one parameter, the likeliest first. Only a pack has other lengths than one.
+pub(super) fn ways(context: Context<'_>, parameter: &Parameter) -> Vec<Vec<Argument>> {
+    let of = &parameter.of;
+    let single = match &of.shape {
+        Shape::Pack => {
+            let number = || Argument::new(Domain::Number, HOLE);
+            return [
+                vec![vec![number()], vec![], vec![number(), number()]],
+                dependent().into_iter().skip(1).map(|one| vec![one]).collect(),
+            ]
+            .concat();
+        }
+        Shape::Dependent if parameter.is_output => {
+            let number = Type { spelling: "int".to_owned(), shape: Shape::Integer };
+            let callbacks = dependent().into_iter().filter(|way| way.domain == Domain::Callback).map(|way| way.stored("auto", None));
+            [Argument::new(Domain::Fixed, "0").stored("int", Some(&number))].into_iter().chain(callbacks).collect()
+        }
+        Shape::Subject => vec![Argument::new(Domain::Other, "*$")],
+        _ if context.handles.contains(&of.spelling) => vec![Argument::new(Domain::Handle(of.spelling.clone()), HOLE)],
+        _ if parameter.is_output => {
+            let empty = Argument::new(Domain::Fixed, "{}");
+            let initial = if matches!(of.shape, Shape::Record { .. }) { values(context, of) } else { Vec::new() };
+            [empty].into_iter().chain(initial).map(|value| value.stored(&of.spelling, Some(of))).collect()
+        }
+        _ => values(context, of),
+    };
+    single.into_iter().map(|one| vec![one]).collect()
+}
+
+fn dependent() -> Vec<Argument> {
+    let callbacks = ["api_function<void, int>{$}", "api_function<void>{$}", "api_callback<void>{$}", "api_callback<bool>{$}"];
+    let others = [Argument::new(Domain::Name, "std::string($)"), Argument::new(Domain::Number, "std::chrono::hours($)")];
+    [Argument::new(Domain::Number, HOLE)]
+        .into_iter()
+        .chain(callbacks.map(|code| Argument::new(Domain::Callback, code)))
+        .chain(others)
+        .collect()
+}
+
+fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
+    let (name, is_cxx) = (&of.spelling, context.language == Language::Cxx);
+    let one = |domain, code: &str| vec![Argument::new(domain, code)];
+    let inside = |inner: &Type, wrap: &dyn Fn(&str) -> String| -> Vec<Argument> {
+        let plain = values(context, inner).into_iter().filter(|value| value.variable.is_none() && value.domain != Domain::Item);
+        plain.map(|value| value.within(wrap)).collect()
+    };
+    match &of.shape {
+        Shape::Bool => one(Domain::Choice(vec![0, 1]), if is_cxx { "bool($)" } else { HOLE }),
+        Shape::Byte | Shape::Integer | Shape::Real if is_cxx && name != "int" => one(Domain::Number, &format!("({name})$")),
+        Shape::Byte | Shape::Integer | Shape::Real => one(Domain::Number, HOLE),
+        Shape::Enum(values) if !values.is_empty() => {
+            one(Domain::Choice(values.clone()), &if is_cxx { format!("({name})$") } else { HOLE.into() })
+        }
+        Shape::Text => one(Domain::Name, HOLE),
+        // Long, so that a timed wait is a wait.
+        Shape::Duration => one(Domain::Number, &format!("std::chrono::duration_cast<{name}>(std::chrono::hours($))")),
+        Shape::Pointer { target, is_const } => pointers(context, of, target, *is_const),
+        Shape::FunctionPointer { result, parameters } => {
+            vec![Argument { function: Some((result.clone(), parameters.clone())), ..Argument::new(Domain::Callback, HOLE) }]
+        }
+        Shape::Callable(result) => one(Domain::Callback, &format!("api_callback<{result}>{{$}}")),
+        Shape::Owner(inner) => inside(inner, &|value| format!("{name}(new {}({value}))", inner.spelling)),
+        Shape::Optional(inner) => inside(inner, &|value| format!("{name}({value})")),
+        Shape::Sequence(element) => {
+            [inside(element, &|value| format!("{name}{{{value}}}")), one(Domain::Fixed, &format!("{name}()"))].concat()
+        }
+        Shape::Pair(parts) => {
+            let [first, second] = [0, 1].map(|at| inside(&parts[at], &str::to_owned).into_iter().next());
+            let Some((first, second)) = first.zip(second) else { return Vec::new() };
+            let constant = if second.domain == Domain::Name { "\"a\"" } else { "1" };
+            let second = if second.domain == first.domain { second.code } else { second.code.replace(HOLE, constant) };
+            vec![first.within(|first| format!("{name}({first}, {second})"))]
+        }
+        Shape::Record { is_complete: true, .. } if is_cxx => {
+            let made = [(Domain::Name, "($)"), (Domain::Number, "{$}"), (Domain::Fixed, "()")];
+            made.map(|(domain, rest)| Argument::new(domain, format!("{name}{rest}"))).into()
+        }
+        Shape::Record { is_complete: true, .. } => one(Domain::Fixed, &format!("({name}){{0}}")),
+        Shape::Dependent => dependent(),
+        _ => Vec::new(),
+    }
+}
+
+fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> Vec<Argument> {
+    let (name, is_cxx) = (&of.spelling, context.language == Language::Cxx);
+    let cast =
+        |domain| vec![Argument::new(domain, if is_cxx || target.shape == Shape::Byte { format!("({name})$") } else { HOLE.to_owned() })];
+    // The library may keep the pointer, or take it for an array with a small length.
+    let zeroed = || Argument::new(Domain::Fixed, format!("({name})calloc(8, sizeof({}))", target.spelling));
+    match &target.shape {
+        Shape::Subject => vec![Argument::new(Domain::Other, HOLE)],
+        Shape::Byte if is_const && target.spelling == "char" => vec![Argument::new(Domain::Name, HOLE)],
+        Shape::Void | Shape::Byte => cast(if is_const { Domain::Name } else { Domain::Item }),
+        Shape::Record { .. } if let Some(handle) = context.handles.iter().find(|handle| name.strip_prefix("const ") == Some(handle)) => {
+            vec![Argument::new(Domain::Handle(handle.clone()), HOLE)]
+        }
+        Shape::Record { is_complete: false, .. } | Shape::Dependent | Shape::Other | Shape::Iterator => Vec::new(),
+        Shape::Record { .. } if is_cxx => vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling))],
+        Shape::Text | Shape::Sequence(_) | Shape::Optional(_) | Shape::Owner(_) | Shape::Pair(_) | Shape::Callable(_) => {
+            vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling)).stored(name, Some(of).filter(|_| !is_const))]
+        }
+        Shape::Record { .. } => vec![zeroed()],
+        _ => vec![zeroed().stored(name, Some(of).filter(|_| !is_const))],
+    }
+}

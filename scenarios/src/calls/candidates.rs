@@ -1,0 +1,218 @@
+//! From declarations to the operations that might compile.
+
+use std::collections::BTreeSet;
+
+use super::argument::{Argument, Context, Domain, HOLE, ways};
+use super::operation::{Callee, Operation, Role};
+use crate::declarations::{Declared, Form, Function, Language, Parameter, Shape, Type};
+use crate::reach::Reach;
+use crate::rules::{Mark, Rules};
+
+/// So many ways to call one function are tried.
+const MOST_WAYS: usize = 32;
+/// The interpreter passes so many values.
+const MOST_ARGUMENTS: usize = 12;
+
+/// The ways to call one function, the likeliest first; or why there is none.
+#[derive(Clone, Debug)]
+pub struct Candidates {
+    /// As [`Operation::name`].
+    pub name: String,
+    /// Never empty.
+    pub ways: Result<Vec<Operation>, String>,
+}
+
+/// The candidates for each function of the type with this name.
+#[must_use]
+pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &Rules) -> Vec<Candidates> {
+    let handles = handles(declared);
+    let context = Context { language, handles: &handles };
+    let own =
+        |role, code: String| Candidates { name: name.to_owned(), ways: Ok(vec![operation(name, "", role, Callee::Expression(code))]) };
+    let factory = rules.of(name).find_map(|rule| rule.factory.clone());
+    let mut all = Vec::new();
+    for function in &declared.functions {
+        let name = match function.form {
+            Form::Constructor => name.to_owned(),
+            Form::Method | Form::Static => format!("{name}::{}", function.name),
+            Form::Free if function.name.starts_with("operator") => format!("{name}::{}", function.name),
+            Form::Free => function.name.clone(),
+        };
+        for role in roles(function, declared).into_iter().filter(|role| factory.is_none() || *role == Role::Call) {
+            let ways = if rules.marks(&name, Mark::Skip) && function.form != Form::Constructor {
+                Err("atomfix.toml skips it".to_owned())
+            } else {
+                operations(context, (&name, role), function, declared, rules)
+            };
+            all.push(Candidates { name: name.clone(), ways });
+        }
+    }
+    let is_class = declared.functions.iter().any(|function| function.form != Form::Free);
+    let makes = |role| all.iter().any(|one: &Candidates| one.ways.iter().flatten().any(|way| way.role == role));
+    match factory {
+        Some(code) if language == Language::Cxx => all.push(own(Role::Lend, format!("api_object({code})"))),
+        Some(code) => all.push(own(Role::Lend, code)),
+        None if is_class && !declared.functions.iter().any(needs_no_argument) => {
+            all.push(own(Role::Make, format!("new {}()", declared.spelling)));
+        }
+        None if !is_class && !makes(Role::Make) && is_complete(&declared.subject) => all.push(own(Role::Lend, zeroed(declared))),
+        None => {}
+    }
+    if is_class {
+        all.push(Candidates {
+            name: format!("~{name}"),
+            ways: Ok(vec![operation(&format!("{name}::~"), "", Role::Delete, Callee::Expression(format!("delete {HOLE}")))]),
+        });
+    }
+    all
+}
+
+/// libclang may not list a default constructor.
+fn needs_no_argument(function: &Function) -> bool {
+    function.form == Form::Constructor && function.parameters.iter().all(|parameter| parameter.has_default)
+}
+
+fn is_complete(of: &Type) -> bool {
+    matches!(of.shape, Shape::Record { is_complete: true, .. })
+}
+
+fn zeroed(declared: &Declared) -> String {
+    format!("({0} *)calloc(1, sizeof({0}))", declared.spelling)
+}
+
+fn operation(name: &str, place: &str, role: Role, callee: Callee) -> Operation {
+    Operation {
+        name: name.to_owned(),
+        place: place.to_owned(),
+        role,
+        callee,
+        arguments: Vec::new(),
+        resolved: None,
+        reach: Reach::default(),
+    }
+}
+
+/// The classes, and pointers to them, that functions return and that have no meaning of their own.
+fn handles(declared: &Declared) -> BTreeSet<String> {
+    let is_handle = |of: &&Type| match &of.shape {
+        Shape::Record { .. } => true,
+        Shape::Pointer { target, .. } | Shape::Owner(target) => matches!(target.shape, Shape::Record { .. }),
+        _ => false,
+    };
+    let results = declared.functions.iter().filter(|function| function.form == Form::Method || object_at(function).is_some());
+    // A structure that a function also takes by value, and whose fields say all, is a value. A template's result is not known yet.
+    let is_value = |of: &Type| matches!(&of.shape, Shape::Record { fields, .. } if !fields.is_empty() && fields.iter().all(|(_, field)| field.target().is_none()));
+    results.map(|function| &function.result).filter(is_handle).filter(|of| !is_value(of)).map(|of| of.spelling.clone()).collect()
+}
+
+fn object_at(function: &Function) -> Option<usize> {
+    let is_object = |parameter: &Parameter| parameter.of.shape == Shape::Subject || parameter.of.points_to_subject();
+    function.parameters.iter().position(is_object).filter(|_| matches!(function.form, Form::Free | Form::Static))
+}
+
+fn output_at(function: &Function) -> Option<usize> {
+    function.parameters.iter().position(|parameter| parameter.of.target().is_some_and(Type::points_to_subject))
+}
+
+fn roles(function: &Function, declared: &Declared) -> Vec<Role> {
+    let result = &function.result;
+    let is_smart = matches!(&result.shape, Shape::Owner(inner) if inner.shape == Shape::Subject);
+    let has_factory = || declared.functions.iter().any(|other| other.result.points_to_subject() && object_at(other).is_none());
+    match (function.form, object_at(function)) {
+        (Form::Constructor, _) if function.parameters.iter().any(|parameter| parameter.of.shape == Shape::Subject) => vec![],
+        (Form::Constructor, _) => vec![Role::Make],
+        (Form::Method, _) => vec![Role::Call],
+        (Form::Free, Some(at)) if is_complete(&declared.subject) && function.parameters[at].of.points_to_subject() && !has_factory() => {
+            vec![Role::Call, Role::Initialize]
+        }
+        (_, Some(_)) => vec![Role::Call],
+        (Form::Free, None)
+            if result.points_to_subject()
+                || output_at(function) == Some(0)
+                || output_at(function).is_some_and(|at| at + 1 == function.parameters.len()) =>
+        {
+            vec![Role::Make]
+        }
+        (_, None) if result.points_to_subject() || is_smart || result.shape == Shape::Subject => vec![Role::Lend],
+        (_, None) => vec![],
+    }
+}
+
+fn operations(
+    context: Context<'_>,
+    (name, role): (&str, Role),
+    function: &Function,
+    declared: &Declared,
+    rules: &Rules,
+) -> Result<Vec<Operation>, String> {
+    if function.result.shape == Shape::Iterator || function.parameters.iter().any(|parameter| parameter.of.shape == Shape::Iterator) {
+        return Err("it uses iterators".to_owned());
+    }
+    // The name is the standard's, for a form of assignment.
+    if function.name.rsplit("::").next() == Some("swap") && function.parameters.iter().all(|parameter| parameter.of.shape == Shape::Subject)
+    {
+        return Err("it assigns the whole object".to_owned());
+    }
+    let mut lists: Vec<Vec<Argument>> = vec![Vec::new()];
+    for (at, parameter) in function.parameters.iter().enumerate() {
+        // A default size is rarely small enough for a container to fill up.
+        if parameter.has_default && !(at == 0 && role != Role::Call && parameter.of.shape == Shape::Integer) {
+            break;
+        }
+        let ways = match () {
+            () if Some(at) == object_at(function) => {
+                let code = if parameter.of.points_to_subject() { HOLE } else { "*$" };
+                vec![vec![Argument::new(Domain::Object, code)]]
+            }
+            () if role == Role::Make && Some(at) == output_at(function) => vec![vec![Argument::new(Domain::Object, "&$")]],
+            () => for_role(ways(context, parameter), role, parameter),
+        };
+        if ways.is_empty() {
+            return Err(format!("no value of `{}` can be made", parameter.of.spelling));
+        }
+        // By the sum of their ranks, so that the limit does not cost one parameter all its later ways.
+        let mut longer: Vec<_> = lists
+            .iter()
+            .enumerate()
+            .flat_map(|(i, list)| ways.iter().enumerate().map(move |(j, way)| (i + j, [&list[..], way].concat())))
+            .collect();
+        longer.sort_by_key(|(rank, _)| *rank);
+        lists = longer.into_iter().map(|(_, list)| list).take(MOST_WAYS).collect();
+    }
+    lists.retain(|list| list.len() <= MOST_ARGUMENTS);
+    if let Some(rule) = rules.of(name).find(|rule| !rule.values.is_empty()) {
+        let numbers = lists.iter_mut().flatten().filter(|argument| argument.domain == Domain::Number);
+        numbers.for_each(|argument| argument.domain = Domain::Choice(rule.values.clone()));
+    }
+    let written = |suffix: &str| match function.form {
+        Form::Constructor => Callee::Function(format!("new {}", declared.spelling)),
+        Form::Method => Callee::Method(format!("{}{suffix}", function.name)),
+        Form::Static => Callee::Function(format!("{}::{}{suffix}", declared.spelling, function.name)),
+        Form::Free => Callee::Function(format!("{}{suffix}", function.name)),
+    };
+    let is_named = function.form != Form::Constructor && !function.name.starts_with("operator");
+    let suffixes: &[&str] = if function.is_template && is_named { &["", "<int>"] } else { &[""] };
+    let make =
+        |suffix, list: &Vec<Argument>| Operation { arguments: list.clone(), ..operation(name, &function.place, role, written(suffix)) };
+    let all: Vec<_> = suffixes.iter().flat_map(|suffix| lists.iter().map(|list| make(suffix, list))).collect();
+    if all.is_empty() { Err("it has too many parameters".to_owned()) } else { Ok(all) }
+}
+
+/// Before the first object there are no handles. Settings and allocators are mostly optional, so null is a further value there.
+fn for_role(mut ways: Vec<Vec<Argument>>, role: Role, parameter: &Parameter) -> Vec<Vec<Argument>> {
+    if role == Role::Call {
+        return ways;
+    }
+    ways.retain(|way| way.iter().all(|argument| !matches!(argument.domain, Domain::Handle(_) | Domain::Other)));
+    let null = format!("({})0", parameter.of.spelling);
+    match parameter.of.target().map(|target| &target.shape) {
+        Some(Shape::Record { .. } | Shape::Subject | Shape::Other) => match ways.first().and_then(|way| way.first()) {
+            Some(value) => vec![
+                vec![Argument::new(Domain::Choice(vec![0, 1]), format!("({HOLE} ? {} : {null})", value.code))],
+                vec![Argument::new(Domain::Fixed, null)],
+            ],
+            None => vec![vec![Argument::new(Domain::Fixed, null)]],
+        },
+        _ => ways,
+    }
+}

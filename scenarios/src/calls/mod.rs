@@ -1,0 +1,14 @@
+//! The calls that tests can make of a type: how each argument is written, and which values it takes.
+
+mod argument;
+
+mod operation;
+
+mod candidates;
+
+mod api;
+
+pub use api::{Api, LeftOut};
+pub use argument::{Argument, Domain, HOLE};
+pub use candidates::{Candidates, candidates};
+pub use operation::{Callee, Operation, OperationId, Role};

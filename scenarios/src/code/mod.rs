@@ -1,0 +1,15 @@
+//! The C and C++ of tests: the interpreter that runs any scenario of a type, and the plain test of one.
+
+mod support;
+
+mod statement;
+
+pub mod interpreter;
+
+pub mod protocol;
+
+pub mod test;
+
+pub mod table;
+
+pub use support::{SUPPORT_NAME, support};

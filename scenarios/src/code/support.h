@@ -1,0 +1,113 @@
+/* Written by `atomfix api`: values for generated calls, and their results as text. */
+#include <assert.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { API_TEXT = 400, API_ITEMS = 120 };
+
+/* Blocks of the heap that begin with "a", "b" or "c". The library may keep or free them. */
+static void *api_item[API_ITEMS];
+static int api_item_count;
+
+static inline void api_make_items(int count) {
+    for (; api_item_count < count; api_item_count++) {
+        api_item[api_item_count] = calloc(1, 256);
+        *(char *)api_item[api_item_count] = (char)('a' + api_item_count % 3);
+    }
+}
+
+static inline void api_text(char *out, const char *text) {
+    size_t at = 0;
+    while (out[at]) at++;
+    for (; *text && at + 1 < API_TEXT; text++) out[at++] = *text >= ' ' && *text <= '~' ? *text : '?';
+    out[at] = 0;
+}
+
+static inline void api_integer(char *out, long long value) {
+    char text[32];
+    snprintf(text, sizeof text, "%lld", value);
+    api_text(out, text);
+}
+
+/* Sums in another order may differ in their last digits. */
+static inline void api_real(char *out, double value) {
+    char text[32];
+    snprintf(text, sizeof text, "%.5g", value);
+    api_text(out, text);
+}
+
+/* Addresses depend on the schedule, and what they point to may be gone. */
+static inline void api_pointer(char *out, const volatile void *pointer) {
+    int item = 0;
+    while (item < api_item_count && api_item[item] != pointer) item++;
+    api_text(out, !pointer ? "null" : item < api_item_count ? "item " : "pointer");
+    if (pointer && item < api_item_count) api_integer(out, item);
+}
+
+/* Takes back the field that begins at `start` if its value, which begins at `value`, is zero or empty. */
+static inline void api_drop_empty(char *out, size_t start, size_t value) {
+    const char *text = out + value;
+    if (!strcmp(text, "0") || !strcmp(text, "{}") || !strcmp(text, "[]") || !strcmp(text, "\"\"") || !*text) out[start] = 0;
+}
+
+/* After the threads, the callbacks that a call runs are part of its result. */
+static __thread char *api_observed;
+static __thread int api_is_nested;
+static void (*api_nested)(int object);
+
+static inline void api_called(int callback) {
+    if (api_observed && !api_is_nested) api_text(api_observed, callback % 2 ? "g()" : "f()");
+    if (callback < 2 || api_is_nested || !api_nested) return;
+    api_is_nested = 1;
+    api_nested(callback - 2);
+    api_is_nested = 0;
+}
+
+/* Whether the results, joined by " | ", are one of the strings before the null pointer. Prints them if not. */
+static inline int api_is_one_of(char (*results)[API_TEXT], int count, const char *const *expected) {
+    static char all[40 * (API_TEXT + 3)];
+    int at;
+    for (at = 0; at < count; at++) strcat(strcat(all, at ? " | " : ""), results[at]);
+    for (; *expected; expected++)
+        if (!strcmp(all, *expected)) return 1;
+    fprintf(stderr, "no sequential order gives: %s\n", all);
+    return 0;
+}
+
+#ifdef __cplusplus
+#include <chrono>
+#include <memory>
+#include <string>
+#include <thread>
+#include <unistd.h>
+
+template <class R> struct api_callback {
+    int number;
+    template <class... A> R operator()(A &&...) const { return api_called(number), R(); }
+};
+template <class R, class... A> struct api_function {
+    int number;
+    R operator()(A...) const { return api_called(number), R(); }
+};
+
+template <class T> T *api_object(T *object) { return object; }
+template <class T> T *api_object(T &object) { return &object; }
+template <class T> T *api_object(std::shared_ptr<T> &&object) { return (new std::shared_ptr<T>(object))->get(); }
+template <class T, class D> T *api_object(std::unique_ptr<T, D> &&object) { return object.release(); }
+#else
+int usleep(unsigned), chdir(const char *);
+char *mkdtemp(char *);
+#endif
+
+static inline void api_enter_new_folder(void) {
+    char name[] = "scratch-XXXXXX";
+    if (!mkdtemp(name) || chdir(name)) abort();
+}
+
+#ifdef __cpp_exceptions
+#define API_TRY(out, ...) try { __VA_ARGS__ } catch (...) { api_text(out, "throws"); }
+#else
+#define API_TRY(out, ...) { __VA_ARGS__ }
+#endif

@@ -1,0 +1,119 @@
+//! Learns what the operations are by running them on one thread: which make an object, which destroy it, which change it, which read it.
+
+use std::collections::BTreeMap;
+
+use model::report::FailureKind;
+
+use super::engine::{Engine, Mode, Pace, Run, is_hang};
+use crate::calls::{Api, Domain, LeftOut, OperationId, Role};
+use crate::scenario::{Call, Scenario};
+
+/// The values that constructors are tried with. A capacity of one or two fills up soon, and zero often selects another mode.
+const SIZES: [i64; 5] = [2, 1, 0, 4, 16];
+/// So many calls look at an object to see whether another call has changed it.
+const MOST_READERS: usize = 24;
+
+/// The operations by what they do.
+#[derive(Clone, Debug, Default)]
+pub struct Calibrated {
+    /// The calls that give an object.
+    pub makers: Vec<Call>,
+    /// What destroys one.
+    pub destroy: Option<OperationId>,
+    /// What scenarios may call.
+    pub calls: Vec<OperationId>,
+    /// Those that return on a new object, and change what it answers.
+    pub writers: Vec<OperationId>,
+    /// Those that return on a new object, with a result or after a callback.
+    pub readers: Vec<OperationId>,
+    /// Those that wait on a new object.
+    pub blocking: Vec<OperationId>,
+    /// What scenarios do not call.
+    pub left_out: Vec<LeftOut>,
+}
+
+/// Without `makers` the type cannot be tested. Once `is_late` holds, the remaining operations are taken for writers.
+pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool) -> Calibrated {
+    let mut found = Calibrated::default();
+    let mut usable = Vec::new();
+    for (id, operation) in api.numbered() {
+        match api.hazard(id) {
+            Some(why) => found.left_out.push(LeftOut { name: operation.name.clone(), why }),
+            None => usable.push(id),
+        }
+    }
+    let with_role = |role| usable.iter().copied().filter(move |id| api[*id].role == role);
+    let initializers: Vec<_> = with_role(Role::Initialize).filter(|id| api[*id].reach.initializes).collect();
+    let makers = if initializers.is_empty() { with_role(Role::Make).chain(with_role(Role::Lend)).collect() } else { initializers };
+    for (&maker, size) in makers.iter().flat_map(|maker| SIZES.map(|size| (maker, size))) {
+        let make = uniform(api, maker, size);
+        let is_enough = size > 4 && found.makers.iter().any(|known| known.operation == maker);
+        if !is_enough && !found.makers.contains(&make) {
+            let run = alone(api, &make, Vec::new(), engine);
+
+            found.makers.extend(returns(&run).then_some(make));
+        }
+    }
+    let Some(make) = found.makers.first().cloned() else { return found };
+    let mut run = |calls: &[OperationId]| alone(api, &make, calls.iter().map(|id| uniform(api, *id, 1)).collect(), engine);
+    let mut destroyers: Vec<_> =
+        with_role(Role::Delete).filter(|_| found.makers.iter().all(|make| api[make.operation].role == Role::Make)).collect();
+    let (mut returning, mut first) = (Vec::new(), BTreeMap::new());
+    for id in with_role(Role::Call) {
+        let (operation, once) = (&api[id], run(&[id]));
+
+        let again = returns(&once).then(|| run(&[id, id]).fault).flatten().map(|fault| fault.kind);
+        let constructs = |maker: &OperationId| api.involves(*maker, id);
+        let why = if operation.reach.initializes && makers.iter().any(constructs) {
+            "it constructs the object"
+        } else if matches!(again, Some(FailureKind::UseAfterFree | FailureKind::DoubleFree | FailureKind::Misuse)) {
+            destroyers.push(id);
+            "it destroys the object"
+        } else if again == Some(FailureKind::DeadlockSelf) {
+            "it returns holding a lock"
+        } else if let Some(of) = operation.needs().find(|of| !with_role(Role::Call).any(|other| api[other].gives() == Some(of))) {
+            &format!("no call gives a `{of}`")
+        } else {
+            found.calls.push(id);
+            first.insert(id, once.clone());
+            returning.extend(returns(&once).then_some(id));
+            found.blocking.extend((once.is_stuck || once.fault.is_some_and(|fault| is_hang(fault.kind))).then_some(id));
+            continue;
+        };
+        found.left_out.push(LeftOut { name: operation.name.clone(), why: why.to_owned() });
+    }
+    found.destroy = destroyers.into_iter().find(|id| returns(&run(&[*id])));
+    // An operation without a result may still run callbacks, which count as its result.
+    let has_callbacks = found.calls.iter().any(|id| api[*id].takes(&Domain::Callback));
+    let last = |run: &Run| run.outcomes.first().and_then(|outcome| outcome.results.last().cloned());
+    let has_result = |id: &OperationId| has_callbacks || last(&first[id]).is_some_and(|result| !result.is_empty());
+    // Files make every execution ten times dearer.
+    found.readers = returning.iter().copied().filter(|id| has_result(id) && !api[*id].reach.opens_files).collect();
+    for &id in &returning {
+        let mut witnesses = found.readers.iter().chain(&found.blocking).take(MOST_READERS);
+        let is_writer = api.is_kept(&api[id]) || witnesses.any(|other| is_late() || last(&run(&[id, *other])) != last(&first[other]));
+        found.writers.extend(is_writer.then_some(id));
+    }
+    found
+}
+
+/// A call whose arguments are all this value, as far as they can be.
+pub(super) fn uniform(api: &Api, operation: OperationId, value: i64) -> Call {
+    let of = |domain: &Domain| match domain {
+        Domain::Choice(values) => values[usize::try_from(value).unwrap_or(0) % values.len()],
+        Domain::Number => value,
+        Domain::Name | Domain::Item => value % 3,
+        Domain::Callback => value % 2,
+        Domain::Fixed | Domain::Handle(_) | Domain::Object | Domain::Other => 0,
+    };
+    Call { operation, object: 0, values: api[operation].arguments.iter().map(|argument| of(&argument.domain)).collect() }
+}
+
+fn alone(api: &Api, make: &Call, observers: Vec<Call>, engine: &mut dyn Engine) -> Run {
+    let scenario = Scenario { make: make.clone(), prefix: Vec::new(), threads: Vec::new(), observers, nested: None, destroy: None };
+    scenario.plan(api).map(|plan| engine.run(&plan, Mode::Ordered(&[], Pace::Settled))).unwrap_or_default()
+}
+
+fn returns(run: &Run) -> bool {
+    run.passes() && !run.outcomes.is_empty()
+}

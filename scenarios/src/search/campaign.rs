@@ -1,0 +1,157 @@
+//! The search of one type: rounds in which each pair of operations gets one new scenario.
+//!
+//! No later scenario has all the operations of a finding in its threads, so a bug that is easy to hit does not take the time of others.
+
+use std::collections::BTreeSet;
+
+use fastrand::Rng;
+use serde::{Deserialize, Serialize};
+
+use super::calibration::Calibrated;
+use super::finding::Finding;
+use super::generator::Generator;
+use super::oracle::Verdict;
+use crate::calls::{Api, Domain, LeftOut, OperationId};
+use crate::rules::Mark;
+use crate::scenario::Scenario;
+
+/// After so many draws without a new scenario, there is taken to be none.
+const MOST_REPEATS: u32 = 2000;
+
+/// So many scenarios that passed are kept.
+const MOST_PASSED: usize = 200;
+/// An operation that is at fault so often conflicts with anything, and leaves the threads of later scenarios.
+const MOST_BLAME: usize = 4;
+
+/// What a search has done.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Counts {
+    /// Scenarios that were explored.
+    pub explored: u64,
+    /// Scenarios that fail or block without concurrency.
+    pub illegal: u64,
+    /// The operations that ran beside another in an explored scenario.
+    pub covered: BTreeSet<OperationId>,
+}
+
+/// The state of a search.
+pub struct Campaign<'a> {
+    api: &'a Api,
+    calibrated: Calibrated,
+    random: Rng,
+    /// What threads may still call.
+    pub concurrent: Vec<OperationId>,
+    /// What is left of this round.
+    pairs: Vec<[OperationId; 2]>,
+    rounds: u64,
+    seen: BTreeSet<Scenario>,
+    /// What it has done.
+    pub counts: Counts,
+    /// An even sample of the scenarios that passed.
+    pub passed: Vec<Scenario>,
+    /// No two have the same operations.
+    pub findings: Vec<Finding>,
+}
+
+impl<'a> Campaign<'a> {
+    /// `calibrated` must have a maker.
+    #[must_use]
+    pub fn new(api: &'a Api, calibrated: Calibrated, seed: u64) -> Self {
+        let concurrent = calibrated.calls.iter().copied().filter(|id| !api.is(*id, Mark::NotConcurrent)).collect();
+        let (pairs, seen, passed, findings) = Default::default();
+        Self {
+            api,
+            calibrated,
+            random: Rng::with_seed(seed),
+            concurrent,
+            pairs,
+            rounds: 0,
+            seen,
+            counts: Counts::default(),
+            passed,
+            findings,
+        }
+    }
+
+    /// A scenario that was not drawn before.
+    pub fn draw(&mut self) -> Option<Scenario> {
+        for _ in 0..MOST_REPEATS {
+            if self.pairs.is_empty() {
+                let all = &self.concurrent;
+                self.pairs = all.iter().enumerate().flat_map(|(at, a)| all[at..].iter().map(move |b| [*a, *b])).collect();
+                self.random.shuffle(&mut self.pairs);
+                self.rounds += 1;
+            }
+            let mut generator =
+                Generator { api: self.api, calibrated: &self.calibrated, concurrent: &self.concurrent, random: &mut self.random };
+            let scenario = generator.scenario(self.pairs.pop()?, self.rounds - 1);
+            let operations = scenario.concurrent().map(|call| call.operation).collect();
+            let is_known = self.findings.iter().any(|finding| finding.is_within(self.api, &operations));
+            if !is_known && scenario.plan(self.api).is_some() && self.seen.insert(scenario.clone()) {
+                return Some(scenario);
+            }
+        }
+        None
+    }
+
+    /// Counts a verdict.
+    pub fn count(&mut self, scenario: &Scenario, verdict: &Verdict) {
+        if *verdict == Verdict::Illegal {
+            self.counts.illegal += 1;
+        } else {
+            self.counts.explored += 1;
+            self.counts.covered.extend(scenario.concurrent().map(|call| call.operation));
+        }
+        if *verdict == Verdict::Passed {
+            // Reservoir sampling, with numbers of its own so that it changes no scenario.
+            let place = Rng::with_seed(self.counts.explored).usize(..usize::try_from(self.counts.explored).unwrap_or(usize::MAX));
+            if self.passed.len() < MOST_PASSED {
+                self.passed.push(scenario.clone());
+            } else if let Some(earlier) = self.passed.get_mut(place) {
+                earlier.clone_from(scenario);
+            }
+        }
+    }
+
+    /// Keeps a finding.
+    pub fn add(&mut self, finding: Finding) {
+        let (api, suspect) = (self.api, finding.suspect);
+        // With threads of the object's own, any call is concurrent.
+        let is_alone = finding.scenario.threads.len() < 2;
+        if self.findings.iter().all(|known| known.operations() != finding.operations()) {
+            self.findings.push(finding);
+        }
+        let is_other = |id: &OperationId| api[*id].name != api[suspect].name;
+        if is_alone || self.findings.iter().filter(|known| !is_other(&known.suspect)).count() >= MOST_BLAME {
+            self.concurrent.retain(is_other);
+            self.pairs.retain(|pair| pair.iter().all(is_other));
+        }
+        if is_alone {
+            let Calibrated { calls, writers, readers, destroy, .. } = &mut self.calibrated;
+            [calls, writers, readers].into_iter().for_each(|list| list.retain(is_other));
+            *destroy = destroy.filter(is_other);
+        }
+    }
+
+    /// The operations that never ran beside another.
+    #[must_use]
+    pub fn left_out(&self) -> Vec<LeftOut> {
+        let api = self.api;
+        let is_covered = |id: &OperationId| self.counts.covered.iter().any(|other| api[*other].name == api[*id].name);
+        let why = |id: OperationId| match () {
+            () if api.is(id, Mark::NotConcurrent) => "atomfix.toml says that it is not concurrent",
+            () if self.rounds < 2 => "the search ended before its turn",
+            () if api[id].arguments.iter().any(|argument| argument.domain == Domain::Number) => {
+                "it failed or blocked in a sequential order of every scenario; it may need other `values`"
+            }
+            () => "it failed or blocked in a sequential order of every scenario",
+        };
+        let idle = self
+            .calibrated
+            .calls
+            .iter()
+            .filter(|id| !is_covered(id))
+            .map(|id| LeftOut { name: api[*id].name.clone(), why: why(*id).to_owned() });
+        self.calibrated.left_out.iter().cloned().chain(idle).collect()
+    }
+}

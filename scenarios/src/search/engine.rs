@@ -1,0 +1,80 @@
+//! What the search needs of the controlled scheduler.
+
+use model::report::FailureKind;
+
+use crate::scenario::Plan;
+
+/// Runs scenarios of one type.
+pub trait Engine {
+    /// Each execution starts from a fresh process image. The run ends at the first failure.
+    fn run(&mut self, plan: &Plan, mode: Mode<'_>) -> Run;
+}
+
+/// How a scenario is run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mode<'a> {
+    /// All its schedules, or a sample of them.
+    Concurrent,
+    /// Schedules with few preemptions first.
+    FewestPreemptions,
+    /// Each call starts when the one before it has returned or is blocked. The order names the thread of each.
+    Ordered(&'a [u8], Pace),
+}
+
+/// What happens between the calls of an order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pace {
+    /// Woken calls and the object's own threads run until they block. One execution.
+    Settled,
+    /// The same, at other times of the clock.
+    Late,
+    /// Nothing. The schedules of woken calls and of the object's own threads are explored.
+    Eager,
+}
+
+/// What the calls of one execution returned.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outcome {
+    /// One for each step.
+    pub results: Vec<String>,
+    /// The first step during which another began.
+    pub interrupted: Option<usize>,
+}
+
+/// A crash or a hang.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fault {
+    /// Its kind.
+    pub kind: FailureKind,
+    /// As in [`Outcome`].
+    pub interrupted: Option<usize>,
+    /// The steps that had begun and not returned.
+    pub open: Vec<usize>,
+}
+
+/// The executions of one run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Run {
+    /// The distinct outcomes. An order has none if a call's turn comes while its thread is still blocked.
+    pub outcomes: Vec<Outcome>,
+    /// What ended the run.
+    pub fault: Option<Fault>,
+    /// Whether an order ended with a call still blocked, or an execution did not end.
+    pub is_stuck: bool,
+    /// Whether all schedules were explored.
+    pub is_complete: bool,
+    /// Whether the object started threads.
+    pub has_own_threads: bool,
+}
+
+impl Run {
+    pub(super) fn passes(&self) -> bool {
+        self.fault.is_none() && !self.is_stuck
+    }
+}
+
+/// Whether a failure of this kind is a hang.
+pub(super) fn is_hang(kind: FailureKind) -> bool {
+    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp};
+    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp)
+}

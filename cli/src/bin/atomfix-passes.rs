@@ -1,7 +1,8 @@
 //! The process that has LLVM: `atomfix` starts it for what the passes do, so that all else starts without LLVM, and outlives its end.
 //!
 //! Reads an order to its end, does it, and writes the answer (`passes::serve`). With `--declarations SOURCE ARGUMENTS` it
-//! writes what libclang says of a unit, and with `--declarations` alone its version. It is no command for people.
+//! writes what libclang says of a unit, and with `--declarations` alone its version. With `--api FILE` it answers the question in
+//! that file about a header. It is no command for people.
 #![expect(clippy::print_stderr, clippy::print_stdout, reason = "what fails is said to the user of `atomfix`")]
 
 use std::io::{Read, Write};
@@ -19,6 +20,7 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned()).collect();
     let answer = match arguments.split_first() {
         Some((job, rest)) if job == "--declarations" => declarations(rest).map_err(|error| error.to_string()),
+        Some((job, [question])) if job == "--api" => api(question),
         _ => serve(),
     };
     match answer.and_then(|answer| std::io::stdout().write_all(&answer).map_err(|error| error.to_string())) {
@@ -39,4 +41,10 @@ fn serve() -> Result<Vec<u8>, String> {
 fn declarations(arguments: &[String]) -> Result<Vec<u8>, passes_clang::ClangError> {
     let Some((source, arguments)) = arguments.split_first() else { return passes_clang::version().map(String::into_bytes) };
     Ok(postcard::to_stdvec(&passes_clang::facts(source, arguments)?).expect("facts have a binary form"))
+}
+
+fn api(file: &str) -> Result<Vec<u8>, String> {
+    let question = std::fs::read(file).map_err(|error| error.to_string())?;
+    let answer = passes_clang::answer(&postcard::from_bytes(&question).map_err(|error| error.to_string())?);
+    Ok(postcard::to_stdvec(&answer.map_err(|error| error.to_string())?).expect("an answer has a binary form"))
 }

@@ -1,0 +1,168 @@
+//! The functions of one type.
+//!
+//! libclang does not list the members of an instantiated template. So their names come from the template, and a second parse looks each up
+//! in a call with a dependent argument, which leaves all its overloads in the syntax tree.
+
+use std::collections::BTreeSet;
+
+use clang::{Accessibility, Availability, Entity, EntityKind, EntityVisitResult, Index, TranslationUnit, TypeKind};
+use scenarios::declarations::{Answer, Declared, Form, Function, Language, Parameter, Question, Shape};
+
+use super::library::{base, declarations, definitions, errors, parameters, parse, place, primary, qualified};
+use super::types::{Subjects, without_reference};
+use crate::unit::ClangError;
+
+/// The operators that are calls like any other.
+const OPERATORS: [&str; 8] =
+    ["operator()", "operator[]", "operator<<", "operator>>", "operator+=", "operator-=", "operator++", "operator--"];
+
+pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) -> Result<Answer, ClangError> {
+    let alias = |(number, spelling): (usize, &String)| {
+        let instantiation =
+            if spelling.contains('<') { format!("char atomfix_size_{number}[sizeof(atomfix_type_{number})];") } else { String::new() };
+        format!("typedef {spelling} atomfix_type_{number}; {instantiation}\n")
+    };
+    let first = parse(index, question, &spellings.iter().enumerate().map(alias).collect::<String>())?;
+    let (errors, lines) = (errors(&first), question.source.lines().count());
+    let is_usable = |number: &usize| errors.iter().all(|error| error.line.is_none_or(|line| line as usize != lines + 1 + number));
+    let Some((number, class)) =
+        (0..spellings.len()).filter(is_usable).find_map(|number| Some((number, aliased(&first, number)?.get_declaration()?)))
+    else {
+        return Ok(Answer { errors, ..Answer::default() });
+    };
+    let spelling = &spellings[number];
+    let api = if question.language == Language::C {
+        declared(&first, question, (number, spelling))
+    } else {
+        let all = declarations(&first, &question.home);
+        let names: BTreeSet<String> =
+            members(class, &all).iter().filter(|member| is_method(**member)).filter_map(Entity::get_name).collect();
+        let calls: String = names.iter().map(|name| format!("object.{name}(dependent);\n")).collect();
+        let more = format!(
+            "{}template <class D> void atomfix_members(atomfix_type_{number} &object, D dependent) {{\n{calls}}}\n\
+             struct atomfix_derived : atomfix_type_{number} {{ using atomfix_type_{number}::atomfix_type_{number}; }};\n",
+            alias((number, spelling))
+        );
+        declared(&parse(index, question, &more)?, question, (number, spelling))
+    };
+    Ok(Answer { api, ..Answer::default() })
+}
+
+fn named<'u>(unit: &'u TranslationUnit<'_>, name: &str) -> Option<Entity<'u>> {
+    unit.get_entity().get_children().into_iter().rfind(|entity| entity.get_name().is_some_and(|own| own == name))
+}
+
+/// A handle's alias may include the pointer.
+fn aliased<'u>(unit: &'u TranslationUnit<'_>, number: usize) -> Option<clang::Type<'u>> {
+    let of = named(unit, &format!("atomfix_type_{number}"))?.get_typedef_underlying_type()?.get_canonical_type();
+    Some(of.get_pointee_type().unwrap_or(of)).filter(|of| of.get_kind() == TypeKind::Record)
+}
+
+/// A class and its bases.
+fn lineage<'u>(class: Entity<'u>, all: &[Entity<'u>]) -> Vec<Entity<'u>> {
+    let (mut found, mut next) = (vec![primary(class)], 0);
+    while let Some(class) = found.get(next).copied() {
+        next += 1;
+        let members = definitions(class, all).into_iter().flat_map(|definition| definition.get_children());
+        for base in members.filter(|member| member.get_kind() == EntityKind::BaseSpecifier && is_public(*member)).filter_map(base) {
+            found.extend((!found.contains(&base) && !qualified(base).starts_with("std::")).then_some(base));
+        }
+    }
+    found
+}
+
+fn members<'u>(class: Entity<'u>, all: &[Entity<'u>]) -> Vec<Entity<'u>> {
+    lineage(class, all).into_iter().flat_map(|class| definitions(class, all)).flat_map(|definition| definition.get_children()).collect()
+}
+
+fn kind(function: Entity<'_>) -> EntityKind {
+    function.get_template_kind().filter(|_| function.get_kind() == EntityKind::FunctionTemplate).unwrap_or(function.get_kind())
+}
+
+fn is_call(function: Entity<'_>) -> bool {
+    let is_identifier = |name: &str| name.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
+    function.get_name().is_some_and(|name| is_identifier(&name) || OPERATORS.contains(&&*name))
+}
+
+fn is_public(member: Entity<'_>) -> bool {
+    member.get_accessibility().is_none_or(|access| access == Accessibility::Public)
+        && member.get_availability() != Availability::Unavailable
+}
+
+fn is_method(member: Entity<'_>) -> bool {
+    kind(member) == EntityKind::Method && is_public(member) && is_call(member)
+}
+
+/// The functions that the source of an entity refers to.
+fn referenced(entity: Option<Entity<'_>>) -> Vec<Entity<'_>> {
+    let mut found = Vec::new();
+    entity.inspect(|entity| {
+        entity.visit_children(|child, _| {
+            let targets = child.get_reference().into_iter().chain([child]);
+            found.extend(targets.flat_map(|target| target.get_overloaded_declarations().unwrap_or_else(|| vec![target])));
+            EntityVisitResult::Recurse
+        });
+    });
+    found
+}
+
+fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling): (usize, &String)) -> Option<Declared> {
+    let (of, all) = (aliased(unit, number)?, declarations(unit, &question.home));
+    let class = of.get_declaration()?;
+    let lineage = lineage(class, &all);
+    let subjects = Subjects(&lineage);
+    let methods = referenced(named(unit, "atomfix_members")).into_iter().filter(|member| is_method(*member));
+    let is_constructor = |member: &Entity<'_>| kind(*member) == EntityKind::Constructor;
+    let mut constructors: Vec<_> = referenced(named(unit, "atomfix_derived")).into_iter().filter(is_constructor).collect();
+    let members = members(class, &all);
+    if constructors.is_empty() {
+        // Nothing derives from a final class.
+        constructors.extend(definitions(class, &all).iter().flat_map(Entity::get_children).filter(is_constructor));
+    }
+    let friends = members.iter().filter(|member| member.get_kind() == EntityKind::FriendDecl).flat_map(Entity::get_children);
+    let free = all.iter().copied().chain(friends).filter(|function| kind(*function) == EntityKind::FunctionDecl && is_call(*function));
+    let (mut seen, mut functions) = (Vec::new(), Vec::new());
+    for entity in constructors.into_iter().chain(methods).chain(free).map(|function| function.get_canonical_entity()) {
+        if is_public(entity) && !seen.contains(&entity) {
+            seen.push(entity);
+            functions.extend(function(entity, subjects).filter(is_relevant));
+        }
+    }
+    let is_pointer =
+        named(unit, &format!("atomfix_type_{number}"))?.get_typedef_underlying_type()?.get_canonical_type().get_kind() == TypeKind::Pointer;
+    let subject = Subjects(&[]).describe(of);
+    Some(Declared { spelling: if is_pointer { subject.spelling.clone() } else { spelling.clone() }, subject, functions })
+}
+
+fn is_relevant(function: &Function) -> bool {
+    let mentions = |of: &scenarios::declarations::Type| {
+        let is_owner = matches!(&of.shape, Shape::Owner(inner) if inner.shape == Shape::Subject);
+        is_owner || std::iter::successors(Some(of), |of| of.target()).any(|of| of.shape == Shape::Subject)
+    };
+    function.form != Form::Free || mentions(&function.result) || function.parameters.iter().any(|parameter| mentions(&parameter.of))
+}
+
+fn function<'u>(entity: Entity<'u>, subjects: Subjects<'_, 'u>) -> Option<Function> {
+    let form = match kind(entity) {
+        EntityKind::Constructor => Form::Constructor,
+        EntityKind::Method if entity.is_static_method() => Form::Static,
+        EntityKind::Method => Form::Method,
+        _ => Form::Free,
+    };
+    let parameter = |parameter: Entity<'u>| {
+        let of = parameter.get_type()?.get_canonical_type();
+        let has_default = parameter.get_range().is_some_and(|range| range.tokenize().iter().any(|token| token.get_spelling() == "="));
+        let is_output = of.get_kind() == TypeKind::LValueReference && !without_reference(of).is_const_qualified();
+        Some(Parameter { of: subjects.describe(of), is_output, has_default })
+    };
+    let is_friend = entity.get_lexical_parent().is_some_and(super::library::is_class);
+    let name = entity.get_name()?;
+    Some(Function {
+        name: if form == Form::Free && !is_friend && !name.starts_with("operator") { qualified(entity) } else { name },
+        place: place(entity.get_location()),
+        form,
+        is_template: entity.get_kind() == EntityKind::FunctionTemplate,
+        parameters: parameters(entity).into_iter().map(parameter).collect::<Option<_>>()?,
+        result: entity.get_result_type().map(|result| subjects.describe(result)).unwrap_or_default(),
+    })
+}

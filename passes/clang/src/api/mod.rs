@@ -1,0 +1,13 @@
+//! What `atomfix api` asks about a header (`scenarios::declarations`).
+
+mod library;
+
+mod types;
+
+mod outline;
+
+mod members;
+
+mod answer;
+
+pub use answer::answer;

@@ -1,5 +1,5 @@
 //! The atomfix pipeline as a library: [`profile()`], [`experiment()`], [`infer()`], [`harden()`], [`enforce()`], [`check()`], [`replay()`],
-//! [`test()`], [`fix()`], [`patch()`] and [`report()`].
+//! [`test()`], [`api()`], [`fix()`], [`patch()`] and [`report()`].
 //!
 //! Each function takes options, reports progress to an [`Observer`] and returns data. None prints or installs a signal handler. They work on
 //! programs built with `atomfix cc` and keep their files in `PROGRAM.atomfix/`, as the commands of the same names do.
@@ -40,6 +40,8 @@ pub mod suite;
 
 pub mod cargo;
 
+pub mod api;
+
 pub mod fix;
 
 pub mod patch;
@@ -48,6 +50,7 @@ pub mod report;
 
 pub mod migrate;
 
+pub use api::api;
 pub use base::error::{Cause, Failure};
 pub use base::event::{Event, Observer};
 pub use base::input::write;

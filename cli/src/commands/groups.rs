@@ -7,7 +7,7 @@ use clap::Command;
 /// Each heading with its commands, in the order of their use.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Build", &["cc", "c++", "doctor"]),
-    ("Find bugs", &["check", "test", "cargo", "replay"]),
+    ("Find bugs", &["check", "test", "api", "cargo", "replay"]),
     ("Repair them", &["fix", "report"]),
     ("Harden a program", &["profile", "infer", "harden", "enforce"]),
     ("Improve tests", &["migrate"]),

@@ -2,6 +2,7 @@
 //!
 //! `cc` and `c++` take every argument after them untouched, so they are recognized before the command line is parsed.
 
+mod api;
 mod cargo;
 mod cargo_selection;
 mod cc;
@@ -63,13 +64,13 @@ const EPILOG: &str = "Example:
 
 Exit codes (cc and c++ return the compiler's):
     0  success; no failure found
-    1  check, test, replay, fix: the named build fails
+    1  check, test, api, replay, fix: the named build fails
     2  wrong usage or input, or every profiling run failed
     3  a tool is missing or failed; run `atomfix doctor`
-    4  check, test, fix: an execution hung, or no schedule ran to its end;
+    4  check, test, api, fix: an execution hung, or no schedule ran to its end;
        with --require-complete: no failure found, but the search was incomplete
    70  a bug in atomfix
-  130  check, test, fix: interrupted before any failure was found";
+  130  check, test, api, fix: interrupted before any failure was found";
 
 #[derive(Subcommand)]
 enum Command {
@@ -93,6 +94,8 @@ enum Command {
     Check(check::Arguments),
     /// Search the thread schedules of every test in a build directory or a test program
     Test(test::Arguments),
+    /// Generate concurrent tests of a C or C++ library, and search their schedules
+    Api(api::Arguments),
     /// Build and explore a Rust package; the same as `cargo atomfix`
     Cargo(cargo::Arguments),
     /// Reproduce a failure from its schedule file
@@ -152,6 +155,7 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Enforce(arguments) => enforce::run(arguments, detail),
         Command::Check(arguments) => check::run(arguments, detail),
         Command::Test(arguments) => test::run(arguments, detail),
+        Command::Api(arguments) => api::run(arguments, detail),
         Command::Cargo(arguments) => cargo::run(arguments, detail),
         Command::Replay(arguments) => replay::run(arguments, detail),
         Command::Fix(arguments) => fix::run(arguments, detail),

@@ -90,7 +90,7 @@ fn place(step: &Step) -> String {
     step.position.as_ref().map(|position| format!(" at {position}")).unwrap_or_default()
 }
 
-fn interleaved(Interleaving { first, remote, second, .. }: &Interleaving) -> String {
+pub(super) fn interleaved(Interleaving { first, remote, second, .. }: &Interleaving) -> String {
     let [one, other] = [first, second].map(|step| format!("{}{}", step.operation, place(step)));
     format!("interleaved pair: {}{} between {}'s {one} and {other}", action(remote), place(remote), first.thread)
 }

@@ -1,5 +1,6 @@
 //! The results of `driver` as text, one file for each command.
 
+pub(crate) mod api;
 pub(crate) mod bugs;
 pub(crate) mod check;
 pub(crate) mod enforce;

@@ -21,6 +21,7 @@ mod environment;
 mod evidence;
 mod files;
 mod fix;
+mod generated;
 mod hangs;
 mod injected;
 mod judge;

@@ -5,30 +5,41 @@ use std::process::{Command, Stdio};
 
 use capture::{Unit, toolchain};
 use proposer::facts::UnitFacts;
+use scenarios::declarations::{Answer, Question};
 
 use super::units::{of_another_build, passes};
 use crate::base::error::Failure;
+use crate::base::input;
 
 /// The first argument of `atomfix-passes` for this job. A source file and the arguments of `clang -cc1` follow.
 const DECLARATIONS: &str = "--declarations";
 
 /// The version of the libclang that patches would use.
 pub fn libclang_version() -> Result<String, Failure> {
-    Ok(String::from_utf8_lossy(&answer(&mut command()?)?).trim().to_owned())
+    Ok(String::from_utf8_lossy(&answer(&mut command(DECLARATIONS)?)?).trim().to_owned())
 }
 
 /// `more` are further arguments of `clang -cc1`.
 pub(crate) fn facts(unit: &Unit, source: &str, more: &[OsString]) -> Result<UnitFacts, Failure> {
-    let mut command = command()?;
+    let mut command = command(DECLARATIONS)?;
     command.arg(source).args(unit.parsing_arguments()).args(more);
     unit.folder().into_iter().for_each(|folder| _ = command.current_dir(folder));
     postcard::from_bytes(&answer(&mut command)?).map_err(|_| of_another_build())
 }
 
-fn command() -> Result<Command, Failure> {
-    let missing = || Failure::toolchain(format!("libclang {} is not installed, and patches need it", toolchain::VERSION), INSTALL);
+/// What libclang says of a header, for generated tests.
+pub(crate) fn ask(question: &Question) -> Result<Answer, Failure> {
+    let folder = input::scratch()?;
+    let file = folder.path().join("question");
+    input::write(&file, &postcard::to_stdvec(question).expect("a question has a binary form"))?;
+    postcard::from_bytes(&answer(command("--api")?.arg(file))?).map_err(|_| of_another_build())
+}
+
+fn command(job: &str) -> Result<Command, Failure> {
+    let missing =
+        || Failure::toolchain(format!("libclang {} is not installed, and patches and `api` need it", toolchain::VERSION), INSTALL);
     let mut command = toolchain::with_llvm_library(&std::path::absolute(passes()).unwrap_or_else(|_| passes()));
-    command.env("LIBCLANG_PATH", toolchain::libclang().ok_or_else(missing)?).arg(DECLARATIONS).stdin(Stdio::null());
+    command.env("LIBCLANG_PATH", toolchain::libclang().ok_or_else(missing)?).arg(job).stdin(Stdio::null());
     Ok(command)
 }
 

@@ -16,6 +16,7 @@ use judge::{Refusal, Rule};
 use model::report::Build;
 
 use super::workspace::{Overlay, Warnings, Workspace};
+use crate::api;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Gated, Subject};
@@ -101,7 +102,21 @@ pub(super) fn check(
             _ => tried.passed += usize::from(passes(&explored)),
         }
     }
-    Ok(Ok(tried))
+    Ok(generated(before, overlay, conditions).map_or(Ok(tried), Err))
+}
+
+/// A generated scenario of the patched type that passes only without the patch.
+fn generated(before: &Subject, overlay: &Overlay, conditions: Conditions<'_>) -> Option<Refusal> {
+    let apply = |subject: &Subject| {
+        let workspace =
+            Workspace::open(subject, &subject.extracted(&|_| ()).ok()?).ok().filter(|workspace| workspace.can_build(overlay))?;
+        workspace.compile(overlay, Warnings::Own).ok()?.ok()
+    };
+    let patch = api::Patch { program: before, edited: overlay.keys().map(Path::new).collect(), apply: &apply };
+    let is_over = || conditions.budget.is_over() || (conditions.limits.stop)();
+    let broken = api::regressions(&patch, conditions.budget.seed(), conditions.limits.stop, &is_over).into_iter().next()?;
+    let message = format!("breaks a generated scenario that passes without it: {}\n    {}", broken.title, broken.scenario.join("\n    "));
+    Some(Refusal::new(Rule::OtherClients, message))
 }
 
 /// `None` if the program cannot be explored, or has no edited file. The error says why it does not build with the patch.

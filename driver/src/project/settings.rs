@@ -1,8 +1,10 @@
 //! `atomfix.toml`: what a project wants of every plan. It names code as the source does, so it survives rebuilds.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use inference::repair::{Rule, Selector};
+use scenarios::rules::{Rule as ApiRule, Rules};
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -19,6 +21,7 @@ pub(crate) struct Settings {
     pub(crate) max_overhead: Option<f64>,
     pub(crate) blocking: Vec<(String, String)>,
     pub(crate) rules: Vec<(String, Rule)>,
+    pub(crate) api: Vec<(String, String, ApiRule)>,
 }
 
 #[derive(Default, Deserialize)]
@@ -29,6 +32,7 @@ struct File {
     correlated: Vec<Spanned<Vec<String>>>,
     ignore: Vec<Spanned<Patterns>>,
     require: Vec<Spanned<Patterns>>,
+    api: BTreeMap<String, Spanned<toml::Value>>,
 }
 
 #[derive(Deserialize)]
@@ -49,6 +53,11 @@ impl Settings {
         let Some(path) = path else { return Ok(Self::default()) };
         let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("{}: {error}", path.display()), HELP))?;
         Self::parse(&text, &path)
+    }
+
+    /// The table `[api]`.
+    pub(crate) fn api_rules(&self) -> Rules {
+        Rules(self.api.iter().map(|(_, key, rule)| (key.clone(), rule.clone())).collect())
     }
 
     fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
@@ -72,7 +81,14 @@ impl Settings {
         }
         rules.extend(file.correlated.into_iter().map(|set| (place(set.span().start), Rule::Correlate(set.into_inner()))));
         let blocking = file.blocking.into_iter().map(|name| (place(name.span().start), name.into_inner())).collect();
-        Ok(Self { max_overhead: file.max_overhead.map(Spanned::into_inner), blocking, rules })
+        let mut api = Vec::new();
+        for (key, value) in file.api {
+            let (start, value) = (value.span().start, value.into_inner());
+            let rule =
+                if value.is_table() { value.try_into() } else { value.try_into().map(|mark| ApiRule { mark, ..ApiRule::default() }) };
+            api.push((place(start), key, rule.map_err(|error| wrong(start, error.message()))?));
+        }
+        Ok(Self { max_overhead: file.max_overhead.map(Spanned::into_inner), blocking, rules, api })
     }
 }
 
@@ -87,6 +103,8 @@ mod tests {
             ("[[ignore]]\nfile = 'a'\nfunc = 'f'", "atomfix.toml:3: unknown field `func`"),
             ("\n\n[[require]]", "atomfix.toml:3: this entry needs"),
             (&"a.".repeat(300_000), "atomfix.toml:1: more than the limit of 200000 dots"),
+            ("[api]\npop = 'not-atomar'", "atomfix.toml:2: unknown variant `not-atomar`"),
+            ("[api]\npop = { value = [1] }", "atomfix.toml:2: unknown field `value`"),
             ("max-overhead = nan", "atomfix.toml:1: max-overhead must be"),
             ("\nblocking = 'f'", "atomfix.toml:2: invalid type"),
             ("\n[[ignore]\n", "atomfix.toml:2: "),

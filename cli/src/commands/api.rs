@@ -1,0 +1,121 @@
+//! `atomfix api`: generates concurrent tests of a library's types, and explores them.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::{ExitCode, Stdio};
+use std::time::Duration;
+
+use anyhow::Context;
+use driver::api::{Options, Tested};
+use driver::check::Cluster;
+use driver::suite::Status;
+use model::memory::MemoryModel;
+
+use crate::options;
+use crate::render::{self, Detail};
+use crate::terminal::exit::Exit;
+use crate::terminal::{interruption, progress};
+
+const EXAMPLES: &str = "Examples:
+  atomfix api queue.h -- -Iinclude queue.c     Test the types of a header, with their sources
+  atomfix api map.hpp --class 'Map<int, int>'  Test one class
+  atomfix api build -j 4                       Test the public types of a build";
+
+/// The command line of `api`.
+#[derive(clap::Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Arguments {
+    /// A header, or a build directory built with `atomfix cc`
+    #[arg(value_name = "HEADER|BUILD_DIR")]
+    target: PathBuf,
+    /// The library's flags, sources and libraries
+    #[arg(last = true, value_name = "COMPILER_ARGS")]
+    arguments: Vec<OsString>,
+    /// Test this class or structure; repeatable [default: those with a mutex or an atomic]
+    #[arg(long, value_name = "TYPE")]
+    class: Vec<String>,
+    /// Spend this time on all types together, after building
+    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
+    timeout: Duration,
+    /// Stop after N scenarios of each type
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    max_scenarios: Option<u64>,
+    /// Explore N scenarios at a time
+    #[arg(short = 'j', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: u16,
+    /// Search in N Slurm jobs, each with -j CPUs and the whole --timeout
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
+    slurm: Option<u32>,
+    /// Seed the choice of scenarios
+    #[arg(long, value_name = "S", default_value_t = 0)]
+    seed: u64,
+    /// Report data races even if they do no visible harm
+    #[arg(long)]
+    races: bool,
+    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc]
+    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
+    memory_model: Option<MemoryModel>,
+    /// Read the API's rules from this file [default: the nearest atomfix.toml]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Then look for a verified source patch for each bug, as `atomfix fix --patch` does
+    #[arg(long)]
+    fix: bool,
+
+    /// Also write the results as JSON
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    /// Also write the results as JUnit XML
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    junit: Option<PathBuf>,
+    /// Also write the bugs as a SARIF log
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    sarif: Option<PathBuf>,
+    /// Also write the bugs as an HTML page
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    html: Option<PathBuf>,
+}
+
+/// Runs the command.
+pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+    let mut options = Options::new(arguments.target);
+    (options.types, options.max_scenarios, options.config) = (arguments.class, arguments.max_scenarios, arguments.config);
+    options.atomfix = std::env::current_exe().context("cannot find atomfix")?;
+    let suite = &mut options.suite;
+    (suite.arguments, suite.timeout, suite.jobs) = (arguments.arguments, arguments.timeout, arguments.jobs.into());
+    (suite.seed, suite.races, suite.memory_model) = (arguments.seed, arguments.races, arguments.memory_model.unwrap_or_default());
+    (suite.json, suite.junit, suite.sarif, suite.html) = (arguments.json, arguments.junit, arguments.sarif, arguments.html);
+    suite.cluster = arguments.slurm.map(Cluster::of_this_command).transpose()?;
+    suite.stop = interruption::requested;
+    interruption::catch()?;
+    let tested =
+        progress::shown_with_output(|observer, print| driver::api(&options, observer, &|tested| print(&render::api::line(tested))));
+    let tested = tested.map_err(interruption::explain)?;
+    render::api::show(&tested, detail);
+    tested.finished.clone()?;
+    if arguments.fix {
+        fix(&options, &tested)?;
+    }
+    let has = |status| tested.types.iter().any(|tested| tested.status == status);
+    Ok(match () {
+        () if has(Status::Failed) => Exit::Found,
+        () if interruption::requested() => Exit::Interrupted,
+        () if !has(Status::Passed) => Exit::Incomplete,
+        () => Exit::Clean,
+    }
+    .into())
+}
+
+/// Runs `fix` on the plain test of each bug.
+fn fix(options: &Options, tested: &Tested) -> anyhow::Result<()> {
+    let mut patches = Vec::new();
+    for bug in tested.types.iter().flat_map(|tested| &tested.bugs).take_while(|_| !interruption::requested()) {
+        let (mut command, patch) = bug.fix(&options.atomfix);
+        println!("\n{}", render::test::plain(&format!("fixing {}", bug.function)));
+        let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
+        let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
+        patches.push((bug.function.as_str(), is_written.then_some(patch)));
+    }
+    render::api::show_patches(&patches);
+    Ok(())
+}

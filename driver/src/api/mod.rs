@@ -1,0 +1,38 @@
+//! Finds a library's bugs without a test: builds and runs the scenarios that `scenarios` generates for its types.
+//!
+//! The modules are declared from the bottom layer up.
+
+mod options;
+
+mod outcome;
+
+mod compiler;
+
+mod target;
+
+mod source;
+
+mod header;
+
+mod tree;
+
+mod prepare;
+
+mod worker;
+
+mod search;
+
+mod plain;
+
+mod regressions;
+
+mod cluster;
+
+mod reports;
+
+mod stage;
+
+pub use options::Options;
+pub use outcome::{Bug, LeftOut, Tested, TestedType};
+pub(crate) use regressions::{Patch, regressions};
+pub use stage::api;

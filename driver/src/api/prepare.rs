@@ -1,0 +1,184 @@
+//! From a type to its interpreter: reads its API, drops the calls that do not compile or link, and builds the rest with the gate.
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use model::report::Build;
+use scenarios::calls::{Api, Callee, Candidates, LeftOut, Operation, OperationId, Role, candidates};
+use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, includes, interpreter, probe};
+use scenarios::code::protocol::CONFINEMENT;
+use scenarios::declarations::{Answer, Language, Shape, Topic};
+use scenarios::reach::CallGraph;
+use scenarios::rules::Rules;
+
+use super::compiler::{Compiler, folder};
+use super::target::{Dialect, Target};
+use crate::base::error::Failure;
+use crate::base::input;
+use crate::build::gated::{Gated, Subject};
+use crate::project::Project;
+
+/// The interpreter is compiled at most so often. An error in a template is reported only for the first call that instantiates it.
+const MOST_ROUNDS: usize = 12;
+
+/// A type with its interpreter.
+pub(super) struct Prepared {
+    pub(super) api: Api,
+    pub(super) flags: Vec<String>,
+    /// Where its files are.
+    pub(super) folder: PathBuf,
+    pub(super) subject: Subject,
+    pub(super) left_out: Vec<LeftOut>,
+}
+
+impl Prepared {
+    pub(super) fn gated(&self) -> Result<Gated, Failure> {
+        self.subject.gated(Build::Original, &|_| ())
+    }
+}
+
+/// The type gets a folder in `root`.
+pub(super) fn prepare(target: &Target, compiler: &Compiler, rules: &Rules, root: &Path) -> Result<Prepared, Failure> {
+    let (dialect, name) = (&target.dialect, &target.name);
+    let answer = dialect.ask(includes(&target.headers), Topic::Api(target.spellings.clone()))?;
+    let Some(declared) = answer.api else {
+        let why = answer.errors.first().map_or("it is no class or structure", |error| &error.message);
+        let next = format!("name it with its template arguments, as in --class '{name}<int>'");
+        return Err(Failure::usage(format!("{}: it cannot be used: {why}", target.spellings[0]), next));
+    };
+    let mut all = candidates(name, &declared, dialect.language, rules);
+    let (spelling, headers) = (declared.spelling.clone(), target.headers.clone());
+    let mut api = Api { name: name.clone(), spelling, language: dialect.language, headers, operations: Vec::new(), rules: rules.clone() };
+    api.operations = all.iter().flat_map(|one| one.ways.iter().flatten()).cloned().collect();
+    // A handle's type may have a private name.
+    let flags = [&dialect.flags[..], &["-fno-access-control".to_owned()][..usize::from(api.language == Language::Cxx)]].concat();
+    let (source, checking) = (probe(&api), Dialect { flags: flags.clone(), ..dialect.clone() });
+    resolve(&mut all, &source, &checking.ask(source.text.clone(), Topic::Calls)?);
+    let own = folder(&root.join(api.spelling.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-')))?;
+    let (program, runtime) = (own.join("interpreter"), own.join("runtime.o"));
+    let (file, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
+    capture::compile_c(&[RUNTIME, CONFINEMENT].concat(), &["-c".as_ref(), "-w".as_ref()], &runtime)?;
+    let mut last = String::new();
+    for _ in 0..MOST_ROUNDS {
+        api.operations = all.iter().filter_map(|one| one.ways.as_ref().ok()?.first()).cloned().collect();
+        refuse_without_maker(&api, &all)?;
+        let source = interpreter(&api);
+        input::write(&file, source.text.as_bytes())?;
+        if let Err(said) = compiler.compile(&file, &flags, &object)? {
+            let errors = first_errors(&source, &checking.ask(source.text.clone(), Topic::Calls)?);
+            last = said;
+            if drop_ways(&mut all, |id| errors.get(&id).cloned()) { continue } else { break }
+        }
+        let link = |more: &[&str]| {
+            let own: Vec<&OsStr> = [object.as_os_str(), runtime.as_os_str()].into_iter().chain(more.iter().map(OsStr::new)).collect();
+            compiler.link(api.language, &own, &dialect.flags, &program)
+        };
+        let linked = link(&[])?;
+        let unlinked =
+            |said: &str| Failure::usage(format!("{name}: its tests do not link{said}"), "name all its sources and libraries after `--`");
+        if let Err(said) = &linked {
+            link(&["-Wl,--unresolved-symbols=ignore-all"])?.map_err(|_| unlinked(said))?;
+        }
+        let subject = open(&program, root)?;
+        let extracted = subject.extracted(&|_| ())?;
+        let graph = CallGraph::of(&extracted, PREFIX);
+        let symbol = |id: OperationId| api[id].resolved.as_ref()?.symbol.as_ref();
+        let unseen = |id| symbol(id).filter(|symbol| !graph.defines(symbol)).map(|_| "no code that atomfix built defines it".to_owned());
+        match (drop_ways(&mut all, unseen), linked) {
+            (true, _) => continue,
+            (false, Err(said)) => return Err(unlinked(&said)),
+            (false, Ok(())) => {}
+        }
+        api.operations
+            .iter_mut()
+            .enumerate()
+            .for_each(|(number, operation)| operation.reach = graph.reach(&function_name(OperationId(number))));
+        let left_out = left_out(&all);
+        return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, left_out });
+    }
+    Err(Failure::usage(
+        format!("{name}: its generated calls do not compile{last}"),
+        "leave the function out with \"skip\" in the table [api] of atomfix.toml",
+    ))
+}
+
+/// All programs below `root` share their instrumented units.
+pub(super) fn open(program: &Path, root: &Path) -> Result<Subject, Failure> {
+    let mut subject = Subject::open(program, &[], &|_| ())?;
+    subject.project.shared = Some(Project::of(&root.join("shared")).cache());
+    Ok(subject)
+}
+
+fn first_errors(source: &Source, answer: &Answer) -> BTreeMap<OperationId, String> {
+    let errors = answer.errors.iter().rev();
+    errors.filter_map(|error| Some((source.operation_at(error.line?)?, format!("no call of it compiles: {}", error.message)))).collect()
+}
+
+/// Keeps the ways that the probe has no error for, with what their calls resolve to.
+fn resolve(all: &mut [Candidates], source: &Source, answer: &Answer) {
+    let errors = first_errors(source, answer);
+    let calls: BTreeMap<_, _> = answer.calls.iter().filter_map(|(line, call)| Some((source.operation_at(*line)?, call))).collect();
+    let mut ids = (0..).map(OperationId);
+    for one in all {
+        let Ok(ways) = &mut one.ways else { continue };
+        let resolved = |(way, id): (Operation, OperationId)| match (errors.get(&id), calls.get(&id)) {
+            (Some(error), _) => Err(error.clone()),
+            (None, Some(call)) if call.result.shape == Shape::Iterator => Err("it uses iterators".to_owned()),
+            (None, call) => {
+                Ok(Operation { resolved: call.filter(|_| !matches!(way.callee, Callee::Expression(_))).map(|call| (*call).clone()), ..way })
+            }
+        };
+        let (good, bad): (Vec<_>, Vec<_>) = ways.drain(..).zip(ids.by_ref()).map(resolved).partition(Result::is_ok);
+        one.ways = if good.is_empty() { bad } else { good }.into_iter().collect();
+    }
+}
+
+/// Drops the first way of each function for which there is a reason. Whether there was any.
+fn drop_ways(all: &mut [Candidates], reason: impl Fn(OperationId) -> Option<String>) -> bool {
+    let mut has_dropped = false;
+    for (number, one) in all.iter_mut().filter(|one| one.ways.is_ok()).enumerate() {
+        let (Some(why), Ok(ways)) = (reason(OperationId(number)), &mut one.ways) else { continue };
+        ways.remove(0);
+        if ways.is_empty() {
+            one.ways = Err(why);
+        }
+        has_dropped = true;
+    }
+    has_dropped
+}
+
+/// The functions of which no overload can be called.
+fn left_out(all: &[Candidates]) -> Vec<LeftOut> {
+    let is_called = |name: &str| {
+        name.starts_with('~') || all.iter().any(|one| one.name == name && one.ways.iter().flatten().any(|way| way.role != Role::Initialize))
+    };
+    all.iter()
+        .filter(|one| !is_called(&one.name))
+        .filter_map(|one| Some(LeftOut { name: one.name.clone(), why: one.ways.clone().err()? }))
+        .collect()
+}
+
+fn refuse_without_maker(api: &Api, all: &[Candidates]) -> Result<(), Failure> {
+    let has = |roles: &[Role]| api.operations.iter().any(|operation| roles.contains(&operation.role));
+    let left_out = left_out(all);
+    let first =
+        |is_fit: &dyn Fn(&LeftOut) -> bool| left_out.iter().find(|one| is_fit(one)).map(|one| format!("; {}: {}", one.name, one.why));
+    if !has(&[Role::Call]) {
+        let what = format!("{}: none of its functions can be called{}", api.name, first(&|_| true).unwrap_or_default());
+        return Err(Failure::usage(what, "name its sources after `--`, or its libraries as built with `atomfix cc`"));
+    }
+    if has(&[Role::Make, Role::Lend, Role::Initialize]) {
+        Ok(())
+    } else {
+        Err(unconstructible(api, &first(&|one| one.name == api.name).unwrap_or_default()))
+    }
+}
+
+/// `why` is empty, or starts with a semicolon.
+pub(super) fn unconstructible(api: &Api, why: &str) -> Failure {
+    let example = if api.language == Language::Cxx { format!("new {}(8)", api.spelling) } else { "create(8)".to_owned() };
+    let next =
+        format!("give an expression that makes one in the table [api] of atomfix.toml: \"{}\" = {{ factory = \"{example}\" }}", api.name);
+    Failure::usage(format!("{}: it cannot be constructed{why}", api.name), next)
+}

@@ -1,0 +1,70 @@
+//! The source file of a unit that `atomfix cc` compiled, and how to read its headers again.
+
+use std::path::PathBuf;
+
+use capture::Unit;
+use capture::cache::Cache;
+use scenarios::code::interpreter::includes;
+use scenarios::declarations::{Language, Outlined, Topic};
+
+use super::compiler::language_of;
+use super::target::Dialect;
+use crate::base::error::Failure;
+use crate::build::units;
+
+pub(super) struct Source<'a> {
+    pub(super) unit: &'a Unit,
+    /// Canonical, if it still exists.
+    pub(super) path: PathBuf,
+    /// The linkage names of the functions that it defines.
+    pub(super) functions: Vec<String>,
+}
+
+impl<'a> Source<'a> {
+    pub(super) fn of(all: &[&'a Unit], cache: &Cache) -> Result<Vec<Self>, Failure> {
+        let source = |(unit, module): (&&'a Unit, model::program::Module)| {
+            let path = unit.folder().map_or_else(|| module.name.clone().into(), |folder| folder.join(&module.name));
+            let functions = module.functions.into_iter().map(|function| function.name).collect();
+            Self { unit, path: path.canonicalize().unwrap_or(path), functions }
+        };
+        Ok(all.iter().zip(units::extract(all, cache)?).map(source).collect())
+    }
+
+    /// Its flags that decide how headers read, for any working folder.
+    pub(super) fn dialect(&self, more: &[String]) -> Dialect {
+        let unit = self.unit;
+        let (words, mut flags) = (unit.parsing_arguments(), Vec::new());
+        let absolute = |path: &str| unit.folder().map_or_else(|| path.into(), |folder| folder.join(path)).display().to_string();
+        let mut rest = words.iter();
+        while let Some(word) = rest.next() {
+            match word.as_str() {
+                "-I" | "-isystem" | "-iquote" | "-idirafter" | "-include" => {
+                    flags.extend(rest.next().into_iter().flat_map(|path| [word.clone(), absolute(path)]))
+                }
+                "-D" | "-U" => flags.extend(rest.next().map(|name| format!("{word}{name}"))),
+                "-target-feature" => flags.extend(
+                    rest.next()
+                        .and_then(|feature| feature.strip_prefix('+'))
+                        .map(|feature| format!("-Xclang=-target-feature -Xclang=+{feature}"))
+                        .iter()
+                        .flat_map(|pair| pair.split(' ').map(str::to_owned)),
+                ),
+                _ if let Some(path) = word.strip_prefix("-I") => flags.push(format!("-I{}", absolute(path))),
+                _ if ["-D", "-U", "-std=", "-fno-rtti"].iter().any(|start| word.starts_with(start)) => flags.push(word.clone()),
+                _ => {}
+            }
+        }
+        flags.extend_from_slice(more);
+        let language = if words.iter().any(|word| word == "-xc++") { Language::Cxx } else { Language::C };
+        Dialect { language, flags, home: self.path.display().to_string() }
+    }
+
+    /// The types that it sees, each with the headers that declare it.
+    pub(super) fn outline(&self, more: &[String]) -> Option<(Dialect, Vec<Outlined>)> {
+        let dialect = self.dialect(more);
+        let mut outline = dialect.ask(includes(&[self.path.display().to_string()]), Topic::Outline).ok()?.outline;
+        outline.iter_mut().for_each(|outlined| outlined.files.retain(|file| language_of(file.as_ref()).is_none()));
+        outline.retain(|outlined| !outlined.files.is_empty());
+        Some((dialect, outline))
+    }
+}

@@ -1,0 +1,194 @@
+//! A resident interpreter under the gate, in a temporary folder. It gets one scenario after the other through a file that it maps.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt;
+use std::time::Duration;
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::page::{Note, TIMELY};
+use explorer::target::process::{Orders, Program};
+use explorer::target::setup::{Driver, End, MostSteps, Sequel, Setup};
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::{Ending, Explored, Limits, Pause, Watched};
+use model::event::Range;
+use scenarios::calls::Api;
+use scenarios::code::protocol::{self, CONFINE_VARIABLE, PAGE_VARIABLE, REPLY_AT, REPLY_BYTES, REQUEST_AT, STATUS_BYTES};
+use scenarios::rules::Mark;
+use scenarios::scenario::{Lane, Plan};
+use scenarios::search::{Engine, Fault, Mode, Pace, Run};
+use tempfile::TempDir;
+
+use crate::base::error::Failure;
+use crate::base::input;
+use crate::check::exploration::{self, is_failure};
+use crate::check::memory;
+use crate::suite;
+
+/// The executions of a systematic search of one scenario, and the samples that follow if it is not complete.
+const SYSTEMATIC: u64 = 80;
+const SAMPLES: u64 = 60;
+/// The executions of a search for few preemptions.
+const BOUNDED: u64 = 3000;
+/// Those of an order whose woken calls and own threads may lag behind.
+const EAGER: u64 = 200;
+const MOST_STEPS: u64 = 20_000;
+/// The safety limit of one search.
+const MOST_TIME: Duration = Duration::from_secs(3);
+/// A process is replaced after so many searches. All that any of them shared is a scheduling point in the next.
+const MOST_SEARCHES: u32 = 200;
+
+/// A process, and what it has learned.
+struct Resident {
+    watched: Watched,
+    shared: Vec<Range>,
+    threads: u64,
+    searches: u32,
+}
+
+#[derive(Default)]
+struct Slot {
+    /// Whether the last process could not restore its memory.
+    needs_fork: bool,
+    resident: Option<Resident>,
+}
+
+pub(super) struct Worker<'a> {
+    api: &'a Api,
+    program: &'a Program,
+    options: &'a suite::Options,
+    page: File,
+    /// For scenarios without files and with them. The second need the slower driver `fork`.
+    slots: [Slot; 2],
+    /// Has the page, and the working folder of the process.
+    scratch: TempDir,
+    /// The executions of concurrent scenarios.
+    pub(super) schedules: u64,
+    /// Whether a thread was started before `main`.
+    pub(super) has_early_thread: bool,
+    /// Why no search can run, if so.
+    pub(super) failure: Option<Failure>,
+}
+
+/// The folder and the variables of a generated program. It is confined unless a rule allows a call to reach further.
+pub(super) fn surroundings(api: &Api, folder: &std::path::Path) -> Surroundings {
+    let is_confined = !api.numbered().any(|(id, _)| api.is(id, Mark::Allow));
+    let mut surroundings = Surroundings::default();
+    surroundings.folder = Some(folder.to_owned());
+    surroundings.variables = ["HOME", "TMPDIR"].map(|name| (name.into(), folder.into())).into();
+    surroundings.variables.push((CONFINE_VARIABLE.into(), u8::from(is_confined).to_string().into()));
+    surroundings
+}
+
+/// What all searches of generated tests have in common. Timers are timely, as in the sequential orders.
+pub(super) fn setup(name: Name, executions: u64, options: &suite::Options) -> Setup {
+    let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed: options.seed };
+    let setup = Setup { habits: TIMELY, end: End::FirstFailure, races: options.races, ..Setup::exploring(strategy) };
+    memory::in_model(setup, options.memory_model)
+}
+
+impl<'a> Worker<'a> {
+    pub(super) fn new(api: &'a Api, program: &'a Program, options: &'a suite::Options) -> Result<Self, Failure> {
+        let scratch = input::scratch()?;
+        let page =
+            File::create_new(scratch.path().join("page")).and_then(|page| page.set_len(REPLY_AT + REPLY_BYTES as u64).map(|()| page));
+        let page = page.map_err(|error| Failure::usage(format!("no temporary file: {error}"), "set TMPDIR to a writable folder"))?;
+        Ok(Self { api, program, options, page, slots: Default::default(), scratch, schedules: 0, has_early_thread: false, failure: None })
+    }
+
+    fn start(&self, slot: usize, setup: &Setup, limits: Limits) -> std::io::Result<Watched> {
+        let folder = self.scratch.path().join(format!("work-{slot}"));
+        // It is new to the first process.
+        let _ = std::fs::remove_dir_all(&folder);
+        std::fs::create_dir_all(&folder)?;
+        let mut surroundings = surroundings(self.api, &folder);
+        surroundings.variables.push((PAGE_VARIABLE.into(), self.scratch.path().join("page").into()));
+        surroundings.enter(|| Watched::start(self.program, Orders::First(setup), limits))
+    }
+
+    fn search(&mut self, slot: usize, setup: Setup) -> std::io::Result<Explored> {
+        let limits = Limits { whole: Some(MOST_TIME), step: self.options.step_timeout.min(MOST_TIME / 2), stop: self.options.stop };
+        // A mapping from before `main` would make the engine choose `exec`.
+        let driver = if self.slots[slot].needs_fork { Driver::Fork } else { Driver::Restore };
+        let setup = Setup { steps: MostSteps::Number(MOST_STEPS), driver, sequel: Sequel::Nothing, ..setup };
+        let resumed = self.slots[slot].resident.take().filter(|resident| resident.searches < MOST_SEARCHES).and_then(
+            |Resident { watched, shared, threads, searches }| {
+                Some((watched.with(&Setup { shared, threads, ..setup.clone() }, limits)?, threads, searches))
+            },
+        );
+        let (mut watched, threads, searches) =
+            resumed.map_or_else(|| self.start(slot, &setup, limits).map(|watched| (watched, 0, 0)), Ok)?;
+        let mut pause = Pause::default();
+        let explored = loop {
+            match watched.look()? {
+                Some(explored) => break explored,
+                None => pause.rest([&watched]),
+            }
+        };
+        // A process that had to change its driver ends, so one that needs `fork` starts with it.
+        self.slots[slot].needs_fork = !exploration::is_restored(&explored) && searches + 1 < MOST_SEARCHES;
+        if watched.waits() && !explored.timed_out {
+            self.slots[slot].resident = Some(Resident {
+                watched,
+                shared: explored.found.shared.clone(),
+                threads: threads.max(explored.threads),
+                searches: searches + 1,
+            });
+        }
+        Ok(explored)
+    }
+
+    fn try_run(&mut self, plan: &Plan, mode: Mode<'_>) -> std::io::Result<Run> {
+        self.page.write_all_at(&[0; STATUS_BYTES], 0)?;
+        self.page.write_all_at(&protocol::request(self.api, plan, mode), REQUEST_AT)?;
+        let (options, slot) = (self.options, usize::from(plan.opens_files(self.api)));
+        let mut explored = self.search(
+            slot,
+            match mode {
+                Mode::Concurrent => setup(Name::Dpor, SYSTEMATIC, options),
+                Mode::FewestPreemptions => setup(Name::DepthFirst, BOUNDED, options),
+                Mode::Ordered(_, Pace::Eager) => Setup { races: false, ..setup(Name::Dpor, EAGER, options) },
+                Mode::Ordered(..) => Setup { races: false, habits: TIMELY, ..setup(Name::DepthFirst, 1, options) },
+            },
+        )?;
+        let is_complete = explored.found.coverage.is_some_and(|coverage| coverage.is_complete());
+        if mode == Mode::Concurrent {
+            if !is_complete && explored.found.failures.is_empty() {
+                self.schedules += explored.counts.schedules;
+                explored = self.search(slot, setup(Name::Pos, SAMPLES, options))?;
+            }
+            self.schedules += explored.counts.schedules;
+        }
+        if matches!(explored.ending, Ending::NeverBegan(_) | Ending::Broken(_)) && !(options.stop)() {
+            self.failure = exploration::judge(&self.api.name, explored.clone()).err();
+        }
+        self.has_early_thread |= explored.notes & Note::EarlyThread.bit() != 0;
+        let mut status = [0; STATUS_BYTES];
+        self.page.read_exact_at(&mut status, 0)?;
+        let protocol::Status { interrupted, open, is_stuck, length } = protocol::status(&status);
+        let mut reply = vec![0; length];
+        self.page.read_exact_at(&mut reply, REPLY_AT)?;
+        let lanes = plan.steps.iter().filter_map(|step| if let Lane::Thread(thread) = step.lane { Some(thread + 1) } else { None });
+        let fault = explored.found.failures.iter().find(|found| is_failure(found));
+        Ok(Run {
+            outcomes: protocol::outcomes(plan, &reply),
+            fault: fault.map(|found| Fault { kind: found.kind, interrupted, open }),
+            is_stuck: is_stuck || exploration::cut(&explored) > 0 || explored.timed_out || explored.ending != Ending::Ended,
+            is_complete,
+            has_own_threads: explored.threads > 1 + lanes.max().unwrap_or(0) as u64,
+        })
+    }
+}
+
+impl Engine for Worker<'_> {
+    fn run(&mut self, plan: &Plan, mode: Mode<'_>) -> Run {
+        let unfinished = Run { is_stuck: true, ..Run::default() };
+        if self.failure.is_some() || (self.options.stop)() {
+            return unfinished;
+        }
+        self.try_run(plan, mode).unwrap_or_else(|error| {
+            self.failure = Some(exploration::cannot_run(&self.api.name, &error));
+            unfinished
+        })
+    }
+}

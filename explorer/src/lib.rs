@@ -46,7 +46,7 @@ pub mod strategy;
 
 pub mod target;
 
-pub use analysis::{expectations, minimize, races, violation};
+pub use analysis::{expectations, minimize, races, tap, violation};
 pub use base::{dependence, random, threads};
 #[cfg(feature = "host")]
 pub use report::{compare, timeline};

@@ -2,6 +2,17 @@
 
 use alloc::vec::Vec;
 
+/// A variable of a test's environment: a regular expression that its output must match, whatever its exit status.
+pub const ENV_MUST_PRINT: &str = "ATOMFIX_MUST_PRINT";
+/// Likewise: one that its output must not match.
+pub const ENV_MUST_NOT_PRINT: &str = "ATOMFIX_MUST_NOT_PRINT";
+/// Likewise: set if its output is in the Test Anything Protocol.
+pub const ENV_TAP: &str = "ATOMFIX_TAP";
+/// Likewise: the milliseconds after which its suite gives it up, if that is sooner than [`PATIENCE_MS`].
+pub const ENV_TIME_LIMIT: &str = "ATOMFIX_TIME_LIMIT";
+/// A wake-up that is late by so many milliseconds counts as lost.
+pub const PATIENCE_MS: u64 = 10_000;
+
 /// So many lines are kept of what a framework says about one expectation.
 const LINES: usize = 12;
 

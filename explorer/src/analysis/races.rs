@@ -8,13 +8,14 @@
 //!
 //! Memory that is allocated anew has no past.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use model::event::{Event, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
+use super::granules::Granules;
 pub use super::weak_orders::TooWeak;
 use super::weak_orders::{Clocks, too_weak};
 use crate::memory::happens_before::links;
@@ -52,8 +53,14 @@ pub struct Races {
     links: Vec<(ThreadId, Link)>,
     /// Each race with the time of its first access, and the number of links before its second.
     found: Vec<(Race, u32, usize)>,
+    /// The sites of those races. Each pair is reported once.
+    sites: BTreeSet<(SiteKey, SiteKey)>,
     /// By eight bytes of memory: the last accesses of each thread.
-    memory: BTreeMap<u64, Vec<Past>>,
+    memory: Granules<Past>,
+    /// Memory whose races the program has declared benign.
+    benign: Vec<Range>,
+    /// The threads whose accesses are ignored, once for each annotation that has begun that.
+    ignored: Vec<ThreadId>,
     /// The thread of an atomic write whose step was performed, and whose access is yet to be noted.
     releasing: Option<ThreadId>,
 }
@@ -70,7 +77,9 @@ struct Past {
 impl Races {
     /// An execution begins.
     pub fn begin(&mut self) {
-        *self = Self::default();
+        let mut memory = core::mem::take(&mut self.memory);
+        memory.clear();
+        *self = Self { memory, ..Self::default() };
     }
 
     /// A step was performed.
@@ -102,39 +111,67 @@ impl Races {
         found.map(|&(_, time, links)| too_weak(&self.links[..links], (race.first.thread, time), race.second.thread)).unwrap_or_default()
     }
 
-    fn race(&mut self, first: Past, second: Party) -> Race {
+    fn race(&mut self, first: Past, second: Party) -> Option<Race> {
         let race = Race { first: first.party, second };
-        self.found.push((race, first.time, self.links.len()));
-        race
+        let is_new = self.sites.insert((first.party.site, second.site));
+        self.found.extend(is_new.then_some((race, first.time, self.links.len())));
+        is_new.then_some(race)
+    }
+
+    /// The program declares races on this memory benign, until it is allocated anew.
+    pub fn tolerate(&mut self, range: Range) {
+        self.benign.extend((!self.benign.contains(&range)).then_some(range));
+    }
+
+    /// The thread's accesses are ignored until [`Races::heed`]. Such calls nest.
+    pub fn ignore(&mut self, thread: ThreadId) {
+        self.ignored.push(thread);
+    }
+
+    /// Undoes one [`Races::ignore`].
+    pub fn heed(&mut self, thread: ThreadId) {
+        if let Some(at) = self.ignored.iter().position(|&ignored| ignored == thread) {
+            self.ignored.swap_remove(at);
+        }
+    }
+
+    fn is_exempt(&self, party: Party, range: Range) -> bool {
+        self.ignored.contains(&party.thread) || self.benign.iter().any(|benign| benign.overlaps(range))
     }
 
     /// Memory was allocated.
     pub fn renew(&mut self, range: Range) {
-        let (first, last) = granules(range);
-        let stale: Vec<u64> = self.memory.range(first..=last).map(|(&granule, _)| granule).collect();
-        for granule in stale {
-            self.memory.remove(&granule);
-        }
+        self.memory.find_map(granules(range), |_, past| {
+            past.clear();
+            None::<()>
+        });
+        self.benign.retain(|benign| !benign.overlaps(range));
     }
 
     /// A block is given back, which is a write to all of it: with which earlier access that races. What comes later uses freed memory.
     pub fn gives_back(&mut self, party: Party, block: Range) -> Option<Race> {
-        let (clock, (first, last)) = (self.clocks.now(party.thread), granules(block));
-        let first = self.memory.range(first..=last).find_map(|(&granule, past)| clash(past, covered(block, granule), party, clock))?;
-        Some(self.race(first, party))
+        if self.ignored.contains(&party.thread) {
+            return None;
+        }
+        let clock = self.clocks.now(party.thread);
+        let first = self.memory.find_map(granules(block), |granule, past| clash(past, covered(block, granule), party, clock))?;
+        self.race(first, party)
     }
 
-    /// Notes an access, and says with which earlier one it races.
+    /// Notes an access, and says with which earlier one it races, unless their sites have raced before in this execution.
     pub fn access(&mut self, party: Party, range: Range) -> Option<Race> {
-        let clock = self.clocks.now(party.thread);
         // An atomic write happens before whatever acquires from it, though its thread's clock has moved on.
         let is_release = self.releasing.take() == Some(party.thread) && party.atomic;
+        if self.is_exempt(party, range) {
+            return None;
+        }
+        let clock = self.clocks.now(party.thread);
         let time = clock.get(party.thread) - u32::from(is_release);
         let (first, last) = granules(range);
         let mut race = None;
         for granule in first..=last {
             let bytes = covered(range, granule);
-            let past = self.memory.entry(granule).or_default();
+            let past = self.memory.at(granule);
             race = race.or_else(|| clash(past, bytes, party, clock));
             let replaced = |past: &Past| {
                 let same =
@@ -144,7 +181,7 @@ impl Races {
             past.retain(|past| !replaced(past));
             past.push(Past { party, time, bytes });
         }
-        race.map(|first| self.race(first, party))
+        self.race(race?, party)
     }
 }
 
@@ -167,7 +204,8 @@ fn granules(range: Range) -> (u64, u64) {
 fn covered(range: Range, granule: u64) -> u8 {
     let begin = granule * 8;
     let end = range.address.saturating_add(u64::from(range.length));
-    (0..8).filter(|byte| (range.address..end).contains(&(begin + byte))).fold(0, |bytes, byte| bytes | 1 << byte)
+    let below = |address: u64| (1_u16 << address.saturating_sub(begin).min(8)) - 1;
+    (below(end) & !below(range.address)).to_le_bytes()[0]
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub struct TakenStep {
     pub kind: KindCode,
     /// Where.
     pub site: Option<SiteKey>,
-    /// For an access: which one of its thread's.
+    /// For an access: which one of its thread's. For the end of a timer: the other threads that stand at no access, as bits.
     pub ordinal: Option<u64>,
     /// The memory that it touches, as far as that is an address of this program image. Schedules do not keep it.
     pub range: Option<Range>,

@@ -49,9 +49,33 @@ pub enum Remark<'a> {
     Driver(&'a str),
     /// What the C11 model cannot follow.
     Unfollowed(&'a str),
+    /// A sleep or a timeout of a replay has ended.
+    Timer(Timer),
+}
+
+/// The end of a sleep or a timeout, on a machine where steps take no time and timers end on time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Timer {
+    /// The number of its step, from 1.
+    pub step: u64,
+    /// The number of the step in which it was set.
+    pub since: u64,
+    /// For how many nanoseconds it was set.
+    pub span: u64,
+    /// For how many nanoseconds another thread must be stalled, so that it ends at this step.
+    pub stall: u64,
+}
+
+impl Timer {
+    fn read(text: &str) -> Option<Self> {
+        let mut numbers = text.split(' ').map(|word| word.parse().ok());
+        let mut next = || numbers.next().flatten();
+        Some(Self { step: next()?, since: next()?, span: next()?, stall: next()? })
+    }
 }
 
 const DRIVER: &str = "driver ";
+const TIMER: &str = "timer ";
 const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats what comes after it as sequentially consistent"];
 
 impl<'a> Remark<'a> {
@@ -59,7 +83,8 @@ impl<'a> Remark<'a> {
     #[must_use]
     pub fn read(line: &'a str) -> Option<Self> {
         let unfollowed = || line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1]);
-        line.strip_prefix(DRIVER).map(Self::Driver).or_else(|| unfollowed().map(Self::Unfollowed))
+        let timer = || Timer::read(line.strip_prefix(TIMER)?).map(Self::Timer);
+        line.strip_prefix(DRIVER).map(Self::Driver).or_else(|| unfollowed().map(Self::Unfollowed)).or_else(timer)
     }
 }
 
@@ -68,6 +93,7 @@ impl fmt::Display for Remark<'_> {
         match self {
             Self::Driver(which) => write!(f, "{DRIVER}{which}"),
             Self::Unfollowed(what) => write!(f, "{}{what}{}", UNFOLLOWED[0], UNFOLLOWED[1]),
+            Self::Timer(Timer { step, since, span, stall }) => write!(f, "{TIMER}{step} {since} {span} {stall}"),
         }
     }
 }
@@ -108,7 +134,8 @@ mod tests {
 
     #[test]
     fn remarks_and_statuses_read_back_also_as_the_releases_wrote_them() {
-        for remark in [Remark::Driver("restore"), Remark::Unfollowed("a futex")] {
+        let timer = Timer { step: 9, since: 2, span: 1000, stall: 0 };
+        for remark in [Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
             assert_eq!(Remark::read(&remark.to_string()), Some(remark));
         }
         assert_eq!(Exited::read(&Exited(3).to_string()), Some(Exited(3)));

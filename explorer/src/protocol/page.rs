@@ -361,6 +361,23 @@ pub const HIDDEN: &[(u64, &str)] = &[
 
 /// A bit of `Setup::habits`: a sleep or a timeout ends only when its time has come, and each step takes a microsecond.
 pub const TIMELY: u64 = 1 << 5;
+/// The habits of an idle machine: [`TIMELY`], where a step takes 100 ns and time passes gradually for a thread that polls a clock.
+pub const IDLE: u64 = TIMELY | 1 << 6;
+/// The habits of a busy machine: [`IDLE`], but threads may be stalled, for less than 10 ms in all.
+pub const BUSY: u64 = IDLE | 1 << 15;
+/// A bit of `Setup::habits`: a long timed wait that has missed its signal, and keeps all other threads blocked, is a lost wake-up.
+pub const LATE_WAKE_UPS: u64 = 1 << 11;
+/// A bit of `Setup::habits`: a new thread takes the number of one that was joined, or was detached and has ended. Only for samplers.
+pub const REUSES_THREADS: u64 = 1 << 12;
+/// A bit of `Setup::habits` that is not reported back: data races do not end the search, and keep only the beginning of their schedule.
+pub const LISTS_RACES: u64 = 1 << 16;
+/// Likewise: each sleep or timeout that ends is reported as a `Remark::Timer`.
+pub const LISTS_TIMERS: u64 = 1 << 17;
+/// Likewise: a request to stop abandons the execution that is under way. Only for samplers.
+pub const STOPS_AT_ONCE: u64 = 1 << 18;
+
+/// An execution with more steps is not recorded, so its failure has an empty schedule.
+pub const MOST_RECORDED: u64 = 2_000_000;
 
 /// A bit of `Setup::habits`: atomic operations follow the C11 memory model, and a choice of store is a pick of their step.
 pub const C11: u64 = 1 << 8;
@@ -379,6 +396,8 @@ pub const UNFOLLOWED: u64 = 1 << 42;
 pub const HUNG: u64 = 1 << 43;
 /// A further bit: the search has ended because its executions are long, as `Request::UntilLong` asks.
 pub const ENDED_AT_LONG: u64 = 1 << 44;
+/// A further bit: a thread has slept or waited with a timeout while another one lived.
+pub const TIMERS: u64 = 1 << 45;
 
 #[cfg(test)]
 mod tests {

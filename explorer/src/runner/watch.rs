@@ -89,7 +89,8 @@ impl Explored {
         self.counts.failed > 0 || self.found.failures.iter().any(|found| found.kind == FailureKind::DataRace)
     }
 
-    /// Whether an execution took no step within [`Limits::step`]. It may never end, or only be slow.
+    /// Whether an execution took no step within [`Limits::step`], or for unusually long when the time was over. It may never end, or only
+    /// be slow.
     #[must_use]
     pub fn has_hung(&self) -> bool {
         self.notes & HUNG != 0 || self.ending == Ending::Stuck
@@ -111,6 +112,8 @@ pub struct Progress {
 const SLOWEST: Duration = Duration::from_millis(50);
 /// How long a target, or an execution's own process, may take to stop once asked, on a machine that may be busy.
 const GRACE: Duration = Duration::from_secs(2);
+/// The same when the user wants it to end.
+const SHORT_GRACE: Duration = Duration::from_secs(1);
 
 /// Runs a program under the engine. `show` is called now and then.
 pub fn run(program: &Program, setup: &Setup, limits: Limits, show: &mut dyn FnMut(Progress)) -> io::Result<Explored> {
@@ -212,6 +215,8 @@ pub struct Watched {
     begin: Instant,
     /// How much had been done at the last look that saw something move, and when that was.
     moved: (u64, Instant),
+    /// The longest time without a step, before that one.
+    longest_silence: Duration,
     /// When the execution was asked to end, and how much had been done then.
     asked: Option<(u64, Instant)>,
     timed_out: bool,
@@ -259,7 +264,8 @@ impl Watched {
             Orders::Only(setup) | Orders::First(setup) => Some(Knowledge::of(setup)),
             Orders::Wait => None,
         };
-        Ok(Self { target, limits, begin, moved: (0, begin), asked: None, timed_out: false, stopped: None, killed: false, knows })
+        let (moved, longest_silence) = ((0, begin), Duration::ZERO);
+        Ok(Self { target, limits, begin, moved, longest_silence, asked: None, timed_out: false, stopped: None, killed: false, knows })
     }
 
     /// Whether it waits for a part.
@@ -307,6 +313,7 @@ impl Watched {
         let target = &mut self.target;
         let moved = target.word(Word::Steps).wrapping_add(target.word(Word::Executions));
         if moved != self.moved.0 {
+            self.longest_silence = self.longest_silence.max(self.moved.1.elapsed());
             self.moved = (moved, Instant::now());
         } else if self.moved.1.elapsed() > self.limits.step {
             match self.asked.filter(|&(at, _)| at == moved) {
@@ -327,7 +334,13 @@ impl Watched {
             self.stopped.get_or_insert_with(Instant::now);
             target.set_word(Word::Stop, 1)?;
         }
-        if self.stopped.is_some_and(|stopped| stopped.elapsed() > GRACE) {
+        let is_interrupted = (self.limits.stop)();
+        if self.stopped.is_some_and(|stopped| stopped.elapsed() > if is_interrupted { SHORT_GRACE } else { GRACE }) {
+            // Executions that ended show how long the program may go without a step.
+            let is_unusual = target.word(Word::Schedules) > 0 && self.moved.1.elapsed() > SHORT_GRACE.max(2 * self.longest_silence);
+            if is_unusual && !is_interrupted {
+                target.set_word(Word::Notes, target.word(Word::Notes) | HUNG)?;
+            }
             // The engine first, or it would report the death of its execution as the program's failure.
             let execution = child(target);
             target.child.kill()?;

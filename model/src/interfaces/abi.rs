@@ -179,6 +179,14 @@ pub const HOOKS: &[Hook] = &[
 
 /// The bit of `kind` that marks an atomic instruction.
 pub const KIND_ATOMIC: u32 = 1 << 8;
+/// The bit of `kind` that marks an access in a function that is exempt from sanitizers. It is no data race and no use after free.
+pub const KIND_UNCHECKED: u32 = 1 << 11;
+/// The `kind` of a range that is no access, but memory whose races are declared benign.
+pub const KIND_BENIGN: u32 = 1 << 12;
+/// The `kind` of an empty range after which the race detector ignores the thread's accesses.
+pub const KIND_IGNORE: u32 = 1 << 13;
+/// The `kind` of an empty range that ends one [`KIND_IGNORE`].
+pub const KIND_HEED: u32 = 1 << 14;
 /// Assembly that reads and writes, in one step, memory that no operand names.
 pub const ASSEMBLY_MEMORY: u32 = 0;
 /// Assembly that draws random numbers.

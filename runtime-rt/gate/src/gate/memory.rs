@@ -14,6 +14,7 @@ use model::memory::Author;
 
 use super::compare::word;
 use super::model::Model;
+use super::timely::Pace;
 
 /// The atomic operations of one execution.
 #[derive(Clone, Default)]
@@ -121,7 +122,7 @@ impl Model {
         }
         atomics.memory.step(thread, event);
         atomics.last = Last::Other;
-        if self.is_timely && (event.kind == EventKind::Sleep || event.kind.is_timeout()) {
+        if self.pace != Pace::Free && (event.kind == EventKind::Sleep || event.kind.is_timeout()) {
             atomics.memory.settle(thread);
         }
     }

@@ -6,6 +6,7 @@
 //!
 //! Not handled: time-outs that are impossible in real time because another thread's deadline comes first are explored too.
 
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::cell::RefCell;
 use core::hash::{Hash, Hasher};
@@ -23,6 +24,7 @@ use super::memory::Atomics;
 use super::objects::{Objects, State};
 use super::readiness::{Polled, Readiness};
 use super::thread::{Cancellation, Hope, Life, Thread};
+use super::timely::{ClockReads, Pace};
 use super::waiting::{Barrier, Condition, Once};
 
 /// Where virtual time begins, so that the wall clock shows a plausible date.
@@ -67,8 +69,10 @@ pub(crate) struct Model {
     pub(super) clock: Nanoseconds,
     /// Whether waits on conditions may end without a cause.
     pub(crate) spurious: Spurious,
-    /// Whether sleeps and timeouts wait for their time (`timely`).
-    pub(crate) is_timely: bool,
+    /// When sleeps and timeouts end.
+    pub(crate) pace: Pace,
+    /// The numbers that new threads take first, if numbers are used again.
+    pub(crate) vacant: Option<VecDeque<ThreadId>>,
     /// How many changes of shared state there were.
     pub(super) changes: u64,
     /// How many threads live.
@@ -114,6 +118,7 @@ impl Model {
         self.leaps = 0;
         self.polled.forget();
         self.revoked = 0;
+        self.vacant = None;
         self.ready = ThreadSet::EMPTY;
         self.alone = None;
         self.dependent = ThreadSet::EMPTY;
@@ -123,8 +128,9 @@ impl Model {
 
     /// A thread more, with the next number.
     pub(super) fn create(&mut self) -> ThreadId {
-        let thread = ThreadId::new(self.threads.len());
-        self.threads.push(Thread {
+        let thread = self.next_thread();
+        self.vacant.as_mut().and_then(VecDeque::pop_front);
+        let new = Thread {
             life: Life::Alive,
             request: Request { ask: Ask::Start, site: None },
             asked_at: EPOCH,
@@ -149,6 +155,8 @@ impl Model {
             spinning_at: None,
             hope: Hope::None,
             worked: Nanoseconds(0),
+            clock_reads: ClockReads::default(),
+            is_detached: false,
             ending: false,
             joined: false,
             keeps_mutex: false,
@@ -156,11 +164,37 @@ impl Model {
             lap: None,
             held_event: None,
             defers_timeouts: false,
-        });
-        self.pending.push(Some(event(EventKind::Start, None, None)));
+        };
+        if let Some(old) = self.threads.get_mut(thread.index()) {
+            *old = new;
+        } else {
+            self.threads.push(new);
+            self.pending.push(None);
+        }
+        self.pending[thread.index()] = Some(event(EventKind::Start, None, None));
         self.ready.insert(thread);
         self.living += 1;
         thread
+    }
+
+    /// The number of the next new thread.
+    pub(super) fn next_thread(&self) -> ThreadId {
+        self.vacant.as_ref().and_then(|vacant| vacant.front().copied()).unwrap_or(ThreadId::new(self.threads.len()))
+    }
+
+    /// A thread was joined and its result taken, or it was detached.
+    pub(crate) fn forget(&mut self, thread: ThreadId) {
+        self.threads[thread.index()].is_detached = true;
+        self.vacate(thread);
+    }
+
+    /// Frees the number of a thread, if it has ended and nobody will ask for it.
+    pub(super) fn vacate(&mut self, thread: ThreadId) {
+        let entry = &self.threads[thread.index()];
+        if let Some(vacant) = self.vacant.as_mut().filter(|_| entry.is_detached && entry.life == Life::Ended && thread != ThreadId(0)) {
+            vacant.push_back(thread);
+            self.changed = true;
+        }
     }
 
     /// A thread that has ended lives on, alone: all that it does comes after all that others did.
@@ -175,7 +209,7 @@ impl Model {
     pub(crate) fn expected(&self, me: ThreadId) -> usize {
         let creates = |thread: &Thread| thread.life == Life::Alive && matches!(thread.request.ask, Ask::Create { .. });
         let coming = self.threads.iter().enumerate().filter(|(at, thread)| *at != me.index() && creates(thread));
-        self.threads.len() + coming.count()
+        self.threads.len() - self.vacant.as_ref().map_or(0, VecDeque::len) + coming.count()
     }
 
     /// Whether any thread waits for a signal, which may come from outside.
@@ -240,6 +274,9 @@ impl Model {
     /// out when 2^50 microseconds have passed, luck never.
     pub(crate) fn let_hope(&mut self) -> bool {
         const LONGEST: u32 = 50;
+        if matches!(self.pace, Pace::Real { .. }) && self.clock.0 < 1000 << LONGEST {
+            return self.wake_pollers(None);
+        }
         let least = if self.leaps < LONGEST { Hope::Time } else { Hope::Luck };
         let mut any = false;
         let span = if self.leaps < LONGEST { 1000 << self.leaps } else { 0 };
@@ -406,7 +443,7 @@ impl Model {
         }
         let site = entry.request.site;
         let is_free = entry.waiting() == 0 && !entry.cancelled;
-        let next = ThreadId::new(self.threads.len());
+        let next = self.next_thread();
         // What is asked for most is written where it is read: the processor waits where what was written in parts is copied as a whole.
         let pending = &mut self.pending[thread.index()];
         let mut put = |kind, range, object| *pending = Some(Event { kind, range, object, site });

@@ -163,7 +163,7 @@ impl Model {
             Ask::Exit => (EventKind::Exit, None, None),
             Ask::ExitProcess => (EventKind::ExitProcess, None, None),
             Ask::Fail => (EventKind::Fail, None, None),
-            Ask::Create { place } => (EventKind::Create { child: ThreadId::new(self.threads.len()) }, place, None),
+            Ask::Create { place } => (EventKind::Create { child: self.next_thread() }, place, None),
             Ask::Join { child } => (EventKind::Join { child }, None, None),
             Ask::TimedJoin { word, .. } if self.is_free(thread) => (EventKind::Access { rw: Rw::Read, atomic: true }, Some(word), None),
             Ask::TimedJoin { word, .. } => (EventKind::LockTimeout { by }, Some(word), None),

@@ -166,6 +166,7 @@ impl Model {
                 self.dependent.remove(thread);
                 self.living -= 1;
                 self.unjoined += 1;
+                self.vacate(thread);
                 0
             }
             (Ask::Join { child }, _, _) => {

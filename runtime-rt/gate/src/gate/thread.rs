@@ -11,6 +11,7 @@ use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
 use super::events::HeldEvent;
 use super::holds::Hold;
+use super::timely::ClockReads;
 
 /// One more iteration that a spinning thread makes, to find where in its loop it has the fewest holds.
 #[derive(Clone, Copy, Debug)]
@@ -142,6 +143,10 @@ pub(crate) struct Thread {
     pub(super) hope: Hope,
     /// How long it has worked, as clocks of that say.
     pub(crate) worked: Nanoseconds,
+    /// Where it has read the clock, on a busy machine.
+    pub(super) clock_reads: ClockReads,
+    /// Whether nobody will wait for its end.
+    pub(super) is_detached: bool,
     /// Whether it is about to end, as those see who do not wait for that.
     pub(crate) ending: bool,
     /// Whether another thread has waited for its end.

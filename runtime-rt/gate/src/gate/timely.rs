@@ -1,17 +1,80 @@
-//! Time as on an idle machine: each step takes a microsecond, and sleeps and timeouts end in the order of their deadlines, never before them.
+//! Time as on a real machine: steps take time, and sleeps and timeouts end in the order of their deadlines.
 //!
 //! By default they may end at any step, as on a machine that stalls a thread for any length of time. A test that fails only then relies
-//! on timing.
+//! on timing. On a *busy* machine a timer may still end before another thread's step, as long as these stalls add up to little.
 
+use explorer::target::page::{BUSY, IDLE, TIMELY};
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 
 use super::ask::{Ask, Nanoseconds};
 use super::model::Model;
+use super::thread::{Hope, Life, Thread};
 
-const STEP: Nanoseconds = Nanoseconds(1000);
+/// The stalls of one execution on a busy machine. It is less than 10 ms, since tests often take that for long enough.
+const SLACK: Nanoseconds = Nanoseconds(9_000_000);
+/// What a busy machine lets pass at a read of the clock in a polling loop.
+const POLL_STALL: Nanoseconds = Nanoseconds(1_000_000);
+
+/// How time passes in an execution.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Pace {
+    /// Timers end at any step.
+    #[default]
+    Free,
+    /// They end on time, but a thread that polls a clock waits for them. Stored schedules have this pace.
+    Timely,
+    /// They end on time, or when stalls of this length in all have passed.
+    Real { slack: Nanoseconds },
+}
+
+impl Pace {
+    pub(crate) fn of(habits: u64) -> Self {
+        match habits & BUSY {
+            BUSY => Self::Real { slack: SLACK },
+            IDLE => Self::Real { slack: Nanoseconds(0) },
+            TIMELY => Self::Timely,
+            _ => Self::Free,
+        }
+    }
+}
+
+/// Where a thread has read the clock, as hashes of its stack.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct ClockReads {
+    /// Its last read, with the number of its own changes then; `None` if it has slept since.
+    last: Option<(u64, u64)>,
+    /// A place where it has read the clock twice without doing anything between.
+    polls_at: Option<u64>,
+    /// The time of its last read.
+    at: Option<Nanoseconds>,
+}
+
+impl Thread {
+    /// Whether it is held in a loop that time or luck would end.
+    pub(super) fn polls(&self) -> bool {
+        self.life == Life::Alive && self.spinning_at.is_some() && self.hope >= Hope::Time
+    }
+
+    /// How much time may pass before it looks again. It overshoots its deadline by 3 %, unless it has polled for minutes.
+    pub(super) fn poll_interval(&self) -> Nanoseconds {
+        const LONG: u64 = 100_000_000_000;
+        Nanoseconds(if self.worked.0 > LONG { self.worked.0 } else { (self.worked.0 / 32).max(100_000) })
+    }
+}
 
 impl Model {
+    /// Whether sleeps and timeouts wait for their time.
+    #[inline]
+    pub(crate) fn is_timely(&self) -> bool {
+        self.pace != Pace::Free
+    }
+
+    /// For how long a thread's timer was set, if its pending event is the end of one.
+    pub(crate) fn span_of_timer(&self, thread: ThreadId) -> Option<Nanoseconds> {
+        self.due(thread).map(|due| Nanoseconds(due.0.saturating_sub(self.threads[thread.index()].asked_at.0)))
+    }
+
     /// When a thread's pending event is due, if that is the end of a sleep or a timeout.
     fn due(&self, thread: ThreadId) -> Option<Nanoseconds> {
         let (entry, kind) = (&self.threads[thread.index()], self.pending[thread.index()]?.kind);
@@ -26,24 +89,81 @@ impl Model {
         self.found_enabled().iter().filter(|&thread| self.due(thread).is_none_or(|due| due <= time)).collect()
     }
 
-    /// Lets a step's time pass, and returns the enabled threads that need not wait for later; if all do, those that wait least.
-    pub(crate) fn timely_enabled(&mut self) -> ThreadSet {
-        self.advance(STEP);
-        let now = self.due_by(self.now());
-        if !now.is_empty() {
-            return now;
+    fn first_due(&self) -> Option<Nanoseconds> {
+        self.found_enabled().iter().map(|thread| self.due(thread).unwrap_or_default()).min()
+    }
+
+    /// Lets a step's time pass. Returns the enabled threads that may take it, and when the first of them can.
+    pub(crate) fn timely_enabled(&mut self) -> (ThreadSet, Nanoseconds) {
+        let (step, slack) = if let Pace::Real { slack } = self.pace { (100, slack.0) } else { (1000, 0) };
+        self.advance(Nanoseconds(step));
+        if self.first_due().is_none_or(|first| first > self.now()) {
+            // A periodic wait that has used up its timeouts may be due first.
+            if self.free_timeouts() {
+                self.find_enabled();
+            }
+            if self.pace != Pace::Timely && self.wake_pollers(self.first_due()) {
+                self.find_enabled();
+            }
         }
-        // A periodic wait that has used up its timeouts may be due first.
-        if self.free_timeouts() {
-            self.find_enabled();
+        let start = self.first_due().unwrap_or_default().max(self.now());
+        (self.due_by(Nanoseconds(start.0.saturating_add(slack))), start)
+    }
+
+    /// Lets time pass for the threads that poll a clock, but not beyond `limit`; whether there was one.
+    pub(super) fn wake_pollers(&mut self, limit: Option<Nanoseconds>) -> bool {
+        let Some(interval) = self.threads.iter().filter(|thread| thread.polls()).map(Thread::poll_interval).min() else { return false };
+        let span = limit.map_or(interval.0, |limit| interval.0.min(limit.0.saturating_sub(self.now().0)));
+        for thread in self.threads.iter_mut().filter(|thread| thread.polls()) {
+            thread.spinning_at = None;
+            thread.worked.0 = thread.worked.0.saturating_add(span);
         }
-        let first = self.found_enabled().iter().filter_map(|thread| self.due(thread)).min();
-        self.due_by(first.unwrap_or_default())
+        self.advance(Nanoseconds(span));
+        self.changed = true;
+        true
+    }
+
+    /// Whether a thread polls a clock, and so could run.
+    pub(crate) fn has_poller(&self) -> bool {
+        self.threads.iter().any(Thread::polls)
+    }
+
+    /// A thread is chosen for a step that another could have taken at `start`.
+    pub(crate) fn stall_for(&mut self, thread: ThreadId, start: Nanoseconds) {
+        if let (Some(due), Pace::Real { slack }) = (self.due(thread), &mut self.pace) {
+            slack.0 = slack.0.saturating_sub(due.0.saturating_sub(start.0));
+        }
+    }
+
+    /// Whether threads may still be stalled.
+    #[inline]
+    pub(crate) fn may_stall(&self) -> bool {
+        matches!(self.pace, Pace::Real { slack } if slack >= POLL_STALL) && !self.is_alone()
+    }
+
+    /// A thread reads the clock at this place. In a polling loop the machine stalls, so that a brief one ends before other threads run.
+    ///
+    /// Two reads with no step between them usually begin such a loop. That is a guess, so it gets only half of the slack.
+    pub(crate) fn stall_poll(&mut self, thread: ThreadId, place: u64) {
+        let now = Some(self.now());
+        let entry = &mut self.threads[thread.index()];
+        let is_repeated = core::mem::replace(&mut entry.clock_reads.at, now) == now;
+        let read = Some((place, entry.own_changes));
+        if core::mem::replace(&mut entry.clock_reads.last, read) == read {
+            entry.clock_reads.polls_at = Some(place);
+        }
+        if let Pace::Real { slack } = &mut self.pace
+            && (entry.clock_reads.polls_at == Some(place) || (is_repeated && slack.0 > SLACK.0 / 2))
+        {
+            slack.0 = slack.0.saturating_sub(POLL_STALL.0);
+            self.advance(POLL_STALL);
+        }
     }
 
     /// A thread's sleep ends.
     pub(super) fn end_sleep(&mut self, thread: ThreadId, span: Nanoseconds) {
-        let slept = if self.is_timely { self.now().0 - self.threads[thread.index()].asked_at.0 } else { 0 };
+        let slept = if self.is_timely() { self.now().0 - self.threads[thread.index()].asked_at.0 } else { 0 };
+        self.threads[thread.index()].clock_reads.last = None;
         self.advance(Nanoseconds(span.0.saturating_sub(slept)));
     }
 }

@@ -4,7 +4,7 @@ mod rust;
 mod sized;
 
 use explorer::races::Party;
-use model::abi::{KIND_ATOMIC, LENGTH_STRING, MODE_RESUMES};
+use model::abi::{KIND_ATOMIC, KIND_UNCHECKED, LENGTH_STRING, MODE_RESUMES};
 use model::cause::Cause;
 use model::event::{EventKind, Range};
 use model::external::Unseen;
@@ -41,10 +41,9 @@ fn access(engine: &Engine, range: Range, kind: u32, site: SiteKey, frame: usize)
     let rw = rw(kind);
     let atomic = kind & KIND_ATOMIC != 0;
     let party = Party { thread: engine.current(), site, rw, atomic };
+    let checks = if kind & KIND_UNCHECKED == 0 { Checks::All } else { Checks::None };
     engine.with_current(|fiber| {
-        point(engine, fiber, range, party, Place { site, always: atomic, certain: true }, frame, || {
-            engine.request_access(fiber, range, party)
-        })
+        point(engine, fiber, range, party, Place { site, always: atomic, checks }, frame, || engine.request_access(fiber, range, party))
     })
 }
 
@@ -53,7 +52,7 @@ fn compare_and_swap(engine: &Engine, range: Range, expected: u64, site: SiteKey,
     let party = Party { thread: engine.current(), site, rw: Rw::Update, atomic: true };
     let request = Request { ask: Ask::CompareAndSwap { range, expected }, site: Some(site) };
     engine.with_current(|fiber| {
-        point(engine, fiber, range, party, Place { site, always: true, certain: true }, frame, || {
+        point(engine, fiber, range, party, Place { site, always: true, checks: Checks::All }, frame, || {
             engine.request(party.thread, request);
         });
     });
@@ -66,8 +65,17 @@ struct Place {
     site: SiteKey,
     /// Whether it is a scheduling point whatever it accesses.
     always: bool,
-    /// Whether it is known to be made: no data race comes of what is not.
-    certain: bool,
+    checks: Checks,
+}
+
+/// What an access is checked for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Checks {
+    /// Its function is exempt from sanitizers.
+    None,
+    /// Use after free. It is not known to be made, so it is no data race.
+    Lifetime,
+    All,
 }
 
 /// Notes what the current thread is about to do to memory, and asks for it where others may see it; whether it did.
@@ -128,7 +136,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
         engine.trace(me, || trace::Kind::Done(EventKind::Access { rw, atomic }.code()), Some(site), Some(range));
     }
     // Nobody runs between here and the instruction.
-    lifetime::look(engine, range.address, Some(site), if rw.writes() { "memory is written" } else { "memory is read" });
+    if place.checks != Checks::None {
+        lifetime::look(engine, range.address, Some(site), if rw.writes() { "memory is written" } else { "memory is read" });
+    }
     let before = if is_word && (stops || in_doubt) { word(range) } else { None };
     if stops && is_word {
         engine.liveness.overwritten.set(before);
@@ -136,7 +146,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if in_doubt {
         fiber.circle.borrow_mut().doubt(range, before);
     }
-    if place.certain {
+    if place.checks == Checks::All {
         engine.note_access(party, range);
     }
     stops
@@ -218,7 +228,7 @@ fn whole(address: u64, length: u64) -> Option<Range> {
 }
 
 extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame: usize) {
-    let Some(engine) = running() else { return };
+    let Some(engine) = running().filter(|engine| !engine.annotate(kind, address, length)) else { return };
     if let Some(range) = whole(address, length) {
         if kind & KIND_ATOMIC != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site))) {
             access(engine, range, kind, SiteKey(site), frame);
@@ -251,8 +261,9 @@ extern "C" fn gate_handed(address: u64, what: u64, callee: u64, site: u64, frame
         let party = Party { thread: engine.current(), site, rw, atomic: guarded };
         let result = handed::shared_result(engine, handing, range);
         number += 1;
+        let checks = if guarded { Checks::Lifetime } else { Checks::All };
         // Each access of a call is at a place of its own: a thread that comes to the next one has gone on.
-        let place = Place { site: SiteKey(site.0.wrapping_add(number)), always: result.is_some(), certain: !guarded };
+        let place = Place { site: SiteKey(site.0.wrapping_add(number)), always: result.is_some(), checks };
         let stopped = engine.with_current(|fiber| {
             point(engine, fiber, range, party, place, frame, || {
                 let range = result.unwrap_or(range);

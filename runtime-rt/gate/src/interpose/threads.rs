@@ -110,6 +110,7 @@ fn forget(engine: &Engine, thread: ThreadId) -> *mut c_void {
     let fibers = engine.execution.fibers.borrow();
     let fiber = &fibers[thread.index()];
     fiber.forgotten.set(true);
+    engine.model.borrow_mut().forget(thread);
     fiber.result.get()
 }
 

@@ -6,11 +6,13 @@ use explorer::strategy::Strategy;
 use explorer::target::detail::Remark;
 use explorer::target::page::{Note, Word};
 use explorer::target::setup::Driver;
+use model::report::FailureKind;
 
 use super::{exec, fork, restore};
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::execution::{lenders, prefix};
 use crate::engine::host::control;
+use crate::engine::host::failure::Failed;
 use crate::engine::host::{arena, descriptors};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::created_files::Fate;
@@ -120,10 +122,23 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
         InUse::Exec => exec::execute(engine, strategy, limit),
         InUse::Debugged => run::execute(engine, strategy, limit),
     };
+    let ended = judge_output(engine, ended);
     engine.syscalls.leftovers.remove();
     let is_replayed_failure = matches!(ended, Ended::Failed(_)) && engine.recorder.borrow().points.is_some();
     engine.syscalls.leftovers.files.end(if ended == Ended::Passed || is_replayed_failure { Fate::Stay } else { Fate::Go });
     ended
+}
+
+/// How an execution has ended for a suite that judges the test's output.
+fn judge_output(engine: &Engine, ended: Ended) -> Ended {
+    let expected = engine.libraries.expected.borrow();
+    match &ended {
+        Ended::Passed => {}
+        Ended::Failed(failed) if failed.kind == FailureKind::ExitStatus && expected.ignores_status() => {}
+        _ => return ended,
+    }
+    let fault = expected.fault(|| engine.libraries.printed.end_of(usize::MAX));
+    fault.map_or(Ended::Passed, |why| Ended::Failed(Failed::new(FailureKind::OutputMismatch, None, None, why)))
 }
 
 /// The program does what the restore driver cannot undo: goes on with the other one.

@@ -8,8 +8,11 @@ use core::ffi::c_void;
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU32, AtomicUsize};
 
+use explorer::target::setup::parked;
+
 use super::run::unwound;
 use crate::engine::host::real::real;
+use crate::engine::runtime::heap;
 use crate::engine::state::fiber::{EXTRA, Lender};
 use crate::sys::call;
 use crate::sys::real::Real;
@@ -65,7 +68,14 @@ const GAP: usize = 512;
 pub(crate) static CREATE: Real = Real::new(c"pthread_create");
 
 /// Creates parked threads until there are `count`. Returns how many there are, fewer when the system has no more.
+///
+/// glibc allocates for each. Every process has the first few; the program's addresses must not depend on how many more there are.
 pub(crate) fn ensure(lenders: &mut Vec<Lender>, count: usize) -> usize {
+    create(lenders, count.min(usize::try_from(parked(0)).unwrap_or(0)));
+    if lenders.len() < count { heap::apart(|| create(lenders, count)) } else { lenders.len() }
+}
+
+fn create(lenders: &mut Vec<Lender>, count: usize) -> usize {
     let before = call::block_signals();
     let (attributes, bytes) = attributes();
     let offers: Vec<Offer> = (lenders.len()..count).map(|_| Offer::default()).collect();

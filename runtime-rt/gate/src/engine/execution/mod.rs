@@ -3,4 +3,6 @@
 pub(crate) mod lenders;
 pub(crate) mod prefix;
 mod repeat;
+mod reuse;
+mod reviews;
 pub(crate) mod run;

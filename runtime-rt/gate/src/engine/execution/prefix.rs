@@ -3,7 +3,7 @@
 //! The prefix lies within the first step. At its end the driver's snapshot moves to the memory of that moment, and the engine's own state is
 //! copied. Later executions take the first step as always, but their initial thread goes on from there. Strategies see no difference.
 //!
-//! Not kept: a short prefix, one with a step in it (a sleep), and one of which each access is wanted.
+//! Not kept: a short prefix, one with a step in it (a sleep) or a descriptor, and one of which each access is wanted.
 
 use crate::engine::points::quick::SPELL;
 use crate::engine::runtime::instance::{Engine, Stop};
@@ -24,6 +24,7 @@ fn is_to_be_kept(engine: &Engine) -> bool {
     engine.with_current(|fiber| fiber.ordinal() >= SPELL)
         && engine.restorer.covers((&raw const here).expose_provenance())
         && engine.execution.prefix.borrow().is_none()
+        && engine.model.borrow().calls() == 0
         && engine.syscalls.names.borrow().0.is_empty()
         && !engine.points.wants_each.get()
         && !engine.points.habits.has(Habit::Interrupts)

@@ -1,25 +1,24 @@
 //! One execution: the strategy says who goes on, the model performs the event, the fiber runs on to its next one.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
-use alloc::string::String;
 use alloc::string::ToString;
 use core::ffi::c_void;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
 use explorer::target::detail::Exited;
-use explorer::target::page::{Note, Word};
+use explorer::target::page::{LISTS_TIMERS, Note, Word};
 use explorer::threads::MAX_THREADS;
 use model::event::{Event, EventKind};
-use model::ids::{SiteKey, ThreadId};
+use model::ids::ThreadId;
 use model::report::FailureKind;
 use model::trace::Record;
 
-use super::{prefix, repeat};
+use super::reviews::{at_rest, end_timer, review};
+use super::{prefix, repeat, reuse};
 use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early, panic};
-use crate::engine::liveness::several;
+use crate::engine::liveness::{endless, several};
 use crate::engine::points::endings::{end_process, end_thread};
 use crate::engine::points::quick;
 use crate::engine::runtime::habits;
@@ -27,13 +26,14 @@ use crate::engine::runtime::instance::{Engine, Stop, running};
 use crate::engine::state::fiber::{Fiber, Routine};
 use crate::engine::state::follower::Follower;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::Recorded;
-use crate::engine::state::rounds::{Digest, Round, is_sign};
+use crate::engine::state::recorder::{Recorded, ends_timer};
+use crate::engine::state::rounds::{Digest, is_sign};
 use crate::engine::syscalls::outside::{self, Patience};
-use crate::engine::time::timers;
+use crate::engine::time::{stalls, timers};
 use crate::engine::traps::child;
 use crate::gate::compare::word;
 use crate::gate::thread::Life;
+use crate::gate::timely::Pace;
 use crate::sys::switch::{StackPointer, prepare};
 use crate::sys::unwind;
 
@@ -84,7 +84,9 @@ fn begin(engine: &Engine) {
     engine.points.wants_each.set(quick::is_each_access_wanted(engine));
     prefix::review(engine);
     engine.model.borrow_mut().begin();
-    engine.model.borrow_mut().is_timely = engine.points.habits.has(Habit::Timely);
+    engine.model.borrow_mut().pace = Pace::of(engine.points.habits.all());
+    engine.model.borrow_mut().vacant = engine.points.habits.has(Habit::ReusesThreads).then(Default::default);
+    engine.search.real_time.take();
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
     engine.races.found.borrow_mut().clear();
@@ -108,7 +110,7 @@ fn begin(engine: &Engine) {
     engine.syscalls.entropy.set(0);
     control::set(Word::AwaitsOutside, 0);
     if !prefix::add_fiber(engine) {
-        add_fiber(engine, engine.initial.get(), None);
+        add_fiber(engine, ThreadId(0), engine.initial.get(), None);
     }
     engine.model.borrow_mut().threads[0].name(engine.initial.get().identity);
 }
@@ -135,12 +137,13 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         free_somebody(engine, strategy)?;
     };
     let mut recorder = engine.recorder.borrow_mut();
-    let at = recorder.steps.len();
-    if at as u64 >= limit {
-        return Err(Box::new(Ended::Cut(step_limit(&recorder.steps, limit))));
+    if recorder.length() >= limit || recorder.length() % endless::REVIEW == endless::REVIEW - 1 {
+        review(engine, &model, &mut recorder, limit)?;
     }
-    let timely = model.is_timely.then(|| model.timely_enabled());
-    let point = Point { current, enabled: timely.as_ref().unwrap_or_else(|| model.found_enabled()), pending: &model.pending };
+    let at = recorder.steps.len();
+    let timely = model.is_timely().then(|| model.timely_enabled());
+    let enabled = timely.as_ref().map_or_else(|| model.found_enabled(), |(enabled, _)| enabled);
+    let point = Point { current, enabled, pending: &model.pending };
     let thread = match strategy.choose(&point) {
         Choice::Run(thread) if point.enabled.contains(thread) => thread,
         Choice::Run(_) => control::broken("the strategy chose a thread that is not enabled"),
@@ -152,9 +155,16 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     let Some(event) = point.event(thread) else { control::broken("a thread is enabled that is about to do nothing") };
     engine.points.pieces.step(thread, event, point.pending);
     let step = Step { thread, event: *event };
-    let ordinal = engine.execution.fibers.borrow()[thread.index()].asks_for.get();
+    let is_timer = ends_timer(event.kind);
+    let ordinal = if is_timer { at_rest(&model, thread) } else { engine.execution.fibers.borrow()[thread.index()].asks_for.get() };
     // Not from `step`: the processor waits where what was written in parts is copied as a whole.
     recorder.push(Recorded { step: Step { thread, event: *event }, ordinal, preempts });
+    if engine.search.asked.get() & LISTS_TIMERS != 0 {
+        stalls::measure(engine, &model, thread, recorder.length());
+    }
+    if is_timer {
+        end_timer(engine, &mut model, &recorder, thread, timely.map(|(_, start)| start))?;
+    }
     let result = model.perform(thread, &step.event, &mut |pick| {
         let option = strategy.pick(pick);
         recorder.pick(at, option);
@@ -173,7 +183,7 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     let thread = *thread;
     timers::fire(engine);
     engine.follow(|follower| follower.perform(&engine.model.borrow(), thread, event, result));
-    engine.note_step(thread, event);
+    engine.note_result(thread, event, result);
     control::add(Word::Steps, 1);
     // Calls say so themselves: one that reads a timer has not given up when its time comes.
     if matches!(event.kind, EventKind::WaitTimeout { .. } | EventKind::LockTimeout { .. }) && !event.leaves_call() {
@@ -243,7 +253,7 @@ fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId
         control::note(Note::SeveralLocks);
         return Some(Box::new(Ended::LeftOut));
     }
-    round.is_fair.then(|| Box::new(Ended::Failed(livelock(engine, &round))))
+    round.is_fair.then(|| Box::new(Ended::Failed(endless::livelock(&engine.recorder.borrow(), &round))))
 }
 
 /// After a step: revokes a hold of each cycle of waits that it closed, and one that has kept a thread waiting for too long.
@@ -395,36 +405,6 @@ fn state(engine: &Engine, digest: &mut Digest) {
     }
 }
 
-/// Threads go round.
-fn livelock(engine: &Engine, &Round { first, took: threads, .. }: &Round) -> Failed {
-    let recorder = engine.recorder.borrow();
-    let round = recorder.steps.get(usize::try_from(first).unwrap_or(0)..).unwrap_or_default();
-    // Wherever in the round it was found out: the same failure.
-    let steps = || round.iter().map(|recorded| recorded.step);
-    let place = |thread: ThreadId| steps().filter(|step| step.thread == thread).filter_map(|step| step.event.site).min();
-    let at = |thread: ThreadId| place(thread).map_or_else(String::new, |site| alloc::format!(" at {site}"));
-    let message = if threads.len() == 1 {
-        "a thread retries forever, and no other thread can run"
-    } else {
-        "threads retry forever: each runs, but none makes progress"
-    };
-    let failed = Failed::new(FailureKind::Livelock, threads.first(), threads.first().and_then(place), message);
-    Failed { details: threads.iter().map(|thread| alloc::format!("{thread} loops{}", at(thread))).collect(), ..failed }
-}
-
-/// The place is where most steps were: the same failure, wherever the execution was cut.
-fn step_limit(steps: &[Recorded], limit: u64) -> Failed {
-    let mut places: BTreeMap<(SiteKey, ThreadId), u64> = BTreeMap::new();
-    for Recorded { step: Step { thread, event }, .. } in steps {
-        if let Some(site) = event.site {
-            *places.entry((site, *thread)).or_default() += 1;
-        }
-    }
-    let place = places.iter().max_by_key(|(_, steps)| **steps).map(|(place, _)| *place);
-    let message = alloc::format!("the execution did not end within {limit} steps");
-    Failed::new(FailureKind::StepLimit, place.map(|(_, thread)| thread), place.map(|(site, _)| site), &message)
-}
-
 /// In a fiber that is about to create a thread: ends the prefix, and the execution if that would be one too many.
 pub(crate) fn make_room(engine: &Engine) {
     prefix::end(engine);
@@ -441,7 +421,10 @@ pub(crate) fn make_room(engine: &Engine) {
 pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Option<libc::pthread_t> {
     let lender = engine.execution.lenders.borrow().get(child.index().checked_sub(1)?).copied()?;
     let name = engine.with_current(|creator| creator.told.name.get());
-    add_fiber(engine, lender, Some(routine));
+    if engine.points.habits.has(Habit::ReusesThreads) {
+        reuse::refresh(engine, child, lender);
+    }
+    add_fiber(engine, child, lender, Some(routine));
     engine.execution.fibers.borrow()[child.index()].told.name.set(name);
     let mut model = engine.model.borrow_mut();
     model.threads[child.index()].name(lender.identity);
@@ -451,9 +434,12 @@ pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Optio
     Some(lender.identity)
 }
 
-fn add_fiber(engine: &Engine, lender: crate::engine::state::fiber::Lender, routine: Option<Routine>) {
+fn add_fiber(engine: &Engine, thread: ThreadId, lender: crate::engine::state::fiber::Lender, routine: Option<Routine>) {
     // SAFETY: a parked thread's free stack, or the initial thread's below our caller in `start`.
     let stack: StackPointer = unsafe { prepare(lender.stack, entry) };
+    if let Some(fiber) = engine.execution.fibers.borrow_mut().get_mut(thread.index()) {
+        return fiber.reuse(stack, lender, routine);
+    }
     let fiber = match engine.execution.spare.borrow_mut().pop() {
         Some(mut fiber) => {
             fiber.renew(stack, lender, routine);

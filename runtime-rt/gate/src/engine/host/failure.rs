@@ -94,6 +94,14 @@ impl Classes {
         self.old = (0..self.list.len()).collect();
     }
 
+    /// Gives the classes that a failure `shows` another schedule.
+    pub(crate) fn replace(&mut self, shows: impl Fn(&FoundFailure) -> bool, steps: &[TakenStep]) {
+        for (index, class) in self.list.iter_mut().enumerate().filter(|(_, class)| shows(class)) {
+            class.steps = steps.to_vec();
+            control::report(&minimized_text(index, steps));
+        }
+    }
+
     /// Counts a failure, and reports it at once when it is the first of its class, or of those that know of more shared memory.
     pub(crate) fn add(&mut self, failed: &Failed, output: impl FnOnce() -> Vec<String>, steps: impl FnOnce() -> Vec<TakenStep>) {
         let known = self.list.iter_mut().enumerate().find(|(_, known)| failed.same_class(known));
@@ -130,6 +138,11 @@ impl Classes {
 /// What kind of deadlock it is when no thread of the model can go on, with a line for each thread.
 pub(crate) fn deadlock(model: &Model) -> Failed {
     let waiting: Vec<ThreadId> = (0..model.threads.len()).map(ThreadId::new).filter(|&thread| alive(model, thread)).collect();
+    deadlock_of(model, &waiting)
+}
+
+/// The same for some threads that wait forever.
+pub(crate) fn deadlock_of(model: &Model, waiting: &[ThreadId]) -> Failed {
     let details = waiting.iter().map(|&thread| describe(model, thread)).collect();
     let own = waiting.iter().find(|&&thread| model.waits_for(thread).contains(&thread)).copied();
     let cycle = waiting.iter().find(|&&thread| in_lock_cycle(model, thread)).copied();
@@ -202,7 +215,7 @@ fn signalled_in_vain(model: &Model, thread: ThreadId) -> bool {
 }
 
 /// One line on what a thread waits for. The site stands for its source position, which `atomfix` knows.
-fn describe(model: &Model, thread: ThreadId) -> String {
+pub(crate) fn describe(model: &Model, thread: ThreadId) -> String {
     use alloc::format;
     let request = model.threads[thread.index()].request;
     let at = request.site.map_or_else(String::new, |site| format!(" at {site}"));

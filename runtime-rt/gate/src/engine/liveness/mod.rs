@@ -1,4 +1,6 @@
 //! Detects threads that spin or retry without making progress.
 
 pub(crate) mod circle;
+pub(crate) mod endless;
 pub(crate) mod several;
+pub(crate) mod waits;

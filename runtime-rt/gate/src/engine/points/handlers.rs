@@ -65,17 +65,65 @@ fn place(signal: c_int) -> Option<&'static [AtomicUsize; 4]> {
 
 /// What the program does about a signal; `None` when the kernel knows.
 pub(crate) fn action(signal: c_int) -> Option<Action> {
-    let [handler, flags, restorer, mask] = place(signal)?;
-    Some(Action { handler: handler.load(Relaxed), flags: flags.load(Relaxed), restorer: restorer.load(Relaxed), mask: mask.load(Relaxed) })
+    place(signal).map(load)
+}
+
+fn load([handler, flags, restorer, mask]: &[AtomicUsize; 4]) -> Action {
+    Action { handler: handler.load(Relaxed), flags: flags.load(Relaxed), restorer: restorer.load(Relaxed), mask: mask.load(Relaxed) }
+}
+
+fn store(place: &[AtomicUsize; 4], action: Action) {
+    for (word, value) in place.iter().zip([action.handler, action.flags, action.restorer, action.mask]) {
+        word.store(value, Relaxed);
+    }
+}
+
+/// Bits, by signal: those of the kernel's whose action is kept here and not yet told to it.
+static DEFERRED: AtomicUsize = AtomicUsize::new(0);
+
+/// Whether the program has set an action for a signal that the kernel does not know of.
+pub(crate) fn is_deferred(signal: c_int) -> bool {
+    DEFERRED.load(Relaxed) >> signal & 1 != 0
+}
+
+/// Under the restore driver: `rt_sigaction` for one of the kernel's signals, whose action matters only once it comes. The result, unless
+/// the signal cannot be handled.
+pub(crate) fn defer(signal: usize, new: usize, old: usize) -> Option<isize> {
+    let number = c_int::try_from(signal).ok().filter(|own| KERNELS.contains(own))?;
+    if [libc::SIGKILL, libc::SIGSTOP, libc::SIGSYS, libc::SIGXCPU].contains(&number) {
+        return None;
+    }
+    let place = &ACTIONS[signal - 1];
+    let mut before = load(place);
+    if !is_deferred(number) {
+        // SAFETY: the kernel only writes the action.
+        unsafe { system_call(libc::SYS_rt_sigaction, [signal, 0, (&raw mut before).expose_provenance(), 8, 0, 0]) }.ok()?;
+    }
+    exchange(before, new, old, |new| {
+        control::note(Note::Signals);
+        store(place, new);
+        DEFERRED.fetch_or(1 << signal, Relaxed);
+    });
+    Some(0)
+}
+
+/// Reads the program's new action, if it gives one, and writes the old one where it asks for that.
+fn exchange(before: Action, new: usize, old: usize, set: impl FnOnce(Action)) {
+    let new: *const Action = core::ptr::with_exposed_provenance(new);
+    // SAFETY: the program passes a valid action, or null.
+    if let Some(&new) = unsafe { new.as_ref() } {
+        set(new);
+    }
+    let old: *mut Action = core::ptr::with_exposed_provenance_mut(old);
+    if !old.is_null() {
+        // SAFETY: as above.
+        unsafe { old.write(before) };
+    }
 }
 
 /// Sets what is done about a signal.
 pub(crate) fn set_action(signal: c_int, action: Action) {
-    if let Some(place) = place(signal) {
-        for (word, value) in place.iter().zip([action.handler, action.flags, action.restorer, action.mask]) {
-            word.store(value, Relaxed);
-        }
-    }
+    place(signal).into_iter().for_each(|place| store(place, action));
 }
 
 /// In a child that the program forked: tells the kernel.
@@ -115,19 +163,11 @@ pub(crate) fn set_by_fiber(engine: &Engine, [signal, new, old]: [usize; 3]) -> O
 /// The system call `rt_sigaction`: its result, if the signal is ours.
 pub(crate) fn set(signal: usize, new: usize, old: usize) -> Option<isize> {
     let signal = c_int::try_from(signal).ok()?;
-    let before = action(signal)?;
-    let new: *const Action = core::ptr::with_exposed_provenance(new);
-    // SAFETY: the program passes a valid action, or null.
-    if let Some(&new) = unsafe { new.as_ref() } {
+    exchange(action(signal)?, new, old, |new| {
         if new.handler > IGNORE {
             control::note(Note::Signals);
         }
         set_action(signal, new);
-    }
-    let old: *mut Action = core::ptr::with_exposed_provenance_mut(old);
-    if !old.is_null() {
-        // SAFETY: as above.
-        unsafe { old.write(before) };
-    }
+    });
     Some(0)
 }

@@ -16,6 +16,7 @@ use crate::engine::state::guide::Guide;
 use crate::engine::state::habit_set::Habits;
 use crate::engine::state::leftovers::Leftovers;
 use crate::engine::state::library::callees::Outsiders;
+use crate::engine::state::library::expected::Expected;
 use crate::engine::state::library::extents::OwnVariables;
 use crate::engine::state::library::known_streams::Streams;
 use crate::engine::state::library::printed::Printed;
@@ -34,6 +35,8 @@ pub(crate) struct Liveness {
     pub(crate) overwritten: Cell<Option<u64>>,
     /// Whether the process was asked to end the execution while a hook was at work, which then does so at its next beginning.
     pub(crate) hangs: Cell<bool>,
+    /// The nanoseconds by which a wake-up must be late to count as lost.
+    pub(crate) patience: Cell<u64>,
 }
 
 /// What is known of code without instrumentation, and its state.
@@ -47,6 +50,8 @@ pub(crate) struct Libraries {
     pub(crate) streams: Streams,
     /// What the execution has printed, as far as it is kept in memory.
     pub(crate) printed: Printed,
+    /// What it must print.
+    pub(crate) expected: RefCell<Expected>,
 }
 
 /// Which accesses are scheduling points, and what each is checked for.
@@ -101,6 +106,8 @@ pub(crate) struct Execution {
     pub(crate) spare: RefCell<Vec<Box<Fiber>>>,
     /// Parked threads.
     pub(crate) lenders: RefCell<Vec<Lender>>,
+    /// By parked thread, if threads are used again: what it kept above its free stack before this execution first borrowed it.
+    pub(crate) pristine: RefCell<Vec<Vec<u8>>>,
     /// Where executions begin, if not at `main`.
     pub(crate) prefix: RefCell<Option<Prefix>>,
 }
@@ -119,6 +126,10 @@ pub(crate) struct RaceDetection {
 /// How the search is steered and traced.
 #[derive(Default)]
 pub(crate) struct Search {
+    /// The habits of the setup, with those that are not reported back.
+    pub(crate) asked: Cell<u64>,
+    /// Under `page::LISTS_TIMERS`: the time on a real machine, and by thread the time and the number of its last step.
+    pub(crate) real_time: RefCell<(u64, Vec<(u64, u64)>)>,
     /// What guides the search, if anything.
     pub(crate) guide: Guide,
     /// Where the trace of the last execution goes, if anywhere.

@@ -103,8 +103,21 @@ impl Class {
     }
 }
 
+static IS_APART: AtomicBool = AtomicBool::new(false);
+
+/// In the engine: has `work` allocate from the last part, so that it moves no block of the initial thread.
+pub(crate) fn apart<T>(work: impl FnOnce() -> T) -> T {
+    IS_APART.store(true, Relaxed);
+    let result = work();
+    IS_APART.store(false, Relaxed);
+    result
+}
+
 /// Which part is allocated from: the running thread's.
 fn own_part() -> usize {
+    if IS_APART.load(Relaxed) {
+        return PARTS - 1;
+    }
     installed().map_or(0, |engine| engine.current().index().min(PARTS - 1))
 }
 

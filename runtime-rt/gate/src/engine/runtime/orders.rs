@@ -4,6 +4,7 @@
 
 use explorer::memory::Link;
 use explorer::races::Party;
+use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE};
 use model::event::{Event, EventKind, Range};
 use model::ids::ThreadId;
 use model::pair::Rw;
@@ -15,9 +16,17 @@ impl Engine {
     /// A step was performed, which may order threads.
     #[inline]
     pub(crate) fn note_step(&self, thread: ThreadId, event: &Event) {
+        self.note_result(thread, event, 0);
+    }
+
+    /// The same with the step's result. An attempt that fails orders nothing.
+    #[inline]
+    pub(crate) fn note_result(&self, thread: ThreadId, event: &Event, result: i32) {
         self.trace(thread, || model::trace::Kind::Done(event.kind.code()), event.site, event.range);
         if self.memory.is_on.get() {
-            self.follow_step(thread, event);
+            let is_attempt = matches!(event.kind, EventKind::TryLock | EventKind::TryReadLock | EventKind::SemTryWait);
+            let has_failed = is_attempt && matches!(result, libc::EBUSY | libc::EAGAIN);
+            self.follow_step(thread, &Event { range: event.range.filter(|_| !has_failed), ..*event });
         }
     }
 
@@ -45,6 +54,20 @@ impl Engine {
             let kind = if rw.writes() { EventKind::Unlock } else { EventKind::Lock };
             races.perform(self.current(), &Event { kind, range: Some(Range { address, length: 1 }), object: None, site: None });
         }
+    }
+
+    /// In a fiber: the program annotates memory or its own accesses for the race detector. Whether `kind` says so.
+    #[inline]
+    pub(crate) fn annotate(&self, kind: u32, address: u64, length: u64) -> bool {
+        let is_annotation = kind & (KIND_BENIGN | KIND_IGNORE | KIND_HEED) != 0;
+        if is_annotation && let Some(races) = self.races.clocks.borrow_mut().as_mut() {
+            match kind {
+                KIND_BENIGN => races.tolerate(Range { address, length: u32::try_from(length).unwrap_or(u32::MAX) }),
+                KIND_IGNORE => races.ignore(self.current()),
+                _ => races.heed(self.current()),
+            }
+        }
+        is_annotation
     }
 
     /// In a fiber: an access is about to happen.

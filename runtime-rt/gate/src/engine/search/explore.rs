@@ -7,6 +7,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt::Write;
 
+use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::races::Races;
 use explorer::strategy::budget::Budget;
 use explorer::strategy::random::RandomWalk;
@@ -24,24 +25,29 @@ use model::report::{Estimate, FailureKind};
 
 use super::limit::{self, Limit};
 use super::line::{Begun, Line};
+use super::races;
+use super::refine::refine;
 use super::scouts::Scouts;
 use super::simplify::simplify;
 use crate::engine::drivers::driver::{self, InUse};
 use crate::engine::execution::lenders;
 use crate::engine::execution::run::Ended;
-use crate::engine::host::failure::{Classes, Failed};
+use crate::engine::host::failure::Classes;
 use crate::engine::host::{arena, control};
 use crate::engine::libraries::output::{self, Endings};
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::runtime::memory::too_weak_line;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::{PlainStep, Points, expected};
+use crate::engine::state::library::expected::{Expected, variable};
+use crate::engine::state::recorder::{PlainStep, Points, ends_timer, expected};
 use crate::gate::model::Spurious;
 
 /// Explores or replays, then does the further parts that there are, and ends the process.
 pub(crate) fn explore(engine: &Engine, line: Option<Line>, mut setup: Setup) -> ! {
     control::set(Word::Phase, Phase::Exploring as u64);
+    *engine.libraries.expected.borrow_mut() = Expected::read();
+    let patience = variable(ENV_TIME_LIMIT).and_then(|limit| limit.parse().ok()).unwrap_or(PATIENCE_MS);
+    engine.liveness.patience.set(patience.saturating_mul(1_000_000));
     let driver = begin_driver(engine, &setup);
     // What was said of the driver holds for all parts.
     control::set(Word::Remarks, 0);
@@ -72,6 +78,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     engine.shadow.borrow_mut().share(&setup.shared);
     engine.points.habits.know(&setup.shared);
     engine.points.habits.adopt(setup.habits);
+    engine.search.asked.set(setup.habits);
     control::set(Word::Habits, engine.points.habits.all());
     let (mut scouts, mut limit) = (Scouts::new(setup), Limit::new(setup.steps));
     let strategy = loop {
@@ -152,7 +159,7 @@ fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
 
 /// What a schedule says of each thread.
 fn points(steps: &[TakenStep]) -> Vec<Points> {
-    let mut points: Vec<Points> = Vec::new();
+    let (mut points, mut at_rest) = (Vec::<Points>::new(), 0);
     for step in steps {
         if points.len() <= step.thread.index() {
             points.resize(step.thread.index() + 1, Points::default());
@@ -161,9 +168,15 @@ fn points(steps: &[TakenStep]) -> Vec<Points> {
         own.steps += 1;
         own.unnumbered |=
             step.ordinal.is_none() && [Mode::R, Mode::U, Mode::X].map(|mode| EventKind::Acquire { mode }.code()).contains(&step.kind);
-        own.accesses.extend(step.ordinal);
+        at_rest &= !1_u64.checked_shl(step.thread.0).unwrap_or(0);
+        if ends_timer(step.kind.kind()) {
+            at_rest |= step.ordinal.unwrap_or(0);
+        } else {
+            own.accesses.extend(step.ordinal);
+        }
         own.plain.extend(PlainStep::of(step));
     }
+    (0..u64::BITS).zip(&mut points).for_each(|(bit, own)| own.steps += usize::from((at_rest >> bit) & 1 != 0));
     // Those of a handler come before the one that the thread was about to make.
     for own in &mut points {
         own.accesses.sort_unstable();
@@ -202,13 +215,13 @@ fn explore_once(
         }
         // A directed run that is cut may have been starved, and its schedule is too long to be of use.
         if let Ended::Failed(failed) | Ended::Cut(failed) = &ended
-            && (outcome == Outcome::Failed || !engine.is_directed())
+            && (outcome == Outcome::Failed || !(engine.is_directed() || races::are_listed(engine)))
         {
             output::count(engine, classes, failed);
         }
         // What an abandoned execution shows, others show too.
-        if outcome != Outcome::Abandoned {
-            report_races(engine, classes);
+        if outcome != Outcome::Abandoned || races::are_listed(engine) {
+            races::report(engine, classes);
             if !setup.kept.is_empty() {
                 interleaved.extend(broken(&engine.recorder.borrow().taken(), &setup.kept));
             }
@@ -223,9 +236,15 @@ fn explore_once(
             publish_estimate(strategy);
         }
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
+            if setup.replay.is_none() && engine.search.trace_file.get().is_none() && engine.shadow.borrow().has_grown() {
+                refine(engine, *driver, classes);
+            }
             return true;
         }
-        if setup.end == End::FirstFailure && classes.list.iter().any(|class| class.kind == FailureKind::DataRace) {
+        if setup.end == End::FirstFailure
+            && !races::are_listed(engine)
+            && classes.list.iter().any(|class| class.kind == FailureKind::DataRace)
+        {
             return true;
         }
         if outcome == Outcome::Passed && leave_to_prediction(engine) {
@@ -366,20 +385,6 @@ fn report_interleaved(all: &BTreeSet<Interleaved>) {
         let _ = writeln!(text, "interleaved {first} {remote} {second}");
     }
     control::report(&text);
-}
-
-/// Races do not end an execution: each is a class of its own, seen once an execution.
-fn report_races(engine: &Engine, classes: &mut Classes) {
-    let races = core::mem::take(&mut *engine.races.found.borrow_mut());
-    let mut seen: Vec<Failed> = Vec::new();
-    for race in &races {
-        let failed = Failed::race(race);
-        if !seen.iter().any(|other| other.message == failed.message) {
-            let too_weak = || engine.races.clocks.borrow().iter().flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
-            classes.add(&failed, || [too_weak(), engine.missed_stores()].concat(), || engine.recorder.borrow().taken());
-            seen.push(failed);
-        }
-    }
 }
 
 /// After how many executions an estimate is made.

@@ -3,5 +3,7 @@
 pub(crate) mod explore;
 mod limit;
 pub(crate) mod line;
+mod races;
+mod refine;
 mod scouts;
 mod simplify;

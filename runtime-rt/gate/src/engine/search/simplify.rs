@@ -21,8 +21,8 @@ use crate::engine::state::recorder::expected;
 use crate::engine::state::rounds::Ignored;
 
 /// A failure that does not end the execution, or ends it only because it is long, is not looked for in shorter ones.
-fn can_be_simplified(kind: FailureKind) -> bool {
-    !matches!(kind, FailureKind::StepLimit | FailureKind::DataRace)
+fn can_be_simplified(class: &FoundFailure) -> bool {
+    !matches!(class.kind, FailureKind::StepLimit | FailureKind::DataRace) && !class.steps.is_empty()
 }
 
 /// Makes the schedules of failures simple, those of the first classes.
@@ -33,7 +33,7 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
     const STEPS: usize = 2_000_000;
     // Of longer ones it is not asked from where on failure is certain: that takes hundreds of executions.
     const LONG: usize = 40_000;
-    for (index, class) in classes.list.iter().enumerate().take(CLASSES).filter(|(_, class)| can_be_simplified(class.kind)) {
+    for (index, class) in classes.list.iter().enumerate().filter(|(_, class)| can_be_simplified(class)).take(CLASSES) {
         let mut taken = Vec::new();
         let mut replay = |candidate: &[Expected]| {
             // In a box: fresh processes find it in the engine's memory.

@@ -140,6 +140,13 @@ impl Fiber {
         self.told = Told::default();
     }
 
+    /// As `renew`, within one execution. Schedules name accesses by the thread's number, so their count goes on.
+    pub(crate) fn reuse(&mut self, stack: StackPointer, lender: Lender, routine: Option<Routine>) {
+        let counted = self.accesses.get() + self.skipped.get();
+        self.renew(stack, lender, routine);
+        self.skipped.set(counted);
+    }
+
     /// Of the running fiber: the number of its last access.
     #[inline]
     pub(crate) fn ordinal(&self) -> u64 {

@@ -2,6 +2,7 @@
 
 use core::cell::Cell;
 
+use explorer::target::page::{LATE_WAKE_UPS, REUSES_THREADS, UNTIL_WEAK};
 use model::event::Range;
 
 /// Something that few programs do.
@@ -20,8 +21,10 @@ pub(crate) enum Habit {
     InitializesLate = 7,
     /// A small block goes to the thread that frees it, as in glibc's thread cache, and not back to the one that allocated it.
     ReusesFreed = 4,
-    /// Not learned but asked for (`page::TIMELY`): sleeps and timeouts never end early.
-    Timely = 5,
+    /// Not learned but asked for: `page::LATE_WAKE_UPS`.
+    LateWakeUps = 11,
+    /// Likewise: `page::REUSES_THREADS`.
+    ReusesThreads = 12,
 }
 
 impl Habit {
@@ -32,7 +35,7 @@ impl Habit {
     }
 }
 
-const _: () = assert!(1 << Habit::Timely as u8 == explorer::target::page::TIMELY);
+const _: () = assert!(1 << Habit::LateWakeUps as u8 == LATE_WAKE_UPS && 1 << Habit::ReusesThreads as u8 == REUSES_THREADS);
 
 /// The habits of a program.
 #[derive(Default)]
@@ -50,7 +53,7 @@ impl Habits {
 
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
-        self.0.set(self.0.get() | u16::try_from(habits & !explorer::target::page::UNTIL_WEAK).unwrap_or(0));
+        self.0.set(self.0.get() | u16::try_from(habits & !UNTIL_WEAK & 0xffff).unwrap_or(0));
     }
 
     /// All of them, as others are told.

@@ -5,16 +5,22 @@
 //! that were made before `main`, and what has a key.
 
 use alloc::vec::Vec;
-use core::cell::RefCell;
+use core::cell::{Cell, RefCell};
 
 use super::created_files::CreatedFiles;
-use crate::sys::call::{Errno, descriptor, word};
+use crate::sys::call::{self, Errno, descriptor, word};
 use crate::sys::ipc::{self, Kind};
 
 /// What the current execution has made and not removed.
 #[derive(Default)]
 pub(crate) struct Leftovers {
     made: RefCell<Vec<(Kind, usize)>>,
+    /// Under the restore driver: the descriptors that it has open.
+    pub(crate) descriptors: RefCell<Vec<i32>>,
+    /// Whether the restore driver has undone a system call, in any execution.
+    pub(crate) has_undone: Cell<bool>,
+    /// Whether it has passed on a question without the step that the fork driver takes for it.
+    pub(crate) has_skipped_step: Cell<bool>,
     /// Files have other rules.
     pub(crate) files: CreatedFiles,
 }
@@ -48,8 +54,13 @@ impl Leftovers {
         }
     }
 
+    /// The execution is over: closes its descriptors.
+    pub(crate) fn close(&self) {
+        self.descriptors.borrow_mut().drain(..).for_each(call::close);
+    }
+
     /// Whether no hook is in the middle of something.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.made.try_borrow_mut().is_ok() && self.files.is_at_rest()
+        self.made.try_borrow_mut().is_ok() && self.descriptors.try_borrow_mut().is_ok() && self.files.is_at_rest()
     }
 }

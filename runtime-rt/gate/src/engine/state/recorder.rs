@@ -1,5 +1,7 @@
 //! What is kept of the current execution, from which a schedule is made if it fails.
 //!
+//! Of an execution that is too long for a schedule, only the latest steps are kept.
+//!
 //! Until an execution has taken a step of its own, the one before is still here: its first steps may be taken again (`repeat`).
 
 use alloc::vec::Vec;
@@ -9,6 +11,7 @@ use explorer::minimize::Traced;
 use explorer::strategy::Step;
 use explorer::strategy::replay::{Expected, What};
 use explorer::target::found::TakenStep;
+use explorer::target::page::MOST_RECORDED;
 use model::event::{EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
@@ -17,7 +20,7 @@ use model::pair::Rw;
 #[derive(Clone, Copy)]
 pub(crate) struct Recorded {
     pub(crate) step: Step,
-    /// Its number among the thread's accesses, if it is one that is counted.
+    /// Its number among the thread's accesses, if it is one that is counted. For the end of a timer: the threads at rest, as bits.
     pub(crate) ordinal: Option<u64>,
     pub(crate) preempts: bool,
 }
@@ -34,6 +37,8 @@ impl Recorded {
 pub(crate) struct Recorder {
     /// Its steps.
     pub(crate) steps: Vec<Recorded>,
+    /// How many steps came before these.
+    pub(crate) dropped: u64,
     /// Options taken: the number of the step, and the option.
     picks: Vec<(usize, u32)>,
     /// For a replay: by thread, which of its accesses are scheduling points. `None`: those to shared memory.
@@ -47,7 +52,7 @@ pub(crate) struct Points {
     pub(crate) accesses: Vec<u64>,
     /// Those of them that are not atomic, likewise.
     pub(crate) plain: Vec<PlainStep>,
-    /// How many steps it has, of all kinds.
+    /// How many steps it has, of all kinds; one more if it runs on to something that is no access after the last.
     pub(crate) steps: usize,
     /// How many of them it has taken.
     pub(crate) taken: usize,
@@ -74,6 +79,9 @@ impl PlainStep {
 impl Recorder {
     /// An execution begins that takes the first steps of the one before again, as many as are said. Until then no step of it is asked for.
     pub(crate) fn begin(&mut self) {
+        if core::mem::take(&mut self.dropped) > 0 {
+            self.keep(0);
+        }
         for points in self.points.iter_mut().flatten() {
             points.taken = 0;
         }
@@ -90,6 +98,21 @@ impl Recorder {
         self.picks.retain(|&(step, _)| step < steps);
     }
 
+    /// The steps of this execution so far.
+    #[inline]
+    pub(crate) fn length(&self) -> u64 {
+        self.dropped + self.steps.len() as u64
+    }
+
+    /// Drops the older steps, once there are too many for a schedule.
+    pub(crate) fn make_room(&mut self) {
+        const KEPT: usize = 1 << 16;
+        if self.steps.len() as u64 > MOST_RECORDED {
+            self.dropped += self.steps.drain(..self.steps.len() - KEPT).len() as u64;
+            self.picks.clear();
+        }
+    }
+
     pub(crate) fn pick(&mut self, step: usize, option: u32) {
         self.picks.push((step, option));
     }
@@ -101,9 +124,15 @@ impl Recorder {
         self.steps.push(recorded);
     }
 
-    /// The steps in the form of a schedule.
+    /// The steps in the form of a schedule; none if some were dropped.
     pub(crate) fn taken(&self) -> Vec<TakenStep> {
-        let picks = |at| self.picks.iter().filter(|(step, _)| *step == at).map(|&(_, option)| option).collect();
+        self.first_taken(usize::MAX)
+    }
+
+    /// The same, but no more than so many.
+    pub(crate) fn first_taken(&self, most: usize) -> Vec<TakenStep> {
+        let from = |at| &self.picks[self.picks.partition_point(|&(step, _)| step < at)..];
+        let picks = |at| from(at).iter().take_while(|(step, _)| *step == at).map(|&(_, option)| option).collect();
         let taken = |(at, recorded): (usize, &Recorded)| {
             let Step { thread, event } = recorded.step;
             let of_code = recorded.is_of_code();
@@ -114,13 +143,13 @@ impl Recorder {
                 ordinal: match event.kind {
                     // Numbers begin at 1: 0 marks an acquisition that is a step in any case.
                     EventKind::Acquire { .. } => recorded.ordinal.or(Some(0)),
-                    kind => recorded.ordinal.filter(|_| kind.access().is_some()),
+                    kind => recorded.ordinal.filter(|_| kind.access().is_some() || ends_timer(kind)),
                 },
                 range: event.range.filter(|_| of_code),
                 picks: picks(at),
             }
         };
-        self.steps.iter().enumerate().map(taken).collect()
+        self.steps.iter().enumerate().take(if self.dropped > 0 { 0 } else { most }).map(taken).collect()
     }
 
     /// The steps as the minimizer wants them.
@@ -159,6 +188,12 @@ impl Recorder {
             points.get(thread.index()).is_none_or(|points| points.taken >= points.steps || points.accesses.binary_search(&ordinal).is_ok()),
         )
     }
+}
+
+/// Whether a step is the end of a sleep or a timeout.
+#[inline]
+pub(crate) fn ends_timer(kind: EventKind) -> bool {
+    kind == EventKind::Sleep || kind.is_timeout()
 }
 
 pub(crate) fn expected(step: &TakenStep) -> Expected {

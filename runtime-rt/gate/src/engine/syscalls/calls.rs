@@ -13,7 +13,7 @@ use model::ids::{SiteKey, ThreadId};
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{answers, futexes, origins, seen, thread_names};
+use super::{answers, futexes, origins, seen, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -60,10 +60,14 @@ impl Caller<'_> {
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         self.engine.suspend();
         unseen::before(self.engine, number, &arguments);
+        undone::before(self.engine, number, &arguments);
         let file_call = FileCall::of(number, &arguments);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
         let result = unsafe { system_call(number, arguments) };
         unseen::after(self.engine, number, &arguments, result);
+        if let Some(result) = result.ok().filter(|_| self.engine.restorer.is_protecting()) {
+            undone::after(self.engine, number, &arguments, result);
+        }
         self.engine.syscalls.leftovers.look(number, &arguments, result);
         if let Some(file_call) = file_call.filter(|_| result.is_ok()) {
             self.engine.syscalls.leftovers.files.add(file_call);

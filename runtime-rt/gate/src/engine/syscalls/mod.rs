@@ -9,3 +9,4 @@ pub(crate) mod outside;
 pub(crate) mod seen;
 mod shapes;
 pub(crate) mod thread_names;
+pub(crate) mod undone;

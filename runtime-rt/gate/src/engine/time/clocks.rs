@@ -8,7 +8,9 @@ use explorer::target::page::{CLOCK_READS, Note};
 use model::ids::ThreadId;
 
 use crate::engine::host::control;
+use crate::engine::liveness::circle;
 use crate::engine::runtime::instance::{self, Engine};
+use crate::engine::state::fiber::Fiber;
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
@@ -66,6 +68,12 @@ pub(crate) fn note_read(engine: &Engine) {
     let me = engine.current();
     if !engine.model.borrow().is_last() && engine.unseen.clock_reader.replace(Some(me)).is_some_and(|last| last != me) {
         control::note_bit(CLOCK_READS);
+    }
+    if engine.model.borrow().may_stall() {
+        let here = 0_u8;
+        let place =
+            |fiber: &Fiber| circle::callers(fiber, (&raw const here).expose_provenance()) ^ fiber.last_site.get().map_or(0, |site| site.0);
+        engine.model.borrow_mut().stall_poll(me, engine.with_current(place));
     }
     pass_while_polled(engine);
 }

@@ -1,8 +1,10 @@
 //! System calls of the program: the kernel hands them to us (Syscall User Dispatch), whoever makes them, the C library included.
 //!
 //! Some are answered here (`answers`); some leave no trace and are passed on; those that other threads may see, or that may
-//! wait, are made by the fiber at a scheduling point (`calls`). Under the restore driver the kernel's state cannot be undone, so
-//! calls that change it end the execution, and the exploration begins anew by forking.
+//! wait, are made by the fiber at a scheduling point (`calls`). The restore driver undoes few changes of the kernel's state
+//! (`undone`). Others end the execution, and the exploration begins anew by forking.
+
+use core::cell::Cell;
 
 use explorer::target::page::Note;
 
@@ -12,7 +14,7 @@ use crate::engine::points::handlers;
 use crate::engine::runtime::instance::{self, Engine, Stop};
 use crate::engine::state::restorer::Restorer;
 use crate::engine::syscalls::calls::own_signal;
-use crate::engine::syscalls::{answers, seen, thread_names};
+use crate::engine::syscalls::{answers, seen, thread_names, undone};
 use crate::engine::time::clock;
 use crate::engine::unmodeled::unseen;
 use crate::sys::call::{Errno, system_call, word};
@@ -72,8 +74,11 @@ pub(crate) fn handle(engine: &Engine, number: libc::c_long, arguments: [usize; 6
         return Verdict::Done(result);
     }
     // While nothing in the kernel can be changed, nobody can see a change.
-    let sees_changes = is_question(number) && !engine.restorer.is_protecting() && seen::is_seen(number, &arguments);
-    if let Some(written) = traceless(number, &arguments).filter(|_| !sees_changes) {
+    let (is_seen_question, is_restored) = (is_question(number) && seen::is_seen(number, &arguments), engine.restorer.is_protecting());
+    if let Some(written) = traceless(number, &arguments).filter(|_| is_restored || !is_seen_question) {
+        if is_seen_question && !engine.model.borrow().is_last() {
+            note_either(engine, &engine.syscalls.leftovers.has_skipped_step);
+        }
         touch(&engine.restorer, written);
         return Verdict::Done(pass(number, arguments));
     }
@@ -86,8 +91,10 @@ pub(crate) fn handle(engine: &Engine, number: libc::c_long, arguments: [usize; 6
             | libc::SYS_futex
             | libc::SYS_rt_sigpending
     ) || own_signal(number, &arguments).is_some();
-    if engine.restorer.is_protecting() && !modelled {
-        engine.leave_for_good(Stop::NeedFork(name(number)));
+    if is_restored && !modelled {
+        let verdict = undo(engine, number, &arguments).unwrap_or_else(|| engine.leave_for_good(Stop::NeedFork(name(number))));
+        note_either(engine, &engine.syscalls.leftovers.has_undone);
+        return verdict;
     }
     if trap::is_possible() && seen::is_seen(number, &arguments) {
         return Verdict::ByFiber;
@@ -98,6 +105,25 @@ pub(crate) fn handle(engine: &Engine, number: libc::c_long, arguments: [usize; 6
         unseen::after(engine, number, &arguments, told);
         Verdict::Done(result)
     })
+}
+
+/// How the restore driver goes on with a call that leaves a trace; `None` if it cannot undo that.
+fn undo(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<Verdict> {
+    if number == libc::SYS_rt_sigaction {
+        // Beside other threads the call is a step.
+        return engine.model.borrow().is_last().then(|| handlers::defer(arguments[0], arguments[1], arguments[2]))?.map(Verdict::Done);
+    }
+    (trap::is_possible() && undone::prepare(engine, number, arguments)).then_some(Verdict::ByFiber)
+}
+
+/// Sets one of two flags that must not both be set. Stored schedules of a program whose calls are undone may come from the fork driver,
+/// and have a step for each question.
+fn note_either(engine: &Engine, flag: &Cell<bool>) {
+    flag.set(true);
+    let leftovers = &engine.syscalls.leftovers;
+    if leftovers.has_undone.get() && leftovers.has_skipped_step.get() {
+        engine.leave_for_good(Stop::NeedFork("the program's threads ask about files or limits"));
+    }
 }
 
 /// Calls about how a thread is to run name it by its number. The kernel knows none that `gettid` gave, and what it is asked of the caller,

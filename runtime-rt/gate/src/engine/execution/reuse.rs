@@ -1,0 +1,30 @@
+//! A parked thread that is lent twice in one execution: its thread-local variables and glibc's record of it are put back between.
+//!
+//! Not handled: thread-local variables of libraries that were loaded with `dlopen` keep their values.
+
+use alloc::vec::Vec;
+
+use model::ids::ThreadId;
+
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::fiber::Lender;
+
+/// Before a new thread gets its fiber: keeps what its lender has above the free stack, or puts that back if it was lent before.
+pub(super) fn refresh(engine: &Engine, thread: ThreadId, lender: Lender) {
+    // glibc's record begins at the TLS base, is smaller than a page, and ends the stack's mapping.
+    let length = (lender.tls.0 + 1).next_multiple_of(4096) - lender.stack;
+    let start: *mut u8 = core::ptr::with_exposed_provenance_mut(lender.stack);
+    // SAFETY: the top of the parked thread's stack mapping. That thread sleeps, and no fiber stands on its stack.
+    let own = unsafe { core::slice::from_raw_parts_mut(start, length) };
+    let mut all = engine.execution.pristine.borrow_mut();
+    if all.len() <= thread.index() {
+        all.resize(thread.index() + 1, Vec::new());
+    }
+    let pristine = &mut all[thread.index()];
+    if thread.index() < engine.execution.fibers.borrow().len() {
+        own.copy_from_slice(pristine);
+    } else {
+        pristine.clear();
+        pristine.extend_from_slice(own);
+    }
+}

@@ -1,0 +1,59 @@
+//! The rare moments between two steps at which an execution is looked at, and may be ended.
+
+use alloc::boxed::Box;
+
+use explorer::target::page::{STOPS_AT_ONCE, TIMERS, Word};
+use model::event::{Event, EventKind};
+use model::ids::ThreadId;
+
+use super::run::Ended;
+use crate::engine::host::control;
+use crate::engine::liveness::{endless, waits};
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
+use crate::engine::state::recorder::Recorder;
+use crate::gate::ask::Nanoseconds;
+use crate::gate::model::Model;
+
+/// At the step limit, and now and then before: ends an execution that is to go no further.
+#[cold]
+pub(super) fn review(engine: &Engine, model: &Model, recorder: &mut Recorder, limit: u64) -> Result<(), Box<Ended>> {
+    if let Some(failed) = waits::deadlock_beside_others(model, recorder, limit) {
+        return Err(Box::new(Ended::Failed(failed)));
+    }
+    if recorder.length() >= limit {
+        return Err(Box::new(Ended::Cut(endless::step_limit(&recorder.steps, limit))));
+    }
+    if engine.search.asked.get() & STOPS_AT_ONCE != 0 && control::get(Word::Stop) != 0 {
+        return Err(Box::new(Ended::Abandoned));
+    }
+    recorder.make_room();
+    Ok(())
+}
+
+/// A thread's sleep or timeout was chosen for the last recorded step. With timely timers, some thread could have gone on at `start`.
+#[inline(never)]
+pub(super) fn end_timer(
+    engine: &Engine,
+    model: &mut Model,
+    recorder: &Recorder,
+    thread: ThreadId,
+    start: Option<Nanoseconds>,
+) -> Result<(), Box<Ended>> {
+    if !model.is_alone() {
+        control::note_bit(TIMERS);
+    }
+    start.into_iter().for_each(|start| model.stall_for(thread, start));
+    let is_judged = engine.points.habits.has(Habit::LateWakeUps);
+    let lost = is_judged.then(|| waits::late_wake_up(model, recorder, thread, Nanoseconds(engine.liveness.patience.get()))).flatten();
+    lost.map_or(Ok(()), |failed| Err(Box::new(Ended::Failed(failed))))
+}
+
+/// The other threads that stand at no access while a timer ends, as bits; only the first 64 count. A replay has to let them run as far,
+/// since the timer would wait for a thread that could go on.
+#[inline(never)]
+pub(super) fn at_rest(model: &Model, timer: ThreadId) -> Option<u64> {
+    let rests = |event: &Event| event.kind.access().is_none() && !matches!(event.kind, EventKind::Acquire { .. });
+    let others = (0..u64::BITS as usize).zip(model.pending.iter()).filter(|&(index, _)| index != timer.index());
+    others.filter(|(_, event)| event.as_ref().is_some_and(rests)).map(|(index, _)| 1 << index).reduce(|all, bit| all | bit)
+}

@@ -1,0 +1,76 @@
+//! Waits that are failures although some thread can still go on: a deadlock beside a heartbeat, and a lost wake-up that a timeout hides.
+
+use alloc::format;
+use alloc::vec::Vec;
+
+use explorer::strategy::Step;
+use model::event::{EventKind, Range};
+use model::ids::ThreadId;
+use model::report::FailureKind;
+
+use super::endless::REVIEW;
+use crate::engine::host::failure::{Failed, deadlock_of, describe};
+use crate::engine::state::recorder::Recorder;
+use crate::gate::ask::{Ask, Nanoseconds, Until};
+use crate::gate::model::Model;
+use crate::gate::objects::State;
+
+/// The deadlock of some threads, if it has lasted while every other thread has had its turn. A program that ends soon is not blamed.
+pub(crate) fn deadlock_beside_others(model: &Model, recorder: &Recorder, limit: u64) -> Option<Failed> {
+    let stuck = model.stuck();
+    let recent = recorder.steps.get(recorder.steps.len().checked_sub(usize::try_from(REVIEW / 2).ok()?)?..)?;
+    let has_run = |thread: ThreadId| recent.iter().any(|recorded| recorded.step.thread == thread);
+    // Some programs wait for a mutex of their own that another thread unlocks.
+    let is_certain = recorder.length() >= limit || !stuck.iter().any(|&thread| model.waits_for(thread).contains(&thread));
+    let is_fair = || model.found_enabled().iter().all(|thread| has_run(thread) || model.span_of_timer(thread).is_some());
+    if stuck.is_empty() || !is_certain || stuck.iter().any(|&thread| has_run(thread)) || !is_fair() {
+        return None;
+    }
+    let mut failed = deadlock_of(model, &stuck);
+    failed.details.push("other threads run on, but none of them can end these waits".into());
+    Some(failed)
+}
+
+/// The lost wake-up, if the timeout that is the last recorded step is all that keeps the program from a deadlock, comes only after
+/// `patience`, and the thread has missed a change and its signal between checking its condition and waiting.
+pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId, patience: Nanoseconds) -> Option<Failed> {
+    let request = model.threads[thread.index()].request;
+    let Ask::Waiting { condition, until: Until::Deadline(_), .. } = request.ask else { return None };
+    let span = model.span_of_timer(thread).filter(|&span| span >= patience)?;
+    let others = || (0..model.threads.len()).map(ThreadId::new).filter(|&other| other != thread && model.pending[other.index()].is_some());
+    let may_act =
+        |other: ThreadId| model.found_enabled().contains(other) || model.span_of_timer(other).is_some() || model.is_spinning(other);
+    let State::Condition(state) = &model.objects.get(model.pending[thread.index()]?.object?).state else { return None };
+    if !state.signalled_in_vain || others().any(may_act) {
+        return None;
+    }
+    let signal = missed_signal(recorder, thread, condition)?;
+    let mut failed =
+        Failed::new(FailureKind::LostWakeUp, Some(thread), request.site, "a signal came before the wait, which only its timeout ends");
+    let at = signal.event.site.map(|site| format!(" at {site}")).unwrap_or_default();
+    failed.details.push(format!(
+        "{thread} waits for {} s, although {} changed its condition and signaled{at}",
+        span.0 / 1_000_000_000,
+        signal.thread
+    ));
+    failed.details.extend(others().map(|other| describe(model, other)));
+    Some(failed)
+}
+
+/// The signal that another thread gave in the waiter's last critical section, after it had overwritten what the waiter read there.
+fn missed_signal(recorder: &Recorder, waiter: ThreadId, condition: Range) -> Option<Step> {
+    let is_own = |step: &Step, kind: fn(EventKind) -> bool| step.thread == waiter && kind(step.event.kind);
+    let earlier = recorder.steps.iter().rev().map(|recorded| recorded.step);
+    let section = earlier.skip_while(|step| !is_own(step, |kind| matches!(kind, EventKind::WaitRelease { .. })));
+    let section: Vec<Step> =
+        section.take_while(|step| !is_own(step, |kind| matches!(kind, EventKind::Lock | EventKind::WaitReacquire))).collect();
+    let (mut read, mut writers) = (Vec::new(), Vec::new());
+    section.into_iter().rev().find(|&Step { thread, event }| {
+        match (event.kind.access().zip(event.range), thread == waiter) {
+            (Some((_, range)), true) => read.push(range),
+            (Some(((rw, _), range)), false) if rw.writes() && read.iter().any(|own| own.overlaps(range)) => writers.push(thread),
+            _ => {}
+        }
+        matches!(event.kind, EventKind::Signal | EventKind::Broadcast) && event.range == Some(condition) && writers.contains(&thread)
+    })
+}

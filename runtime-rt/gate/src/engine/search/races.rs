@@ -1,0 +1,37 @@
+//! The data races of an execution. They do not end it: each is a class of failures, seen once an execution.
+
+use alloc::vec::Vec;
+
+use explorer::target::page::LISTS_RACES;
+use model::report::FailureKind;
+
+use crate::engine::host::failure::{Classes, Failed};
+use crate::engine::runtime::instance::Engine;
+use crate::engine::runtime::memory::too_weak_line;
+
+/// Races that are only listed leave room for other classes, and keep so many steps of their schedules.
+const MOST_LISTED: usize = 50;
+const LISTED_STEPS: usize = 20_000;
+/// So many classes get the memory orders that would exclude them. Each takes several passes over the execution.
+const EXPLAINED: usize = 10;
+
+/// Whether races are only listed, and do not end a search.
+pub(super) fn are_listed(engine: &Engine) -> bool {
+    engine.search.asked.get() & LISTS_RACES != 0
+}
+
+pub(super) fn report(engine: &Engine, classes: &mut Classes) {
+    let races = core::mem::take(&mut *engine.races.found.borrow_mut());
+    let mut seen: Vec<Failed> = Vec::new();
+    for race in &races {
+        let (failed, known) = (Failed::race(race), classes.list.iter().filter(|class| class.kind == FailureKind::DataRace).count());
+        if seen.iter().any(|other| other.message == failed.message) || (are_listed(engine) && known >= MOST_LISTED) {
+            continue;
+        }
+        let clocks = engine.races.clocks.borrow();
+        let too_weak = || clocks.iter().filter(|_| known < EXPLAINED).flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
+        let steps = || engine.recorder.borrow().first_taken(if are_listed(engine) { LISTED_STEPS } else { usize::MAX });
+        classes.add(&failed, || [too_weak(), engine.missed_stores()].concat(), steps);
+        seen.push(failed);
+    }
+}

@@ -27,6 +27,7 @@ use model::ids::SiteKey;
 use model::operation::{self as by_operation, is_self_synchronized, is_standard_library};
 use model::pair::Rw;
 
+use super::annotations;
 use super::assembly::{self, Purpose};
 use super::handed::{self, Named, Pointer};
 use super::hooks::Declared;
@@ -81,6 +82,7 @@ pub(crate) fn instrument_nodes<'m>(
     let name = body.function.name();
     let in_library = hooks == Hooks::RecordInline && is_standard_library(&name);
     let marks = if in_library && !is_self_synchronized(&name) { by_operation::KIND_IN_LIBRARY } else { 0 };
+    let marks = if hooks == Hooks::Gate { annotations::marks(body.function) } else { marks };
     // Library code has no activation, even where injected locks give it a frame.
     let frame = frame.filter(|_| !in_library);
     let context = Context { marks, is_users: !is_standard_library(&name), hooks, bare, frame, builder, declared };
@@ -158,6 +160,9 @@ impl<'m> Context<'_, 'm> {
     fn call(&self, call: &CallPoint<'m>, site: SiteKey) -> Result<(), PassError> {
         let instruction = call.instruction;
         let number = self.declared.u64(site.0);
+        if self.hooks == Hooks::Gate {
+            annotations::announce(call, site, self.builder, self.declared);
+        }
         self.builder.before(instruction);
         match (self.hooks, call.target) {
             (Hooks::Gate, Target::Assembly) => self.assembly(instruction, site),

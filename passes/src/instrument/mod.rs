@@ -1,10 +1,11 @@
 //! Hooks into bodies, in the order of the work: `escape` finds accesses that need none, `quiet` such functions, `hooks`
 //! declares them, `frame` gives each activation its identity, `access` surrounds accesses and calls, `handed` finds what
-//! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
+//! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `annotations` those of ThreadSanitizer, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
 //! for exploration, `several` knows functions that may try for ever, `locals` removes the gate's hooks where inlining shows that they are needless,
 //! `sized` makes the others cheaper, `suspensions` divides a coroutine into activations. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
 
 mod access;
+mod annotations;
 mod assembly;
 mod escape;
 mod frame;

@@ -19,6 +19,13 @@ impl Function<'_> {
         !llvm!(core::LLVMGetEnumAttributeAtIndex(self.raw, LLVMAttributeFunctionIndex, kind(attribute))).is_null()
     }
 
+    /// Whether it has this string attribute.
+    pub(crate) fn has_string(self, attribute: &str) -> bool {
+        let length = u32::try_from(attribute.len()).expect("a short name");
+        // SAFETY: the function is alive, and the name is a readable range of its length.
+        !unsafe { core::LLVMGetStringAttributeAtIndex(self.raw, LLVMAttributeFunctionIndex, attribute.as_ptr().cast(), length) }.is_null()
+    }
+
     /// Whether a parameter, counted from 0, has this attribute.
     pub(crate) fn parameter_has(self, parameter: usize, attribute: &str) -> bool {
         u32::try_from(parameter + 1)

@@ -65,6 +65,12 @@ impl Capture {
         self.units.iter().filter_map(|unit| command::folder(&unit.command)).map(Path::to_owned).collect()
     }
 
+    /// The units that come from static libraries.
+    pub fn archived(&self) -> impl Iterator<Item = &Unit> {
+        let members = self.parts.iter().flat_map(|part| if let Part::Archive(pieces) = part { &pieces[..] } else { &[] });
+        members.flat_map(|piece| &self.units[piece.units.clone()])
+    }
+
     /// The user's objects and archive members.
     pub(super) fn pieces(&self) -> impl Iterator<Item = &Piece> {
         self.parts.iter().flat_map(|part| match part {

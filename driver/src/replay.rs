@@ -17,6 +17,7 @@ use model::schedule::{self, Schedule};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::base::input;
+use crate::base::seeded::Seeded;
 use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
@@ -210,6 +211,9 @@ fn damaged(path: &Path, why: &str) -> Failure {
 }
 
 pub(crate) fn setup(schedule: &Schedule, path: &Path) -> Result<Setup, Failure> {
+    if let Some(seeded) = Seeded::read(&schedule.strategy) {
+        return Ok(seeded.setup());
+    }
     let steps: Option<Vec<TakenStep>> = schedule.steps().map(exploration::from_schedule).collect();
     let steps = steps.ok_or_else(|| damaged(path, "a step has an invalid access number"))?;
     Ok(exploration::replaying(steps, schedule.failure.as_ref().map(|failure| failure.kind), schedule.habits))

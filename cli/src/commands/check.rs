@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use driver::check::{Cluster, Guide, Heuristic, Job, Options};
+use driver::check::{CheckedBuild, Cluster, Guide, Heuristic, Job, Options, Verdict};
 use explorer::parts::campaign::Shard;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
@@ -179,17 +179,17 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     checked.finished?;
     // A shard may get nothing to explore.
     let is_share = options.shard.is_some() || options.job.is_some();
-    let has_hung = checked.builds.last().is_some_and(|named| named.explored.has_hung());
-    let exit = match checked.builds.last().map(|build| &build.result) {
-        Some(named) if !named.failures.is_empty() => Exit::Found,
+    let verdict = checked.builds.last().map(CheckedBuild::verdict);
+    let exit = match verdict {
+        Some(Verdict::Failed) => Exit::Found,
         _ if interruption::requested() => Exit::Interrupted,
-        _ if has_hung => Exit::Incomplete,
-        Some(named) if named.schedules == named.cut && !is_share => Exit::Incomplete,
-        Some(named) if arguments.require_complete && !named.complete => Exit::Incomplete,
+        Some(Verdict::Hung) => Exit::Incomplete,
+        Some(Verdict::NoResult) if !is_share => Exit::Incomplete,
+        Some(Verdict::NoResult | Verdict::Incomplete) if arguments.require_complete => Exit::Incomplete,
         _ => Exit::Clean,
     };
     if let Some((path, named)) = junit.zip(checked.builds.last()) {
-        let why = if has_hung { "an execution hung" } else { "the search is incomplete" };
+        let why = if verdict == Some(Verdict::Hung) { "an execution hung" } else { "the search is incomplete" };
         let error = (exit != Exit::Clean || named.result.schedules == named.result.cut).then_some(why);
         driver::write(&path, report::junit(&named.summary(), error).as_bytes())?;
     }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use driver::check::Verdict;
 use driver::fix::Options;
 use driver::{Event, SearchSettings};
 use model::memory::MemoryModel;
@@ -120,7 +121,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         () if is_patched == Some(true) && !wants_program && !fixed.before.result.failures.is_empty() => Exit::Clean,
         () if !fixed.left.is_empty() || fixed.given.is_some() => Exit::Found,
         () if interruption::requested() => Exit::Interrupted,
-        () if fixed.after.result.schedules == fixed.after.result.cut || fixed.after.explored.has_hung() => Exit::Incomplete,
+        () if matches!(fixed.after.verdict(), Verdict::Hung | Verdict::NoResult) => Exit::Incomplete,
         () => Exit::Clean,
     }
     .into())

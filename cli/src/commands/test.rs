@@ -56,13 +56,13 @@ pub(super) struct Search {
     /// Seed the randomized strategies
     #[arg(long, value_name = "S", default_value_t = 0)]
     seed: u64,
-    /// Report data races as failures
+    /// Count data races as failures; otherwise they are only listed
     #[arg(long)]
     races: bool,
     /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
     #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
     memory_model: Option<MemoryModel>,
-    /// Count a failure that needs a sleep or a timeout to end early
+    /// Count a failure that needs a long stall across a sleep or a timeout of the test
     #[arg(long)]
     fail_on_timing: bool,
     /// Then look for a verified source patch for each bug, as `atomfix fix --patch` does

@@ -1,16 +1,20 @@
 //! The output of `atomfix test`: a line for each test, each distinct bug once, and the counts.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use driver::suite::{Outcome, Status, Tested};
+use driver::suite::{Outcome, Race, Status, Tested};
 use driver::wording::{counted, readable};
 
-use super::check::{say, show_search};
+use super::check::{say, show_rest, show_search};
 use super::paths::relative;
 use super::{Detail, failure};
 
 /// The tests of a bug in the brief form.
 const TESTS_SHOWN: usize = 3;
+/// The races in the brief form, and the frames of each stack.
+const RACES_SHOWN: usize = 10;
+const FRAMES_SHOWN: usize = 4;
 
 /// Each status with its label and its word in the counts.
 const WORDS: [(Status, &str, &str); 5] = [
@@ -24,7 +28,8 @@ const WORDS: [(Status, &str, &str); 5] = [
 /// One test's line.
 pub(crate) fn line(outcome: &Outcome) -> String {
     let label = WORDS.iter().find(|(status, ..)| *status == outcome.status).map_or("", |(_, label, _)| label);
-    plain(&format!("{label:>12} [{:7.2} s] {}: {}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
+    let races = if outcome.races.is_empty() { String::new() } else { format!("; {}", counted(outcome.races.len(), "data race")) };
+    plain(&format!("{label:>12} [{:7.2} s] {}: {}{races}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
 }
 
 /// A line with names or output, which are the project's own text.
@@ -52,21 +57,50 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
             (0..checked.result.failures.len()).for_each(|index| show_failure(outcome, index, detail));
         }
     }
+    let races = show_races(tested, detail);
     for bug in &tested.bugs {
         println!();
         show_failure(&tested.outcomes[bug.tests[0]], bug.failure, detail);
-        let names: Vec<&str> = bug.tests.iter().take(detail.room(TESTS_SHOWN)).map(|&test| &*tested.outcomes[test].name).collect();
-        let more = if names.len() < bug.tests.len() { format!(" and {} more", bug.tests.len() - names.len()) } else { String::new() };
-        println!("  found by: {}{more}", names.join(", "));
+        println!("  found by: {}", names(tested, &bug.tests, detail));
     }
     let count = |status| tested.outcomes.iter().filter(|outcome| outcome.status == status).count();
     if detail == Detail::Brief && count(Status::Timing) > 0 {
-        println!("\nA TIMING failure can happen when a thread is delayed. -v shows its steps, and --fail-on-timing counts it as a bug.");
+        println!(
+            "\nA TIMING failure can happen when a thread stalls for 10 ms or more. -v shows its steps, and --fail-on-timing counts it as a bug."
+        );
     }
     let counts: Vec<String> =
         WORDS.iter().filter(|(status, ..)| count(*status) > 0).map(|&(status, _, word)| format!("{} {word}", count(status))).collect();
     let (tests, bugs) = (counted(tested.outcomes.len(), "test"), counted(tested.bugs.len(), "distinct bug"));
-    println!("\n{tests} in {:.1} s: {}; {bugs}", tested.time.as_secs_f64(), counts.join(", "));
+    let races = if races == 0 { String::new() } else { format!("; {}", counted(races, "data race")) };
+    println!("\n{tests} in {:.1} s: {}; {bugs}{races}", tested.time.as_secs_f64(), counts.join(", "));
+}
+
+fn names(tested: &Tested, tests: &[usize], detail: Detail) -> String {
+    let names: Vec<&str> = tests.iter().take(detail.room(TESTS_SHOWN)).map(|&test| &*tested.outcomes[test].name).collect();
+    let more = if names.len() < tests.len() { format!(" and {} more", tests.len() - names.len()) } else { String::new() };
+    names.join(", ") + &more
+}
+
+/// Prints each distinct race once, and returns their number.
+fn show_races(tested: &Tested, detail: Detail) -> usize {
+    let mut races: BTreeMap<[&str; 2], (&Race, Vec<usize>)> = BTreeMap::new();
+    for (test, outcome) in tested.outcomes.iter().enumerate() {
+        outcome.races.iter().for_each(|race| races.entry(race.places()).or_insert((race, Vec::new())).1.push(test));
+    }
+    for (race, tests) in races.values().take(detail.room(RACES_SHOWN)) {
+        println!("\n{}", plain(&format!("data race{}", race.variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default())));
+        for access in &race.accesses {
+            println!("  t{} {}", access.thread, access.operation);
+            for frame in access.stack.iter().take(detail.room(FRAMES_SHOWN)) {
+                let function = if frame.function.is_empty() { String::new() } else { format!("in {} ", frame.function) };
+                println!("    {}", plain(&format!("{function}at {}", frame.location)));
+            }
+        }
+        println!("  seen in: {}", names(tested, tests, detail));
+    }
+    show_rest(races.len().saturating_sub(detail.room(RACES_SHOWN)), "more data race");
+    races.len()
 }
 
 fn show_failure(outcome: &Outcome, index: usize, detail: Detail) {

@@ -188,9 +188,9 @@ int main(int argc, char **argv) {
 }
 
 #[test]
-fn a_program_that_reads_files_is_explored_by_forking() {
+fn a_program_that_may_write_files_is_explored_by_forking() {
     let sandbox = Sandbox::new();
-    let source = "#include <stdio.h>\nint main(void) {\n  char line[9];\n  FILE *f = fopen(\"app.c\", \"r\");\n  return !f || !fgets(line, 9, f);\n}\n";
+    let source = "#include <stdio.h>\nint main(void) {\n  char line[9];\n  FILE *f = fopen(\"app.c\", \"r+\");\n  return !f || !fgets(line, 9, f);\n}\n";
     sandbox.compile("app.c", source, &[]);
     let said = sandbox.atomfix(&["check", "-v", "./app"]);
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);

@@ -46,6 +46,7 @@ mod released_traces;
 mod renaming;
 mod repairs;
 mod reports;
+mod rulings;
 mod rust;
 mod sandbox;
 mod seeds;

@@ -51,7 +51,7 @@ fn a_bug_is_patched_in_the_folder_and_environment_of_its_test() {
 #[test]
 fn a_test_that_relies_on_a_sleep_is_reported_apart() {
     let sandbox = ctest(&["sleeps"], "");
-    sandbox.shell("atomfix test .").has(0, &["TIMING", "only if a sleep or a timeout ends early: assert at"]);
+    sandbox.shell("atomfix test .").has(0, &["TIMING", "only if a thread stalls for 50 ms across t0's sleep at suite.c:54:57: assert at"]);
     sandbox.shell("atomfix test . --fail-on-timing").has(1, &["FAIL"]);
 }
 
@@ -100,7 +100,7 @@ fn a_failure_that_comes_of_an_earlier_run_is_not_believed() {
 #[test]
 fn a_failure_of_every_schedule_is_not_believed_without_a_plain_run_and_that_costs_no_other_test_its_time() {
     let sandbox = ctest(&["lingers", "joins"], "");
-    sandbox.shell("atomfix test . --timeout 9 --json out.json").has(0, &["a plain run did not end within --step-timeout"]);
+    sandbox.shell("atomfix test . --timeout 9 --json out.json").has(0, &["a plain run did not confirm that in time"]);
     assert_eq!(statuses(&sandbox), ["lingers inconclusive", "joins passed"]);
 }
 
@@ -163,6 +163,8 @@ TEST(Count, Together) { pthread_t t; pthread_create(&t, nullptr, add, nullptr); 
     sandbox.compile("app.cpp", source, &["-O0", "-lgtest_main", "-lgtest"]);
     sandbox.shell("atomfix test ./app --json out.json").has(1, &["an expectation of test Count.Together failed"]);
     assert_eq!(statuses(&sandbox), ["app Count.Alone skipped", "app Count.Together failed"]);
+    sandbox.shell("GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=1 atomfix test ./app --json out.json").has(1, &[]);
+    assert_eq!(statuses(&sandbox), ["app Count.Together failed"]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read, Seek};
 use std::os::unix::process::CommandExt;
-use std::process::{Command, ExitStatus};
+use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
@@ -23,7 +23,7 @@ pub(crate) struct Ran {
 pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Ran> {
     // A pipe would be held open by processes that it leaves behind.
     let mut file = tempfile::tempfile()?;
-    let mut child = command.stdout(file.try_clone()?).stderr(std::process::Stdio::null()).process_group(0).spawn()?;
+    let mut child = command.stdout(file.try_clone()?).stderr(Stdio::null()).process_group(0).spawn()?;
     let (group, begin) = (Pid::from_child(&child), Instant::now());
     // It is reaped only after its group is killed, so that the group's number is still its own.
     let is_running =
@@ -38,4 +38,16 @@ pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) ->
     file.rewind()?;
     file.take(MOST_BYTES).read_to_end(&mut bytes)?;
     Ok(Ran { status: has_ended.then_some(status), output: String::from_utf8_lossy(&bytes).into_owned() })
+}
+
+/// Runs a command that may start a server for later use. Its output is dropped. `None` if it was killed at the limit, or on request.
+pub(crate) fn run_leaving_children(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Option<ExitStatus>> {
+    let (mut child, begin) = (command.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?, Instant::now());
+    while begin.elapsed() < limit && !stop() {
+        if let Some(status) = child.try_wait()? {
+            return Ok(Some(status));
+        }
+        std::thread::sleep(POLL);
+    }
+    child.kill().and_then(|()| child.wait()).map(|_| None)
 }

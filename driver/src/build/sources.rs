@@ -3,6 +3,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
+use capture::Unit;
 use explorer::timeline::Words;
 use model::event::KindCode;
 use model::external;
@@ -10,19 +11,26 @@ use model::ids::{FunctionId, SiteKey};
 use model::memory::OrderSite;
 use model::operation::is_standard_library;
 use model::pair::Rw;
-use model::program::{Call, Callee, Node, NodeKind, Place, Program};
+use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::gated::Subject;
 use crate::build::units;
+use crate::project::linked::Linked;
 
 /// What the source says of a program's sites.
 pub(crate) struct Sources<'a> {
     subject: &'a Subject,
     observer: Observer<'a>,
-    sites: OnceCell<BTreeMap<SiteKey, Site>>,
+    sites: OnceCell<Sites>,
     orders: OnceCell<Vec<OrderSite>>,
+}
+
+struct Sites {
+    by_key: BTreeMap<SiteKey, Site>,
+    /// By `FunctionId`: the linkage name and the module.
+    functions: Vec<(String, String)>,
 }
 
 struct Site {
@@ -34,6 +42,8 @@ struct Site {
     gives_back: Option<String>,
     in_library: bool,
     function: FunctionId,
+    /// The function that it calls by name, unless it stands in a closure of Rust.
+    callee: Option<FunctionId>,
 }
 
 impl<'a> Sources<'a> {
@@ -48,7 +58,30 @@ impl<'a> Sources<'a> {
     }
 
     fn site(&self, site: SiteKey) -> Option<&Site> {
-        self.sites.get_or_init(|| sites(self.subject, self.observer)).get(&site)
+        self.sites().by_key.get(&site)
+    }
+
+    fn sites(&self) -> &Sites {
+        self.sites.get_or_init(|| sites(self.subject, self.observer))
+    }
+
+    /// The name of a function in the source.
+    pub(crate) fn function_name(&self, function: FunctionId) -> String {
+        readable(&self.sites().functions[function.index()].0).split('@').next().unwrap_or_default().to_owned()
+    }
+
+    /// Whether a function was linked from a static or shared library.
+    pub(crate) fn is_from_library(&self, function: FunctionId) -> bool {
+        let is_own = |unit: &Unit| unit.module == self.sites().functions[function.index()].1;
+        let has = |linked: &Linked| {
+            if linked.is_library() { linked.capture.units.iter().any(is_own) } else { linked.capture.archived().any(is_own) }
+        };
+        self.subject.linked.iter().any(has)
+    }
+
+    /// The function that a named function calls by name at this site.
+    pub(crate) fn callee(&self, site: SiteKey) -> Option<FunctionId> {
+        self.site(site)?.callee
     }
 
     /// The position of a site, where that is known.
@@ -107,7 +140,7 @@ impl Words for Sources<'_> {
     }
 }
 
-fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
+fn sites(subject: &Subject, observer: Observer<'_>) -> Sites {
     let program = subject.extracted(observer).unwrap_or_else(|failure| {
         observer(Event::Warning(&format!("source positions are not available: {failure}")));
         Program::default()
@@ -115,7 +148,14 @@ fn sites(subject: &Subject, observer: Observer<'_>) -> BTreeMap<SiteKey, Site> {
     sites_of(&program)
 }
 
-fn sites_of(program: &Program) -> BTreeMap<SiteKey, Site> {
+fn sites_of(program: &Program) -> Sites {
+    let name = |function: &Function| if function.local { format!("{}@{}", function.name, function.module) } else { function.name.clone() };
+    let ids: BTreeMap<String, FunctionId> = program.functions.iter().map(name).zip((0..).map(FunctionId)).collect();
+    let callee = |node: &Node| {
+        let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind else { return None };
+        // `#[test]` wraps the test in a closure, which rustc names `{closure#0}`.
+        ids.get(name).copied().filter(|_| !node.source.0.first().is_some_and(|position| position.function.starts_with('{')))
+    };
     let mut sites = BTreeMap::new();
     let functions = (0..).map(FunctionId).zip(&program.functions);
     for (id, function, node) in functions.flat_map(|(id, function)| function.nodes.iter().map(move |node| (id, function, node))) {
@@ -127,10 +167,11 @@ fn sites_of(program: &Program) -> BTreeMap<SiteKey, Site> {
                 gives_back: gives_back(node),
                 in_library: is_standard_library(&function.name),
                 function: id,
+                callee: callee(node),
             });
         }
     }
-    sites
+    Sites { by_key: sites, functions: program.functions.iter().map(|function| (function.name.clone(), function.module.clone())).collect() }
 }
 
 fn variable(program: &Program, node: &Node) -> Option<String> {

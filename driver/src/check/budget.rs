@@ -27,7 +27,7 @@ pub(crate) enum Stage {
     Guided,
     /// Prediction, when executions are long.
     Prediction,
-    /// The C11 model. It comes on top of the limits, of which the sequential search has used this much time.
+    /// The C11 model. It comes on top of the executions, and may overrun the time by a tenth. The sequential search has used this much.
     WeakMemory { used: Duration },
     /// A sequential search for a failure that the C11 model has found within so many schedules.
     Recheck { schedules: u64 },
@@ -54,11 +54,11 @@ impl Budget {
             Stage::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
             Stage::WeakMemory { .. } if is_unlimited => DEFAULT,
             Stage::WeakMemory { used } => {
-                let unused = |time: Duration| if self.executions.is_some() { time.saturating_sub(used) } else { Duration::ZERO };
-                Self {
-                    executions: self.executions.map(|most| most.div_ceil(4)),
-                    time: self.time.map(|time| unused(time).saturating_add(time / 4)),
-                }
+                let share = |time: Duration| {
+                    let left = time.saturating_sub(used).saturating_add(time / 10);
+                    if self.executions.is_some() { left } else { left.min(time / 4) }
+                };
+                Self { executions: self.executions.map(|most| most.div_ceil(4)), time: self.time.map(share) }
             }
             Stage::Recheck { schedules } => Self { time: if is_unlimited { DEFAULT.time } else { self.time }, ..self }
                 .at_most(schedules.saturating_mul(4).max(LEAST_RECHECK)),
@@ -75,11 +75,6 @@ impl Budget {
     /// The same with no more than so many executions.
     pub(crate) fn at_most(self, executions: u64) -> Self {
         Self { executions: Some(self.executions.map_or(executions, |most| most.min(executions))), ..self }
-    }
-
-    /// The same with no less than this time.
-    pub(crate) fn at_least(self, least: Duration) -> Self {
-        Self { time: self.time.map(|time| time.max(least)), ..self }
     }
 
     /// What a finished stage leaves.
@@ -130,7 +125,7 @@ mod tests {
 
     #[test]
     fn with_a_bound_on_executions_a_stage_has_all_the_time_that_is_left() {
-        assert_eq!(shares(Some(400), Some(80)), [(100, 80), (200, 80), (300, 80), (100, 60 + 20), (400, 80)]);
+        assert_eq!(shares(Some(400), Some(80)), [(100, 80), (200, 80), (300, 80), (100, 60 + 8), (400, 80)]);
         assert_eq!(shares(Some(400), None), [(100, 0), (200, 0), (300, 0), (100, 0), (400, 0)]);
     }
 }

@@ -1,10 +1,11 @@
 //! What a failing schedule shows, in terms of the source.
 
 use std::collections::BTreeMap;
+use std::time::Instant;
 
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::page::C11;
-use explorer::target::watch::Explored;
+use explorer::target::watch::{Explored, Limits};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
 use model::ids::ThreadId;
@@ -20,6 +21,7 @@ use super::memory::misses_store;
 use super::missed::missed_stores;
 use super::passing::Passing;
 use super::unprotected::{Protection, Unprotected};
+use super::verdict::{Needs, timing};
 use crate::build::sources::Sources;
 
 /// So many failures are replayed to find the user's calls.
@@ -100,7 +102,7 @@ impl Step {
     }
 }
 
-/// One diagnosis for each failure of an exploration.
+/// One diagnosis for each failure of an exploration. All replays share the time of the task; the later ones are left out when it is over.
 pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Vec<Diagnosis> {
     let (subject, build) = (task.subject, task.gated.build);
     let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
@@ -114,14 +116,22 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         early_ends: &explored.early_ends,
     });
     let passing = Passing::of(task, explored, sources);
+    let begin = Instant::now();
     let diagnosis = |(n, found): (usize, &FoundFailure)| {
+        let whole = task.limits.whole.map(|whole| whole.saturating_sub(begin.elapsed()));
+        let task = &Task { limits: Limits { whole, ..task.limits }, ..*task };
+        let is_replayed = n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !(task.limits.stop)();
+        let stall = match (is_replayed && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
+            Some(Ok(Needs::Stall(Some(stall)))) => Some(format!("timing: in this schedule {stall}")),
+            _ => None,
+        };
         let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
         let unmapped = found.minimized.as_ref().unwrap_or(&found.steps);
-        let found = &if n < MOST_REPLAYED { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
+        let found = &if is_replayed { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
         let steps = found.minimized.as_deref().unwrap_or_default();
         let is_weak = explored.habits & C11 != 0 && misses_store(found);
-        let missed = if is_weak && n < MOST_REPLAYED { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
-        let fatal = if n < MOST_REPLAYED { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
+        let missed = if is_weak && is_replayed { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
+        let fatal = if is_replayed { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -133,7 +143,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .map(|(number, step)| (number, Step::of(step, sources)))
                 .collect(),
             critical: critical(found, sources),
-            details: missed.iter().chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
+            details: stall.iter().chain(&missed).chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
             interleavings: interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()).filter(|_| !is_weak),
         }
     };

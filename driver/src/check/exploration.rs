@@ -23,6 +23,7 @@ use rustix::process::{Resource, getrlimit};
 pub(crate) use super::task::Task;
 use crate::base::error::Failure;
 use crate::base::event::Event;
+use crate::base::seeded::Seeded;
 use crate::base::wording::{counted, not_covered, pasted, readable};
 use crate::build::gated::Subject;
 use crate::build::monitors::Monitors;
@@ -36,7 +37,8 @@ pub(crate) fn run(task: &Task<'_>) -> Result<Explored, Failure> {
     let name = task.subject.name(task.gated.build).display().to_string();
     let process = task.subject.process(task.gated, task.arguments);
     let mut show = |progress| (task.observer)(Event::Exploring { program: &name, progress });
-    let explored = watch::run(&process, task.setup, task.limits, &mut show).map_err(|error| cannot_run(&name, &error))?;
+    let mut explored = watch::run(&process, task.setup, task.limits, &mut show).map_err(|error| cannot_run(&name, &error))?;
+    Seeded::mark(task.setup, &mut explored);
     judge(&name, explored)
 }
 
@@ -154,7 +156,8 @@ pub(crate) fn conclude_in(folder: &Path, task: &Task<'_>, strategy: String, expl
     let mut failures = Vec::new();
     for (index, found) in explored.found.failures.iter().enumerate() {
         let path = folder.join(format!("{}-{}-{}.schedule", task.gated.build, index + 1, found.kind));
-        let schedule = Schedule { strategy: strategy.clone(), ..schedule(task, explored, found, sources) };
+        let strategy = Seeded::of(explored, found).map_or_else(|| strategy.clone(), |seeded| seeded.to_string());
+        let schedule = Schedule { strategy, ..schedule(task, explored, found, sources) };
         let steps = found.minimized.as_ref().unwrap_or(&found.steps);
         let violations = violations(steps, &pairs).iter().map(|violation| name(violation, steps, sources)).collect();
         let kept = store(&path, &schedule.to_string());
@@ -325,7 +328,11 @@ fn limits(explored: &Explored) -> Vec<String> {
     let mut notes = Vec::new();
     if explored.has_hung() {
         notes.push(
-            "an execution took no step within `--step-timeout` and was given up; raise that limit if the program is only slow".to_owned(),
+            match explored.found.failures.iter().any(|found| !is_failure(found)) {
+                true => "an execution took no step within `--step-timeout` and was given up; raise that limit if the program is only slow",
+                false => "an execution had long taken no step when the time ran out; lower `--step-timeout` to see where it hangs",
+            }
+            .to_owned(),
         );
     }
     if explored.counts.cut > 0 {

@@ -1,6 +1,6 @@
 //! Searches in the C11 memory model: when it is asked for, and as a share of the portfolio for programs with weaker orders.
 //!
-//! The share comes on top of the limits, and unless it fails only adds a note. So the verdict under sequential consistency stays what it was.
+//! The share comes on top of the bound on executions, and unless it fails only adds a note. So the verdict under sequential consistency stays what it was.
 
 use std::time::Duration;
 
@@ -64,7 +64,7 @@ pub(crate) fn portfolio(task: &Task<'_>, model: MemoryModel) -> Result<Joined, F
         let explored = Some(without_weak_memory(task, &weak)?).filter(fails).unwrap_or(weak);
         return Ok(Joined { explored, saved: Ok(()) });
     }
-    let sequential = Budget::of(task).after(first.explored.time).spend(task, prediction::portfolio)?;
+    let sequential = Budget::of(task).after(first.explored.time + weak.time).spend(task, prediction::portfolio)?;
     Ok(Joined { explored: together(sequential.explored, weak), ..sequential })
 }
 

@@ -26,6 +26,7 @@ pub(crate) mod stage;
 pub(crate) mod summary;
 mod task;
 mod unprotected;
+pub(crate) mod verdict;
 
 pub use compat::check_in;
 pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};
@@ -35,3 +36,4 @@ pub use prediction::{Method, Prediction, Units};
 pub use stage::{Checked, check, check_with};
 pub use summary::CheckedBuild;
 pub use unprotected::Unprotected;
+pub use verdict::Verdict;

@@ -39,7 +39,7 @@ impl<'p> Passing<'p> {
 
     fn run(&self) -> Vec<Vec<Operation>> {
         let (Explored { found, habits, threads, .. }, mut runs, mut length) = (self.explored, Vec::new(), 0);
-        for seed in 0..SAMPLES {
+        for seed in (0..SAMPLES).take_while(|_| !(self.task.limits.stop)()) {
             let setup = Setup {
                 strategy: Config { name: Name::Pos, preemptions: Preemptions::Unlimited, executions: Some(1), seed },
                 steps: MostSteps::Number(MOST_STEPS - length),

@@ -4,6 +4,7 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::Duration;
 
+use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_TAP};
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;
@@ -24,7 +25,7 @@ pub(crate) const SUSPECT: &str = "every explored schedule fails, but plain runs 
 pub(crate) enum Plain {
     Pass,
     Fail,
-    /// One did not end in time, or did not start.
+    /// One did not end in time or did not start, or its exit status does not tell.
     Unknown,
 }
 
@@ -45,15 +46,26 @@ pub(crate) fn would_show(found: &FoundFailure) -> bool {
 
 /// Runs the program a few times, each for at most `limit`.
 pub(crate) fn runs(task: &Task<'_>, limit: Duration) -> Plain {
-    let name = task.subject.name(task.gated.build);
-    let run = || {
+    (0..RUNS).map(|_| run(task, limit)).find(|&ended| ended != Plain::Pass).unwrap_or(Plain::Pass)
+}
+
+/// Whether two runs in a row fail. One may be due to the machine's load.
+pub(crate) fn fail_twice(task: &Task<'_>, limit: Duration) -> bool {
+    (0..2).all(|_| run(task, limit) == Plain::Fail)
+}
+
+fn run(task: &Task<'_>, limit: Duration) -> Plain {
+    let (name, surroundings) = (task.subject.name(task.gated.build), Surroundings::current());
+    let is_set = |wanted: &str| surroundings.variables.iter().any(|(name, _)| name == wanted);
+    let status = || {
         let mut command = Command::new(std::path::absolute(name).ok()?);
-        Surroundings::current().apply(command.arg0(name).args(task.arguments).stdin(stdin::for_run().ok()?));
+        surroundings.apply(command.arg0(name).args(task.arguments).stdin(stdin::for_run().ok()?));
         child::run(&mut command, limit, task.limits.stop).ok()?.status
     };
-    match (0..RUNS).map(|_| run()).find(|status| !status.is_some_and(|status| status.success())) {
-        None => Plain::Pass,
-        Some(Some(_)) => Plain::Fail,
-        Some(None) => Plain::Unknown,
+    // Only the gate judges a test by its output.
+    match status().filter(|_| !is_set(ENV_MUST_PRINT)) {
+        Some(status) if !status.success() => Plain::Fail,
+        Some(_) if !is_set(ENV_MUST_NOT_PRINT) && !is_set(ENV_TAP) => Plain::Pass,
+        _ => Plain::Unknown,
     }
 }

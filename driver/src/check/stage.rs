@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::Config;
@@ -151,6 +152,7 @@ fn explore(
     let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, observer };
     // Better to hear of a folder that cannot be written before an hour of exploration.
     exploration::schedules(&task)?;
+    let begin = Instant::now();
     let Joined { explored, saved } = guided.run(&task, |task| match (&options.cluster, in_parts(options, subject, build)) {
         (Some(cluster), _) => cluster::run(task, options, cluster),
         _ if let Some(prediction) = &options.prediction => prediction::predict(task, prediction, division(options)),
@@ -169,7 +171,13 @@ fn explore(
     if let Some(Shard { index, of }) = options.shard.filter(|shard| shard.of > 1) {
         concluded.result.notes.push(format!("shard {index} of {of}: `atomfix check PROGRAM --merge FILE...` says what all of them cover"));
     }
-    Ok(described(&task, concluded, explored, sources))
+    let whole = options.timeout.map(|time| with_overtime(time).saturating_sub(begin.elapsed()));
+    Ok(described(&Task { limits: Limits { whole, ..limits }, ..task }, concluded, explored, sources))
+}
+
+/// A time limit with what confirming and explaining failures may take beyond it.
+pub(crate) fn with_overtime(limit: Duration) -> Duration {
+    limit.saturating_add(limit / 10).saturating_add(Duration::from_secs(2))
 }
 
 fn division(options: &Options) -> Division {

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::diagnosis::{Critical, Diagnosis, Step};
 use super::exploration::{Task, driver_note};
+use super::verdict::Verdict;
 use crate::base::error::Failure;
 use crate::base::wording::{pasted, readable};
 use crate::build::gated::Subject;
@@ -30,6 +31,12 @@ pub struct CheckedBuild {
 }
 
 impl CheckedBuild {
+    /// What its search amounts to.
+    #[must_use]
+    pub fn verdict(&self) -> Verdict {
+        Verdict::of(&self.result, self.explored.has_hung())
+    }
+
     /// The notes that qualify its verdict: all but that of the driver, which changes only the speed.
     pub fn caveats(&self) -> impl Iterator<Item = &String> {
         let driver = driver_note(&self.explored);

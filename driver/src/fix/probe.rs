@@ -22,7 +22,7 @@ use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::callers::Callers;
 use crate::check::exploration::{self, replaying};
-use crate::suite;
+use crate::check::verdict::{Replay, timing};
 
 /// Passing executions that are traced, and the random schedules tried to get them.
 const PASSING: usize = 12;
@@ -79,12 +79,12 @@ impl<'a> Probe<'a> {
 
     /// Whether the schedule of a failure leads to it again.
     pub(crate) fn replays(&self, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
-        suite::fails_again(&self.trial.task(&self.trial.searching()), found, explored.habits)
+        Ok(timing::replay(&self.trial.task(&self.trial.searching()), explored, found, 0)? == Replay::Fails)
     }
 
     /// Whether a failure only happens if a sleep or a timeout ends early.
     pub(crate) fn needs_early_timer(&self, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
-        suite::needs_early_timer(&self.trial.task(&self.trial.searching()), explored, found)
+        timing::needs_early_timer(&self.trial.task(&self.trial.searching()), explored, found)
     }
 
     /// The text of a failure's schedule file.

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::options::Options;
 use super::outcome::{Outcome, Status};
+use super::races::Race;
 use super::trial::{Trial, Trials};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
@@ -31,6 +32,8 @@ struct Verdict {
     summary: String,
     time: Duration,
     explored: Option<JobResult>,
+    #[serde(default)]
+    races: Vec<Race>,
     /// False if its job was told to stop, so that another attempt may find more.
     is_final: bool,
 }
@@ -55,9 +58,9 @@ pub(super) fn work<'a>(
     trials.retain(|(_, trial)| if trial.case.is_serial { Some(1) } else { shards.next() } == Some(job.shard.index));
     trials.retain(|trial| !verdict(&job.folder, trial).is_some_and(|earlier| earlier.is_final));
     explore(trials, &mut |test, outcome| {
-        let Outcome { name, status, summary, time, checked, .. } = outcome.clone();
+        let Outcome { name, status, summary, time, checked, races, .. } = outcome.clone();
         let explored = checked.map(|checked| JobResult::of(&checked.explored));
-        let verdict = Verdict { name, status, summary, time, explored, is_final: !(options.stop)() };
+        let verdict = Verdict { name, status, summary, time, explored, races, is_final: !(options.stop)() };
         stored =
             stored.clone().and(input::write(&path(&job.folder, test), &serde_json::to_vec(&verdict).expect("a verdict has a JSON form")));
         record(test, outcome);
@@ -93,7 +96,8 @@ pub(super) fn submit(
     if has_begun || ran.is_ok() {
         for trial in &mut trials {
             let (name, summary) = (trial.1.case.name.clone(), "its job did not come to it".to_owned());
-            let lost = Verdict { name, status: Status::Inconclusive, summary, time: Duration::ZERO, explored: None, is_final: true };
+            let (status, races) = (Status::Inconclusive, Vec::new());
+            let lost = Verdict { name, status, summary, time: Duration::ZERO, explored: None, races, is_final: true };
             adopt(trial, verdict(&folder, trial).unwrap_or(lost), record);
         }
     }
@@ -107,6 +111,6 @@ pub(super) fn submit(
 fn adopt((test, trial): &mut (usize, Trial<'_>), verdict: Verdict, record: Record<'_>) {
     let explored = verdict.explored.as_ref().map(JobResult::explored);
     if let Some(outcome) = trial.advance(|trial| trial.adopt(verdict.status, &verdict.summary, verdict.time, explored)) {
-        record(*test, outcome);
+        record(*test, Outcome { races: verdict.races, ..outcome });
     }
 }

@@ -1,43 +1,24 @@
-//! Reasons not to believe a failure that a search has found, and the runs that look for them.
+//! The further runs that gather the evidence on a failure.
 //!
-//! All executions of a test share the machine's files and ports, and the model of the system may be wrong. So a failure counts only if its
-//! schedule fails again in a fresh process, and some other schedule passes there or plain runs fail too.
+//! All executions of a test share the machine's files and ports, and the model of the system may be wrong. So it is asked whether the
+//! schedule fails again in a fresh process, whether some other schedule passes there, and how plain runs end.
 
 use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{Note, TIMELY};
-use explorer::target::setup::{MostSteps, Sequel, Setup};
+use explorer::target::page::{IDLE, STOPS_AT_ONCE};
+use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::Explored;
-use model::event::EventKind;
 use model::prediction::direction::LONG_STEPS;
 use model::report::FailureKind;
 
 use crate::base::error::Failure;
+use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::check::plain::{self, Plain};
+use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, rule, timing};
 
 /// How many random schedules must fail before all are taken to.
 const SAMPLES: u64 = 10;
-
-/// What the further runs show.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doubt {
-    /// Nothing speaks against the failure.
-    None,
-    /// No schedule passes, and neither do plain runs.
-    FailsPlainly,
-    /// No schedule passes, but plain runs do.
-    Model,
-    /// No schedule passes, and plain runs take too long to tell.
-    Unconfirmed,
-    /// The schedule that passed at first fails now.
-    Leftovers,
-    /// The failing schedule does not fail again.
-    NotRepeated,
-    /// It is not known whether random schedules leave the livelock.
-    MayBeLeft,
-}
 
 /// How a test's first run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,71 +27,102 @@ pub(super) enum First {
     DidNotPass,
 }
 
-/// The setup of a test's first run: one schedule, with timely timers.
-pub(super) fn first_run(seed: u64) -> Setup {
-    sampling(Name::Pairs, 1, seed)
+/// Where a failure comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// A schedule that an earlier run believed.
+    Stored,
+    Search(First),
 }
 
-fn sampling(name: Name, executions: u64, seed: u64) -> Setup {
-    let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed };
-    Setup { steps: MostSteps::Number(LONG_STEPS as u64), habits: TIMELY, sequel: Sequel::Nothing, ..Setup::exploring(strategy) }
+/// The setup of a test's first run, from that of its searches: the beginning of the default schedule, on an idle machine.
+pub(super) fn first_run(search: &Setup) -> Setup {
+    Setup { steps: MostSteps::Number(LONG_STEPS as u64), ..sampling(search, Name::Pairs, 1) }
+}
+
+fn sampling(search: &Setup, name: Name, executions: u64) -> Setup {
+    Setup {
+        steps: MostSteps::Number(u64::MAX),
+        habits: search.habits | IDLE | STOPS_AT_ONCE,
+        end: End::Strategy,
+        sequel: Sequel::Nothing,
+        ..Setup::exploring(Config { name, executions: Some(executions), ..search.strategy })
+    }
 }
 
 /// The failure that ended a search.
-pub(super) fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
+fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
     explored.found.failures.iter().find(|found| is_failure(found) && found.kind != FailureKind::DataRace)
-}
-
-/// Whether its schedule leads to the same kind of failure, with these habits.
-pub(crate) fn fails_again(task: &Task<'_>, found: &FoundFailure, habits: u64) -> Result<bool, Failure> {
-    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
-    let again = exploration::run(&Task { setup: &setup, ..*task })?;
-    Ok(again.found.divergence.is_none() && again.found.failures.iter().any(|again| again.kind == found.kind))
-}
-
-/// Whether a failure's schedule has a timer or polls the clock, and cannot be followed to a failure when timers are timely.
-pub(crate) fn needs_early_timer(task: &Task<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
-    let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
-    let has_timer = found.minimized.as_ref().unwrap_or(&found.steps).iter().any(|step| timers.contains(&step.kind));
-    Ok((has_timer || explored.notes & Note::LateTime.bit() != 0) && !fails_again(task, found, explored.habits | TIMELY)?)
 }
 
 /// Tries random continuations of a livelock, if the search had no time left for them.
 pub(super) fn probe_livelock(task: &Task<'_>, explored: &mut Explored) -> Result<(), Failure> {
-    let Some(found) = explored.found.failures.iter_mut().find(|found| is_unprobed(found)) else { return Ok(()) };
+    let Some(found) = explored.found.failures.iter_mut().find(|found| escape(found) == Escape::Unknown) else { return Ok(()) };
     let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
     let again = exploration::run(&Task { setup: &Setup { sequel: Sequel::Simplify, ..setup }, ..*task })?;
-    if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && !is_unprobed(again)) {
+    if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && escape(again) != Escape::Unknown) {
         (found.minimized, found.critical, found.comes_out) = (again.minimized, again.critical, again.comes_out);
     }
     Ok(())
 }
 
-/// Whether it is a livelock of which no random continuations were tried.
-pub(super) fn is_unprobed(found: &FoundFailure) -> bool {
-    found.kind == FailureKind::Livelock && found.critical.is_none() && !found.comes_out
+fn escape(found: &FoundFailure) -> Escape {
+    match (found.kind, found.critical) {
+        (FailureKind::Livelock, _) if found.comes_out => Escape::Yes,
+        (FailureKind::Livelock, None) => Escape::Unknown,
+        _ => Escape::No,
+    }
 }
 
-/// Runs the test a few more times, each within the limits of `task`.
-pub(super) fn doubt(task: &Task<'_>, explored: &Explored, first: First) -> Result<Doubt, Failure> {
-    let Some(found) = last_failure(explored) else { return Ok(Doubt::None) };
-    let seed = task.setup.strategy.seed;
-    let only_fails = |setup: Setup| {
-        let counts = exploration::run(&Task { setup: &setup, ..*task })?.counts;
-        Ok::<_, Failure>(counts.failed > 0 && counts.failed + counts.cut == counts.schedules)
+/// Runs the test a few more times, each within the limits of `task`. Runs that could not change the ruling are left out.
+pub(super) fn gather(
+    task: &Task<'_>,
+    explored: &Explored,
+    origin: Origin,
+    policy: Policy,
+    sources: &Sources<'_>,
+) -> Result<Evidence, Failure> {
+    let mut evidence = Evidence {
+        kind: FailureKind::DataRace,
+        needs: Needs::Little,
+        escape: Escape::No,
+        replay: Replay::Fails,
+        baseline: Baseline::Passes,
+        plain: Plain::Unknown,
     };
-    if first == First::Passed {
-        // A failing run may clear away what made it fail.
-        if only_fails(first_run(seed))? && only_fails(first_run(seed))? {
-            return Ok(Doubt::Leftovers);
-        }
-    } else if plain::would_show(found) && only_fails(sampling(Name::Pos, SAMPLES, seed))? {
-        return Ok(match plain::runs(task, task.limits.step) {
-            Plain::Pass => Doubt::Model,
-            Plain::Fail => Doubt::FailsPlainly,
-            Plain::Unknown => Doubt::Unconfirmed,
-        });
+    let Some(found) = last_failure(explored) else { return Ok(evidence) };
+    (evidence.kind, evidence.escape) = (found.kind, escape(found));
+    if policy == Policy::ExcusesTiming {
+        evidence.needs = timing::needs(task, explored, found, sources)?;
     }
-    // An interrupt ends the replay, and is no reason to drop what was found.
-    Ok(if fails_again(task, found, explored.habits)? || (task.limits.stop)() { Doubt::None } else { Doubt::NotRepeated })
+    let Origin::Search(first) = origin else { return Ok(evidence) };
+    let is_timing = rule(&evidence, policy) == Ruling::Timing;
+    if rule(&evidence, policy) == Ruling::Bug && !(task.limits.stop)() {
+        evidence.baseline = baseline(task, found, first)?;
+    }
+    if evidence.baseline == Baseline::AllFail {
+        evidence.plain = plain::runs(task, task.limits.step);
+    } else if evidence.baseline == Baseline::Passes {
+        evidence.replay = timing::replay(task, explored, found, 0)?;
+    }
+    if is_timing && plain::would_show(found) && plain::fail_twice(task, task.limits.step) {
+        evidence.plain = Plain::Fail;
+    }
+    Ok(evidence)
+}
+
+fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Baseline, Failure> {
+    let only_fails = |name, executions| {
+        let counts = exploration::run(&Task { setup: &sampling(task.setup, name, executions), ..*task })?.counts;
+        Ok::<_, Failure>(counts.failed > 0 && counts.failed == counts.schedules)
+    };
+    Ok(match first {
+        // A failing run may clear away what made it fail.
+        First::Passed if only_fails(Name::Pairs, 1)? && only_fails(Name::Pairs, 1)? => Baseline::Spoiled,
+        // The first run may only have been cut short. Nearly every random schedule of a stress test can fail for a real bug.
+        First::DidNotPass if plain::would_show(found) && only_fails(Name::Pairs, 1)? && only_fails(Name::Pos, SAMPLES)? => {
+            Baseline::AllFail
+        }
+        _ => Baseline::Passes,
+    })
 }

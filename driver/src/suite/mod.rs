@@ -6,17 +6,21 @@ mod options;
 
 mod discovery;
 mod doubts;
+mod fixtures;
 mod searches;
+mod suppressions;
+
+mod races;
 
 mod outcome;
 
 mod portable;
+mod wording;
 
 mod pool;
 
 mod trial;
 
-mod clock;
 mod cluster;
 
 mod reports;
@@ -24,8 +28,8 @@ mod reports;
 mod stage;
 
 pub(crate) use discovery::{Case, LISTING, neighbors};
-pub(crate) use doubts::{fails_again, needs_early_timer};
 pub use options::Options;
 pub use outcome::{Bug, Outcome, Status, Tested};
+pub use races::{Access, Frame, Race};
 pub use stage::test;
 pub(crate) use stage::test_cases;

@@ -26,11 +26,11 @@ pub struct Options {
     pub cluster: Option<Cluster>,
     /// The seed of randomized strategies.
     pub seed: u64,
-    /// Whether data races are failures.
+    /// Whether data races are failures. They are listed in any case.
     pub races: bool,
     /// Which values atomic loads may return.
     pub memory_model: model::memory::MemoryModel,
-    /// Whether a failure counts that needs a sleep or a timeout to end early.
+    /// Whether a failure counts that needs a long stall across a sleep or a timeout.
     pub timing_fails: bool,
     /// A file for the results as JSON.
     pub json: Option<PathBuf>,

@@ -8,6 +8,7 @@ use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::discovery::Case;
+use super::races::Race;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 use crate::check::CheckedBuild;
@@ -21,7 +22,7 @@ pub enum Status {
     Passed,
     /// A schedule fails.
     Failed,
-    /// It fails only if a sleep or a timeout ends while other threads could still run, or if threads keep in step for ever.
+    /// It fails only if a thread stalls for long across a sleep or a timeout of the test, or if threads keep in step for ever.
     Timing,
     /// It could not be explored.
     Inconclusive,
@@ -43,6 +44,8 @@ pub struct Outcome {
     pub time: Duration,
     /// Its exploration, if there was one.
     pub checked: Option<CheckedBuild>,
+    /// The data races that it showed, whether or not they count as failures.
+    pub races: Vec<Race>,
     pub(super) case: Case,
 }
 

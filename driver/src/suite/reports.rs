@@ -41,9 +41,9 @@ fn names<'a>(tested: &'a Tested, bug: &Bug) -> Vec<&'a str> {
 
 fn as_json(name: &str, tested: &Tested) -> Value {
     let test = |outcome: &Outcome| {
-        let Outcome { name, status, summary, time, checked, .. } = outcome;
+        let Outcome { name, status, summary, time, checked, races, .. } = outcome;
         let result = checked.as_ref().map(|checked| &checked.result);
-        json!({ "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": result })
+        json!({ "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": result, "races": races })
     };
     let bug = |bug: &Bug| {
         let Finding { kind, message, location, replay, .. } = finding(tested, bug);

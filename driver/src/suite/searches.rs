@@ -1,11 +1,12 @@
 //! Chooses how a test's share of the time is searched, by the length of its executions.
 //!
-//! A small test is often done after a few schedules of DPOR, which the portfolio would reach only after its samplers. A stress test may not
-//! get through one execution, and the portfolio spends several on measuring and predicting before it counts one.
+//! A small test is often done after a few schedules of DPOR, which the portfolio would reach only after its samplers. A stress test is
+//! sampled to its end, however many steps that takes: the portfolio would spend its few executions on measuring and predicting.
 
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
+use explorer::target::page::{BUSY, HUNG, REUSES_THREADS, STOPS_AT_ONCE};
 use explorer::target::setup::{MostSteps, Setup};
 use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
@@ -18,12 +19,14 @@ use crate::check::memory;
 use crate::check::parts::Joined;
 use crate::check::sequence::followed_by;
 
-/// A longer schedule could not be replayed.
-pub(super) const MOST_STEPS: u64 = 2_000_000;
-/// Each try to reach the end of an execution has at most so many times the steps of the one before.
-const GROWTH: f64 = 8.0;
-/// The portfolio is worth its start if there is time for so many executions.
+/// The portfolio is worth its start if there is time for so many executions,
 const MANY: u32 = 50;
+/// and they have no more steps than it measures.
+const MOST_STEPS: u64 = 400_000;
+/// A fair sample counts as hung once it has more steps than that, and so many times those of one that ended.
+const ENDLESS: u64 = 20;
+/// The executions of each sampler on a busy machine.
+const SAMPLES: u64 = 5_000;
 
 /// What is known of a test's executions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,22 +37,30 @@ pub(super) enum Length {
     Ordinary,
     /// The first run did not.
     Unknown,
-    /// A random one came to its end in this time.
-    Takes(Duration),
-    /// A random one had not ended after these steps and this time. Only the beginnings of executions are explored.
-    Beyond(u64, Duration),
+    /// A random one came to its end after these steps and this time.
+    Takes(u64, Duration),
+    /// A random one had not ended after these steps, when the time was over. Only the beginnings of executions are explored.
+    Beyond(u64),
 }
 
 impl Length {
     pub(super) fn is_short(self) -> bool {
         matches!(self, Self::Short | Self::Ordinary)
     }
+
+    fn limit(self) -> u64 {
+        match self {
+            Self::Short | Self::Ordinary => MOST_STEPS,
+            Self::Takes(steps, _) => MOST_STEPS.max(steps.saturating_mul(ENDLESS)),
+            Self::Unknown | Self::Beyond(_) => u64::MAX,
+        }
+    }
 }
 
-/// Searches within the limits of a task of the portfolio, and learns the length.
+/// Searches within the limits of a task of the portfolio, and learns the length. Timers end at any step.
 pub(super) fn search(task: &Task<'_>, model: MemoryModel, length: &mut Length) -> Result<Explored, Failure> {
     let (begin, time) = (Instant::now(), task.limits.whole.unwrap_or(Duration::MAX));
-    let whole = Budget::of(task);
+    let (whole, needs_sampler) = (Budget::of(task), task.setup.habits & REUSES_THREADS != 0);
     let first = match *length {
         Length::Short => {
             *length = Length::Ordinary;
@@ -59,58 +70,81 @@ pub(super) fn search(task: &Task<'_>, model: MemoryModel, length: &mut Length) -
             }
             Some(first)
         }
-        Length::Unknown => measure(task, time, length)?,
+        Length::Unknown => Some(whole.after(time / 10).spend(task, |task| measure(task, Name::Random, length))?),
         _ => None,
     };
     let used = begin.elapsed();
     let (rest, left) = (whole.after(used), time.saturating_sub(used));
     let later = match (first.as_ref(), *length) {
-        (Some(first), _) if fails(first) => None,
+        (Some(first), _) if fails(first) || (task.limits.stop)() => None,
         (Some(_), Length::Unknown) => None,
-        (Some(_), Length::Takes(one)) if left < one => None,
-        (_, Length::Beyond(_, one)) if left < one * MANY => {
-            let steps = MostSteps::Number(LONG_STEPS as u64);
-            Some(rest.at_least(one / MANY).spend(task, |task| run(task, Name::Pos, steps))?)
+        (Some(_), Length::Takes(_, one)) if left < one => None,
+        (_, Length::Beyond(_)) => Some(rest.spend(task, |task| run(task, Name::Pos, MostSteps::Number(LONG_STEPS as u64)))?),
+        (_, Length::Takes(steps, one)) if left < one * MANY || steps > MOST_STEPS => {
+            Some(rest.spend(task, |task| sample(task, Name::Pos, *length))?)
         }
-        (_, Length::Takes(one)) if left < one * MANY => Some(rest.spend(task, |task| run(task, Name::Pos, MostSteps::Number(MOST_STEPS)))?),
+        _ if needs_sampler => Some(rest.at_most(SAMPLES).spend(task, |task| sample(task, Name::Pos, *length))?),
         _ => {
             let joined = rest.spend(task, |task| memory::portfolio(task, model))?;
             Some(joined.saved.map(|()| joined.explored)?)
         }
     };
-    Ok(match (first, later) {
-        // A failure's schedule belongs to the memory model and the counts of its own search.
-        (Some(first), Some(later)) if !fails(&later) => followed_by(&first, later),
-        (first, later) => later.or(first).expect("a search has run"),
-    })
+    Ok(both(first, later))
 }
 
-/// Runs a random schedule with rising limits, since an execution that is under way does not stop when the time is over.
-/// Returns the last, unless it was cut.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a positive number of steps")]
-fn measure(task: &Task<'_>, time: Duration, length: &mut Length) -> Result<Option<Explored>, Failure> {
-    let (begin, mut steps, mut growth) = (Instant::now(), LONG_STEPS as u64, GROWTH);
-    loop {
-        steps = MOST_STEPS.min((steps as f64 * growth) as u64);
-        let tried =
-            Budget::of(task).after(begin.elapsed()).at_most(1).spend(task, |task| run(task, Name::Random, MostSteps::Number(steps)))?;
-        if fails(&tried) || tried.counts.schedules == 0 {
-            return Ok(Some(tried));
+/// Searches on a busy machine, where timers end on time but for short stalls. The systematic searches do not know that one step can
+/// make another thread's timer due, so this one samples.
+pub(super) fn search_busy(task: &Task<'_>, known: Length) -> Result<Explored, Failure> {
+    let (begin, time) = (Instant::now(), task.limits.whole.unwrap_or(Duration::MAX));
+    let task = &Task { setup: &Setup { habits: task.setup.habits | BUSY, ..task.setup.clone() }, ..*task };
+    // A test that waits for its timers is longer here.
+    let mut length = if known.is_short() { known } else { Length::Unknown };
+    let mut done = if length.is_short() { None } else { Some(measure(task, Name::Pos, &mut length)?) };
+    let samplers: &[Name] = match length {
+        Length::Unknown | Length::Beyond(_) => &[],
+        Length::Takes(_, one) if time < one * MANY => &[Name::Random],
+        _ if task.setup.habits & REUSES_THREADS != 0 => &[Name::Random],
+        _ => &[Name::Pairs, Name::Pos, Name::Pct { depth: 3 }],
+    };
+    for (&name, after) in samplers.iter().zip((0..u32::try_from(samplers.len()).unwrap_or(1)).rev()) {
+        if done.as_ref().is_some_and(|done| fails(done) || (task.limits.stop)()) {
+            break;
         }
-        if exploration::cut(&tried) == 0 {
-            *length = Length::Takes(tried.time);
-            return Ok(Some(tried));
-        }
-        if tried.steps < steps {
-            *length = Length::Ordinary;
-            return Ok(None);
-        }
-        growth = time.saturating_sub(begin.elapsed()).div_duration_f64(tried.time).min(GROWTH);
-        if steps == MOST_STEPS || growth < 2.0 {
-            *length = Length::Beyond(steps, tried.time);
-            return Ok(None);
-        }
+        let left = time.saturating_sub(begin.elapsed());
+        let share = Budget::of(task).after(time - left / (after + 1)).at_most(SAMPLES);
+        done = Some(both(done, Some(share.spend(task, |task| sample(task, name, length))?)));
     }
+    Ok(both(done, None))
+}
+
+fn both(first: Option<Explored>, later: Option<Explored>) -> Explored {
+    match (first, later) {
+        // A failure's schedule belongs to the memory model and the counts of its own search.
+        (Some(first), Some(later)) if !fails(&later) => {
+            Explored { timed_out: first.timed_out || later.timed_out, ..followed_by(&first, later) }
+        }
+        (first, later) => later.or(first).expect("a search has run"),
+    }
+}
+
+/// Runs one schedule to its end, or until the time is over.
+fn measure(task: &Task<'_>, name: Name, length: &mut Length) -> Result<Explored, Failure> {
+    let tried = Budget::of(task).at_most(1).spend(task, |task| sample(task, name, Length::Unknown))?;
+    if !fails(&tried) && tried.steps > 0 {
+        *length = match (tried.counts.schedules, exploration::cut(&tried)) {
+            (0, _) => Length::Beyond(tried.steps),
+            (_, 0) => Length::Takes(tried.steps, tried.time),
+            _ => Length::Ordinary,
+        };
+    }
+    Ok(tried)
+}
+
+/// Samples schedules to their end. These strategies are fair in the long run, so one that goes on and on has hung.
+fn sample(task: &Task<'_>, name: Name, length: Length) -> Result<Explored, Failure> {
+    let setup = Setup { habits: task.setup.habits | STOPS_AT_ONCE, ..task.setup.clone() };
+    let sampled = run(&Task { setup: &setup, ..*task }, name, MostSteps::Number(length.limit()))?;
+    Ok(Explored { notes: sampled.notes | if sampled.counts.cut > 0 { HUNG } else { 0 }, ..sampled })
 }
 
 fn run(task: &Task<'_>, name: Name, steps: MostSteps) -> Result<Explored, Failure> {

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use capture::cache::Cache;
 
-use super::clock::Clock;
 use super::cluster;
 use super::discovery::{self, Case, Framework};
+use super::fixtures::{self, Prepared};
 use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
@@ -21,6 +21,7 @@ use super::trial::{Program, Trial, Trials};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::build::gated::Subject;
+use crate::check::stage::with_overtime;
 use crate::project::Project;
 use crate::project::captured::refuse_unwritable;
 
@@ -39,8 +40,21 @@ type Opened = (Subject, Option<Framework>);
 /// Explores the tests of a build directory, or the cases of one test program. `ended` gets each test's result as soon as it is final.
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
     refuse_unwritable_reports(options)?;
-    let (cases, subjects) = find(options, observer)?;
-    run(options, &cases, &build(options, &cases, subjects, observer), observer, ended)
+    let mut commands = discovery::commands(options)?;
+    let helpers: Vec<Case> = commands.iter().filter(|case| fixtures::is_helper(case) && case.excluded.is_none()).cloned().collect();
+    for helper in commands.iter_mut().filter(|case| fixtures::is_helper(case)) {
+        helper.excluded = helper.excluded.or(Some("it belongs to a fixture, and is run plainly"));
+    }
+    let (cases, subjects) = find(options, commands, observer)?;
+    let (programs, mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
+    for case in cases.iter().filter(|case| case.excluded.is_none() && !options.is_job()) {
+        prepared.prepare(case, &helpers, options.stop);
+    }
+    let tested = run(options, &cases, (&programs, &prepared), observer, ended);
+    for name in prepared.clean_up(&helpers) {
+        observer(Event::Warning(&format!("{name}: it failed to clean up its fixture")));
+    }
+    tested
 }
 
 /// The same for tests that the caller has found, whose programs have no units in common.
@@ -50,7 +64,7 @@ pub(crate) fn test_cases(options: &Options, cases: &[Case], observer: Observer<'
     for case in cases.iter().filter(|case| case.excluded.is_none()).take_while(|_| !(options.stop)()) {
         subjects.entry(case.program.clone()).or_insert_with(|| Ok((open(case, None, observer)?, None)));
     }
-    run(options, cases, &build(options, cases, subjects, observer), observer, ended)
+    run(options, cases, (&build(options, cases, subjects, observer), &Prepared::default()), observer, ended)
 }
 
 fn refuse_unwritable_reports(options: &Options) -> Result<(), Failure> {
@@ -83,7 +97,7 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
 fn run(
     options: &Options,
     cases: &[Case],
-    programs: &Programs<Program>,
+    (programs, prepared): (&Programs<Program>, &Prepared<'_>),
     observer: Observer<'_>,
     ended: &dyn Fn(&Outcome),
 ) -> Result<Tested, Failure> {
@@ -102,6 +116,9 @@ fn run(
     for (index, case) in cases.iter().enumerate() {
         match (case.excluded, programs.get(&case.program)) {
             (Some(why), _) => record(index, unexplored(case, Status::Skipped, why)),
+            (None, _) if let Some(fixture) = prepared.lacks(case) => {
+                record(index, unexplored(case, Status::Inconclusive, &format!("its fixture {fixture} could not be set up")));
+            }
             (None, Some(Ok(program))) => trials.push((index, Trial::new(options, case, program))),
             (None, Some(Err(failure))) if !(options.stop)() => {
                 // A suite may have scripts among its tests.
@@ -128,10 +145,10 @@ fn run(
 }
 
 /// The tests that the options select, and their programs.
-fn find(options: &Options, observer: Observer<'_>) -> Result<(Vec<Case>, Programs<Opened>), Failure> {
+fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Result<(Vec<Case>, Programs<Opened>), Failure> {
     let (mut cases, mut subjects) = (Vec::new(), Programs::new());
     let shared = options.target.is_dir().then(|| Project::of_tree(&options.target).cache());
-    for command in discovery::commands(options)? {
+    for command in commands {
         let open = || {
             let subject = open(&command, shared.as_ref(), observer)?;
             let framework = Framework::of(&subject.own().path);
@@ -156,39 +173,45 @@ fn find(options: &Options, observer: Observer<'_>) -> Result<(Vec<Case>, Program
 }
 
 fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
-    Outcome { name: case.name.clone(), status, summary: why.to_owned(), time: Duration::ZERO, checked: None, case: case.clone() }
+    let (name, summary) = (case.name.clone(), why.to_owned());
+    Outcome { name, status, summary, time: Duration::ZERO, checked: None, races: Vec::new(), case: case.clone() }
 }
 
-fn explore(options: &Options, trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
-    let clock = &Clock::default();
-    let deadline = clock.now() + options.timeout.min(MOST_TIME);
-    let left = || if (options.stop)() { Duration::ZERO } else { clock.until(deadline) };
-    let trials = round(options, trials, (clock, deadline), record, |trial, share| {
+fn until(end: Instant) -> Duration {
+    end.saturating_duration_since(Instant::now())
+}
+
+fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
+    let (begin, time) = (Instant::now(), options.timeout.min(MOST_TIME));
+    let deadline = begin + time;
+    trials.iter_mut().for_each(|(_, trial)| trial.end = Some(begin + with_overtime(time)));
+    let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };
+    let trials = round(options, trials, deadline, record, |trial, share| {
         trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(left() / PROBE_PART).max(LEAST_SEARCH)) })
     });
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
     let (mut trials, long): (Trials<'_>, Trials<'_>) = trials.into_iter().partition(|(_, trial)| trial.length.is_short());
     let mut search = |trials, end, number| {
-        round(options, trials, (clock, end), record, |trial, share| {
+        round(options, trials, end, record, |trial, share| {
             trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search(share.max(LEAST_SEARCH), number) })
         })
     };
     if is_divided {
         let part = trials.len() as f64 / (trials.len() + long.len()) as f64;
-        trials = search(trials, clock.now() + left().mul_f64(part / 2.0), 0);
+        trials = search(trials, Instant::now() + left().mul_f64(part / 2.0), 0);
     }
     // They come last, since an execution that is under way can overrun a share.
     trials.extend(long);
     let trials = search(trials, deadline, is_divided.into());
-    round(options, trials, (clock, deadline), record, |trial, _| trial.advance(Trial::finish));
+    round(options, trials, deadline, record, |trial, _| trial.advance(Trial::finish));
 }
 
 /// Gives each test its share of the time up to `end`. Returns those that have no verdict yet.
 fn round<'a>(
     options: &Options,
     trials: Trials<'a>,
-    (clock, end): (&Clock, Instant),
+    end: Instant,
     record: &mut dyn FnMut(usize, Outcome),
     work: impl Fn(&mut Trial<'a>, Duration) -> Option<Outcome> + Sync,
 ) -> Trials<'a> {
@@ -197,11 +220,9 @@ fn round<'a>(
     pool::run(
         trials.into_iter().map(job).collect(),
         options.jobs,
-        || clock.until(end),
+        || until(end),
         |(index, mut trial), share| {
             let outcome = work(&mut trial, share).map(Portable::from);
-            // The other processes went on meanwhile.
-            clock.refund(std::mem::take(&mut trial.confirming).div_f64(options.jobs.max(1) as f64));
             (index, outcome, trial)
         },
         |(index, outcome, trial)| match outcome {

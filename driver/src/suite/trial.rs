@@ -1,4 +1,4 @@
-//! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, and then searches.
+//! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, the race detector, and then searches.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -7,30 +7,35 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{Note, TIMELY};
+use explorer::target::page::{BUSY, LATE_WAKE_UPS, Note, REUSES_THREADS, TIMELY, TIMERS};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::ids::fnv1a;
 use model::report::{Estimate, FailureKind};
 
 use super::discovery::{Case, SKIP_STATUS};
-use super::doubts::{self, Doubt, First};
+use super::doubts::{self, First, Origin};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
-use super::searches::{self, Length, MOST_STEPS};
+use super::races::{self, Race};
+use super::searches::{self, Length};
+use super::suppressions::Suppressions;
+use super::wording;
 use crate::base::error::Failure;
-use crate::base::wording::{counted, readable};
+use crate::base::wording::readable;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task, is_failure};
-use crate::check::plain;
+use crate::check::exploration::{self, Task, fails, is_failure};
 use crate::check::sequence::followed_by;
+use crate::check::verdict::{Policy, Ruling, rule};
 use crate::check::{CheckedBuild, memory, stage};
 use crate::replay;
 
-/// The executions of a search with timely timers, as of any sampler that would not end by itself.
-const SAMPLES: u64 = 10_000;
+/// The schedules that run under the race detector before a search, if races are only listed.
+const RACE_RUNS: u64 = 16;
+/// A run that confirms or explains a failure gets this time even when none is left.
+const LEAST_RUN: Duration = Duration::from_secs(1);
 /// The least claim to more time: an estimate that nothing new will appear is no proof.
 const LEAST_WEIGHT: f64 = 0.05;
 
@@ -45,8 +50,8 @@ pub(super) struct Trial<'a> {
     pub(super) case: &'a Case,
     pub(super) program: &'a Program,
     spent: Duration,
-    /// The part of it that confirmed a failure, until the suite takes it.
-    pub(super) confirming: Duration,
+    /// When all runs have to end, those that confirm or explain a failure included.
+    pub(super) end: Option<Instant>,
     first: First,
     /// How many threads its first run had. Searches prepare as many, and need not start over for more.
     threads: u64,
@@ -55,16 +60,18 @@ pub(super) struct Trial<'a> {
     searched: Option<Portable<Explored>>,
     /// The chance that a further schedule is of a new class.
     pub(super) weight: f64,
-    /// A failure that needs a timer to fire early. Timers are timely in all searches after it.
-    timing: Option<Portable<CheckedBuild>>,
-}
-
-/// Where a failure comes from.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Origin {
-    /// A schedule that an earlier run believed.
-    Stored,
-    Search,
+    /// A failure that needs a long stall, with its line. All searches after it are on a busy machine.
+    timing: Option<(Portable<CheckedBuild>, String)>,
+    /// The habits that all its runs ask for.
+    habits: u64,
+    /// Whether a run has slept, timed out or polled a clock beside another thread.
+    is_timed: bool,
+    /// Whether more time would add no schedules.
+    is_over: bool,
+    /// Its data races; `None` until the detector has run.
+    races: Option<Vec<Race>>,
+    /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
+    seeks_races: bool,
 }
 
 /// Tests by their place in the suite.
@@ -80,13 +87,18 @@ impl<'a> Trial<'a> {
             case,
             program,
             spent: Duration::ZERO,
-            confirming: Duration::ZERO,
+            end: None,
             first: First::DidNotPass,
             threads: 0,
             length: Length::Short,
             searched: None,
             weight: 1.0,
             timing: None,
+            habits: LATE_WAKE_UPS,
+            is_timed: false,
+            is_over: false,
+            races: None,
+            seeks_races: false,
         }
     }
 
@@ -108,7 +120,7 @@ impl<'a> Trial<'a> {
                 return Ok(Some(outcome));
             }
         }
-        let setup = doubts::first_run(self.options.seed);
+        let setup = doubts::first_run(&self.setup(0));
         let task = self.task(&setup, time);
         // A long computation is ended in good order, so that its threads are counted.
         let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
@@ -119,12 +131,13 @@ impl<'a> Trial<'a> {
             // It sits out the first round.
             (self.length, self.weight) = (Length::Unknown, 2.0);
         }
+        self.learn(&run);
         let has = |note: Note| run.notes & note.bit() != 0;
         let (status, why) = match first {
             Some(found) if self.skips_itself(found) => (Status::Skipped, "it skips itself".to_owned()),
             _ if run.threads > 1 => return Ok(None),
             Some(found) if is_failure(found) => {
-                let what = Sources::of(&self.program.subject, &|_| ()).resolve(&told(found));
+                let what = self.sources().resolve(&told(found));
                 (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
             }
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
@@ -136,114 +149,137 @@ impl<'a> Trial<'a> {
         Ok(Some(self.outcome(status, why, None)))
     }
 
+    /// Takes over what a run shows about later ones. Whether it has to be repeated for that.
+    fn learn(&mut self, run: &Explored) -> bool {
+        self.is_timed |= run.notes & (TIMERS | Note::LateTime.bit()) != 0;
+        let needs_reuse = run.notes & Note::TooManyThreads.bit() != 0 && self.habits & REUSES_THREADS == 0 && !fails(run);
+        if needs_reuse {
+            (self.habits, self.length, self.threads) = (self.habits | REUSES_THREADS, Length::Unknown, 0);
+        }
+        needs_reuse
+    }
+
     /// Searches for so long.
     pub(super) fn search(&mut self, time: Duration, round: u64) -> Judged {
-        let (begin, is_timely) = (Instant::now(), self.timing.is_some());
-        // The systematic searches do not know that one step can make another thread's timer due.
-        let setup = if is_timely {
-            Setup { habits: TIMELY, ..self.setup(Name::Pos, Some(SAMPLES), round) }
-        } else {
-            self.setup(Name::Portfolio, None, round)
-        };
-        let (model, mut length) = (self.options.memory_model, self.length);
-        let setup = memory::in_model(setup, model);
-        let task = self.task(&setup, time);
-        let explored = if is_timely { exploration::run(&task)? } else { searches::search(&task, model, &mut length)? };
-        self.length = length;
-        if exploration::fails(&explored) {
-            return match self.judge(explored, Origin::Search, time)? {
-                None => self.search(time.saturating_sub(begin.elapsed()), round),
-                verdict => Ok(verdict),
-            };
+        let begin = Instant::now();
+        let left = || time.saturating_sub(begin.elapsed());
+        if self.races.is_none()
+            && let Some(outcome) = self.detect_races(time)?
+        {
+            return Ok(Some(outcome));
         }
-        let is_over = !explored.timed_out;
+        // Where timers end at any step, a polling loop is not left early, and an endless execution may only be an unfair one.
+        let mut needs_busy = self.timing.is_some();
+        if !needs_busy {
+            let (setup, mut length) = (memory::in_model(self.setup(round), self.options.memory_model), self.length);
+            let share = if self.is_timed { left() / 4 * 3 } else { left() };
+            let explored = searches::search(&self.task(&setup, share), self.options.memory_model, &mut length)?;
+            self.length = length;
+            if self.learn(&explored) {
+                return self.search(left(), round);
+            }
+            needs_busy = self.is_timed && (explored.timed_out || explored.counts.cut > 0 || explored.notes & Note::LateTime.bit() != 0);
+            if let Some(outcome) = self.take(explored, time)? {
+                return Ok(Some(outcome));
+            }
+        }
+        if (needs_busy || self.timing.is_some()) && !(self.options.stop)() {
+            let (setup, was_over) = (memory::in_model(self.setup(round), self.options.memory_model), self.is_over || self.timing.is_some());
+            // The search before may have taken all the time, if it was the first to meet a timer.
+            let explored = searches::search_busy(&self.task(&setup, left().max(time / 10)), self.length)?;
+            if self.learn(&explored) {
+                return self.search(left(), round);
+            }
+            if let Some(outcome) = self.take(explored, time)? {
+                return Ok(Some(outcome));
+            }
+            self.is_over &= was_over;
+        }
+        if self.is_over { self.finish() } else { Ok(None) }
+    }
+
+    /// Runs some schedules under the race detector, within a part of this time.
+    fn detect_races(&mut self, time: Duration) -> Judged {
+        let suppressions = Suppressions::of(self.case)?;
+        self.races = Some(Vec::new());
+        self.seeks_races = self.options.races && suppressions.is_empty();
+        if self.seeks_races {
+            return Ok(None);
+        }
+        let listing = if self.length.is_short() { RACE_RUNS } else { 2 };
+        let (executions, share) = if self.options.races { (RACE_RUNS.pow(3), time / 2) } else { (listing, time / 5) };
+        let setup = races::detecting(&self.setup(0), Some(executions));
+        let task = self.task(&setup, share);
+        let mut explored =
+            exploration::run(&Task { limits: Limits { step: task.limits.step.min(share.max(LEAST_RUN)), ..task.limits }, ..task })?;
+        if self.learn(&explored) {
+            return self.detect_races(time);
+        }
+        self.races = Some(races::of(&self.confirming(&setup, time), &mut explored, &suppressions, &self.sources())?);
+        explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
+        if fails(&explored) { self.judge(explored, Origin::Search(self.first), time) } else { Ok(None) }
+    }
+
+    /// Judges a search that has failed, and keeps one that has not.
+    fn take(&mut self, mut explored: Explored, time: Duration) -> Judged {
+        if fails(&explored) {
+            if self.seeks_races {
+                let (setup, sources) = (self.setup(0), self.sources());
+                self.races = Some(races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?);
+            }
+            self.is_over = false;
+            return self.judge(explored, Origin::Search(self.first), time);
+        }
+        self.is_over = !explored.timed_out;
         if let Some(Estimate::Unseen(new)) = explored.estimate {
             self.weight = new.max(LEAST_WEIGHT);
         }
         self.searched = Some(match self.searched.take() {
-            Some(earlier) => followed_by(&earlier.unpack(), explored).into(),
+            Some(earlier) => joined(earlier.unpack(), explored).into(),
             None => explored.into(),
         });
-        if is_over { self.finish() } else { Ok(None) }
+        Ok(None)
     }
 
     /// The verdict on a test in which no search has found a bug.
     pub(super) fn finish(&mut self) -> Judged {
         let searched = self.searched.take().map(Portable::unpack);
         let has_hung = searched.as_ref().is_some_and(Explored::has_hung);
-        if let Some(timing) = self.timing.take().map(Portable::unpack).filter(|_| !has_hung) {
-            let cause = if keeps_step(&timing.explored) { "threads keep in step for ever" } else { "a sleep or a timeout ends early" };
-            let summary = format!("only if {cause}: {}", headline(&timing));
-            return Ok(Some(self.outcome(Status::Timing, summary, Some(timing))));
+        if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
+            return Ok(Some(self.outcome(Status::Timing, summary, Some(timing.unpack()))));
         }
         let Some(searched) = searched else {
             return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
         };
         let limit = searched.found.failures.first().map(|found| found.message.clone());
-        let checked = self.describe(searched, &self.folder().join("inconclusive"))?;
-        let (ended, result) = (checked.result.schedules - checked.result.cut, &checked.result);
-        let (status, summary) = match (ended, result.cut) {
-            (0, begun) if let Length::Beyond(steps, _) = self.length => {
-                let (begun, next) = (counted(begun, "schedule"), if steps < MOST_STEPS { "; raise --timeout" } else { "" });
-                (Status::Inconclusive, format!("an execution has over {steps} steps; no failure in the beginnings of {begun}{next}"))
-            }
-            (0, _) => (Status::Inconclusive, limit.unwrap_or_else(|| self.unfinished("a schedule ended"))),
-            _ if has_hung => {
-                (Status::Inconclusive, format!("an execution took no step within --step-timeout; {} ended", counted(ended, "schedule")))
-            }
-            _ if result.complete => (Status::Passed, format!("{}, complete", counted(ended, "schedule"))),
-            (_, 0) => (Status::Passed, counted(ended, "schedule")),
-            (_, cut) => (Status::Passed, format!("{}; {cut} more hit a limit", counted(ended, "schedule"))),
-        };
+        let checked = self.describe(searched, Status::Inconclusive)?;
+        let (status, summary) = wording::search(&checked, (self.length, self.is_over), limit, self.unfinished("a schedule ended"));
         Ok(Some(self.outcome(status, summary, Some(checked))))
     }
 
     /// The verdict that a job of a cluster came to.
     pub(super) fn adopt(&mut self, status: Status, summary: &str, time: Duration, explored: Option<Explored>) -> Judged {
         self.spent = time;
-        let folder = match status {
-            Status::Failed => self.folder(),
-            Status::Timing => self.folder().join("timing"),
-            _ => self.folder().join("inconclusive"),
-        };
-        let checked = explored.map(|explored| self.describe(Explored { time, ..explored }, &folder)).transpose()?;
+        let checked = explored.map(|explored| self.describe(Explored { time, ..explored }, status)).transpose()?;
         Ok(Some(self.outcome(status, summary, checked)))
     }
 
-    /// The verdict on a failure; `None` if it needs a timer to fire early.
+    /// The verdict on a failure; `None` if it needs a long stall, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
-        let setup = self.setup(Name::Portfolio, None, 0);
-        let task = self.task(&setup, time.max(self.options.step_timeout));
+        let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
+        let setup = self.setup(0);
+        let task = self.confirming(&setup, time);
         doubts::probe_livelock(&task, &mut explored)?;
-        if !self.options.timing_fails && keeps_step(&explored) {
-            // Any further search would end at the same round.
-            self.timing = Some(self.describe(explored, &self.folder().join("timing"))?.into());
-            return self.finish();
-        }
-        if !self.options.timing_fails && explored.habits & TIMELY == 0 && needs_early_timer(&task, &explored)? {
-            (self.timing, self.searched) = (Some(self.describe(explored, &self.folder().join("timing"))?.into()), None);
+        let evidence = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
+        let ruling = rule(&evidence, policy);
+        let checked = self.describe(explored, Status::of(ruling))?;
+        let summary = wording::failure(ruling, &evidence, &checked);
+        if ruling == Ruling::Timing {
+            (self.timing, self.searched) =
+                (Some((checked.into(), summary)), self.searched.take().map(Portable::unpack).filter(Explored::has_hung).map(Into::into));
             return Ok(None);
         }
-        let begin = Instant::now();
-        let doubt = match origin {
-            Origin::Stored => Doubt::None,
-            _ if !self.options.timing_fails && doubts::last_failure(&explored).is_some_and(doubts::is_unprobed) => Doubt::MayBeLeft,
-            Origin::Search => doubts::doubt(&task, &explored, self.first)?,
-        };
-        self.confirming += begin.elapsed();
-        let is_believed = matches!(doubt, Doubt::None | Doubt::FailsPlainly);
-        let checked = self.describe(explored, &if is_believed { self.folder() } else { self.folder().join("inconclusive") })?;
-        let failure = headline(&checked);
-        let summary = match doubt {
-            Doubt::None => failure,
-            Doubt::FailsPlainly => format!("{failure}; plain runs fail too"),
-            Doubt::Model => format!("{}: {failure}", plain::SUSPECT),
-            Doubt::Unconfirmed => format!("every explored schedule fails, and a plain run did not end within --step-timeout: {failure}"),
-            Doubt::Leftovers => format!("a schedule that passed fails now, so a run has changed files, ports or the like: {failure}"),
-            Doubt::MayBeLeft => format!("it is not known whether this livelock needs threads to keep in step: {failure}"),
-            Doubt::NotRepeated => format!("a failure does not come again with its schedule, so it has a cause outside: {failure}"),
-        };
-        Ok(Some(self.outcome(if is_believed { Status::Failed } else { Status::Inconclusive }, summary, Some(checked))))
+        Ok(Some(self.outcome(Status::of(ruling), summary, Some(checked))))
     }
 
     /// The failure that a stored schedule still leads to. One that is damaged or no longer fits is passed over: the search follows anyway.
@@ -268,8 +304,13 @@ impl<'a> Trial<'a> {
         found.kind == FailureKind::ExitStatus && Exited::read(&found.message).is_some_and(skips)
     }
 
-    /// Stores the schedules in a folder, and finds their source positions.
-    fn describe(&self, mut explored: Explored, folder: &Path) -> Result<CheckedBuild, Failure> {
+    /// Stores the schedules in the folder for this status, and finds their source positions.
+    fn describe(&self, mut explored: Explored, status: Status) -> Result<CheckedBuild, Failure> {
+        let folder = &match status {
+            Status::Failed => self.folder(),
+            Status::Timing => self.folder().join("timing"),
+            _ => self.folder().join("inconclusive"),
+        };
         if !explored.found.failures.is_empty() {
             // Storing the schedules reports what went wrong here.
             let _ = std::fs::create_dir_all(folder);
@@ -279,9 +320,9 @@ impl<'a> Trial<'a> {
         if std::mem::take(&mut explored.timed_out) {
             explored.ending = Ending::Ended;
         }
-        let setup = self.setup(if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos }, None, 0);
-        let (task, sources) = (self.task(&setup, self.options.step_timeout), Sources::of(&self.program.subject, &|_| ()));
-        let concluded = exploration::conclude_in(folder, &task, task.setup.strategy.name.to_string(), &explored, &sources);
+        let (setup, name) = (self.setup(0), if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos });
+        let (task, sources) = (self.confirming(&setup, self.options.step_timeout), self.sources());
+        let concluded = exploration::conclude_in(folder, &task, name.to_string(), &explored, &sources);
         concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources))
     }
 
@@ -295,17 +336,28 @@ impl<'a> Trial<'a> {
         self.case.cargo_folder.as_ref().unwrap_or(&self.program.subject.project.folder).join(format!("tests/{plain}-{hash:08x}"))
     }
 
-    fn setup(&self, name: Name, executions: Option<u64>, round: u64) -> Setup {
+    fn setup(&self, round: u64) -> Setup {
         // The portfolio's members take the seeds that follow its own.
         let seed = self.options.seed.wrapping_add(round << 32);
-        let strategy = Config { name, preemptions: Preemptions::Unlimited, executions, seed };
-        Setup { end: End::FirstFailure, races: self.options.races, threads: self.threads, ..Setup::exploring(strategy) }
+        let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed };
+        Setup { end: End::FirstFailure, races: self.seeks_races, threads: self.threads, habits: self.habits, ..Setup::exploring(strategy) }
     }
 
     fn task<'t>(&'t self, setup: &'t Setup, time: Duration) -> Task<'t> {
         let Program { subject, gated } = self.program;
         let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
         Task { subject, gated, arguments: &self.case.arguments, setup, limits, observer: &|_| () }
+    }
+
+    /// A task for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
+    fn confirming<'t>(&'t self, setup: &'t Setup, search: Duration) -> Task<'t> {
+        let left = self.end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
+        let task = self.task(setup, search.max(self.options.step_timeout).min(left / 2).max(LEAST_RUN));
+        Task { limits: Limits { step: task.limits.step.min(search.min(left / 2).max(LEAST_RUN)), ..task.limits }, ..task }
+    }
+
+    fn sources(&self) -> Sources<'a> {
+        Sources::of(&self.program.subject, &|_| ())
     }
 
     fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
@@ -315,6 +367,7 @@ impl<'a> Trial<'a> {
             summary: readable(summary.as_ref()),
             time: self.spent,
             checked,
+            races: self.races.clone().unwrap_or_default(),
             case: self.case.clone(),
         }
     }
@@ -328,19 +381,15 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// Whether the failure that ended the search needs a timer to fire early.
-fn needs_early_timer(task: &Task<'_>, explored: &Explored) -> Result<bool, Failure> {
-    doubts::last_failure(explored).map_or(Ok(false), |found| doubts::needs_early_timer(task, explored, found))
-}
-
-/// Whether the search ended in a livelock that random schedules leave, as a real scheduler soon would.
-fn keeps_step(explored: &Explored) -> bool {
-    doubts::last_failure(explored).is_some_and(|found| found.kind == FailureKind::Livelock && found.comes_out)
-}
-
-fn headline(checked: &CheckedBuild) -> String {
-    let failures = checked.result.failures.iter().zip(&checked.diagnoses);
-    failures.take(1).map(|(failure, diagnosis)| format!("{} at {}", failure.kind, diagnosis.location)).collect()
+/// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.
+fn joined(mut earlier: Explored, mut later: Explored) -> Explored {
+    if (earlier.habits ^ later.habits) & BUSY == 0 {
+        return followed_by(&earlier, later);
+    }
+    let (kept, other) = if earlier.has_hung() && !later.has_hung() { (&earlier, &mut later) } else { (&later, &mut earlier) };
+    other.found.failures.clear();
+    other.habits = kept.habits;
+    followed_by(&earlier, later)
 }
 
 /// A failure's message with the last line of its details, which is the program's last output.

@@ -3,12 +3,16 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use explorer::expectations::ENV_TAP;
+
 use super::case::{Case, ask};
 use crate::base::error::Failure;
 
-/// Prints three lists, each ended by a zero byte, and then the environment in the same form.
-const RULE: &str = "atomfix-tests: ; @printf '%s\\0' '$(TESTS)' '$(XFAIL_TESTS)' '$(SUBDIRS)'; \
-                    srcdir='$(srcdir)'; export srcdir; $(AM_TESTS_ENVIRONMENT) $(TESTS_ENVIRONMENT) env -0";
+/// Prints four lists, each ended by a zero byte.
+const LISTS: &str =
+    "atomfix-tests: ; @printf '%s\\0' '$(TESTS)' '$(XFAIL_TESTS)' '$(SUBDIRS)' '$(subst ',,$(LOG_DRIVER) $(TEST_LOG_DRIVER))'";
+/// Prints the tests' environment in the same form. It fails if that ends in a program which does not run its arguments, such as a shell.
+const ENVIRONMENT: &str = "atomfix-tests: ; @srcdir='$(srcdir)'; export srcdir; $(AM_TESTS_ENVIRONMENT) $(TESTS_ENVIRONMENT) env -0";
 /// Variables that `make` and its shell set for their own ends.
 const INCIDENTAL: [&str; 8] = ["MAKEFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "MFLAGS", "OLDPWD", "PWD", "SHLVL", "_"];
 
@@ -24,15 +28,24 @@ pub(super) fn commands(top: &Path, stop: fn() -> bool) -> Result<Vec<Case>, Fail
             continue;
         };
         // `-o Makefile`: listing must not configure the project anew.
-        let output = ask("make", &["-s", "--no-print-directory", "-o", "Makefile", "--eval", RULE, "atomfix-tests"], &folder, stop)?;
+        let make = |rule| ask("make", &["-s", "--no-print-directory", "-o", "Makefile", "--eval", rule, "atomfix-tests"], &folder, stop);
+        let output = make(LISTS)?;
         let mut fields = output.split('\0');
-        let [tests, failing, folders] = [(); 3].map(|()| fields.next().unwrap_or_default().split_whitespace());
+        let [tests, failing, folders, mut drivers] = [(); 4].map(|()| fields.next().unwrap_or_default().split_whitespace());
+        let is_tap = drivers.any(|word| Path::new(word).file_stem().is_some_and(|stem| stem == "tap-driver"));
+        let environment = tests.clone().next().and_then(|_| make(ENVIRONMENT).ok());
+        let fields = environment.iter().flat_map(|text| text.split('\0'));
         let is_set = |&(name, value): &(&str, &str)| !INCIDENTAL.contains(&name) && std::env::var_os(name).is_none_or(|ours| ours != value);
         let variables: Vec<_> = fields.filter_map(|field| field.split_once('=')).filter(is_set).collect();
         for test in tests {
             let mut case = Case::new(below.join(test).display().to_string(), &folder, vec![test.to_owned()]);
             case.surroundings.variables = variables.iter().map(|&(name, value)| (name.into(), value.into())).collect();
-            if failing.clone().any(|other| other == test) {
+            if is_tap {
+                case.set(ENV_TAP, "1");
+            }
+            if environment.is_none() {
+                case.excluded = Some("its TESTS_ENVIRONMENT hands it to another program");
+            } else if failing.clone().any(|other| other == test) {
                 case.excluded = Some("it is expected to fail");
             } else if !case.program.exists() {
                 case.excluded = Some("it is a script of the source tree, or is not built: `make check TESTS=` builds test programs");

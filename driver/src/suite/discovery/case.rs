@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::target::surroundings::Surroundings;
 
 use crate::base::child;
@@ -29,8 +30,17 @@ pub(crate) struct Case {
     pub(crate) skip_status: i32,
     /// Why it is not to be run.
     pub(crate) excluded: Option<&'static str>,
+    pub(crate) fixtures: Fixtures,
     /// For a test that `cargo atomfix` built and replays: its target folder, which keeps the schedules.
     pub(crate) cargo_folder: Option<PathBuf>,
+}
+
+/// The names of the fixtures that a test has to do with.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Fixtures {
+    pub(crate) requires: Vec<String>,
+    pub(crate) sets_up: Vec<String>,
+    pub(crate) cleans_up: Vec<String>,
 }
 
 impl Case {
@@ -48,8 +58,26 @@ impl Case {
 
     /// The test that runs a program without arguments.
     pub(crate) fn of_program(name: String, program: PathBuf, surroundings: Surroundings) -> Self {
-        let arguments = Vec::new();
-        Self { name, program, arguments, surroundings, is_serial: false, skip_status: SKIP_STATUS, excluded: None, cargo_folder: None }
+        let (arguments, fixtures, skip_status) = (Vec::new(), Fixtures::default(), SKIP_STATUS);
+        Self { name, program, arguments, surroundings, is_serial: false, skip_status, excluded: None, fixtures, cargo_folder: None }
+    }
+
+    /// Sets a variable of its environment.
+    pub(super) fn set(&mut self, name: &str, value: impl Into<OsString>) {
+        self.surroundings.variables.push((name.into(), value.into()));
+    }
+
+    /// A variable of its environment.
+    pub(crate) fn variable(&self, name: &str) -> Option<OsString> {
+        let own = self.surroundings.variables.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.clone());
+        own.or_else(|| std::env::var_os(name))
+    }
+
+    /// Its suite gives it up after so many seconds. A wake-up that is later than that is lost.
+    pub(super) fn limit_time(&mut self, seconds: f64) {
+        let limit =
+            Duration::try_from_secs_f64(seconds).ok().filter(|limit| !limit.is_zero() && *limit < Duration::from_millis(PATIENCE_MS));
+        limit.into_iter().for_each(|limit| self.set(ENV_TIME_LIMIT, limit.as_millis().to_string()));
     }
 
     /// The shell words that give a command this test's folder and variables; empty if they are ours.

@@ -1,9 +1,11 @@
-//! The cases within one test program of GoogleTest, Catch2, doctest or Acutest.
+//! The cases within one test program of GoogleTest, Catch2, doctest, Acutest or GLib.
 //!
 //! A framework is recognized by a string in the program, so that no other program is ever run with options that it does not know.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
+
+use explorer::expectations::ENV_MUST_PRINT;
 
 use super::case::{Case, LISTING};
 use crate::base::child;
@@ -17,15 +19,17 @@ pub(crate) enum Framework {
     Doctest,
     /// It forks for each case, unless it runs just one.
     Acutest,
+    GLib,
 }
 
 /// The first that matches counts. Linkage names are there when the framework is a shared library too.
-const SIGNS: [(&str, Framework); 5] = [
+const SIGNS: [(&str, Framework); 6] = [
     ("_ZN7testing4Test", Framework::GoogleTest),
     ("--list-test-names-only", Framework::OldCatch2),
     ("_ZN5Catch7AutoReg", Framework::Catch2),
     ("_ZN7doctest6detail", Framework::Doctest),
     ("Run the specified unit tests; or if the option", Framework::Acutest),
+    ("\0g_test_run\0", Framework::GLib),
 ];
 
 impl Framework {
@@ -36,14 +40,22 @@ impl Framework {
     }
 
     /// One test for each case that the command runs; the command itself if it runs just one, or does not list them.
-    pub(crate) fn split(self, command: Case, stop: fn() -> bool) -> Vec<Case> {
-        let names = if self.is_selected(&command) { Vec::new() } else { self.list(&command, stop).unwrap_or_default() };
+    pub(crate) fn split(self, mut command: Case, stop: fn() -> bool) -> Vec<Case> {
+        // A pattern for the output is about that of the whole command.
+        let is_whole = self.is_selected(&command) || command.variable(ENV_MUST_PRINT).is_some();
+        let mut names = if is_whole { Vec::new() } else { self.list(&command, stop).unwrap_or_default() };
+        if self == Self::Catch2 {
+            make_repeatable(&mut command);
+        }
         if names.is_empty() {
             return vec![command];
         }
+        if self == Self::GoogleTest {
+            keep_shard(&mut command, &mut names);
+        }
         let case = |name: &String| {
             let mut case = Case { name: format!("{} {name}", command.name), ..command.clone() };
-            case.arguments.push(self.selector(name).into());
+            case.arguments.extend((self == Self::GLib).then_some("-p".into()).into_iter().chain([self.selector(name).into()]));
             case
         };
         names.iter().map(case).collect()
@@ -56,6 +68,7 @@ impl Framework {
             Self::GoogleTest => arguments.any(|word| word.starts_with("--gtest_filter=") && !word[2..].contains(['*', '?', ':', '-'])),
             Self::Catch2 | Self::OldCatch2 | Self::Doctest => arguments.next().is_some(),
             Self::Acutest => arguments.any(|word| !word.starts_with('-')),
+            Self::GLib => arguments.any(|word| word.starts_with("-p") || word.starts_with("-r") || word.starts_with("-s")),
         }
     }
 
@@ -66,6 +79,7 @@ impl Framework {
             Self::OldCatch2 => &["--list-test-names-only"],
             Self::Doctest => &["--list-test-cases"],
             Self::Acutest => &["--list"],
+            Self::GLib => &["-l"],
         };
         let mut listing = Command::new(&command.program);
         command.surroundings.apply(listing.args(&command.arguments).args(options).stdin(Stdio::null()));
@@ -81,7 +95,7 @@ impl Framework {
                 let mut suite = None;
                 let name = |line: &str| {
                     // A comment with the parameter may follow.
-                    let word = line.split_whitespace().next()?;
+                    let word = line.split("  # ").next()?.trim();
                     if !line.starts_with("  ") {
                         suite = word.ends_with('.').then(|| word.to_owned());
                         return None;
@@ -99,6 +113,8 @@ impl Framework {
                 lines.skip_while(is_name).skip(1).take_while(is_name).map(str::to_owned).collect()
             }
             Self::Acutest => lines.filter_map(|line| line.strip_prefix("  ")).map(str::to_owned).collect(),
+            // Newer versions list them as comments of TAP.
+            Self::GLib => lines.map(|line| line.trim_start_matches("# ")).filter(|line| line.starts_with('/')).map(str::to_owned).collect(),
         }
     }
 
@@ -108,12 +124,32 @@ impl Framework {
             name.chars().flat_map(|letter| special.contains(letter).then_some('\\').into_iter().chain([letter])).collect()
         };
         match self {
-            Self::GoogleTest => format!("--gtest_filter={name}"),
+            // A filter has no escapes for its separators, but a wildcard for one letter.
+            Self::GoogleTest => format!("--gtest_filter={}", name.replace(['-', ':'], "?")),
             // A leading dash would begin an option.
             Self::Catch2 | Self::OldCatch2 => if name.starts_with('-') { "\\" } else { "" }.to_owned() + &escaped("\\,[]*~\""),
             Self::Doctest => format!("--test-case={}", escaped("\\,")),
-            Self::Acutest => name.to_owned(),
+            Self::Acutest | Self::GLib => name.to_owned(),
         }
+    }
+}
+
+/// Catch2 3 shuffles its cases with a random seed, and fails a run whose only case skips itself.
+fn make_repeatable(command: &mut Case) {
+    let options: [&[&str]; 2] = [&["--rng-seed", "1"], &["--allow-running-no-tests", "--warn", "UnmatchedTestSpec"]];
+    for words in options {
+        if !command.arguments.iter().any(|own| own.to_string_lossy().starts_with(words[0])) {
+            command.arguments.extend(words.iter().map(Into::into));
+        }
+    }
+}
+
+/// Keeps the cases of the shard that GoogleTest's variables name, which its list ignores. Each then runs as the only shard.
+fn keep_shard(command: &mut Case, names: &mut Vec<String>) {
+    const VARIABLES: [&str; 2] = ["GTEST_TOTAL_SHARDS", "GTEST_SHARD_INDEX"];
+    if let [Some(total), Some(index)] = VARIABLES.map(|name| command.variable(name)?.to_str()?.parse::<usize>().ok()) {
+        *names = std::mem::take(names).into_iter().skip(index).step_by(total.max(1)).collect();
+        VARIABLES.into_iter().zip(["1", "0"]).for_each(|(name, value)| command.set(name, value));
     }
 }
 
@@ -129,6 +165,17 @@ mod tests {
     fn googletest_cases_lose_their_comments_and_disabled_ones_are_left_out() {
         let listing = "Running main() from gtest_main.cc\nA.\n  b\n  DISABLED_c\nAll/P.  # TypeParam = int\n  d/0  # GetParam() = 1\n";
         check(Framework::GoogleTest, listing, &["--gtest_filter=A.b", "--gtest_filter=All/P.d/0"]);
+    }
+
+    #[test]
+    fn googletest_names_may_have_spaces_and_separators() {
+        let listing = "A/unsigned int.  # TypeParam = unsigned int\n  b\nA/x-y::z.\n  b\n";
+        check(Framework::GoogleTest, listing, &["--gtest_filter=A/unsigned int.b", "--gtest_filter=A/x?y??z.b"]);
+    }
+
+    #[test]
+    fn glib_cases_are_paths() {
+        check(Framework::GLib, "TAP version 13\n# random seed: R0\n1..2\n# Start of a tests\n/a/b\n# /a/c\n", &["/a/b", "/a/c"]);
     }
 
     #[test]

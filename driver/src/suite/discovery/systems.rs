@@ -26,7 +26,7 @@ pub(crate) fn commands(options: &Options) -> Result<Vec<Case>, Failure> {
     } else if target.join(CTEST).is_file() {
         ctest::commands(&target, options.stop)?
     } else if target.join(meson::LISTING).is_file() {
-        meson::commands(&target)?
+        meson::commands(&target, options.stop)?
     } else if automake::is_build(&target) {
         automake::commands(&target, options.stop)?
     } else {

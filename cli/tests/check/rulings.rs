@@ -1,0 +1,176 @@
+//! The verdicts of `atomfix test` on tests with timers, races, many steps or threads, and on suites that judge a test's output.
+
+use serde_json::Value;
+
+use crate::check::hangs::HANGS_SOMETIMES;
+use crate::check::sandbox::{Sandbox, check, compiled};
+use crate::check::suites::{ctest, statuses};
+use crate::check::verdicts::built;
+
+/// Runs the case of a program that its argument selects.
+#[track_caller]
+fn expect(sandbox: &Sandbox, name: &str, code: i32, texts: &[&str]) {
+    sandbox.shell(&format!("atomfix test ./app --timeout 100 -- {name}")).has(code, texts);
+}
+
+#[test]
+fn a_short_stall_is_a_bug_and_a_long_one_names_its_timer() {
+    let sandbox = built("timers.c", &[]);
+    expect(&sandbox, "brief", 1, &["FAIL", "signal at"]);
+    expect(&sandbox, "long", 0, &["TIMING", "stalls for 200 ms across t1's sleep at timers.c:24"]);
+    expect(&sandbox, "slow", 1, &["plain runs fail too"]);
+    sandbox.shell("atomfix check ./app -- long").has(1, &["timing: in this schedule a thread stalls for 200 ms across t1's sleep"]);
+}
+
+#[test]
+fn time_passes_for_a_thread_that_polls_the_clock() {
+    let sandbox = built("timers.c", &[]);
+    expect(&sandbox, "polls", 0, &["TIMING"]);
+    sandbox.shell("atomfix test ./app --timeout 12 -- parks").has(1, &["FAIL", "deadlock-condition"]);
+}
+
+#[test]
+fn no_timer_hides_a_hang() {
+    let sandbox = built("timers.c", &[]);
+    expect(&sandbox, "abandons", 1, &["deadlock-lock", "other threads run on"]);
+    expect(&sandbox, "lossy", 1, &["lost-wake-up", "which only its timeout ends"]);
+    expect(&sandbox, "mended", 0, &["PASS"]);
+    expect(&sandbox, "idles", 1, &["which belongs to the code under test"]);
+    sandbox.shell("for file in app.atomfix/tests/*/*.schedule; do atomfix replay $file | grep '^reproduced'; done").has(0, &[]);
+}
+
+#[test]
+fn a_hang_that_the_time_limit_ends_is_no_clean_exit() {
+    compiled(HANGS_SOMETIMES).shell("atomfix check ./app --timeout 2 --step-timeout 100").has(4, &[]);
+}
+
+#[test]
+fn a_failure_that_discovers_its_shared_memory_replays() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", include_str!("../patches/derived_teardown.cpp"), &[]);
+    sandbox.shell("atomfix check ./app --until-failure").has(1, &[]);
+    sandbox.atomfix(&["replay", &sandbox.schedules()[0]]).has(1, &["reproduced"]);
+}
+
+#[test]
+fn races_are_listed_with_their_stacks_and_fail_only_on_request() {
+    let sandbox = built("racy.c", &[]);
+    let texts = ["PASS", "data race on hits", "in count at racy.c:15", "in work at racy.c:21", "in main at racy.c:40", "; 1 data race"];
+    sandbox.shell("atomfix test ./app --json out.json -- plain").has(0, &texts);
+    let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+    assert_eq!(report["tests"][0]["races"][0]["variable"], "hits");
+    sandbox.shell("atomfix test ./app --races -- plain").has(1, &["FAIL", "in work at racy.c:21"]);
+    sandbox.shell("atomfix check ./app --races -- attempt").has(1, &["failure: data-race"]);
+}
+
+#[test]
+fn annotations_and_suppressions_of_threadsanitizer_are_honored() {
+    let sandbox = built("racy.c", &[]);
+    for name in ["ordered", "benign", "ignored", "exempt"] {
+        sandbox.shell(&format!("atomfix check ./app --races -- {name}")).has(0, &["no failure found"]);
+    }
+    for (line, code) in [("race:^work$", 0), ("race:hits", 0), ("race_top:work", 1)] {
+        let script =
+            format!("rm -rf app.atomfix/tests; echo '{line}' >known; TSAN_OPTIONS=suppressions=known atomfix test ./app --races -- plain");
+        assert_eq!(sandbox.shell(&script).has(code, &[]).out.contains("data race"), code == 1, "{line}");
+    }
+    sandbox
+        .shell("rm -r app.atomfix/tests; TSAN_OPTIONS=suppressions=none atomfix test ./app -- plain")
+        .has(4, &["cannot read the suppressions"]);
+}
+
+#[test]
+fn only_live_threads_count_and_addresses_do_not_depend_on_their_number() {
+    let sandbox = built("stress.c", &["-w"]);
+    sandbox.shell("atomfix test ./app --timeout 4 -- rounds").has(0, &["PASS"]);
+    expect(&sandbox, "rounds-loses", 1, &["FAIL", "total == 2 * round"]);
+    expect(&sandbox, "table-loses", 1, &["FAIL", "total == 12"]);
+    sandbox.shell("for file in app.atomfix/tests/*/*.schedule; do atomfix replay $file | grep '^reproduced'; done").has(0, &[]);
+}
+
+#[test]
+fn a_stress_test_is_sampled_to_its_end_and_replayed_by_its_seed() {
+    let sandbox = built("stress.c", &["-w"]);
+    expect(&sandbox, "long-loses", 1, &["FAIL", "beats == 2200000"]);
+    sandbox.shell("grep ' seed=' app.atomfix/tests/*/*.schedule; atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced"]);
+}
+
+#[test]
+fn handlers_and_descriptors_are_undone_without_forking() {
+    let sandbox = built("undone.c", &["-w"]);
+    for (name, driver) in [("pipe", "restore"), ("event", "restore"), ("file", "restore"), ("fault", "fork"), ("closed", "fork")] {
+        let [auto, forked] = ["auto", "fork"].map(|driver| check(&sandbox, &format!("--strategy dpor --driver {driver} -- {name}")));
+        assert!(
+            auto.failures.is_empty() && auto.notes.iter().any(|note| note.starts_with(&format!("driver {driver}"))),
+            "{name}: {auto:?}"
+        );
+        assert_eq!((auto.schedules, auto.complete), (forked.schedules, forked.complete), "{name}");
+    }
+}
+
+#[test]
+fn a_suite_that_judges_the_output_does_so_in_every_schedule() {
+    let sandbox = compiled(
+        r#"#include <pthread.h>
+#include <stdio.h>
+static _Atomic int hits;
+static void *hit(void *unused) { hits = hits + 1; return unused; }
+int main(int argc, char **argv) {
+  pthread_t t; pthread_create(&t, 0, hit, 0); hit(0); pthread_join(t, 0);
+  printf("1..1\n%s 1 - {hits}\n", hits == 2 ? "ok" : "not ok");
+  return argc - 1;
+}"#,
+    );
+    let tests = r#"add_test(forbids app)
+add_test(requires app)
+add_test(lenient app 1)
+set_tests_properties(forbids PROPERTIES FAIL_REGULAR_EXPRESSION "never;not ok")
+set_tests_properties(requires PROPERTIES PASS_REGULAR_EXPRESSION "1.ok 1")
+set_tests_properties(lenient PROPERTIES PASS_REGULAR_EXPRESSION {hits})"#;
+    sandbox.write("CTestTestfile.cmake", tests);
+    let said = sandbox.shell("atomfix test . --json out.json").has(1, &["output-mismatch"]);
+    assert_eq!(statuses(&sandbox), ["forbids failed", "requires failed", "lenient passed"]);
+    sandbox.shell(said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command")).has(1, &["reproduced"]);
+
+    let tests = "project('p')
+app = find_program('app')
+test('tap', app, protocol: 'tap')
+test('known', app, args: 'x', should_fail: true)";
+    sandbox.write("meson.build", tests);
+    sandbox.shell("meson setup build; atomfix test build --json out.json").has(1, &["the test prints `not ok`"]);
+    assert_eq!(statuses(&sandbox), ["tap failed", "known skipped"]);
+}
+
+#[test]
+fn fixtures_are_set_up_and_cleaned_up() {
+    let more = "add_test(up /bin/touch data)
+add_test(down /bin/rm data)
+add_test(broken /bin/false)
+set_tests_properties(up PROPERTIES FIXTURES_SETUP files)
+set_tests_properties(down PROPERTIES FIXTURES_CLEANUP files)
+set_tests_properties(broken PROPERTIES FIXTURES_SETUP server)
+set_tests_properties(joins PROPERTIES FIXTURES_REQUIRED server)
+set_tests_properties(placed PROPERTIES FIXTURES_REQUIRED files ENVIRONMENT GREETING=a)";
+    let sandbox = ctest(&["placed", "joins"], more);
+    sandbox.shell("atomfix test . --json out.json; test ! -e data").has(0, &["its fixture server could not be set up"]);
+    let mut found = statuses(&sandbox);
+    found.sort();
+    assert_eq!(found, ["broken skipped", "down skipped", "joins inconclusive", "placed passed", "up skipped"]);
+}
+
+#[test]
+fn the_configuration_that_is_built_is_explored_and_a_shell_costs_only_its_folder() {
+    let sandbox = built("suite.c", &[]);
+    sandbox.write("CMakeCache.txt", "CMAKE_CONFIGURATION_TYPES:STRING=Debug;Release\n");
+    let tests = "if(CTEST_CONFIGURATION_TYPE STREQUAL Release)
+add_test(joins app joins)
+else()
+add_test(joins NOT_AVAILABLE)
+endif()";
+    sandbox.write("CTestTestfile.cmake", tests);
+    sandbox.shell("atomfix test .; rm CTestTestfile.cmake").has(0, &["1 passed"]);
+    sandbox.write("Makefile", "# Makefile.in generated by automake 1.16\nSUBDIRS = inner\nTESTS = app\n");
+    sandbox.write("inner.mk", "# Makefile.in generated by automake 1.16\nTESTS = smoke.sh\nTESTS_ENVIRONMENT = $(SHELL)\n");
+    sandbox.shell("mkdir inner; mv inner.mk inner/Makefile; atomfix test . --json out.json").has(0, &[]);
+    assert_eq!(statuses(&sandbox), ["app passed", "inner/smoke.sh skipped"]);
+}

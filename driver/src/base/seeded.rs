@@ -1,0 +1,96 @@
+//! A failure whose schedule is too long to store. Its file names the search in place of the steps, and a replay repeats that search.
+
+use std::fmt;
+
+use explorer::strategy::config::{Config, Name};
+use explorer::strategy::iterative::Preemptions;
+use explorer::target::found::FoundFailure;
+use explorer::target::page::STOPS_AT_ONCE;
+use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::watch::Explored;
+use model::report::FailureKind;
+
+/// A longer schedule may not fit a file that `replay` reads.
+const MOST_STEPS: usize = 1_000_000;
+/// How the remark begins that carries it in a result.
+const REMARK: &str = "the schedule is too long to store, so a replay repeats the search: ";
+
+/// All that decides the executions of a sampler.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Seeded {
+    name: Name,
+    seed: u64,
+    executions: u64,
+    steps: u64,
+    threads: u64,
+    habits: u64,
+}
+
+impl Seeded {
+    /// After a sampler has run: takes the steps out of failures that have too many, and notes the search.
+    pub(crate) fn mark(setup: &Setup, explored: &mut Explored) {
+        let (Setup { strategy: Config { name, seed, .. }, threads, habits, .. }, MostSteps::Number(steps)) = (setup, setup.steps) else {
+            return;
+        };
+        let is_long = |found: &&mut FoundFailure| {
+            !matches!(found.kind, FailureKind::DataRace | FailureKind::StepLimit)
+                && (found.steps.is_empty() || found.steps.len() > MOST_STEPS)
+        };
+        for found in explored.found.failures.iter_mut().filter(|_| habits & STOPS_AT_ONCE != 0).filter(is_long) {
+            (found.steps, found.minimized, found.critical) = (Vec::new(), None, None);
+            let seeded = Self { name: *name, seed: *seed, executions: found.first, steps, threads: *threads, habits: *habits };
+            explored.found.remarks.push(format!("{REMARK}{seeded}"));
+        }
+    }
+
+    /// The search of a failure without a schedule.
+    pub(crate) fn of(explored: &Explored, found: &FoundFailure) -> Option<Self> {
+        explored.found.remarks.iter().filter(|_| found.steps.is_empty()).find_map(|remark| Self::read(remark.strip_prefix(REMARK)?))
+    }
+
+    /// Reads the `strategy` line of a schedule.
+    pub(crate) fn read(text: &str) -> Option<Self> {
+        let mut words = text.split(' ');
+        let name = words.next()?.parse().ok()?;
+        let mut next = |key: &str| words.next()?.strip_prefix(key)?.parse().ok();
+        Some(Self {
+            name,
+            seed: next("seed=")?,
+            executions: next("executions=")?,
+            steps: next("steps=")?,
+            threads: next("threads=")?,
+            habits: next("habits=")?,
+        })
+    }
+
+    pub(crate) fn setup(self) -> Setup {
+        let Self { name, seed, executions, steps, threads, habits } = self;
+        let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed };
+        Setup {
+            steps: MostSteps::Number(steps),
+            threads,
+            habits,
+            end: End::FirstFailure,
+            sequel: Sequel::Nothing,
+            ..Setup::exploring(strategy)
+        }
+    }
+}
+
+impl fmt::Display for Seeded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, seed, executions, steps, threads, habits } = self;
+        write!(f, "{name} seed={seed} executions={executions} steps={steps} threads={threads} habits={habits}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_search_reads_back_and_a_plain_strategy_is_none() {
+        let seeded = Seeded { name: Name::Pct { depth: 3 }, seed: 1, executions: 2, steps: u64::MAX, threads: 4, habits: 5 };
+        assert_eq!([&seeded.to_string(), "pos", "pos seed=x"].map(Seeded::read), [Some(seeded), None, None]);
+    }
+}

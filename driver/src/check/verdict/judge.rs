@@ -1,0 +1,233 @@
+//! What a search and each of its failures amount to: pure functions of what was observed.
+//!
+//! | A failure that needs | is |
+//! |---|---|
+//! | no timer, or stalls of less than 10 ms in all | a bug |
+//! | only timers of the code under test, and is a crash, a misuse or a permanent hang | a bug |
+//! | a longer stall across a sleep or a timeout of the test | a matter of timing |
+
+use std::time::Duration;
+
+use model::report::{CheckResult, FailureKind};
+
+use super::owner::Owner;
+use crate::check::plain::Plain;
+
+/// What a search amounts to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Verdict {
+    /// A schedule fails.
+    Failed,
+    /// None fails, but an execution hung.
+    Hung,
+    /// No schedule ran to its end.
+    NoResult,
+    /// None fails of those that were explored.
+    Incomplete,
+    /// No schedule fails.
+    Complete,
+}
+
+impl Verdict {
+    pub(crate) fn of(result: &CheckResult, has_hung: bool) -> Self {
+        match () {
+            () if !result.failures.is_empty() => Self::Failed,
+            () if has_hung => Self::Hung,
+            () if result.complete => Self::Complete,
+            () if result.schedules == result.cut => Self::NoResult,
+            () => Self::Incomplete,
+        }
+    }
+}
+
+/// What is known of a failure.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Evidence {
+    pub(crate) kind: FailureKind,
+    pub(crate) needs: Needs,
+    pub(crate) escape: Escape,
+    pub(crate) replay: Replay,
+    pub(crate) baseline: Baseline,
+    /// How the program ends on real threads, if it was run so.
+    pub(crate) plain: Plain,
+}
+
+/// What a failure needs of the machine's timing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Needs {
+    /// At most short stalls.
+    Little,
+    /// A longer one; `None` if no single timer accounts for it.
+    Stall(Option<Stall>),
+    /// There was no time to find out.
+    Unknown,
+}
+
+/// The longest stall of a schedule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Stall {
+    pub(crate) length: Duration,
+    /// The timer that ends meanwhile, in words.
+    pub(crate) timer: String,
+    /// The code under test owns it only if it owns all timers that run during any stall.
+    pub(super) owner: Owner,
+}
+
+/// Whether random schedules leave a livelock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Escape {
+    /// They do not, or the failure is no livelock.
+    No,
+    Yes,
+    Unknown,
+}
+
+/// What a failure's schedule leads to in a fresh process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Replay {
+    Fails,
+    Differs,
+    /// It was not run to its end.
+    Unknown,
+}
+
+/// What other schedules do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Baseline {
+    /// Nothing says that all of them fail.
+    Passes,
+    /// The one that passed at first fails now.
+    Spoiled,
+    /// The default schedule and some random ones all fail.
+    AllFail,
+}
+
+/// Whether failures that need a long stall count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Policy {
+    CountsTiming,
+    ExcusesTiming,
+}
+
+/// What a failure amounts to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ruling {
+    Bug,
+    /// It needs a long stall.
+    Timing,
+    /// It needs threads to keep in step forever.
+    InStep,
+    Doubtful(Doubt),
+}
+
+/// Why a failure is not believed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// No schedule passes, but plain runs do.
+    Model,
+    /// No schedule passes, and plain runs do not tell.
+    Unconfirmed,
+    /// The schedule that passed at first fails now.
+    Leftovers,
+    /// The failing schedule does not fail again.
+    NotRepeated,
+    /// It is not known whether random schedules leave the livelock.
+    MayBeLeft,
+    /// It is not known whether it needs a long stall.
+    MayBeTiming,
+}
+
+pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
+    use FailureKind::{BadFree, DoubleFree, Misuse, UseAfterFree};
+    let Evidence { kind, needs, escape, replay, baseline, plain } = evidence;
+    if policy == Policy::ExcusesTiming && *plain != Plain::Fail {
+        match (escape, needs) {
+            (Escape::Yes, _) => return Ruling::InStep,
+            (Escape::Unknown, _) => return Ruling::Doubtful(Doubt::MayBeLeft),
+            (Escape::No, Needs::Unknown) => return Ruling::Doubtful(Doubt::MayBeTiming),
+            (Escape::No, Needs::Stall(_)) if *replay == Replay::Differs => return Ruling::Doubtful(Doubt::NotRepeated),
+            (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::CodeUnderTest && is_fatal(*kind) => {}
+            (Escape::No, Needs::Stall(_)) => return Ruling::Timing,
+            (Escape::No, Needs::Little) => {}
+        }
+    }
+    match (baseline, plain) {
+        // The engine has seen it happen, and no file or port excuses it.
+        _ if matches!(kind, BadFree | DoubleFree | Misuse | UseAfterFree) => Ruling::Bug,
+        (Baseline::Spoiled, _) => Ruling::Doubtful(Doubt::Leftovers),
+        (_, Plain::Fail) => Ruling::Bug,
+        (Baseline::AllFail, Plain::Pass) => Ruling::Doubtful(Doubt::Model),
+        (Baseline::AllFail, Plain::Unknown) => Ruling::Doubtful(Doubt::Unconfirmed),
+        (Baseline::Passes, _) if *replay == Replay::Differs => Ruling::Doubtful(Doubt::NotRepeated),
+        (Baseline::Passes, _) => Ruling::Bug,
+    }
+}
+
+/// Whether it is a crash, a misuse or a permanent hang, as opposed to a result that the test did not expect.
+fn is_fatal(kind: FailureKind) -> bool {
+    use FailureKind::{Assert, DataRace, ExitStatus, OutputMismatch, StepLimit};
+    !matches!(kind, Assert | DataRace | ExitStatus | OutputMismatch | StepLimit)
+}
+
+#[cfg(test)]
+mod tests {
+    use FailureKind::{Assert, DeadlockCondition, Livelock, Signal, UseAfterFree};
+
+    use super::*;
+
+    fn of(kind: FailureKind) -> Evidence {
+        Evidence {
+            kind,
+            needs: Needs::Little,
+            escape: Escape::No,
+            replay: Replay::Fails,
+            baseline: Baseline::Passes,
+            plain: Plain::Unknown,
+        }
+    }
+
+    fn stalled(kind: FailureKind, owner: Owner) -> Evidence {
+        Evidence { needs: Needs::Stall(Some(Stall { length: Duration::from_secs(1), timer: String::new(), owner })), ..of(kind) }
+    }
+
+    #[track_caller]
+    fn check(evidence: &Evidence, expected: Ruling) {
+        assert_eq!(rule(evidence, Policy::ExcusesTiming), expected, "{evidence:?}");
+    }
+
+    #[test]
+    fn a_long_stall_excuses_all_but_fatal_failures_at_timers_of_the_code_under_test() {
+        check(&of(Assert), Ruling::Bug);
+        check(&stalled(Assert, Owner::CodeUnderTest), Ruling::Timing);
+        for kind in [Signal, UseAfterFree, DeadlockCondition] {
+            check(&stalled(kind, Owner::Test), Ruling::Timing);
+            check(&stalled(kind, Owner::CodeUnderTest), Ruling::Bug);
+        }
+        assert_eq!(rule(&stalled(Assert, Owner::Test), Policy::CountsTiming), Ruling::Bug);
+    }
+
+    #[test]
+    fn nothing_excuses_a_test_whose_plain_runs_fail() {
+        check(&Evidence { plain: Plain::Fail, ..stalled(Assert, Owner::Test) }, Ruling::Bug);
+        check(&Evidence { plain: Plain::Fail, baseline: Baseline::AllFail, ..of(Assert) }, Ruling::Bug);
+    }
+
+    #[test]
+    fn what_is_not_known_is_no_matter_of_timing() {
+        check(&Evidence { needs: Needs::Unknown, ..of(Signal) }, Ruling::Doubtful(Doubt::MayBeTiming));
+        check(&Evidence { replay: Replay::Differs, ..stalled(Signal, Owner::Test) }, Ruling::Doubtful(Doubt::NotRepeated));
+        check(&Evidence { escape: Escape::Unknown, ..of(Livelock) }, Ruling::Doubtful(Doubt::MayBeLeft));
+        check(&Evidence { escape: Escape::Yes, ..of(Livelock) }, Ruling::InStep);
+    }
+
+    #[test]
+    fn a_memory_error_needs_no_confirmation_and_other_failures_do() {
+        check(&Evidence { replay: Replay::Differs, baseline: Baseline::Spoiled, ..of(UseAfterFree) }, Ruling::Bug);
+        check(&Evidence { replay: Replay::Differs, ..of(Assert) }, Ruling::Doubtful(Doubt::NotRepeated));
+        check(&Evidence { replay: Replay::Unknown, ..of(Assert) }, Ruling::Bug);
+        check(&Evidence { baseline: Baseline::Spoiled, ..of(Assert) }, Ruling::Doubtful(Doubt::Leftovers));
+        check(&Evidence { baseline: Baseline::AllFail, plain: Plain::Pass, ..of(Assert) }, Ruling::Doubtful(Doubt::Model));
+        check(&Evidence { baseline: Baseline::AllFail, ..of(Assert) }, Ruling::Doubtful(Doubt::Unconfirmed));
+    }
+}

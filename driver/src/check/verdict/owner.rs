@@ -1,0 +1,74 @@
+//! Whose a sleep or a timeout is, by the stacks at which it ran and at which its thread was created.
+//!
+//! A timer on a thread of the test is the test's, even inside a library, since the test may have chosen its length. In doubt it is the
+//! test's too, so that a failure is called a matter of timing and not a bug.
+
+use model::ids::FunctionId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Owner {
+    Test,
+    CodeUnderTest,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TimerKind {
+    Sleep,
+    Timeout,
+}
+
+/// A frame of the user's code.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Frame {
+    pub(super) function: FunctionId,
+    /// The function that it calls by name.
+    pub(super) callee: Option<FunctionId>,
+    /// Whether it was linked from a static or shared library.
+    pub(super) is_from_library: bool,
+}
+
+/// Stacks are outermost first. That of the initial thread's creation is empty.
+pub(super) fn owner(kind: TimerKind, stack: &[Frame], creation: &[Frame]) -> Owner {
+    let Some(creator) = creation.last().filter(|_| !stack.is_empty()) else { return Owner::Test };
+    if stack.iter().all(|frame| frame.is_from_library) {
+        return Owner::CodeUnderTest;
+    }
+    // The code may be in a header or beside its test. A framework calls the test through a pointer, and the test calls that code by name.
+    let test = creation.windows(2).rposition(|pair| pair[0].callee != Some(pair[1].function)).map_or(0, |before| before + 1);
+    let is_started_inside = test + 1 < creation.len() && !creator.is_from_library;
+    // A sleep there is as likely that of a helper of the test.
+    if kind == TimerKind::Timeout && is_started_inside { Owner::CodeUnderTest } else { Owner::Test }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A letter is a function, a capital one of a library; `*` is a call through a pointer.
+    fn frames(text: &str) -> Vec<Frame> {
+        let letters: Vec<char> = text.chars().collect();
+        let frame = |(at, &letter): (usize, &char)| Frame {
+            function: FunctionId(letter.into()),
+            callee: letters.get(at + 1).filter(|&&next| next != '*').map(|&next| FunctionId(next.into())),
+            is_from_library: letter.is_uppercase(),
+        };
+        letters.iter().enumerate().filter(|(_, letter)| **letter != '*').map(frame).collect()
+    }
+
+    #[test]
+    fn only_threads_of_the_code_under_test_have_its_timers() {
+        use {Owner::*, TimerKind::*};
+        for (kind, stack, creation, expected) in [
+            (Timeout, "mL", "", Test),
+            (Timeout, "wL", "m", Test),
+            (Timeout, "wL", "m*t", Test),
+            (Timeout, "wL", "m*tC", Test),
+            (Sleep, "W*c", "mP", Test),
+            (Sleep, "w", "mp", Test),
+            (Sleep, "WL", "m*tP", CodeUnderTest),
+            (Timeout, "w", "m*tp", CodeUnderTest),
+        ] {
+            assert_eq!(owner(kind, &frames(stack), &frames(creation)), expected, "{stack} {creation}");
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! ThreadSanitizer's suppression file, which `TSAN_OPTIONS` names with `suppressions=FILE`. Its `race` and `race_top` lines count.
+
+use std::path::Path;
+
+use super::discovery::Case;
+use crate::base::error::Failure;
+use crate::base::input;
+
+const OPTIONS: &str = "TSAN_OPTIONS";
+
+/// The patterns of a file.
+#[derive(Debug, Default)]
+pub(super) struct Suppressions {
+    /// For any frame, or the variable.
+    anywhere: Vec<String>,
+    /// For the innermost frame.
+    top: Vec<String>,
+}
+
+impl Suppressions {
+    /// Those of a test.
+    pub(super) fn of(case: &Case) -> Result<Self, Failure> {
+        let options = case.variable(OPTIONS).unwrap_or_default().to_string_lossy().into_owned();
+        let Some(file) = named(&options) else { return Ok(Self::default()) };
+        let path = case.surroundings.folder.as_deref().unwrap_or(Path::new("")).join(file);
+        let text = input::read_text(&path, 16).map_err(|error| {
+            Failure::usage(format!("{}: cannot read the suppressions of {OPTIONS}: {error}", path.display()), "correct or unset it")
+        })?;
+        Ok(Self::parse(&text))
+    }
+
+    fn parse(text: &str) -> Self {
+        let of_type = |kind: &str| text.lines().filter_map(|line| line.trim().strip_prefix(kind)).map(str::to_owned).collect();
+        Self { anywhere: of_type("race:"), top: of_type("race_top:") }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.anywhere.is_empty() && self.top.is_empty()
+    }
+
+    /// Whether one matches a function, file or variable of a race. `depth` is that of its frame, from the innermost.
+    pub(super) fn cover(&self, name: &str, depth: usize) -> bool {
+        self.anywhere.iter().chain(self.top.iter().filter(|_| depth == 0)).any(|pattern| matches(pattern, name))
+    }
+}
+
+/// The file that the options name last.
+fn named(options: &str) -> Option<&str> {
+    let (_, value) = options
+        .rsplit_once("suppressions=")
+        .filter(|(before, _)| !before.ends_with('_'))
+        .or_else(|| options.split_once("suppressions=").filter(|(before, _)| !before.ends_with('_')))?;
+    match value.chars().next()? {
+        quote @ ('"' | '\'') => value[1..].split(quote).next(),
+        _ => value.split([' ', ',', ':', '\t', '\n']).next(),
+    }
+    .filter(|file| !file.is_empty())
+}
+
+/// A pattern matches any part of a name. `*` stands for any text, and `^` and `$` for the ends.
+fn matches(pattern: &str, name: &str) -> bool {
+    let (open, closed) = (pattern.strip_prefix('^'), pattern.ends_with('$'));
+    let mut parts: Vec<&str> = open.unwrap_or(pattern).trim_end_matches('$').split('*').collect();
+    let mut rest = Some(name).filter(|name| !name.is_empty() && !pattern.is_empty());
+    if open.is_some() {
+        rest = rest.and_then(|rest| rest.strip_prefix(parts.remove(0)));
+    }
+    if closed {
+        rest = rest.and_then(|rest| parts.pop().map_or(rest.is_empty().then_some(rest), |last| rest.strip_suffix(last)));
+    }
+    rest.and_then(|rest| parts.iter().try_fold(rest, |rest, part| Some(rest.split_once(part)?.1))).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_match_as_those_of_the_sanitizers() {
+        for pattern in ["Queue", "^ns::", "pop$", "^ns::Queue::pop$", "ns*pop", "*", "^ns*::*p$"] {
+            assert!(matches(pattern, "ns::Queue::pop"), "{pattern}");
+        }
+        for pattern in ["", "^Queue", "Queue$", "pop*ns", "^ns$", "queue"] {
+            assert!(!matches(pattern, "ns::Queue::pop"), "{pattern}");
+        }
+    }
+
+    #[test]
+    fn only_race_lines_count_and_race_top_only_for_the_innermost_frame() {
+        let all = Suppressions::parse("# race:a\n race:b\nrace_top:c\nthread:d\n");
+        assert_eq!(
+            [("a", 0), ("b", 3), ("c", 0), ("c", 1), ("d", 0)].map(|(name, depth)| all.cover(name, depth)),
+            [false, true, true, false, false]
+        );
+    }
+
+    #[test]
+    fn the_file_is_one_option_among_others() {
+        let options = ["a=1:suppressions=x.txt:b=2", "suppressions='a b' print_suppressions=1", "print_suppressions=1", "suppressions="];
+        assert_eq!(options.map(named), [Some("x.txt"), Some("a b"), None, None]);
+    }
+}

@@ -1,0 +1,79 @@
+//! The status of a test and its line, from the judge's rulings.
+
+use model::report::FailureKind;
+
+use super::outcome::Status;
+use super::searches::Length;
+use crate::base::wording::counted;
+use crate::check::plain::{self, Plain};
+use crate::check::verdict::{Doubt, Evidence, Needs, Replay, Ruling};
+use crate::check::{CheckedBuild, Verdict};
+
+/// A pass after fewer schedules of an incomplete search is called weak.
+const FEW: u64 = 100;
+
+impl Status {
+    pub(super) fn of(ruling: Ruling) -> Self {
+        match ruling {
+            Ruling::Bug => Self::Failed,
+            Ruling::Timing | Ruling::InStep => Self::Timing,
+            Ruling::Doubtful(_) => Self::Inconclusive,
+        }
+    }
+}
+
+/// The line of a test with a failure.
+pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuild) -> String {
+    // Races that the same execution had come before the failure that was judged.
+    let failures = checked.result.failures.iter().zip(&checked.diagnoses);
+    let judged = failures.min_by_key(|(failure, _)| failure.kind == FailureKind::DataRace);
+    let what = judged.map(|(failure, diagnosis)| format!("{} at {}", failure.kind, diagnosis.location)).unwrap_or_default();
+    match (ruling, &evidence.needs) {
+        (Ruling::Bug, _) if evidence.plain == Plain::Fail => format!("{what}; plain runs fail too"),
+        (Ruling::Bug, _) if evidence.replay == Replay::Differs => format!("{what}; its schedule does not replay"),
+        (Ruling::Bug, Needs::Stall(Some(stall))) => format!("{what}, if {stall}, which belongs to the code under test"),
+        (Ruling::Bug, _) => what,
+        (Ruling::Timing, Needs::Stall(Some(stall))) => format!("only if {stall}: {what}"),
+        (Ruling::Timing, _) => format!("only if a sleep or a timeout ends early: {what}"),
+        (Ruling::InStep, _) => format!("only if threads keep in step for ever: {what}"),
+        (Ruling::Doubtful(doubt), _) => format!("{}: {what}", doubted(doubt)),
+    }
+}
+
+fn doubted(doubt: Doubt) -> &'static str {
+    match doubt {
+        Doubt::Model => plain::SUSPECT,
+        Doubt::Unconfirmed => "every explored schedule fails, and a plain run did not confirm that in time",
+        Doubt::Leftovers => "a schedule that passed fails now, so a run has changed files, ports or the like",
+        Doubt::NotRepeated => "a failure does not come again with its schedule, so it has a cause outside",
+        Doubt::MayBeLeft => "it is not known whether this livelock needs threads to keep in step",
+        Doubt::MayBeTiming => "there was no time to learn whether this failure needs a long stall",
+    }
+}
+
+/// The status and the line of a test without a failure. `limit` is the first limit that an execution hit, and `unfinished` says why no
+/// schedule ended otherwise. `is_over` if more time would not have added schedules.
+pub(super) fn search(
+    checked: &CheckedBuild,
+    (length, is_over): (Length, bool),
+    limit: Option<String>,
+    unfinished: String,
+) -> (Status, String) {
+    let (ended, cut) = (checked.result.schedules - checked.result.cut, checked.result.cut);
+    let schedules = counted(ended, "schedule");
+    let summary = match (checked.verdict(), length) {
+        (Verdict::Complete, _) => return (Status::Passed, format!("{schedules}, complete")),
+        (Verdict::Incomplete, _) => {
+            let weak = if ended < FEW && !is_over { "; weak, so raise --timeout" } else { "" };
+            let cut = if cut > 0 { format!("; {cut} more hit a limit") } else { String::new() };
+            return (Status::Passed, format!("{schedules}{cut}{weak}"));
+        }
+        (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => format!("an execution goes on and on; {schedules} ended"),
+        (Verdict::Hung, _) if ended > 0 => format!("an execution took no step within its time limit; {schedules} ended"),
+        (Verdict::NoResult, Length::Beyond(steps)) => {
+            format!("an execution has over {steps} steps; no failure in the beginnings of {}; raise --timeout", counted(cut, "schedule"))
+        }
+        _ => limit.unwrap_or(unfinished),
+    };
+    (Status::Inconclusive, summary)
+}

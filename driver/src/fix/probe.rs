@@ -22,7 +22,7 @@ use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
 use crate::check::callers::Callers;
 use crate::check::exploration::{self, replaying};
-use crate::check::verdict::{Replay, timing};
+use crate::check::verdict::timing;
 
 /// Passing executions that are traced, and the random schedules tried to get them.
 const PASSING: usize = 12;
@@ -75,11 +75,6 @@ impl<'a> Probe<'a> {
                 self.trial.within(bound, Setup { habits: TIMELY, strategy, end, ..setup }, exploration::run)
             }
         }
-    }
-
-    /// Whether the schedule of a failure leads to it again.
-    pub(crate) fn replays(&self, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
-        Ok(timing::replay(&self.trial.task(&self.trial.searching()), explored, found, 0)? == Replay::Fails)
     }
 
     /// Whether a failure only happens if a sleep or a timeout ends early.

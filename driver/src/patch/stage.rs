@@ -25,7 +25,6 @@ use crate::base::input;
 use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
-use crate::check::exploration::is_failure;
 use crate::check::{CheckedBuild, summary};
 use crate::fix::budget::Budget;
 use crate::fix::probe::{Goal, Probe};
@@ -313,12 +312,6 @@ pub(super) fn first_failure<'a>(
     let budget = verifier.conditions.budget;
     let bound = if failures == Failures::NotFound { budget.round() } else { budget.at_least(FIRST_ROUNDS, 0) };
     let mut explored = probe.search(Goal::Failures, End::FirstFailure, bound)?;
-    // The execution that first shows some memory to be shared has no steps for its earlier accesses. A search that goes on replaces its schedule.
-    if let Some(found) = explored.found.failures.first().filter(|found| is_failure(found))
-        && !probe.replays(&explored, found)?
-    {
-        explored = probe.search(Goal::Failures, End::Strategy, budget.round())?;
-    }
     if failures == Failures::Unknown {
         probe.store(&explored)?;
     }

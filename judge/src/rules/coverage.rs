@@ -195,7 +195,10 @@ fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &
     let is_directed = reached.stack.iter().rposition(|frame| version.directs_threads(frame.function)).is_some_and(|depth| {
         reached.stack[depth + 1..].iter().all(|frame| code.is_local(frame.function) && code.functions[frame.function].scope.is_empty())
     });
+    // The compiler puts the initializers of globals into this section.
+    let is_initializer = code.symbols[&code.functions[innermost].symbol].definition.is_some_and(|(own, _)| own.section == ".text.startup");
     at.is_private()
+        || is_initializer
         || is_directed
         || reached.stack.iter().any(|frame| makes_or_ends(frame.function))
         || (is_alone(innermost) && (sets_up || is_closed))

@@ -21,6 +21,14 @@ fn coverage_reaches_members_of_a_template_that_nothing_calls() {
 }
 
 #[test]
+fn coverage_spares_the_initializer_of_a_global() {
+    let sandbox = built("atomfix c++ -g -pthread table.cpp -o app");
+    let guard = "  std::lock_guard<std::mutex> hold(mutex);\n";
+    let [look, grow] = ["  if (table.size() == 1)\n", "  table[2] = 2;\n"];
+    accepts(&sandbox, &[("table.cpp", look, &[guard, look].concat()), ("table.cpp", grow, &[guard, grow].concat())]);
+}
+
+#[test]
 fn coverage_is_also_judged_by_the_race_detector() {
     let source = "sed -i 's/^  add(NULL);/  add(NULL); volatile int seen = cache.count; (void)seen;/' cache_test.c";
     let sandbox = built(&format!("{source}; atomfix cc -g -pthread cache.c cache_test.c -o app"));

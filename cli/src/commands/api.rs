@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::process::{ExitCode, Stdio};
+use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -11,6 +11,7 @@ use driver::check::Cluster;
 use driver::suite::Status;
 use model::memory::MemoryModel;
 
+use super::test::{Reports, run_fix};
 use crate::options;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
@@ -62,18 +63,8 @@ pub(crate) struct Arguments {
     #[arg(long)]
     fix: bool,
 
-    /// Also write the results as JSON
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    json: Option<PathBuf>,
-    /// Also write the results as JUnit XML
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    junit: Option<PathBuf>,
-    /// Also write the bugs as a SARIF log
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    sarif: Option<PathBuf>,
-    /// Also write the bugs as an HTML page
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    html: Option<PathBuf>,
+    #[command(flatten)]
+    reports: Reports,
 }
 
 /// Runs the command.
@@ -84,7 +75,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let suite = &mut options.suite;
     (suite.arguments, suite.timeout, suite.jobs) = (arguments.arguments, arguments.timeout, arguments.jobs.into());
     (suite.seed, suite.races, suite.memory_model) = (arguments.seed, arguments.races, arguments.memory_model.unwrap_or_default());
-    (suite.json, suite.junit, suite.sarif, suite.html) = (arguments.json, arguments.junit, arguments.sarif, arguments.html);
+    arguments.reports.set(suite);
     suite.cluster = arguments.slurm.map(Cluster::of_this_command).transpose()?;
     suite.stop = interruption::requested;
     interruption::catch()?;
@@ -110,11 +101,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
 fn fix(options: &Options, tested: &Tested) -> anyhow::Result<()> {
     let mut patches = Vec::new();
     for bug in tested.types.iter().flat_map(|tested| &tested.bugs).take_while(|_| !interruption::requested()) {
-        let (mut command, patch) = bug.fix(&options.atomfix);
-        println!("\n{}", render::test::plain(&format!("fixing {}", bug.function)));
-        let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
-        let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
-        patches.push((bug.function.as_str(), is_written.then_some(patch)));
+        patches.push((bug.function.as_str(), run_fix(&bug.function, bug.fix(&options.atomfix))?));
     }
     render::api::show_patches(&patches);
     Ok(())

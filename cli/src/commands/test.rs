@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::process::{ExitCode, Stdio};
+use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
 use anyhow::Context;
@@ -69,6 +69,16 @@ pub(super) struct Search {
     #[arg(long)]
     fix: bool,
 
+    #[command(flatten)]
+    reports: Reports,
+    /// Exit with 4 if no failure was found but some test was not explored completely
+    #[arg(help_heading = "Report", long)]
+    require_complete: bool,
+}
+
+/// The report files, which `api` has too.
+#[derive(clap::Args)]
+pub(super) struct Reports {
     /// Also write the results as JSON
     #[arg(help_heading = "Report", long, value_name = "FILE")]
     json: Option<PathBuf>,
@@ -81,9 +91,12 @@ pub(super) struct Search {
     /// Also write the bugs as an HTML page
     #[arg(help_heading = "Report", long, value_name = "FILE")]
     html: Option<PathBuf>,
-    /// Exit with 4 if no failure was found but some test was not explored completely
-    #[arg(help_heading = "Report", long)]
-    require_complete: bool,
+}
+
+impl Reports {
+    pub(super) fn set(&self, options: &mut Options) {
+        [options.json, options.junit, options.sarif, options.html] = [&self.json, &self.junit, &self.sarif, &self.html].map(Clone::clone);
+    }
 }
 
 /// Runs the command.
@@ -100,7 +113,7 @@ impl Search {
         (options.timeout, options.step_timeout) = (self.timeout, self.step_timeout);
         (options.jobs, options.seed) = (self.jobs.into(), self.seed);
         (options.races, options.timing_fails) = (self.races, self.fail_on_timing);
-        [options.json, options.junit, options.sarif, options.html] = [&self.json, &self.junit, &self.sarif, &self.html].map(Clone::clone);
+        self.reports.set(&mut options);
         options.cluster = self.slurm.map(Cluster::of_this_command).transpose()?;
         options.memory_model = self.memory_model.unwrap_or_default();
         options.stop = interruption::requested;
@@ -144,12 +157,17 @@ fn fix(tested: &Tested) -> anyhow::Result<()> {
     let atomfix = std::env::current_exe().context("--fix: cannot find atomfix")?;
     let (tests, mut patches): (BTreeSet<usize>, _) = (tested.bugs.iter().map(|bug| bug.tests[0]).collect(), Vec::new());
     for outcome in tests.into_iter().map(|test| &tested.outcomes[test]).take_while(|_| !interruption::requested()) {
-        let Some((mut command, patch)) = outcome.fix(&atomfix) else { continue };
-        println!("\n{}", render::test::plain(&format!("fixing {}", outcome.name)));
-        let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
-        let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
-        patches.push((outcome, is_written.then_some(patch)));
+        let Some(fix) = outcome.fix(&atomfix) else { continue };
+        patches.push((outcome, run_fix(&outcome.name, fix)?));
     }
     render::test::show_patches(&patches);
     Ok(())
+}
+
+/// Runs one `fix` command. Returns its patch file, if it wrote a patch.
+pub(super) fn run_fix(name: &str, (mut command, patch): (Command, PathBuf)) -> anyhow::Result<Option<PathBuf>> {
+    println!("\n{}", render::test::plain(&format!("fixing {name}")));
+    let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
+    let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
+    Ok(is_written.then_some(patch))
 }

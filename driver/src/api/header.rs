@@ -5,10 +5,11 @@ use std::path::Path;
 use scenarios::code::interpreter::includes;
 use scenarios::declarations::{Language, Outlined, Topic};
 
-use super::compiler::{Arguments, Compiler, in_parallel, language_of};
+use super::compiler::{Arguments, Compiler, language_of};
 use super::options::Options;
 use super::target::{Dialect, Library, Target, choices, is_likely};
 use crate::base::error::Failure;
+use crate::base::parallel::in_parallel;
 
 /// Compiles the library's sources into `folder`.
 pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failure> {

@@ -82,8 +82,9 @@ fn patched_types(patch: &Patch<'_>, sources: &[Source<'_>], main: &Source<'_>, r
 fn compiler(options: &Options, program: &Subject, sources: &[Source<'_>], folder: &Path) -> Option<Compiler> {
     let capture = &program.own().capture;
     let libraries = capture.record.inputs.iter().filter(|input| matches!(input.kind, InputKind::Archive | InputKind::Shared));
-    let is_member = |unit: &Unit| libraries.clone().any(|library| unit.origin.contains(&format!("{}(", library.path.display())));
-    let is_own = |unit: &Unit| capture.units.iter().any(|own| std::ptr::eq(own, unit)) && !is_member(unit);
+    let is_own = |unit: &Unit| {
+        capture.units.iter().any(|own| std::ptr::eq(own, unit)) && !capture.archived().any(|member| std::ptr::eq(member, unit))
+    };
     let own: Vec<_> = sources.iter().filter(|source| is_own(source.unit)).collect();
     let has_cxx = capture.record.language == capture::Language::Cxx;
     let mut compiler = Compiler { atomfix: options.atomfix.clone(), inputs: Vec::new(), has_cxx };

@@ -8,11 +8,11 @@ use scenarios::scenario::Scenario;
 use scenarios::search::{Campaign, Finding, Mode, calibrate, judge, minimize};
 use serde::{Deserialize, Serialize};
 
-use super::compiler::in_parallel;
 use super::options::Options;
 use super::prepare::{Prepared, unconstructible};
 use super::worker::Worker;
 use crate::base::error::Failure;
+use crate::base::parallel::in_parallel;
 
 /// What a search has done.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

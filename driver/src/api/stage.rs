@@ -8,7 +8,7 @@ use scenarios::code::protocol;
 use scenarios::rules::{Mark, Rules, names};
 use scenarios::search::causes;
 
-use super::compiler::{Compiler, folder, in_parallel};
+use super::compiler::{Compiler, folder};
 use super::options::Options;
 use super::outcome::{Tested, TestedType};
 use super::prepare::{Prepared, prepare};
@@ -18,6 +18,7 @@ use super::{cluster, header, plain, reports, tree};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::base::parallel::in_parallel;
 use crate::base::wording::counted;
 use crate::check::Job;
 use crate::project::captured::refuse_unwritable;

@@ -10,13 +10,14 @@ use capture::{InputKind, OutputKind, Unit};
 
 use scenarios::declarations::{Language, Outlined, Synchronized};
 
-use super::compiler::{Arguments, Compiler, in_parallel};
+use super::compiler::{Arguments, Compiler};
 use super::header::with_run_path;
 use super::options::Options;
 use super::source::Source;
 use super::target::{Dialect, Library, Target, choices, is_likely};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::parallel::in_parallel;
 
 use crate::project::Project;
 use crate::project::linked::Linked;

@@ -4,6 +4,7 @@ pub(crate) mod child;
 pub(crate) mod error;
 pub(crate) mod event;
 pub(crate) mod input;
+pub(crate) mod parallel;
 pub(crate) mod seeded;
 pub(crate) mod settings;
 pub(crate) mod stdin;

@@ -16,6 +16,7 @@ use super::branches;
 use super::declarations::Declarations;
 use crate::base::error::Failure;
 use crate::base::input;
+use crate::base::parallel;
 use crate::build::gated::Subject;
 use crate::build::outlined::outlines;
 use crate::build::source_files::SourceFiles;
@@ -328,10 +329,7 @@ fn remapped(overlay: &Overlay) -> Result<(TempDir, Vec<OsString>), Failure> {
     Ok((folder, arguments))
 }
 
+/// [`parallel::in_parallel`] on all processors.
 fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let share = items.len().div_ceil(std::thread::available_parallelism().map_or(1, usize::from)).max(1);
-    std::thread::scope(|scope| {
-        let workers: Vec<_> = items.chunks(share).map(|chunk| scope.spawn(|| chunk.iter().map(&work).collect::<Vec<R>>())).collect();
-        workers.into_iter().flat_map(|worker| worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
-    })
+    parallel::in_parallel(items, std::thread::available_parallelism().map_or(1, usize::from), work)
 }

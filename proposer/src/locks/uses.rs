@@ -94,7 +94,7 @@ impl<'c, 'a> Uses<'c, 'a> {
         open.sort_by_key(|named| (&named.file.path, named.start()));
         open.dedup();
         for uses in open.chunk_by(|one, other| one.function() == other.function()) {
-            let grown = self.grown(uses, sections).filter(|_| widens && is_apart(&uses[0]));
+            let grown = (widens && is_apart(&uses[0])).then(|| self.grown(uses, sections)).flatten();
             let (runs, mut edits) = (grown.map_or_else(|| self.runs(uses, sections), |(run, _)| vec![run]), Edits::default());
             let all = [sections, &runs].concat();
             let guard = |&run: &Run<'a>| {

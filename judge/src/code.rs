@@ -32,6 +32,7 @@ pub(crate) struct Symbol<'u> {
     /// With the unit that has it.
     pub(crate) definition: Option<(&'u Definition, Linked<'u>)>,
     pub(crate) is_taken: bool,
+    pub(crate) is_only_passed: bool,
     pub(crate) function: Option<FunctionId>,
 }
 
@@ -70,8 +71,14 @@ impl<'u> Code<'u> {
         let name = |symbol: &outline::Symbol| Rc::<str>::from(aliases.get(&*symbol.name).copied().unwrap_or(&symbol.name));
         let mut symbols = BTreeMap::<Rc<str>, Symbol<'u>>::new();
         for (linked, own) in all() {
-            let new =
-                |name: &Rc<str>| Symbol { name: name.clone(), readable: &own.readable, definition: None, is_taken: false, function: None };
+            let new = |name: &Rc<str>| Symbol {
+                name: name.clone(),
+                readable: &own.readable,
+                definition: None,
+                is_taken: false,
+                is_only_passed: own.is_only_passed,
+                function: None,
+            };
             let symbol = symbols.entry(name(own)).or_insert_with_key(new);
             symbol.is_taken |= own.is_taken;
             symbol.definition = symbol.definition.or(own.definition.as_ref().map(|definition| (definition, linked)));

@@ -6,7 +6,7 @@ use outline::Role;
 
 use crate::code::{Code, Function, FunctionId, Linked};
 use crate::flow::analyze;
-use crate::flow::pointer::Root;
+use crate::flow::pointer::{Pointer, Root};
 use crate::flow::site::{Act, Facts, Frame, Site};
 use crate::lent::lent;
 use crate::verdict::Line;
@@ -79,9 +79,34 @@ impl<'u> Version<'u> {
         found
     }
 
+    /// Whether a function is reached only through its address, and that goes only to calls that also get such an object.
+    pub(crate) fn is_given_only_to(&self, function: FunctionId, is_keeper: impl Fn(&Pointer) -> bool) -> bool {
+        let symbol = &self.code.functions[function].symbol;
+        let mut calls = self.facts.iter().flat_map(|facts| &facts.passed).filter(|(passed, _)| *passed == function).peekable();
+        self.code.symbols[symbol].is_only_passed
+            && self.callers[function].is_empty()
+            && !self.routines.contains(&function)
+            && calls.peek().is_some()
+            && calls.all(|(_, pointers)| pointers.iter().any(&is_keeper))
+    }
+
     /// The sites in a function's own lines.
     pub(crate) fn own_sites(&self, function: FunctionId) -> impl Iterator<Item = &Site> {
         self.facts[function].sites.iter().filter(|site| site.stack.len() == 1)
+    }
+
+    /// Whether a function initializes a mutex only on first use: it first tests some memory that it also sets. Its callers may then run
+    /// at any time.
+    pub(crate) fn initializes_lazily(&self, function: FunctionId) -> bool {
+        let sites = &self.facts[function].sites;
+        let first_write =
+            |at: &Pointer| sites.iter().find(|site| matches!(&site.act, Act::Access { at: own, writes: true, .. } if own == at));
+        sites.iter().filter(|site| matches!(site.act, Act::Initialize { .. })).any(|initialization| {
+            sites.iter().take_while(|test| test.place < initialization.place).any(|test| match &test.act {
+                Act::Access { at, writes: false, .. } => first_write(at).is_some_and(|write| test.place < write.place),
+                _ => false,
+            })
+        })
     }
 
     /// Whether a function starts or joins threads, so that some of its code runs while they do not.

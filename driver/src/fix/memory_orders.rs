@@ -97,6 +97,13 @@ impl<'a> Trials<'a> {
         }
     }
 
+    /// The same without overrides, and beyond the first failure.
+    pub(super) fn search_on(&self, bound: Bound) -> Result<Explored, Failure> {
+        let mut explored = self.run(&Overrides::default(), bound, End::Strategy)?;
+        explored.found.failures.retain(|found| is_failure(found) && is_weak(found));
+        Ok(explored)
+    }
+
     /// Finds stronger orders for the sites that pass the filter. `None` if no failure is found that needs any.
     pub(super) fn strengthen(mut self, may_change: impl Fn(&OrderSite) -> bool) -> Result<Option<Strengthening>, Failure> {
         let mut sites = units::order_sites(&self.task.subject.linked)?;

@@ -59,7 +59,7 @@ impl<'a> Probe<'a> {
         &self.trial.gated
     }
 
-    fn sources(&self) -> Sources<'_> {
+    pub(crate) fn sources(&self) -> Sources<'_> {
         Sources::of(self.subject(), self.trial.conditions.observer)
     }
 
@@ -95,6 +95,11 @@ impl<'a> Probe<'a> {
     /// A search for weak-memory failures besides the `others`.
     pub(crate) fn weak_failures(&self, others: Classes) -> Result<Explored, Failure> {
         self.trial.weak_failures(others)
+    }
+
+    /// A search for them that goes on after the first.
+    pub(crate) fn all_weak_failures(&self) -> Result<Explored, Failure> {
+        self.trial.all_weak_failures()
     }
 
     /// Stores a search as `check` would, for reports and for `replay`.

@@ -114,6 +114,11 @@ impl<'a> Trial<'a> {
         Trials::new(self.task(&memory_orders::searching(budget)), others, budget).search(&Overrides::default(), budget.round())
     }
 
+    pub(super) fn all_weak_failures(&self) -> Result<Explored, Failure> {
+        let budget = self.conditions.budget;
+        Trials::new(self.task(&memory_orders::searching(budget)), Classes::new(), budget).search_on(budget.round())
+    }
+
     pub(super) fn records(&self, setup: &Setup) -> Result<(Explored, Vec<Record>), Failure> {
         exploration::trace(&self.task(setup))
     }

@@ -1,10 +1,15 @@
 //! Judges a patch that someone else wrote, as atomfix judges its own. It must leave no failure at all.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use explorer::target::detail::Detail;
+use explorer::target::found::FoundFailure;
 use explorer::target::page::C11;
+use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
+use model::report::FailureKind;
 use report::bugs::Bug;
 
 use super::diff;
@@ -75,6 +80,27 @@ fn search_weak(version: &mut Version<'_>, model: MemoryModel) -> Result<(), Fail
     Ok(())
 }
 
+/// A data race is no failure by default. So one that only a memory order of the original allows does not count against the patch of a bug
+/// in the sequential model. `passed` is the version's sequential search.
+fn excuse_older_races(original: &Version<'_>, version: &mut Version<'_>, passed: Explored) -> Result<(), Failure> {
+    let is_race = |found: &FoundFailure| found.kind == FailureKind::DataRace;
+    if original.explored.habits & C11 != 0 || version.explored.habits & C11 == 0 || !version.explored.found.failures.iter().all(is_race) {
+        return Ok(());
+    }
+    let (before, mut after) = (original.probe.all_weak_failures()?, version.probe.all_weak_failures()?);
+    let known: BTreeSet<&String> = before.found.failures.iter().flat_map(too_weak).collect();
+    let is_older =
+        |found: &FoundFailure| is_race(found) && too_weak(found).next().is_some() && too_weak(found).all(|own| known.contains(own));
+    after.found.failures.retain(|found| !is_older(found));
+    version.explored = if after.found.failures.is_empty() { passed } else { after };
+    Ok(())
+}
+
+/// The operations whose orders allow a data race. Each is named by its site, which is the same in both builds unless its function is edited.
+fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &String> {
+    found.details.iter().filter(|line| matches!(Detail::read(line), Some(Detail::TooWeak(_))))
+}
+
 fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {
     let verifier = &search.verifier;
     let Some(found) = original.explored.found.failures.first() else {
@@ -90,11 +116,14 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, mode
         Ok(version) => version,
         Err(refusals) => return Ok(Judged { refusals, ..judged }),
     };
+    let sequential = version.explored.clone();
     search_weak(&mut version, model)?;
+    excuse_older_races(original, &mut version, sequential)?;
     if let Some(left) = version.explored.found.failures.first() {
         let bug = search.explain(&version, left)?;
         let within = if version.explored.habits & C11 == 0 { "" } else { " in the C11 memory model" };
-        let message = format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, left.message);
+        let message =
+            format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, version.probe.sources().resolve(&left.message));
         let schedule = original.probe.subject().project.store_text("tried.schedule", &version.probe.schedule(&version.explored, left))?;
         return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, message)], left: Some(bug), schedule: Some(schedule), ..judged });
     }

@@ -26,6 +26,11 @@ impl Facts {
         self.is_wrapper && self.cost <= LARGE
     }
 
+    /// Whether it does little but lock or unlock for its caller.
+    pub(super) fn is_thin_wrapper(&self) -> bool {
+        self.is_wrapper && self.cost <= SMALL && !self.sites.iter().any(|site| matches!(site.act, Act::Access { writes: true, .. }))
+    }
+
     /// Whether it only moves a few values. A function that takes a mutex for itself is never followed, so it names that mutex in one way.
     fn is_accessor(&self) -> bool {
         self.cost <= SMALL && !self.loops && !self.sites.iter().any(|site| matches!(site.act, Act::Acquire { .. }))
@@ -43,6 +48,7 @@ impl Run<'_, '_> {
         place: impl Hash,
     ) -> Vec<(State, Value)> {
         let (code, result) = (self.code, used.unwrap_or(Origin { activation: 0, register: 0 }));
+        self.note_passed(arguments);
         let symbol = callee.pointer().filter(|callee| callee.hops.len() == 1).map(|callee| &callee.root);
         let Some(Root::Global(symbol)) = symbol else {
             if let Some(kind) = self.called_indirectly() {
@@ -98,6 +104,17 @@ impl Run<'_, '_> {
             }
         }
         vec![(state, Value::of(returned.unwrap_or_else(|| Pointer::new(Root::Unknown(result)))))]
+    }
+
+    fn note_passed(&mut self, arguments: &[Value]) {
+        let (code, pointers) = (self.code, || arguments.iter().filter_map(Value::pointer));
+        for pointer in pointers().filter(|_| self.frames.len() == 1) {
+            if let Root::Global(symbol) = &pointer.root
+                && let Some(function) = code.function(symbol)
+            {
+                self.facts.passed.insert((function, pointers().map(|own| own.resolved(code)).collect()));
+            }
+        }
     }
 
     /// A function that is lent to a call runs under the mutexes that the caller holds.

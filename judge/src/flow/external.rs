@@ -63,6 +63,8 @@ impl Run<'_, '_> {
             ("pthread_mutexattr_settype", _) if !matches!(arguments.get(1), Some(&Value::Number(kind)) if kind != RECURSIVE) => {
                 Act::MakeRecursive
             }
+            // These only keep the address of an object that is to be destroyed later.
+            ("__cxa_atexit" | "__cxa_thread_atexit", _) => return vec![(state, Value::Unknown)],
             ("__assert_fail" | "abort", _) => Act::Abort,
             ("malloc" | "calloc" | "aligned_alloc" | "_Znwm" | "_Znam" | "_ZnwmSt11align_val_t" | "_ZnwmRKSt9nothrow_t", _) => {
                 return vec![(state, Value::of(Pointer::new(Root::Fresh(result))))];

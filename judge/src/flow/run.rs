@@ -65,10 +65,12 @@ impl<'r, 'u> Run<'r, 'u> {
         let (id, blocks) = (hasher.finish(), &self.code.functions[function].outline.blocks);
         let mut own = Activation { function, id, states: [(0, vec![state])].into(), waiting: [(0, 0)].into(), ruled_out: BTreeMap::new() };
         let mut exits = BTreeMap::new();
+        // A wrapper that chooses between two kinds of lock unlocks the kind that its twin has locked.
+        let trusts_tests = !self.frames.is_empty() && self.known[function].as_ref().is_some_and(Facts::is_thin_wrapper);
         self.frames.push(Frame { function, position: [0; 2] });
         loop {
             let Some((number, n)) = own.waiting.pop_first() else {
-                let Some((to, (from, state))) = own.ruled_out.pop_first() else { break };
+                let Some((to, (from, state))) = own.ruled_out.pop_first().filter(|_| !trusts_tests) else { break };
                 if !own.states.contains_key(&to) {
                     self.enter(&mut own, from, to, state);
                 }

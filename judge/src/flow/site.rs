@@ -110,6 +110,8 @@ pub(crate) struct Facts {
     pub(crate) callees: BTreeSet<FunctionId>,
     /// Those of them that get a local or new object as their first pointer.
     pub(crate) given_own_object: BTreeSet<FunctionId>,
+    /// Each function whose address it passes to a call, with all pointers that the call gets.
+    pub(crate) passed: BTreeSet<(FunctionId, Vec<Pointer>)>,
     /// What it returns.
     pub(crate) result: Option<Value>,
     /// Whether it takes, releases or waits with a mutex on its caller's behalf.

@@ -86,6 +86,7 @@ impl Claims {
                 let all = self.accesses.get(leaf).map_or(&[][..], Vec::as_slice);
                 let mut shared: Vec<&Reached> =
                     all.iter().filter(is_owned).filter(|reached| !is_unshared(compared, claim, reached, all)).collect();
+                shared.retain(|reached| !self.is_run_by_guarded(after, claim, reached));
                 if is_optional(compared, &claim.mutex) {
                     let held: BTreeSet<_> = shared.iter().filter(|own| holds(compared, own, &claim.mutex)).map(|own| &own.stack).collect();
                     shared.retain(|own| holds(compared, own, &claim.mutex) || !held.contains(&own.stack));
@@ -107,6 +108,15 @@ impl Claims {
             }
         }
         None
+    }
+
+    /// Whether an access is to an argument of a function that only guarded data is given, as a sorted vector is its comparator.
+    /// The function then runs when that data is used, and those uses are covered on their own account.
+    fn is_run_by_guarded(&self, version: &Version<'_>, claim: &Claim, reached: &Reached) -> bool {
+        let entry = reached.stack[0].function;
+        let is_guarded = |name: Name| self.claims.values().flatten().any(|own| own.mutex == claim.mutex && own.owner == name);
+        reached.access().is_some_and(|(at, _)| matches!(at.root, Root::Parameter(_)))
+            && version.is_given_only_to(entry, |object| object.names().any(is_guarded))
     }
 
     pub(super) fn race_left(&self, compared: &Compared<'_>, patched: &Witness) -> Option<Refusal> {
@@ -173,7 +183,8 @@ fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &
         let own = &code.functions[function];
         let is_of_object = own.outline.role != Role::Plain && at.names().any(|name| name.record() == Some(&own.scope));
         let is_entered_for_it = own.outline.role != Role::Plain && function == reached.stack[0].function && at.root == Root::Parameter(0);
-        let manages = |act: &Act| match act {
+        let manages = |site: &Site| match &site.act {
+            Act::Initialize { .. } if site.stack.iter().skip(1).any(|callee| version.initializes_lazily(callee.function)) => false,
             Act::Initialize { mutex, .. } | Act::Destroy(mutex) => compared.guards.name(mutex).as_ref() == Some(&claim.mutex),
             Act::Free(block) => {
                 block.hops.len() == 1
@@ -183,7 +194,7 @@ fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &
             }
             _ => false,
         };
-        is_of_object || is_entered_for_it || (&*own.symbol != "main" && version.facts[function].sites.iter().any(|site| manages(&site.act)))
+        is_of_object || is_entered_for_it || (&*own.symbol != "main" && version.facts[function].sites.iter().any(manages))
     };
     // Set-up and tear-down of a module: what ran only before or after the threads, and does not depend on what it finds.
     let is_alone = |function: FunctionId| compared.witness.ran.get(&*code.functions[function].symbol) == Some(&false);

@@ -29,6 +29,27 @@ fn coverage_spares_the_initializer_of_a_global() {
 }
 
 #[test]
+fn coverage_does_not_spare_the_callers_of_a_lazy_initializer() {
+    let sandbox = built(&format!(
+        "cp '{}/tests/patches/lazy_siblings.c' .; atomfix cc -g -pthread lazy_siblings.c -o app",
+        env!("CARGO_MANIFEST_DIR")
+    ));
+    let locked = |body: &str| format!("  prepare();\n  pthread_mutex_lock(&m);\n{body}  pthread_mutex_unlock(&m);\n");
+    let [file, console] = ["  width = 0;\n  outputs = outputs | 2;\n  width = n;\n", "  outputs = outputs | 1;\n"];
+    let prepared = |body: &str| format!("{body}  prepare();\n");
+    let in_file = ("lazy_siblings.c", &*prepared(file), &*locked(file));
+    refuses(&sandbox, &[in_file], &["coverage: ", "use_console"]);
+    accepts(&sandbox, &[in_file, ("lazy_siblings.c", &prepared(console), &locked(console))]);
+}
+
+#[test]
+fn a_lock_of_two_kinds_a_singleton_and_an_older_race_refuse_no_right_patch() {
+    let (sandbox, add) = (built("atomfix c++ -g -pthread kinds.cpp -o app"), "    count = count + 1;\n");
+    accepts(&sandbox, &[("kinds.cpp", add, &format!("    acquire(&lock);\n{add}    release(&lock);\n"))]);
+    refuses(&sandbox, &[("kinds.cpp", add, &format!("    acquire(&lock);\n{add}"))], &["order: ", "locked on a path"]);
+}
+
+#[test]
 fn coverage_is_also_judged_by_the_race_detector() {
     let source = "sed -i 's/^  add(NULL);/  add(NULL); volatile int seen = cache.count; (void)seen;/' cache_test.c";
     let sandbox = built(&format!("{source}; atomfix cc -g -pthread cache.c cache_test.c -o app"));
@@ -207,6 +228,14 @@ fn an_early_timer_refuses_no_right_patch_and_excuses_no_sleep() {
     tried(&sandbox, &[("impatient.c", store, &locked)]).has(0, &["my.patch: verified"]);
     let sleeping = [store, "  nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);\n"].concat();
     refuses(&sandbox, &[("impatient.c", store, &sleeping)], &["failure: the patch leaves a failure: assert"]);
+}
+
+#[test]
+fn a_comparator_that_the_guarded_list_keeps_runs_under_its_mutex() {
+    let sandbox = built("atomfix cc -g -pthread sorted.c -o app");
+    let body = "  entry->rank = rank;\n  list_insert(&registry.entries, entry);\n";
+    let locked = format!("  pthread_mutex_lock(&registry.mutex);\n{body}  pthread_mutex_unlock(&registry.mutex);\n");
+    accepts(&sandbox, &[("sorted.c", body, &locked)]);
 }
 
 #[test]

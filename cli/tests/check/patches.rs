@@ -175,6 +175,8 @@ mechanisms! {
     no_write_comes_under_a_mutex_that_is_held_to_wait_for_it: "spin_under_lock.c",
     a_counter_under_two_mutexes_becomes_atomic: "split_counter.c",
     a_section_begins_after_the_initialization_of_its_mutex: "late_init.c",
+    another_caller_of_a_lazy_initializer_gets_the_lock_too: "lazy_siblings.c",
+    an_unlock_through_a_pointer_is_known_from_traces: "lock_table.c",
     a_mutex_is_named_through_a_member_of_a_nested_class: "nested_notifier.cpp",
     a_recursive_mutex_is_taken_earlier_though_a_caller_holds_it: "recursive.c",
     a_new_mutex_is_of_the_projects_class_though_the_test_takes_none: "own_mutex.cpp",

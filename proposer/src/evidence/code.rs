@@ -1,8 +1,8 @@
 //! The program's functions beside their source: where a node stands, and what the calls in some statements may do.
 //!
-//! Only direct calls are followed; exploration finds out about the others.
+//! Only direct calls are followed; traces and exploration find out about the others.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{Blocking, SyncOp};
@@ -32,6 +32,8 @@ pub struct Code<'a> {
     pub(super) by_name: BTreeMap<String, usize>,
     /// The effects of each function.
     pub(super) summaries: OnceCell<Vec<Effects>>,
+    /// What traces show of calls through pointers.
+    pub(super) traced: RefCell<BTreeMap<Point, Effects>>,
     /// For each function, those that it calls, and its calls that synchronize or block.
     calls: Vec<(BTreeSet<usize>, Vec<&'a Call>)>,
     /// For each function that gets no frame, whether it may call the user's code.
@@ -59,6 +61,7 @@ impl<'a> Code<'a> {
             is_users: program.functions.iter().map(|function| !is_standard_library(&function.name)).collect(),
             by_name: program.functions.iter().map(Function::call_name).zip(0..).collect(),
             summaries: OnceCell::new(),
+            traced: RefCell::default(),
             by_file: BTreeMap::new(),
             calls: Vec::new(),
             calls_out: Vec::new(),
@@ -237,7 +240,7 @@ impl<'a> Code<'a> {
             Callee::Indirect(_) | Callee::OneOf(_) => true,
             Callee::Assembly => false,
         };
-        self.call(point).is_some_and(is_callback)
+        self.call(point).is_some_and(is_callback) && self.traced_locking(point) == Effects::NONE
     }
 }
 

@@ -39,8 +39,25 @@ impl<'a> Code<'a> {
     pub(crate) fn effects_at(&self, point: Point) -> Effects {
         match self.call(point).map(|call| &call.callee) {
             Some(Callee::Direct(name)) => self.of_linkage_name(name),
-            _ => Effects::NONE,
+            _ => self.traced_locking(point),
         }
+    }
+
+    /// Notes that a trace has something happen below the calls of a stack.
+    pub(super) fn note_traced(&self, stack: &[Point], effects: Effects) {
+        let is_indirect =
+            |point: &&Point| self.call(**point).is_some_and(|call| matches!(call.callee, Callee::Indirect(_) | Callee::OneOf(_)));
+        for &point in stack.iter().filter(is_indirect) {
+            let mut traced = self.traced.borrow_mut();
+            let known = traced.entry(point).or_default();
+            *known = *known | effects;
+        }
+    }
+
+    /// The effect of a call through a pointer that only ever released a mutex, as that of a table of lock functions does. One that only
+    /// acquired may be a callback that a failure has cut short.
+    pub(super) fn traced_locking(&self, point: Point) -> Effects {
+        self.traced.borrow().get(&point).copied().filter(|effects| *effects == Effects::RELEASES).unwrap_or_default()
     }
 
     /// Whether an object of a type releases a mutex when it is destroyed.

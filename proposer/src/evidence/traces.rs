@@ -14,6 +14,7 @@ use model::trace::{Kind, Operation, Record};
 use predictor::execution::{Clock, Event, EventId, Execution, Section};
 
 use super::code::{Code, Point};
+use super::effects::Effects;
 use super::observed::{Access, Acquisition, Conflict, End, Moment, Observed, Stack};
 
 /// Of a larger access, only so many bytes are compared.
@@ -198,12 +199,14 @@ impl Replay<'_, '_> {
             let [old, new] = [own, *self.first_acquisition.entry(section.lock).or_insert(own)].map(|n| acquisitions[n].mutex);
             acquisitions.iter_mut().filter(|other| old != new && other.mutex == old).for_each(|other| other.mutex = new);
             self.acquired.insert(time, own);
+            self.code.note_traced(stack, Effects::ACQUIRES);
             let unlocks = self.unlocks.entry(section.lock).or_default();
             let gap = unlocks.get(&id).filter(|(own, _)| unlocks.values().any(|(other, _)| other > own));
             self.read.gaps.extend(gap.map(|(_, unlock)| [unlock.clone(), stack.clone()]));
         }
         if let Some((section, &n)) = closed.and_then(|section| Some((section, self.acquired.get(&section.since)?))) {
             self.unlocks.entry(section.lock).or_default().insert(id, (time, stack.clone()));
+            self.code.note_traced(stack, Effects::RELEASES);
             match kind.locking() {
                 Some(Locking::Wait) => acquisitions[n].waits = true,
                 _ => _ = acquisitions[n].releases.insert(stack.clone()),

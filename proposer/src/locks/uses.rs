@@ -11,6 +11,7 @@ use super::idiom::{self, Operation};
 use super::mutex::{Home, Mutex};
 use super::owners::enclosing_fields;
 use super::section;
+use super::setup::Setup;
 use super::snapshot::snapshot;
 use super::waiters::Waiters;
 use crate::draft::{Case, Siblings, function_of};
@@ -28,7 +29,7 @@ pub(super) struct Uses<'c, 'a> {
     mutex: &'c Mutex<'a>,
     /// In the order of the text.
     all: Vec<Item<'a>>,
-    /// Uses of any data that races in this bug, as the bitcode has them: also those in macros.
+    /// Uses of any data that races, as the bitcode has them: also those in macros.
     compiled: Vec<(&'a Place, Item<'a>)>,
     /// The functions that take the mutex, or will.
     takers: Vec<Item<'a>>,
@@ -43,6 +44,11 @@ impl<'c, 'a> Uses<'c, 'a> {
         let is_locked = |n: &usize| observed.accesses[*n].held.iter().any(|&own| Some(observed.acquisitions[own].mutex) == mutex.observed);
         let (locked, unlocked): (Vec<usize>, Vec<usize>) = (0..observed.accesses.len()).partition(is_locked);
         let [locked, unlocked] = [locked, unlocked].map(|all| all.into_iter().flat_map(frames).collect::<BTreeSet<Point>>());
+        // If a function that races also initializes the mutex, that happens on first use, and others that do it may race too.
+        let innermost = observed.races().filter(|(own, _)| own.sync.is_none()).filter_map(|(own, _)| Some(own.stack.last()?.0));
+        let initializes =
+            |f: usize| code.definition(f).and_then(Run::body).is_some_and(|body| code.effects(body).has(Effects::INITIALIZES));
+        let is_lazy = innermost.collect::<BTreeSet<_>>().into_iter().any(initializes);
         let needs_mutex = |variable: Option<Variable<'a>>, named: Item<'a>| {
             let (function, run) = (named.function()?, Run::around(named.file, &named.bytes())?);
             let (points, effects) = (code.points(run), code.effects(Run::body(function)?));
@@ -54,7 +60,7 @@ impl<'c, 'a> Uses<'c, 'a> {
                 .is_some_and(|class| mutex.idiom.unlock.is_none() && !named.class().is_some_and(|own| derives(code.sources, own, class)));
             // No other thread runs yet, or any more.
             let is_alone = is_structor(function)
-                || effects.has(Effects::INITIALIZES)
+                || (effects.has(Effects::INITIALIZES) && !is_lazy)
                 || variable.is_some_and(|own| allocates(code, function, own))
                 || ((is_client || effects.has(Effects::STARTS | Effects::JOINS)) && has(&unlocked));
             let is_read = !named.ancestors().any(|item| item.is("sizeof_expression") || item.is("decltype"));
@@ -83,6 +89,7 @@ impl<'c, 'a> Uses<'c, 'a> {
     /// function that has one would keep the bug.
     pub(super) fn guard(&self, sections: &[Run<'a>], widens: bool, waiters: &Waiters<'a>) -> Siblings<'a> {
         let (code, mut found) = (self.case.code, Siblings::default());
+        let setup = Setup::of(self.case, self.mutex);
         let under = called_by(code, sections.iter().flat_map(|run| run.statements()).collect());
         let is_open = |named: &Item<'a>| {
             sections.iter().all(|run| !run.contains(*named)) && !named.function().is_some_and(|own| under.has(code, own))
@@ -104,10 +111,15 @@ impl<'c, 'a> Uses<'c, 'a> {
                 if code.calls_foreign(run) {
                     return snapshot(code, mutex, run, &within, &mut edits).is_some();
                 }
+                let (mut after_setup, path) = (run, mutex.at(code, run).map(|idiom| idiom.mutex).unwrap_or_default());
+                if setup.precede(&path, &mut after_setup, &mut edits).is_err() {
+                    return false;
+                }
                 let is_apart = |held: Run<'a>| all.iter().all(|other| *other == run || !other.overlaps(held));
                 let is_quiet = |held: Run<'a>| self.is_quiet(grown.map_or(held, |(_, added)| added), sections);
                 let is_safe = |held: Run<'a>| is_apart(held) && is_quiet(held) && waiters.allow(code, held).is_ok();
-                !within.iter().any(|&named| escapes(named)) && section::hold(code, mutex, run, &all, &mut edits).is_some_and(is_safe)
+                !within.iter().any(|&named| escapes(named))
+                    && section::hold(code, mutex, after_setup, &all, &mut edits).is_some_and(is_safe)
             };
             if !runs.is_empty() && runs.iter().all(guard) {
                 found.edits.extend(edits);
@@ -204,10 +216,10 @@ fn places<'a>(code: &Code<'a>, (f, node): Point) -> impl Iterator<Item = &'a Pla
     plain.map(|access| &access.place).filter(|place| !matches!(place, Place::Pointer { .. }))
 }
 
-/// The accesses of all the project's functions to the memory that races in a bug.
+/// The accesses of all the project's functions to memory that races.
 fn compiled_uses<'a>(case: &Case<'a>) -> Vec<(&'a Place, Item<'a>)> {
-    let Case { code, observed, suspect, .. } = case;
-    let races = suspect.conflicts(observed).into_iter().filter(|conflict| !conflict.is_locked).flat_map(|conflict| conflict.accesses);
+    let Case { code, observed, .. } = case;
+    let races = observed.conflicts.iter().filter(|conflict| !conflict.is_locked).flat_map(|conflict| conflict.accesses);
     let racing: BTreeSet<&Place> = races.filter_map(|n| observed.accesses[n].stack.last()).flat_map(|&point| places(code, point)).collect();
     let used = |point: Point| {
         let place = places(code, point).find(|place| racing.contains(place))?;

@@ -1,4 +1,4 @@
-//! Copies a variable to a local before the unlock, where a function uses it under the mutex and reads it again afterwards.
+//! Copies a variable to a local before the unlock, where a function reads it just after its critical section.
 
 use crate::draft::{Draft, function_of, listed};
 use crate::evidence::code::Code;
@@ -10,7 +10,7 @@ use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
 
-/// Reads of one expression after a critical section that used it.
+/// Reads of one expression after a critical section.
 struct Stale<'a> {
     /// The unlock, or the block of the guard.
     end: Item<'a>,
@@ -24,10 +24,10 @@ pub(crate) fn copy_before_unlock<'a>(code: &Code<'a>, observed: &Observed) -> Op
         let token = code.token(point)?;
         let shared = |named: Item<'a>| Variable::of(code.sources, named).filter(|own| own.is_global() || own.owner().is_some());
         let mut names = [code.accessed(point), Some(token.expression())].into_iter().flatten();
-        let (named, variable) = names.find_map(|named| stale(code, named).and(shared(named)).map(|variable| (named, variable)))?;
+        let (named, variable) = names.find_map(|named| stale(code, named, true).and(shared(named)).map(|variable| (named, variable)))?;
         let is_value = !matches!(variable.of_type().shape, Shape::Array | Shape::Atomic) && !variable.of_type().is(&["unique_ptr"]);
         let mut all: Vec<Stale<'a>> =
-            variable.uses(code.sources).into_iter().filter(|_| is_value).filter_map(|own| stale(code, own)).collect();
+            variable.uses(code.sources).into_iter().filter(|_| is_value).filter_map(|own| stale(code, own, own == named)).collect();
         all.dedup_by_key(|own| own.end);
         let (mut edits, name, first) = (Edits::default(), variable.name.text(), all.first()?.end);
         for Stale { end, reads } in &all {
@@ -52,7 +52,8 @@ pub(crate) fn copy_before_unlock<'a>(code: &Code<'a>, observed: &Observed) -> Op
     })
 }
 
-fn stale<'a>(code: &Code<'a>, read: Item<'a>) -> Option<Stale<'a>> {
+/// A read that is not known to race counts only if its section uses the variable too.
+fn stale<'a>(code: &Code<'a>, read: Item<'a>, races: bool) -> Option<Stale<'a>> {
     let (function, is_same) = (read.function()?, |item: &Item<'a>| item.kind() == read.kind() && item.text() == read.text());
     let guard_in = |block: Item<'a>| block.children().into_iter().find(|&own| idiom::operation(code, own) == Some(Operation::Guard));
     let is_edge = |item: &Item<'a>| idiom::operation(code, *item).is_some() || (item.is("compound_statement") && guard_in(*item).is_some());
@@ -62,7 +63,8 @@ fn stale<'a>(code: &Code<'a>, read: Item<'a>) -> Option<Stale<'a>> {
         Some(Operation::Unlock) => {
             let mutex = idiom::mutex_of(code, end);
             let idiom = Idiom { lock: String::new(), unlock: Some(end.text().to_owned()), mutex: mutex.to_owned() };
-            function.descendants().into_iter().filter(is_same).any(|own| own.end() <= end.start() && idiom.is_held_before(code, own))
+            races
+                || function.descendants().into_iter().filter(is_same).any(|own| own.end() <= end.start() && idiom.is_held_before(code, own))
         }
         Some(_) => false,
         None => end.descendants().iter().any(is_same) && end.children().pop().is_some_and(|last| !Run::from(last).ends_in_jump()),

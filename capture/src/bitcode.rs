@@ -8,6 +8,8 @@
 
 use object::{Object, ObjectSection};
 
+use super::arguments::unsanitized;
+
 /// Where clang puts bitcode.
 pub(super) const CLANG_SECTION: &str = ".llvmbc";
 /// What the driver renames it to: of the same length, and unknown to other tools.
@@ -84,6 +86,7 @@ fn commands(section: &[u8]) -> Vec<Vec<String>> {
         while command.last().is_some_and(String::is_empty) {
             command.pop();
         }
+        unsanitized::forget(command);
     }
     commands
 }

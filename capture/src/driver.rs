@@ -21,7 +21,7 @@ use std::process::{Command, ExitStatus};
 
 use serde::{Deserialize, Serialize};
 
-use super::arguments::{self, Additions, Linker, Stage};
+use super::arguments::{self, Additions, Linker, Stage, unsanitized};
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION};
 use super::toolchain::{self, Tool};
 use super::{CaptureError, Language, own_header, response, section};
@@ -65,7 +65,9 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     let mut command = Command::new(&compiler);
     // The last of them ends the range in which unused arguments get no warning.
     let (last, first) = additions.before.split_last().unzip();
-    command.args(first.unwrap_or_default()).args(&additions.warnings).args(last);
+    let list = own_header::folder_with(unsanitized::LIST).filter(|_| additions.stage != Stage::Neither);
+    let marks = list.map(|folder| unsanitized::additions(&expanded, &folder)).unwrap_or_default();
+    command.args(first.unwrap_or_default()).args(&additions.warnings).args(marks).args(last);
     if let Some(folder) = own_header::missing_folder(&expanded) {
         command.arg("-idirafter").arg(folder);
     }

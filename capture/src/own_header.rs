@@ -17,10 +17,15 @@ const SEARCHED_ANYWAY: [&str; 2] = ["/usr/include", "/usr/local/include"];
 
 /// The folder that a call lacks, if any. Response files are already expanded.
 pub(super) fn missing_folder(arguments: &[OsString]) -> Option<PathBuf> {
-    let program = env::current_exe().ok()?;
-    // An installation has it in PREFIX/bin, a checkout in target/PROFILE.
-    let own = program.ancestors().skip(2).take(2).map(|top| top.join("include")).find(|folder| folder.join(HEADER).is_file())?;
+    let own = folder_with(HEADER)?;
     (!SEARCHED_ANYWAY.iter().any(|folder| own == Path::new(folder)) && is_lacking(arguments)).then_some(own)
+}
+
+/// Our own include folder, if it has this file.
+pub(super) fn folder_with(file: &str) -> Option<PathBuf> {
+    let program = env::current_exe().ok()?;
+    // An installation has the program in PREFIX/bin, a checkout in target/PROFILE.
+    program.ancestors().skip(2).take(2).map(|top| top.join("include")).find(|folder| folder.join(file).is_file())
 }
 
 /// Follows the includes of the sources through the folders that the user names.

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::arguments::KEPT_WARNING;
+use super::arguments::{KEPT_WARNING, unsanitized};
 use super::open::Unit;
 use super::toolchain::{self, Tool};
 use super::{CaptureError, command};
@@ -58,7 +58,7 @@ fn to_bitcode(unit: &Unit, source: &str, more: &[OsString], warnings: &[&str], s
     let out = scratch.join("recompiled.bc");
     let mut clang = front_end(unit, source, more, warnings)?;
     // As when it was captured. With `optnone`, its functions would get other keys.
-    clang.arg("-disable-O0-optnone");
+    clang.args(["-disable-O0-optnone", unsanitized::MARK]);
     let said = command::output(clang.args(["-emit-llvm-bc", "-disable-llvm-passes", "-o"]).arg(&out), "clang", source)?.stderr;
     let bitcode = fs::read(&out).map_err(|source| CaptureError::Read { path: out, source })?;
     Ok((bitcode, String::from_utf8_lossy(&said).into_owned()))

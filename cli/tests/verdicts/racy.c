@@ -14,10 +14,12 @@ int hits, seen;
 #define IS(text) !strcmp(name, text)
 static void count(void) { hits++; }
 __attribute__((disable_sanitizer_instrumentation)) static void count_unchecked(void) { hits++; }
+__attribute__((no_sanitize("thread"))) static void count_unsanitized(void) { hits++; }
 static void *work(void *unused) {
   pthread_mutex_lock(&mutex);
   if (IS("ignored")) AnnotateIgnoreWritesBegin(0, 0);
   if (IS("exempt")) count_unchecked();
+  else if (IS("unsanitized")) count_unsanitized();
   else count();
   if (IS("ignored")) AnnotateIgnoreWritesEnd(0, 0);
   pthread_mutex_unlock(&mutex);

@@ -18,6 +18,7 @@ use model::pair::Rw;
 use super::granules::Granules;
 pub use super::weak_orders::TooWeak;
 use super::weak_orders::{Clocks, too_weak};
+use crate::base::threads::MAX_THREADS;
 use crate::memory::happens_before::links;
 use crate::memory::{Clock, Link};
 
@@ -65,13 +66,34 @@ pub struct Races {
     releasing: Option<ThreadId>,
 }
 
+/// An earlier access, in 16 bytes.
 #[derive(Clone, Copy, Debug)]
 struct Past {
-    party: Party,
+    site: SiteKey,
     /// Its thread's own time.
     time: u32,
+    thread: u8,
+    rw: Rw,
+    atomic: bool,
     /// Bits: which of the eight bytes.
     bytes: u8,
+}
+
+const _: () = assert!(MAX_THREADS <= 1 << u8::BITS);
+
+impl Past {
+    fn new(party: Party, time: u32, bytes: u8) -> Self {
+        Self { site: party.site, time, thread: party.thread.0.to_le_bytes()[0], rw: party.rw, atomic: party.atomic, bytes }
+    }
+
+    fn party(self) -> Party {
+        Party { thread: ThreadId(self.thread.into()), site: self.site, rw: self.rw, atomic: self.atomic }
+    }
+
+    /// Whether the later of the two races with all that the earlier does, on the same bytes.
+    fn is_like(self, other: Self) -> bool {
+        self.thread == other.thread && self.atomic == other.atomic && self.rw.writes() == other.rw.writes()
+    }
 }
 
 impl Races {
@@ -112,8 +134,8 @@ impl Races {
     }
 
     fn race(&mut self, first: Past, second: Party) -> Option<Race> {
-        let race = Race { first: first.party, second };
-        let is_new = self.sites.insert((first.party.site, second.site));
+        let race = Race { first: first.party(), second };
+        let is_new = self.sites.insert((first.site, second.site));
         self.found.extend(is_new.then_some((race, first.time, self.links.len())));
         is_new.then_some(race)
     }
@@ -159,6 +181,7 @@ impl Races {
     }
 
     /// Notes an access, and says with which earlier one it races, unless their sites have raced before in this execution.
+    #[inline]
     pub fn access(&mut self, party: Party, range: Range) -> Option<Race> {
         // An atomic write happens before whatever acquires from it, though its thread's clock has moved on.
         let is_release = self.releasing.take() == Some(party.thread) && party.atomic;
@@ -172,14 +195,17 @@ impl Races {
         for granule in first..=last {
             let bytes = covered(range, granule);
             let past = self.memory.at(granule);
+            let new = Past::new(party, time, bytes);
+            // Most memory is one thread's. An entry for the same bytes is then renewed in place, and nothing else changes.
+            if past.iter().all(|past| past.thread == new.thread)
+                && let Some(same) = past.iter_mut().find(|past| past.is_like(new) && past.bytes == bytes)
+            {
+                *same = new;
+                continue;
+            }
             race = race.or_else(|| clash(past, bytes, party, clock));
-            let replaced = |past: &Past| {
-                let same =
-                    past.party.thread == party.thread && past.party.atomic == party.atomic && past.party.rw.writes() == party.rw.writes();
-                same && past.bytes & !bytes == 0
-            };
-            past.retain(|past| !replaced(past));
-            past.push(Past { party, time, bytes });
+            past.retain(|past| !(past.is_like(new) && past.bytes & !bytes == 0));
+            past.push(new);
         }
         self.race(race?, party)
     }
@@ -188,9 +214,10 @@ impl Races {
 /// The first earlier access to some of these bytes that no order puts before this one.
 fn clash(past: &[Past], bytes: u8, party: Party, clock: &Clock) -> Option<Past> {
     let clashes = |past: &&Past| {
-        let conflict = past.party.rw.writes() || party.rw.writes();
-        let plain = !past.party.atomic || !party.atomic;
-        let ordered = past.party.thread == party.thread || clock.get(past.party.thread) >= past.time;
+        let conflict = past.rw.writes() || party.rw.writes();
+        let plain = !past.atomic || !party.atomic;
+        let thread = past.party().thread;
+        let ordered = thread == party.thread || clock.get(thread) >= past.time;
         past.bytes & bytes != 0 && conflict && plain && !ordered
     };
     past.iter().find(clashes).copied()

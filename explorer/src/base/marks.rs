@@ -3,7 +3,7 @@
 use core::fmt::Debug;
 
 use model::event::Event;
-use model::ids::ThreadId;
+use model::ids::{SiteKey, ThreadId};
 
 /// The properties of a thread's position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -18,4 +18,9 @@ pub struct Marks {
 pub trait Locate: Debug {
     /// The marks of a thread that is stopped at `event`.
     fn marks(&self, thread: ThreadId, event: &Event) -> Marks;
+
+    /// Whether a sampler holds a thread at this site until another one comes to conflict with it.
+    fn is_aimed_at(&self, _site: SiteKey) -> bool {
+        false
+    }
 }

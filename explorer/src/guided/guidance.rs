@@ -16,9 +16,10 @@ use alloc::vec::Vec;
 
 use model::ids::{FunctionId, SiteKey};
 
+use super::aim::aiming;
 use super::ordered::Ordered;
 use super::priority::{Keep, Order, Priority, Reach};
-use super::stacks::{Calls, Impact, Site};
+use super::stacks::{AIMED, Calls, Impact, Site};
 use super::trust::trusting;
 use crate::base::marks::Locate;
 use crate::interface::budget::Budget;
@@ -39,6 +40,12 @@ pub struct Guidance {
 }
 
 impl Guidance {
+    /// Has a sampler run the accesses at the sites of a data race back to back.
+    #[must_use]
+    pub fn aimed_at(sites: &[SiteKey]) -> Self {
+        Self { priority: None, sites: sites.iter().map(|&site| (site, AIMED)).collect() }
+    }
+
     /// The strategy, which learns from `code` where threads are. In place of the portfolio it is a search of atomic blocks, which
     /// gives up if it cannot cover the program.
     #[must_use]
@@ -47,7 +54,7 @@ impl Guidance {
             (Some(priority), _) => trusting(Box::new(Ordered::new(priority, config.preemptions, code.clone())), code),
             (None, Name::ExitBlock(variant)) => Box::new(ExitBlock::new(variant).trusting(code)),
             (None, Name::Portfolio) => Box::new(ExitBlock::new(Variant::ReadWriteDeadlocks).trusting(code).while_disciplined()),
-            (None, _) => trusting(config.build(), code),
+            (None, _) => aiming(trusting(config.build(), code.clone()), code),
         };
         Box::new(Budget::new(strategy, config.executions.unwrap_or(u64::MAX)))
     }

@@ -1,5 +1,6 @@
-//! Searches that are guided by where threads are in the source: in changed code, or in trusted code.
+//! Searches that are guided by where threads are in the source: in changed code, in trusted code, or at a data race.
 
+mod aim;
 mod guidance;
 mod ordered;
 mod priority;

@@ -26,6 +26,9 @@ pub struct Site {
     pub trusted: bool,
 }
 
+/// One side of a data race. It stands in no function of the program, which tells it from a site that a change impacts.
+pub(super) const AIMED: Site = Site { function: FunctionId(u32::MAX), calls: Calls::Nothing, impact: Impact::Here, trusted: false };
+
 /// Which of the user's functions a site may call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Calls {
@@ -117,6 +120,10 @@ impl Locate for Stacks {
         let top = self.with_stack(thread, |stack| stack.frames().last().copied()).filter(|_| !has_returned);
         top.map(|top| Marks { impacted: top.impacted_on_stack || top.site.impact == Impact::Here, trusted: top.trusted })
             .unwrap_or_default()
+    }
+
+    fn is_aimed_at(&self, site: SiteKey) -> bool {
+        self.sites.get(&site) == Some(&AIMED)
     }
 }
 

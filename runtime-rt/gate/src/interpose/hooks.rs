@@ -86,6 +86,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
         signals::end_hanging(engine);
     }
     if !place.always && quick::in_full(engine, fiber, (range, rw, site), frame) {
+        if place.checks == Checks::All {
+            engine.note_access(party, range);
+        }
         return false;
     }
     if fiber.is_full(frame) {
@@ -232,6 +235,8 @@ extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame:
     if let Some(range) = whole(address, length) {
         if kind & KIND_ATOMIC != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site))) {
             access(engine, range, kind, SiteKey(site), frame);
+        } else if kind & KIND_UNCHECKED == 0 {
+            engine.note_quick(range, rw(kind), SiteKey(site));
         }
     } else if kind & KIND_ATOMIC != 0 {
         engine.note_order(address, rw(kind));
@@ -241,7 +246,10 @@ extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame:
 extern "C" fn gate_read(address: u64, length: u64, number: u32, site: u64, frame: usize) -> u64 {
     const READ: u32 = Rw::Read as u32;
     match running().zip(whole(address, length)) {
-        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site))) => address,
+        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site))) => {
+            engine.note_quick(range, Rw::Read, SiteKey(site));
+            address
+        }
         Some((engine, range)) if access(engine, range, READ, SiteKey(site), frame) => {
             // A string may have another length by now.
             let now = whole(address, length).unwrap_or(range);

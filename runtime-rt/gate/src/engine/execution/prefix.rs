@@ -19,6 +19,11 @@ pub(crate) fn end(engine: &Engine) {
     }
 }
 
+/// Whether something follows an execution from its first access on.
+fn is_watched(engine: &Engine) -> bool {
+    engine.points.wants_each.get() || engine.races.is_on.get()
+}
+
 fn is_to_be_kept(engine: &Engine) -> bool {
     let here = 0_u8;
     engine.with_current(|fiber| fiber.ordinal() >= SPELL)
@@ -26,7 +31,7 @@ fn is_to_be_kept(engine: &Engine) -> bool {
         && engine.execution.prefix.borrow().is_none()
         && engine.model.borrow().calls() == 0
         && engine.syscalls.names.borrow().0.is_empty()
-        && !engine.points.wants_each.get()
+        && !is_watched(engine)
         && !engine.points.habits.has(Habit::Interrupts)
 }
 
@@ -68,7 +73,7 @@ fn load(engine: &Engine) {
 /// Before an execution: forgets a prefix that would now run otherwise.
 #[inline]
 pub(super) fn review(engine: &Engine) {
-    let is_stale = |prefix: &Prefix| prefix.habits != engine.points.habits.all() || engine.points.wants_each.get();
+    let is_stale = |prefix: &Prefix| prefix.habits != engine.points.habits.all() || is_watched(engine);
     if engine.execution.prefix.borrow().as_ref().is_some_and(is_stale) {
         forget(engine);
     }

@@ -2,7 +2,7 @@
 //!
 //! Spin loops are looked for at all steps and calls, but at other accesses only in *spells*: a thread's first accesses, and as many again
 //! now and then. Outside a spell such an access is only counted and noted in the shadow. Spells follow from the thread's count of accesses
-//! alone, so a replay, which never takes the quick way, finds the same loops.
+//! alone, so a replay, which never takes the quick way, finds the same loops. The hooks tell the race detector of such an access too.
 
 use model::event::Range;
 use model::ids::SiteKey;
@@ -20,8 +20,7 @@ const PERIOD: u64 = 1 << 19;
 
 /// Whether anything wants to be told of each access in the execution that begins.
 pub(crate) fn is_each_access_wanted(engine: &Engine) -> bool {
-    engine.races.is_on.get()
-        || engine.search.trace_file.get().is_some()
+    engine.search.trace_file.get().is_some()
         || engine.search.guide.is_on()
         || engine.recorder.borrow().points.is_some()
         || engine.points.tells_all.get()

@@ -6,7 +6,7 @@ use explorer::memory::Link;
 use explorer::races::Party;
 use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE};
 use model::event::{Event, EventKind, Range};
-use model::ids::ThreadId;
+use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::instance::Engine;
@@ -78,6 +78,20 @@ impl Engine {
         {
             self.races.found.borrow_mut().push(race);
         }
+    }
+
+    /// In a fiber: a plain access has taken the quick way.
+    #[inline(always)]
+    pub(crate) fn note_quick(&self, range: Range, rw: Rw, site: SiteKey) {
+        if self.races.is_on.get() {
+            self.note_plain(range.address, range.length, rw, site);
+        }
+    }
+
+    /// Its arguments fit into registers, so that a hook can jump here and needs no frame.
+    #[inline(never)]
+    fn note_plain(&self, address: u64, length: u32, rw: Rw, site: SiteKey) {
+        self.note_access(Party { thread: self.current(), site, rw, atomic: false }, Range { address, length });
     }
 
     /// In a fiber: a block is about to be given back.

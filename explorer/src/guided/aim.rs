@@ -1,0 +1,92 @@
+//! Aims a sampler at a data race, after Sen, "Race Directed Random Testing of Concurrent Programs".
+//!
+//! A thread that comes to one of the race's sites is held there while others can run. Once two held threads conflict, the sampler
+//! chooses between them, so the accesses run back to back in either order.
+
+use alloc::boxed::Box;
+use alloc::rc::Rc;
+
+use crate::base::dependence::dependent;
+use crate::base::marks::Locate;
+use crate::base::threads::ThreadSet;
+use crate::interface::around::{Around, Change};
+use crate::interface::strategy::{Choice, Point, Strategy};
+
+/// A held thread goes on after so many steps of others, which may be polling for it.
+const PATIENCE: u32 = 2000;
+
+struct Aiming {
+    code: Rc<dyn Locate>,
+    /// Steps since a held thread last ran.
+    waited: u32,
+}
+
+pub(super) fn aiming(inner: Box<dyn Strategy>, code: Rc<dyn Locate>) -> Box<dyn Strategy> {
+    Box::new(Around::changing(inner, Aiming { code, waited: 0 }))
+}
+
+impl Aiming {
+    /// The threads among which the sampler chooses.
+    fn allowed(&self, point: &Point<'_>, held: &ThreadSet) -> ThreadSet {
+        let conflict = |one, other| one != other && point.event(one).zip(point.event(other)).is_some_and(|(a, b)| dependent(a, b));
+        let met: ThreadSet = held.iter().filter(|&one| held.iter().any(|other| conflict(one, other))).collect();
+        let others: ThreadSet = point.enabled.difference(held).iter().filter(|&thread| point.is_eager(thread)).collect();
+        match () {
+            () if !met.is_empty() => met,
+            () if self.waited >= PATIENCE => *held,
+            () if others.is_empty() => *point.enabled,
+            () => others,
+        }
+    }
+}
+
+impl Change for Aiming {
+    fn begin(&mut self, inner: &mut dyn Strategy) -> bool {
+        self.waited = 0;
+        inner.begin()
+    }
+
+    fn choose(&mut self, inner: &mut dyn Strategy, point: &Point<'_>) -> Choice {
+        let is_at_race = |&thread: &_| point.event(thread).and_then(|event| event.site).is_some_and(|site| self.code.is_aimed_at(site));
+        let held: ThreadSet = point.enabled.iter().filter(is_at_race).collect();
+        if held.is_empty() {
+            return inner.choose(point);
+        }
+        let choice = inner.choose(&Point { enabled: &self.allowed(point, &held), ..*point });
+        self.waited = if matches!(choice, Choice::Run(thread) if held.contains(thread)) { 0 } else { self.waited + 1 };
+        choice
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::ids::SiteKey;
+
+    use crate::fake::explore::explore;
+    use crate::fake::machine::Outcome;
+    use crate::fake::program::parse;
+    use crate::guided::{Guidance, Stacks};
+    use crate::select::config::{Config, Name};
+    use crate::systematic::iterative::Preemptions;
+    use alloc::format;
+    use alloc::rc::Rc;
+
+    fn failures(sites: &[SiteKey]) -> u64 {
+        let padding = "lock m, unlock m, ".repeat(40);
+        let program = format!(
+            "main: create a, create b, join a, join b, read x r, assert r == 2
+             a: read x r, write x r+1
+             b: {padding} read x r, write x r+1"
+        );
+        let guidance = Guidance::aimed_at(sites);
+        let config = Config { name: Name::Random, preemptions: Preemptions::Unlimited, executions: Some(20), seed: 1 };
+        let seen = explore(&parse(&program), &mut *guidance.build(&config, Rc::new(Stacks::new(guidance.sites.clone()))));
+        seen.outcomes.iter().filter(|(outcome, _)| matches!(outcome, Outcome::Failed(..))).map(|(_, count)| count).sum()
+    }
+
+    #[test]
+    fn accesses_that_lie_far_apart_meet() {
+        assert_eq!(failures(&[]), 0);
+        assert!(failures(&[SiteKey(1 << 32 | 1), SiteKey(2 << 32 | 80)]) >= 5);
+    }
+}

@@ -55,18 +55,25 @@ fn a_failure_that_discovers_its_shared_memory_replays() {
 #[test]
 fn races_are_listed_with_their_stacks_and_fail_only_on_request() {
     let sandbox = built("racy.c", &[]);
-    let texts = ["PASS", "data race on hits", "in count at racy.c:15", "in work at racy.c:21", "in main at racy.c:40", "; 1 data race"];
+    let texts = ["PASS", "data race on hits", "in count at racy.c:15", "in work at racy.c:23", "in main at racy.c:42", "; 1 data race"];
     sandbox.shell("atomfix test ./app --json out.json -- plain").has(0, &texts);
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     assert_eq!(report["tests"][0]["races"][0]["variable"], "hits");
-    sandbox.shell("atomfix test ./app --races -- plain").has(1, &["FAIL", "in work at racy.c:21"]);
+    sandbox.shell("atomfix test ./app --races -- plain").has(1, &["FAIL", "in work at racy.c:23"]);
     sandbox.shell("atomfix check ./app --races -- attempt").has(1, &["failure: data-race"]);
+}
+
+#[test]
+fn a_race_late_in_a_long_test_is_listed_and_shows_what_it_breaks() {
+    let sandbox = built("far_apart.c", &[]);
+    expect(&sandbox, "", 1, &["FAIL", "data race on total", "total == 2"]);
+    sandbox.shell("atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced"]);
 }
 
 #[test]
 fn annotations_and_suppressions_of_threadsanitizer_are_honored() {
     let sandbox = built("racy.c", &[]);
-    for name in ["ordered", "benign", "ignored", "exempt"] {
+    for name in ["ordered", "benign", "ignored", "exempt", "unsanitized"] {
         sandbox.shell(&format!("atomfix check ./app --races -- {name}")).has(0, &["no failure found"]);
     }
     for (line, code) in [("race:^work$", 0), ("race:hits", 0), ("race_top:work", 1)] {
@@ -84,6 +91,7 @@ fn only_live_threads_count_and_addresses_do_not_depend_on_their_number() {
     let sandbox = built("stress.c", &["-w"]);
     sandbox.shell("atomfix test ./app --timeout 4 -- rounds").has(0, &["PASS"]);
     expect(&sandbox, "rounds-loses", 1, &["FAIL", "total == 2 * round"]);
+    sandbox.shell("atomfix check ./app --until-failure -- rounds-loses").has(1, &["total == 2 * round"]);
     expect(&sandbox, "table-loses", 1, &["FAIL", "total == 12"]);
     sandbox.shell("for file in app.atomfix/tests/*/*.schedule; do atomfix replay $file | grep '^reproduced'; done").has(0, &[]);
 }

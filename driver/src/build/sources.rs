@@ -2,6 +2,8 @@
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use capture::Unit;
 use explorer::timeline::Words;
@@ -23,9 +25,14 @@ use crate::project::linked::Linked;
 pub(crate) struct Sources<'a> {
     subject: &'a Subject,
     observer: Observer<'a>,
-    sites: OnceCell<Sites>,
+    sites: Arc<OnceLock<Sites>>,
     orders: OnceCell<Vec<OrderSite>>,
 }
+
+/// What was read of the program that was last asked about. The tests of one program follow each other, and a suite may have more
+/// programs than fit into memory.
+#[derive(Default)]
+pub(crate) struct LastRead(Mutex<(PathBuf, Arc<OnceLock<Sites>>)>);
 
 struct Sites {
     by_key: BTreeMap<SiteKey, Site>,
@@ -49,12 +56,21 @@ struct Site {
 impl<'a> Sources<'a> {
     /// Nothing is read yet.
     pub(crate) fn of(subject: &'a Subject, observer: Observer<'a>) -> Self {
-        Self { subject, observer, sites: OnceCell::new(), orders: OnceCell::new() }
+        Self { subject, observer, sites: Arc::default(), orders: OnceCell::new() }
+    }
+
+    /// The same, without reading again what `last` has.
+    pub(crate) fn sharing(subject: &'a Subject, last: &LastRead) -> Self {
+        let mut last = last.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.0 != subject.program {
+            *last = (subject.program.clone(), Arc::default());
+        }
+        Self { sites: last.1.clone(), ..Self::of(subject, &|_| ()) }
     }
 
     /// The same for a caller that has extracted the subject's program.
     pub(crate) fn of_extracted(subject: &'a Subject, program: &Program, observer: Observer<'a>) -> Self {
-        Self { sites: sites_of(program).into(), ..Self::of(subject, observer) }
+        Self { sites: Arc::new(sites_of(program).into()), ..Self::of(subject, observer) }
     }
 
     fn site(&self, site: SiteKey) -> Option<&Site> {

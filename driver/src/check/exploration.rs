@@ -4,6 +4,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use explorer::guided::Guidance;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Remark;
@@ -42,7 +43,15 @@ pub(crate) fn run(task: &Task<'_>) -> Result<Explored, Failure> {
     judge(&name, explored)
 }
 
-/// The same, with the full trace of the last execution.
+/// Runs a guided search.
+pub(crate) fn guided(task: &Task<'_>, guidance: &Guidance) -> Result<Explored, Failure> {
+    let name = task.subject.name(task.gated.build).display().to_string();
+    let process = task.subject.process(task.gated, task.arguments);
+    let mut show = |progress| (task.observer)(Event::Exploring { program: &name, progress });
+    judge(&name, watch::guided(&process, task.setup, guidance, task.limits, &mut show).map_err(|error| cannot_run(&name, &error))?)
+}
+
+/// Runs the engine, and returns the full trace of the last execution too.
 pub(crate) fn trace(task: &Task<'_>) -> Result<(Explored, Vec<Record>), Failure> {
     let name = task.subject.name(task.gated.build).display().to_string();
     let process = task.subject.process(task.gated, task.arguments);

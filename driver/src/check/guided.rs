@@ -6,7 +6,7 @@ use explorer::guided::{Guidance, Keep, MOST_SITES, Order, Priority, Reach, Site}
 use explorer::parts::total::nothing;
 use explorer::strategy::config::Name;
 use explorer::target::setup::End;
-use explorer::target::watch::{self, Ending, Explored};
+use explorer::target::watch::{Ending, Explored};
 use model::ids::SiteKey;
 use model::report::{CheckResult, Coverage};
 
@@ -17,7 +17,7 @@ use super::options::{Guide, Options};
 use super::parts::{self, Joined};
 use super::sequence::followed_by;
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
+use crate::base::event::Observer;
 use crate::base::wording::counted;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
@@ -142,12 +142,7 @@ impl<'a> Passes<'a> {
             Pass::Ordered(order) => Some(Priority { keep, order, reach: Reach::Everything }),
             Pass::Blocks | Pass::Trusting => None,
         };
-        let program = task.subject.name(task.gated.build).display().to_string();
-        let (process, guidance) = (task.subject.process(task.gated, task.arguments), Guidance { priority, sites: self.sites.clone() });
-        let explored = watch::guided(&process, &setup, &guidance, task.limits, &mut |progress| {
-            (task.observer)(Event::Exploring { program: &program, progress })
-        });
-        exploration::judge(&program, explored.map_err(|error| exploration::cannot_run(&program, &error))?)
+        exploration::guided(&Task { setup: &setup, ..*task }, &Guidance { priority, sites: self.sites.clone() })
     }
 
     /// Adds the passes to a result. A search that trusts is never complete.

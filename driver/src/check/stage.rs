@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use explorer::parts::campaign::{Shard, WHOLE};
-use explorer::strategy::config::Config;
+use explorer::strategy::config::{Config, Name};
+use explorer::target::page::{Note, REUSES_THREADS};
 use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
@@ -13,6 +14,7 @@ use explorer::violation::Pairs;
 use model::memory::MemoryModel;
 use model::report::{Build, CheckResult, Report};
 
+use super::budget::Budget;
 use super::diagnosis::diagnose;
 use super::exploration::{self, Concluded, Task};
 use super::options::Options;
@@ -158,7 +160,7 @@ fn explore(
         _ if let Some(prediction) = &options.prediction => prediction::predict(task, prediction, division(options)),
         (None, Some(parts)) if parts.shard == WHOLE => memory::followed_by_share(task, model, parts::run(task, &parts)?),
         (None, Some(parts)) => parts::run(task, &parts),
-        (None, None) => memory::portfolio(task, model),
+        (None, None) => followed_by_samples(task, memory::portfolio(task, model)?),
     })?;
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
@@ -173,6 +175,22 @@ fn explore(
     }
     let whole = options.timeout.map(|time| with_overtime(time).saturating_sub(begin.elapsed()));
     Ok(described(&Task { limits: Limits { whole, ..limits }, ..task }, concluded, explored, sources))
+}
+
+/// A finished search of the portfolio; or, if it hit the limit on threads and found nothing, samples in which only live threads count.
+/// Only a sampler can give a new thread the number of one that has ended.
+fn followed_by_samples(task: &Task<'_>, done: Joined) -> Result<Joined, Failure> {
+    const SAMPLES: u64 = 1000;
+    let is_cut = done.explored.notes & Note::TooManyThreads.bit() != 0 && task.setup.strategy.name == Name::Portfolio;
+    if !is_cut || exploration::fails(&done.explored) || done.explored.timed_out || (task.limits.stop)() {
+        return Ok(done);
+    }
+    let strategy = Config { name: Name::Pos, ..task.setup.strategy };
+    let setup = Setup { strategy, habits: task.setup.habits | REUSES_THREADS, ..task.setup.clone() };
+    let budget = Budget::of(task).after(done.explored.time).at_most(SAMPLES);
+    let mut explored = budget.spend(&Task { setup: &setup, ..*task }, exploration::run)?;
+    explored.found.remarks.push("the program creates more threads than a systematic search can number, so it was sampled".to_owned());
+    Ok(Joined { explored, ..done })
 }
 
 /// A time limit with what confirming and explaining failures may take beyond it.

@@ -12,6 +12,7 @@ mod suppressions;
 
 mod races;
 
+mod aims;
 mod outcome;
 
 mod portable;

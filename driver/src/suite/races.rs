@@ -111,6 +111,11 @@ pub(super) fn of(
     Ok(races)
 }
 
+/// The sites of a failure that is a data race.
+pub(super) fn sites(found: &FoundFailure) -> Option<[SiteKey; 2]> {
+    parties(found).map(|parties| parties.map(|party| party.site))
+}
+
 /// An access as the engine names it.
 struct Party {
     thread: ThreadId,

@@ -22,7 +22,7 @@ use crate::check::sequence::followed_by;
 /// The portfolio is worth its start if there is time for so many executions,
 const MANY: u32 = 50;
 /// and they have no more steps than it measures.
-const MOST_STEPS: u64 = 400_000;
+pub(super) const MOST_STEPS: u64 = 400_000;
 /// A fair sample counts as hung once it has more steps than that, and so many times those of one that ended.
 const ENDLESS: u64 = 20;
 /// The executions of each sampler on a busy machine.

@@ -1,10 +1,12 @@
-//! A suite from start to end: find its tests, build their programs, run each once, and search those with threads in two rounds.
+//! A suite from start to end: find its tests, build their programs, run each once, and those with threads under the race detector. Then
+//! search them in two rounds.
 //!
 //! The first round gives every test the same share of half the time. The second divides the rest among those that are not finished, by the
 //! chance that a further schedule is a new one. A test with long executions takes both its shares in the second round.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use capture::cache::Cache;
@@ -27,6 +29,8 @@ use crate::project::captured::refuse_unwritable;
 
 /// No test's first run gets more than this part of the time that is left, unless its share is larger.
 const PROBE_PART: u32 = 4;
+/// The race detector's part of the time, unless races fail the run.
+const DETECTOR_PART: u32 = 5;
 /// A search for less time would be over before its process has started.
 const LEAST_SEARCH: Duration = Duration::from_millis(200);
 /// A longer limit is as good as none, and may not fit the clock.
@@ -84,7 +88,13 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
     // The first leaves what they share in the cache.
     let is_shared = jobs.iter().any(|job| job.item.1.as_ref().is_ok_and(|(subject, _)| subject.project.shared.is_some()));
     let later = jobs.split_off(is_shared.into());
-    let gated = |(subject, _): Opened| Ok(Program { gated: subject.gated(subject.named(), &|_| ())?, subject });
+    let last_read = Arc::default();
+    let gated = |(subject, _): Opened| {
+        let gated = subject.gated(subject.named(), &|_| ())?;
+        // In a build directory, the first race or failure would else pay for this with the time of all tests. It also reports any error.
+        let _ = subject.project.shared.is_some().then(|| subject.extracted(&|_| ()));
+        Ok(Program { gated, subject, last_read: Arc::clone(&last_read) })
+    };
     let work = |(path, opened): (PathBuf, Result<Opened, Failure>), _| (!(options.stop)()).then(|| (path, opened.and_then(gated)));
     let mut programs = Programs::new();
     observer(Event::Building);
@@ -189,21 +199,28 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     let trials = round(options, trials, deadline, record, |trial, share| {
         trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(left() / PROBE_PART).max(LEAST_SEARCH)) })
     });
+    let trials = round(options, trials, Instant::now() + left() / if options.races { 2 } else { DETECTOR_PART }, record, |trial, share| {
+        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(share, left()) })
+    });
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
     let (mut trials, long): (Trials<'_>, Trials<'_>) = trials.into_iter().partition(|(_, trial)| trial.length.is_short());
-    let mut search = |trials, end, number| {
+    let mut search = |trials, end, is_last: bool| {
         round(options, trials, end, record, |trial, share| {
-            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search(share.max(LEAST_SEARCH), number) })
+            trial.advance(|trial| match share.max(LEAST_SEARCH) {
+                _ if left().is_zero() => Ok(None),
+                time if is_last => trial.search(time, is_divided.into()),
+                time => trial.search_first(time),
+            })
         })
     };
     if is_divided {
         let part = trials.len() as f64 / (trials.len() + long.len()) as f64;
-        trials = search(trials, Instant::now() + left().mul_f64(part / 2.0), 0);
+        trials = search(trials, Instant::now() + left().mul_f64(part / 2.0), false);
     }
     // They come last, since an execution that is under way can overrun a share.
     trials.extend(long);
-    let trials = search(trials, deadline, is_divided.into());
+    let trials = search(trials, deadline, true);
     round(options, trials, deadline, record, |trial, _| trial.advance(Trial::finish));
 }
 

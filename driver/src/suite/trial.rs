@@ -1,6 +1,7 @@
 //! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, the race detector, and then searches.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
@@ -13,6 +14,7 @@ use explorer::target::watch::{Ending, Explored, Limits};
 use model::ids::fnv1a;
 use model::report::{Estimate, FailureKind};
 
+use super::aims::Aims;
 use super::discovery::{Case, SKIP_STATUS};
 use super::doubts::{self, First, Origin};
 use super::options::Options;
@@ -25,7 +27,7 @@ use super::wording;
 use crate::base::error::Failure;
 use crate::base::wording::readable;
 use crate::build::gated::{Gated, Subject};
-use crate::build::sources::Sources;
+use crate::build::sources::{LastRead, Sources};
 use crate::check::exploration::{self, Task, fails, is_failure};
 use crate::check::sequence::followed_by;
 use crate::check::verdict::{Policy, Ruling, rule};
@@ -34,6 +36,8 @@ use crate::replay;
 
 /// The schedules that run under the race detector before a search, if races are only listed.
 const RACE_RUNS: u64 = 16;
+/// A run under the detector takes up to so many times as long as a test's first run.
+const DETECTOR_COST: u32 = 4;
 /// A run that confirms or explains a failure gets this time even when none is left.
 const LEAST_RUN: Duration = Duration::from_secs(1);
 /// The least claim to more time: an estimate that nothing new will appear is no proof.
@@ -43,6 +47,8 @@ const LEAST_WEIGHT: f64 = 0.05;
 pub(super) struct Program {
     pub(super) subject: Subject,
     pub(super) gated: Gated,
+    /// The same for all programs of a suite.
+    pub(super) last_read: Arc<LastRead>,
 }
 
 pub(super) struct Trial<'a> {
@@ -58,6 +64,8 @@ pub(super) struct Trial<'a> {
     pub(super) length: Length,
     /// Its searches so far, none of which failed.
     searched: Option<Portable<Explored>>,
+    /// Its runs under the race detector, if one came to its end. They count if no search has time for that.
+    detected: Option<Portable<Explored>>,
     /// The chance that a further schedule is of a new class.
     pub(super) weight: f64,
     /// A failure that needs a long stall, with its line. All searches after it are on a busy machine.
@@ -68,8 +76,9 @@ pub(super) struct Trial<'a> {
     is_timed: bool,
     /// Whether more time would add no schedules.
     is_over: bool,
-    /// Its data races; `None` until the detector has run.
-    races: Option<Vec<Race>>,
+    races: Vec<Race>,
+    /// Those that no search was aimed at yet.
+    aims: Aims,
     /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
     seeks_races: bool,
 }
@@ -92,12 +101,14 @@ impl<'a> Trial<'a> {
             threads: 0,
             length: Length::Short,
             searched: None,
+            detected: None,
             weight: 1.0,
             timing: None,
             habits: LATE_WAKE_UPS,
             is_timed: false,
             is_over: false,
-            races: None,
+            races: Vec::new(),
+            aims: Aims::default(),
             seeks_races: false,
         }
     }
@@ -159,13 +170,31 @@ impl<'a> Trial<'a> {
         needs_reuse
     }
 
+    /// The first of two searches. A test with timers gets it on a busy machine, where each failure is a bug. Those that need a long stall
+    /// take much time to judge, and so wait until every test has been searched.
+    pub(super) fn search_first(&mut self, time: Duration) -> Judged {
+        if !self.is_timed {
+            return self.search(time, 0);
+        }
+        let begin = Instant::now();
+        if let Some(outcome) = self.aim_at_races(time)? {
+            return Ok(Some(outcome));
+        }
+        let setup = memory::in_model(self.setup(0), self.options.memory_model);
+        let explored = searches::search_busy(&self.task(&setup, time.saturating_sub(begin.elapsed()).max(time / 10)), self.length)?;
+        if self.learn(&explored) {
+            return Ok(None);
+        }
+        let outcome = self.take(explored, time)?;
+        self.is_over = false;
+        Ok(outcome)
+    }
+
     /// Searches for so long.
     pub(super) fn search(&mut self, time: Duration, round: u64) -> Judged {
         let begin = Instant::now();
         let left = || time.saturating_sub(begin.elapsed());
-        if self.races.is_none()
-            && let Some(outcome) = self.detect_races(time)?
-        {
+        if let Some(outcome) = self.aim_at_races(time)? {
             return Ok(Some(outcome));
         }
         // Where timers end at any step, a polling loop is not left early, and an endless execution may only be an unfair one.
@@ -198,26 +227,37 @@ impl<'a> Trial<'a> {
         if self.is_over { self.finish() } else { Ok(None) }
     }
 
-    /// Runs some schedules under the race detector, within a part of this time.
-    fn detect_races(&mut self, time: Duration) -> Judged {
+    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one.
+    pub(super) fn detect_races(&mut self, share: Duration, left: Duration) -> Judged {
         let suppressions = Suppressions::of(self.case)?;
-        self.races = Some(Vec::new());
         self.seeks_races = self.options.races && suppressions.is_empty();
         if self.seeks_races {
             return Ok(None);
         }
-        let listing = if self.length.is_short() { RACE_RUNS } else { 2 };
-        let (executions, share) = if self.options.races { (RACE_RUNS.pow(3), time / 2) } else { (listing, time / 5) };
-        let setup = races::detecting(&self.setup(0), Some(executions));
-        let task = self.task(&setup, share);
+        let (listing, least) = if self.length.is_short() { (RACE_RUNS, self.spent * DETECTOR_COST) } else { (2, Duration::ZERO) };
+        let setup = races::detecting(&self.setup(0), Some(if self.options.races { RACE_RUNS.pow(3) } else { listing }));
+        let time = share.max(least).min(left);
+        let task = self.task(&setup, time);
         let mut explored =
-            exploration::run(&Task { limits: Limits { step: task.limits.step.min(share.max(LEAST_RUN)), ..task.limits }, ..task })?;
+            exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
         if self.learn(&explored) {
-            return self.detect_races(time);
+            return self.detect_races(share, left.saturating_sub(explored.time));
         }
-        self.races = Some(races::of(&self.confirming(&setup, time), &mut explored, &suppressions, &self.sources())?);
+        self.races = races::of(&self.confirming(&setup, time), &mut explored, &suppressions, &self.sources())?;
+        self.aims = Aims::of(&explored);
         explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
-        if fails(&explored) { self.judge(explored, Origin::Search(self.first), time) } else { Ok(None) }
+        if fails(&explored) {
+            return self.judge(explored, Origin::Search(self.first), time);
+        }
+        self.detected = has_ended(&explored).then(|| explored.into());
+        Ok(None)
+    }
+
+    /// Once, within a part of this time.
+    fn aim_at_races(&mut self, time: Duration) -> Judged {
+        let (aims, setup) = (std::mem::take(&mut self.aims), self.setup(0));
+        let failed = aims.search(&self.task(&setup, time / 3))?;
+        failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
     }
 
     /// Judges a search that has failed, and keeps one that has not.
@@ -225,7 +265,7 @@ impl<'a> Trial<'a> {
         if fails(&explored) {
             if self.seeks_races {
                 let (setup, sources) = (self.setup(0), self.sources());
-                self.races = Some(races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?);
+                self.races = races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?;
             }
             self.is_over = false;
             return self.judge(explored, Origin::Search(self.first), time);
@@ -248,6 +288,10 @@ impl<'a> Trial<'a> {
         if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
             return Ok(Some(self.outcome(Status::Timing, summary, Some(timing.unpack()))));
         }
+        let searched = match searched {
+            Some(searched) if has_hung || has_ended(&searched) => Some(searched),
+            searched => self.detected.take().map(Portable::unpack).or(searched),
+        };
         let Some(searched) = searched else {
             return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
         };
@@ -344,7 +388,7 @@ impl<'a> Trial<'a> {
     }
 
     fn task<'t>(&'t self, setup: &'t Setup, time: Duration) -> Task<'t> {
-        let Program { subject, gated } = self.program;
+        let Program { subject, gated, .. } = self.program;
         let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
         Task { subject, gated, arguments: &self.case.arguments, setup, limits, observer: &|_| () }
     }
@@ -357,7 +401,7 @@ impl<'a> Trial<'a> {
     }
 
     fn sources(&self) -> Sources<'a> {
-        Sources::of(&self.program.subject, &|_| ())
+        Sources::sharing(&self.program.subject, &self.program.last_read)
     }
 
     fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
@@ -367,7 +411,7 @@ impl<'a> Trial<'a> {
             summary: readable(summary.as_ref()),
             time: self.spent,
             checked,
-            races: self.races.clone().unwrap_or_default(),
+            races: self.races.clone(),
             case: self.case.clone(),
         }
     }
@@ -379,6 +423,11 @@ impl<'a> Trial<'a> {
             format!("its time ran out before {what}; raise --timeout")
         }
     }
+}
+
+/// Whether some execution came to its end.
+fn has_ended(explored: &Explored) -> bool {
+    explored.counts.schedules > exploration::cut(explored)
 }
 
 /// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.

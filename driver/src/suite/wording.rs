@@ -64,13 +64,13 @@ pub(super) fn search(
     let summary = match (checked.verdict(), length) {
         (Verdict::Complete, _) => return (Status::Passed, format!("{schedules}, complete")),
         (Verdict::Incomplete, _) => {
-            let weak = if ended < FEW && !is_over { "; weak, so raise --timeout" } else { "" };
+            let weak = if ended < FEW && !(is_over && length.is_short()) { "; weak, so raise --timeout" } else { "" };
             let cut = if cut > 0 { format!("; {cut} more hit a limit") } else { String::new() };
             return (Status::Passed, format!("{schedules}{cut}{weak}"));
         }
         (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => format!("an execution goes on and on; {schedules} ended"),
         (Verdict::Hung, _) if ended > 0 => format!("an execution took no step within its time limit; {schedules} ended"),
-        (Verdict::NoResult, Length::Beyond(steps)) => {
+        (Verdict::NoResult, Length::Beyond(steps)) if cut > 0 => {
             format!("an execution has over {steps} steps; no failure in the beginnings of {}; raise --timeout", counted(cut, "schedule"))
         }
         _ => limit.unwrap_or(unfinished),

@@ -43,6 +43,9 @@ pub(super) fn commands(folder: &Path, stop: fn() -> bool) -> Result<Vec<Case>, F
         if test.protocol.as_deref() == Some("tap") {
             case.set(ENV_TAP, "1");
         }
+        if case.program.starts_with(std::path::absolute(folder).unwrap_or_default()) && !case.program.exists() {
+            case.excluded = Some("its program is not built");
+        }
         if failing.lines().any(|name| name == case.name) {
             case.excluded = Some("it is expected to fail");
         }

@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -75,6 +75,10 @@ bench-soak: build
 # `atomfix test` on the suites of Debian's source packages. PROGRAMS="nng libuv" selects among them.
 bench-suites: build
 	"$(RELEASE)/atomfix-bench" explore-suites $(PROGRAMS)
+
+# Planted bugs, beside ThreadSanitizer.
+bench-planted: build
+	"$(RELEASE)/atomfix-bench" planted $(PROGRAMS)
 
 # `cargo atomfix` on crates of crates.io: published bugs, their own tests, and beside loom and Shuttle.
 bench-rust: build

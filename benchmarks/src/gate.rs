@@ -1,6 +1,7 @@
 //! What the controlled scheduler costs on ordinary code: one thread beside ThreadSanitizer, and a test with a long set-up (`gate/`).
 
 use std::fs;
+use std::iter::once;
 use std::path::Path;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ const FIXTURE: &str = "fixture.cpp";
 const ROUNDS: usize = 5;
 const SCHEDULES: u64 = 2000;
 /// The most that one thread may take under the gate, in multiples of its time under ThreadSanitizer.
-const MOST_RATIO: f64 = 2.0;
+const MOST_RATIOS: [(&str, f64); 2] = [("check", 1.5), ("check --races", 2.0)];
 /// The fewest schedules a second.
 const LEAST_RATE: f64 = 100.0;
 
@@ -24,23 +25,25 @@ const LEAST_RATE: f64 = 100.0;
 pub fn measure(atomfix: &Path) -> Result<(String, Vec<String>)> {
     let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
     let (folder, mut problems) = (folder.path(), Vec::new());
-    let mut table = Table::new(["program", "plain", "ThreadSanitizer", "check", "check / ThreadSanitizer"]);
+    let mut table = Table::new(["program", "plain", "ThreadSanitizer", "check", "check --races", "check / TSan", "--races / TSan"]);
     for source in SINGLE {
         build(atomfix, folder, source, "plain", &[])?;
         build(atomfix, folder, source, "sanitized", &["-fsanitize=thread"])?;
         let run = |program: &str| Ok(Child::new(program, LIMIT).within(folder).run()?.succeeded()?.into());
         // The first one makes the gated build.
-        check(atomfix, folder, 1)?;
-        let costs = alternate(ROUNDS, &mut [&mut || run("./plain"), &mut || run("./sanitized"), &mut || check(atomfix, folder, 1)])?;
-        let [plain, sanitized, gated] = [0, 1, 2].map(|way| costs[way].cpu);
-        let times = ratio(gated, sanitized);
-        let [plain, sanitized, gated] = [plain, sanitized, gated].map(|time| format!("{:.3} s", time.as_secs_f64()));
-        table.row([source.to_owned(), plain, sanitized, gated, format!("{times:.2}")]);
-        problems.extend((times > MOST_RATIO).then(|| format!("{source}: takes {times:.2} times as long as under ThreadSanitizer")));
+        check(atomfix, folder, 1, &[])?;
+        let (mut plainly, mut racing) = (|| check(atomfix, folder, 1, &[]), || check(atomfix, folder, 1, &["--races"]));
+        let costs = alternate(ROUNDS, &mut [&mut || run("./plain"), &mut || run("./sanitized"), &mut plainly, &mut racing])?;
+        let ratios = [2, 3].map(|way| ratio(costs[way].cpu, costs[1].cpu));
+        let times = costs.iter().map(|cost| format!("{:.3} s", cost.cpu.as_secs_f64()));
+        table.push(once(source.to_owned()).chain(times).chain(ratios.map(|times| format!("{times:.2}"))).collect());
+        for (times, (command, most)) in ratios.into_iter().zip(MOST_RATIOS) {
+            problems.extend((times > most).then(|| format!("{source}: {command} takes {times:.2} times as long as ThreadSanitizer")));
+        }
     }
     build(atomfix, folder, FIXTURE, "plain", &[])?;
-    check(atomfix, folder, 1)?;
-    let time = alternate(ROUNDS, &mut [&mut || check(atomfix, folder, SCHEDULES)])?[0].cpu;
+    check(atomfix, folder, 1, &[])?;
+    let time = alternate(ROUNDS, &mut [&mut || check(atomfix, folder, SCHEDULES, &[])])?[0].cpu;
     let rate = SCHEDULES as f64 / time.as_secs_f64();
     problems.extend((rate < LEAST_RATE).then(|| format!("{FIXTURE}: only {rate:.0} schedules a second")));
     Ok((format!("{table}\n{FIXTURE}: {rate:.0} schedules a second"), problems))
@@ -55,10 +58,10 @@ fn build(atomfix: &Path, folder: &Path, source: &str, program: &str, flags: &[&s
 }
 
 /// The cost of the whole command, all of whose schedules must pass.
-fn check(atomfix: &Path, folder: &Path, schedules: u64) -> Result<Cost> {
+fn check(atomfix: &Path, folder: &Path, schedules: u64, flags: &[&str]) -> Result<Cost> {
     let command =
         Child::new(atomfix, LIMIT).within(folder).args(["check", "./plain", "--strategy", "random", "-j1", "--json", "report.json"]);
-    let end = command.args(["--max-schedules", &schedules.to_string()]).run()?.succeeded()?;
+    let end = command.args(flags).args(["--max-schedules", &schedules.to_string()]).run()?.succeeded()?;
     let report = end.report(&folder.join("report.json"))?;
     ensure!(report.results.iter().any(|result| (result.schedules, result.cut) == (schedules, 0)), "`{}` did not run to its end", end.shown);
     Ok(end.into())

@@ -109,6 +109,8 @@ enum Command {
     },
     /// Remove or split critical sections of real programs, and count the failing mutants that are repaired
     Mutants(mutation::score::Options),
+    /// Plant bugs in Debian's source packages, and compare `atomfix test` with ThreadSanitizer on their own tests
+    Planted(mutation::planted::Options),
     /// Build pbzip2 with atomfix from Debian's source package, make data for it, and print the folder
     PreparePbzip2,
     /// Measure what injected locks cost beside others
@@ -293,6 +295,12 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         Command::Mutants(options) => {
             let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
             let (table, problems) = mutation::score::run(&environment, options, &|line| println!("{line}"))?;
+            print!("\n{table}");
+            Ok(problems)
+        }
+        Command::Planted(options) => {
+            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
+            let (table, problems) = mutation::planted::run(&environment, options, &|line| println!("{line}"))?;
             print!("\n{table}");
             Ok(problems)
         }

@@ -62,8 +62,8 @@ pub(super) fn apply_selectable<'a>(source: &str, mutations: impl Iterator<Item =
         match &mutation.operator {
             Operator::Remove { unlocks } => {
                 for &line in unlocks.iter().chain([&mutation.section]) {
-                    let replacement = match guarded_mutex(&code[line]) {
-                        Some(mutex) => format!("port::Mutex own{number}; MutexLock guard{number}({selected} ? &own{number} : &{mutex});"),
+                    let replacement = match Guard::of(&code[line]) {
+                        Some(guard) => guard.unless(&selected, number),
                         None => format!("do {{ if (!{selected}) {} }} while (0);", code[line]),
                     };
                     edited[line] = edited[line].replacen(&code[line], &replacement, 1);
@@ -81,7 +81,7 @@ pub(super) fn apply_selectable<'a>(source: &str, mutations: impl Iterator<Item =
 /// Whether the function that a mutation changed takes the section's mutex as often in `patched` as in the original `source`.
 pub(super) fn is_restored(source: &str, mutation: &Mutation, patched: &str) -> bool {
     let (code, patched) = (code_lines(source), code_lines(patched));
-    let mutex = |text: &str| unlock_of(&guarded_mutex(text).map_or_else(|| text.to_owned(), |mutex| format!("{mutex}.Lock();")));
+    let mutex = |text: &str| unlock_of(&lock_of(text));
     let acquisitions = |lines: &[String]| {
         let statements = lines.iter().flat_map(|line| line.split_inclusive([';', '{', '}']));
         statements.filter(|statement| mutex(statement.trim()) == mutex(&code[mutation.section])).count()
@@ -111,8 +111,7 @@ fn append(line: &mut String, code: &str, statements: &str) {
 
 /// The operators for the critical section that begins in this line, if one does.
 fn operators(code: &[String], start: usize) -> Option<Vec<Operator>> {
-    let guard = guarded_mutex(&code[start]);
-    let lock = guard.map_or_else(|| code[start].clone(), |mutex| format!("{mutex}.Lock();"));
+    let (guard, lock) = (Guard::of(&code[start]), lock_of(&code[start]));
     let unlock = unlock_of(&lock)?;
     let (mut unlocks, mut splits, mut removable) = (Vec::new(), Vec::new(), true);
     let (mut depth, mut parentheses, mut released_at) = (0, 0, None);
@@ -120,7 +119,8 @@ fn operators(code: &[String], start: usize) -> Option<Vec<Operator>> {
     let unlock_statement = loop {
         let (line, text) = lines.next()?;
         if depth == 0 && text.starts_with('}') {
-            break format!("{}.Unlock();", guard?);
+            let [_, unlock] = guard?.statements();
+            break unlock;
         }
         depth += balance(text, '{', '}');
         parentheses += balance(text, '(', ')');
@@ -153,14 +153,46 @@ fn can_split(text: &str, next: &str) -> bool {
     (statement || branch || text == "}") && !starts(next, &["else", "}", "catch", "case"])
 }
 
-/// The mutex of leveldb's scope guard, `MutexLock name(&mutex);`.
-fn guarded_mutex(text: &str) -> Option<&str> {
-    text.strip_prefix("MutexLock ")?.split_once("(&")?.1.strip_suffix(");")
+/// A scope guard, with its mutex.
+#[derive(Clone, Copy)]
+enum Guard<'t> {
+    /// `MutexLock name(&mutex);`
+    Leveldb(&'t str),
+    /// `scoped_lock_t name (mutex);`
+    Zeromq(&'t str),
+}
+
+impl<'t> Guard<'t> {
+    fn of(text: &'t str) -> Option<Self> {
+        let mutex = |kind: &str, open: &str| text.strip_prefix(kind)?.split_once(open)?.1.strip_suffix(");");
+        mutex("MutexLock ", "(&").map(Self::Leveldb).or_else(|| mutex("scoped_lock_t ", "(").map(Self::Zeromq))
+    }
+
+    /// Those that lock and unlock its mutex.
+    fn statements(self) -> [String; 2] {
+        match self {
+            Self::Leveldb(mutex) => ["Lock", "Unlock"].map(|method| format!("{mutex}.{method}();")),
+            Self::Zeromq(mutex) => ["lock", "unlock"].map(|method| format!("{mutex}.{method}();")),
+        }
+    }
+
+    /// A guard that leaves its mutex alone under a condition.
+    fn unless(self, condition: &str, number: usize) -> String {
+        match self {
+            Self::Leveldb(mutex) => format!("port::Mutex own{number}; MutexLock guard{number}({condition} ? &own{number} : &{mutex});"),
+            Self::Zeromq(mutex) => format!("scoped_optional_lock_t guard{number}({condition} ? NULL : &{mutex});"),
+        }
+    }
+}
+
+/// A statement, with a guard as a call that locks.
+fn lock_of(text: &str) -> String {
+    Guard::of(text).map_or_else(|| text.to_owned(), |guard| guard.statements()[0].clone())
 }
 
 /// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);` or `x.Lock();`.
 fn unlock_of(lock: &str) -> Option<String> {
-    let (callee, arguments) = lock.split_once('(').filter(|(callee, rest)| !callee.contains(' ') && rest.ends_with(");"))?;
+    let (callee, arguments) = lock.split_once('(').filter(|(callee, rest)| !callee.trim_end().contains(' ') && rest.ends_with(");"))?;
     let callee = normalized(callee);
     let stem = callee.strip_suffix("lock").filter(|stem| stem.ends_with(['_', '.', '>']))?;
     Some(format!("{stem}unlock({}", normalized(arguments)))
@@ -216,6 +248,12 @@ mod tests {
     #[test]
     fn a_guard_ends_with_its_block() {
         check("MutexLock l(&m);|x++;|y++;|}|z++;", &[";|x++;|y++;|}|z++;", "MutexLock l(&m);|x++; m.Unlock(); m.Lock();|y++;|}|z++;"]);
+    }
+
+    #[test]
+    fn a_space_may_stand_before_the_arguments() {
+        check("scoped_lock_t l (m);|x++;|y++;|}", &[";|x++;|y++;|}", "scoped_lock_t l (m);|x++; m.unlock(); m.lock();|y++;|}"]);
+        check("m.lock ();|x++;|m.unlock ();|}", &[";|x++;|;|}"]);
     }
 
     #[test]

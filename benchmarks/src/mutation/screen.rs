@@ -50,9 +50,14 @@ pub(super) enum Screened {
 
 /// The removal of each critical section, and the splits that the seed selects.
 pub(super) fn candidates(tree: &Tree<'_>, seed: u64) -> Result<Vec<Candidate>> {
+    candidates_in(tree.subject.mutated, &|file| tree.read(file), seed, SPLITS_OF_A_SECTION)
+}
+
+/// The same for some files, in the order of the seed, with so many splits of a section.
+pub(super) fn candidates_in(files: &'static str, read: &dyn Fn(&str) -> Result<String>, seed: u64, most: usize) -> Result<Vec<Candidate>> {
     let mut all = Vec::new();
-    for file in tree.subject.mutated.split_whitespace() {
-        for mutation in operators::mutations(&tree.read(file)?) {
+    for file in files.split_whitespace() {
+        for mutation in operators::mutations(&read(file)?) {
             let name = format!("{}-{}", file.rsplit('/').next().unwrap_or(file), mutation.name());
             let rank = name.bytes().fold(seed, |hash, byte| (hash.rotate_left(29) ^ u64::from(byte)).wrapping_mul(0x9E37_79B9_7F4A_7C15));
             all.push(Candidate { name, file, mutation, rank });
@@ -63,7 +68,7 @@ pub(super) fn candidates(tree: &Tree<'_>, seed: u64) -> Result<Vec<Candidate>> {
     all.retain(|Candidate { file, mutation, .. }| {
         let count = splits.entry((*file, mutation.section, matches!(mutation.operator, Operator::Split { .. }))).or_insert(0);
         *count += 1;
-        *count <= SPLITS_OF_A_SECTION
+        *count <= most
     });
     Ok(all)
 }
@@ -87,11 +92,13 @@ pub(super) fn with_frequent_cuts(mut result: CheckResult) -> CheckResult {
 
 /// The text of each mutated file, with all its candidates in it.
 pub(super) fn selectable(tree: &Tree<'_>, candidates: &[Candidate]) -> Result<Vec<(&'static str, String)>> {
-    let text = |file| {
-        let own = candidates.iter().enumerate().filter(|(_, candidate)| candidate.file == file);
-        Ok((file, operators::apply_selectable(&tree.read(file)?, own.map(|(number, own)| (number, &own.mutation)))))
-    };
-    tree.subject.mutated.split_whitespace().map(text).collect()
+    tree.subject.mutated.split_whitespace().map(|file| Ok((file, with_candidates(file, &tree.read(file)?, candidates)))).collect()
+}
+
+/// The text of one file, with those of the candidates that belong to it.
+pub(super) fn with_candidates(file: &str, text: &str, candidates: &[Candidate]) -> String {
+    let own = candidates.iter().enumerate().filter(|(_, candidate)| candidate.file == file);
+    operators::apply_selectable(text, own.map(|(number, own)| (number, &own.mutation)))
 }
 
 /// The executable with all candidates.

@@ -108,7 +108,7 @@ fn verdicts(environment: &Environment, project: &Project, folder: &Path, log: &s
     Ok(lines.lines().filter_map(|line| line.split_once(' ')).map(|(verdict, test)| (test.to_owned(), verdict.to_owned())).collect())
 }
 
-pub(super) fn isolated(environment: &Environment, folder: &Path, script: &str) -> Child {
+pub(crate) fn isolated(environment: &Environment, folder: &Path, script: &str) -> Child {
     let enter =
         r#"[ "$EUID" = 0 ] || user="--map-current-user --keep-caps"; exec unshare $user --net sh -c "ip link set lo up || exit; $SCRIPT""#;
     shell(environment, folder, enter).env("SCRIPT", script)

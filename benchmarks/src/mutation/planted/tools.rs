@@ -1,0 +1,163 @@
+//! The two tools, each with its build of a package, and what each reports of one mutant.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::catalog::{PRELUDE, Package};
+use crate::child::Finished;
+use crate::mutation::screen::{Candidate, with_candidates};
+use crate::real::session::shell;
+use crate::real::test_suites::isolated;
+use crate::real::{Environment, source};
+
+/// Tests sleep most of the time, so up to this many copies of a suite run at once under ThreadSanitizer.
+const MOST_COPIES: u32 = 12;
+/// Each copy has a folder for temporary files, and a network of its own.
+const COPY: &str = r#"export TEST_TMPDIR=$(mktemp -d) UV_RUN_AS_ROOT=1; cp -r listed $TEST_TMPDIR; cd $TEST_TMPDIR/listed"#;
+
+/// What a tool said of a mutant.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Reports {
+    /// The source lines of data races. ThreadSanitizer's other reports count here too.
+    pub(super) races: BTreeSet<String>,
+    /// Tests that failed; with atomfix, the kind and the place of each failure.
+    pub(super) failures: BTreeSet<String>,
+    pub(super) cpu: Duration,
+}
+
+impl Reports {
+    /// Those that the package does not get without a mutant.
+    pub(super) fn beyond(&self, known: &Self) -> Self {
+        Self { races: &self.races - &known.races, failures: &self.failures - &known.failures, cpu: self.cpu }
+    }
+
+    pub(super) fn add(&mut self, more: Self) {
+        self.races.extend(more.races);
+        self.failures.extend(more.failures);
+        self.cpu += more.cpu;
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.races.is_empty() && self.failures.is_empty()
+    }
+}
+
+/// The two builds of a package. Each has all mutants, and the variable `MUTANT` selects one.
+pub(super) struct Builds<'a> {
+    environment: &'a Environment,
+    explored: PathBuf,
+    sanitized: PathBuf,
+}
+
+impl<'a> Builds<'a> {
+    /// Builds them below `folder`, unless an earlier run did.
+    pub(super) fn open(environment: &'a Environment, package: &Package, source: &Path, folder: &Path, all: &[Candidate]) -> Result<Self> {
+        let builds = Self { environment, explored: folder.join("atomfix"), sanitized: folder.join("tsan") };
+        let selector = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/mutation/selector.c");
+        let ours = r#"CC="$ATOMFIX cc" CXX="$ATOMFIX c++" FLAGS="#;
+        for (tree, tools) in [(&builds.explored, ours), (&builds.sanitized, "CC=clang-22 CXX=clang++-22 FLAGS=-fsanitize=thread")] {
+            if tree.join("built").exists() {
+                continue;
+            }
+            source::copy(source, tree)?;
+            for file in package.mutated.split_whitespace() {
+                let text = fs::read_to_string(tree.join(file)).with_context(|| file.to_owned())?;
+                fs::write(tree.join(file), with_candidates(file, &text, all))?;
+            }
+            let script = format!("export {tools}\n{PRELUDE}\n{}\ntouch built", package.build);
+            shell(environment, tree, &script).env("SELECTOR", &selector).run()?.succeeded()?;
+        }
+        Ok(builds)
+    }
+
+    /// The mutants that a test executes after it has started a thread.
+    pub(super) fn executed(&self) -> Result<BTreeSet<usize>> {
+        let script = format!("{COPY}; ctest -V | grep -o 'reached [0-9]*$' | sort -u; rm -r $TEST_TMPDIR");
+        let end = isolated(self.environment, &self.explored, &script).env("MUTANT", "threaded").run()?.succeeded()?;
+        Ok(end.stdout.lines().filter_map(|line| line.strip_prefix("reached ")?.parse().ok()).collect())
+    }
+
+    /// One `atomfix test`, without the schedules that earlier ones stored.
+    pub(super) fn explore(&self, mutant: Option<usize>, seconds: u32, seed: u32) -> Result<Reports> {
+        let (name, json) = (selection(mutant), self.explored.join("test.json"));
+        let script = format!(
+            "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +; export TEST_TMPDIR=$(mktemp -d) UV_RUN_AS_ROOT=1
+             \"$ATOMFIX\" test listed --timeout {seconds} --seed {seed} --json test.json >mutant{name}.log 2>&1; rm -r $TEST_TMPDIR"
+        );
+        let end = isolated(self.environment, &self.explored, &script).env("MUTANT", &name).run()?;
+        let report: Value = serde_json::from_slice(&fs::read(&json).with_context(|| format!("no report; see mutant{name}.log"))?)?;
+        let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
+        let line = |location: &Value| location.as_str().unwrap_or("?").split(':').take(2).collect::<Vec<_>>().join(":");
+        let lines = |race: &Value| [0, 1].map(|side| line(&race["accesses"][side]["stack"][0]["location"]));
+        let races = list(&report["tests"]).iter().flat_map(|test| list(&test["races"])).collect::<Vec<_>>();
+        let failure = |bug: &Value| format!("{} at {}", bug["kind"].as_str().unwrap_or("?"), line(&bug["location"]));
+        Ok(Reports {
+            races: races.iter().flat_map(lines).collect(),
+            failures: list(&report["bugs"]).iter().map(failure).collect(),
+            cpu: end.cpu,
+        })
+    }
+
+    /// Runs the tests under ThreadSanitizer until they have used this processor time, or until `is_enough`.
+    pub(super) fn sanitize(&self, mutant: Option<usize>, cpu: Duration, is_enough: impl Fn(&Reports) -> bool) -> Result<Reports> {
+        let script = format!("{COPY}; ctest -V --timeout 60 2>&1 | grep -aE 'SUMMARY: |^\\s+[0-9]+ - '; rm -r $TEST_TMPDIR");
+        // A report does not make its test fail, so that a failure is the test's own.
+        let run = || {
+            isolated(self.environment, &self.sanitized, &script).env("MUTANT", selection(mutant)).env("TSAN_OPTIONS", "exitcode=0").run()
+        };
+        let (mut reports, mut copies, mut runs) = (Reports::default(), 1, 0);
+        while reports.cpu < cpu && !is_enough(&reports) {
+            let ends: Vec<Result<Finished>> = std::thread::scope(|scope| {
+                let started: Vec<_> = (0..copies).map(|_| scope.spawn(run)).collect();
+                started.into_iter().map(|copy| copy.join().expect("a run does not panic")).collect()
+            });
+            for end in ends {
+                let end = end?;
+                reports.cpu += end.cpu;
+                read_sanitized(&end.stdout, &mut reports);
+            }
+            runs += copies;
+            let needed = cpu.saturating_sub(reports.cpu).as_micros().div_ceil((reports.cpu / runs).as_micros().max(1));
+            copies = u32::try_from(needed).unwrap_or(MOST_COPIES).min(MOST_COPIES);
+        }
+        Ok(reports)
+    }
+}
+
+fn selection(mutant: Option<usize>) -> String {
+    mutant.map_or_else(|| "-1".to_owned(), |number| number.to_string())
+}
+
+/// Adds ThreadSanitizer's summaries, and the tests that CTest lists as failed.
+fn read_sanitized(output: &str, reports: &mut Reports) {
+    for line in output.lines() {
+        match line.split_once("SUMMARY: ThreadSanitizer: ") {
+            Some((_, summary)) => reports.races.insert(summary.to_owned()),
+            None => line.split_once(" - ").is_some_and(|(_, test)| reports.failures.insert(test.trim().to_owned())),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_the_unmutated_package_does_not_get_counts() {
+        let (mut known, mut all) = (Reports::default(), Reports::default());
+        let old = "1: SUMMARY: ThreadSanitizer: data race a.c:3:1 in f\n";
+        read_sanitized(old, &mut known);
+        read_sanitized(old, &mut all);
+        assert!(all.beyond(&known).is_empty());
+        read_sanitized("2: SUMMARY: ThreadSanitizer: data race b.c:4:1 in g\n\t  2 - pool (Timeout)\n", &mut all);
+        let new = all.beyond(&known);
+        assert_eq!(Vec::from_iter(new.races), ["data race b.c:4:1 in g"]);
+        assert_eq!(Vec::from_iter(new.failures), ["pool (Timeout)"]);
+    }
+}

@@ -102,8 +102,17 @@ impl Step {
     }
 }
 
+/// How much is found out about a failure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Depth {
+    /// Its place and its steps, by one replay.
+    Steps,
+    /// Also its stalls and the pairs that cause it, which takes up to twenty more runs.
+    Cause,
+}
+
 /// One diagnosis for each failure of an exploration. All replays share the time of the task; the later ones are left out when it is over.
-pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Vec<Diagnosis> {
+pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>, depth: Depth) -> Vec<Diagnosis> {
     let (subject, build) = (task.subject, task.gated.build);
     let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
     // `sources` warns if the program cannot be extracted.
@@ -121,7 +130,8 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let whole = task.limits.whole.map(|whole| whole.saturating_sub(begin.elapsed()));
         let task = &Task { limits: Limits { whole, ..task.limits }, ..*task };
         let is_replayed = n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !(task.limits.stop)();
-        let stall = match (is_replayed && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
+        let is_explained = is_replayed && depth == Depth::Cause;
+        let stall = match (is_explained && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
             Some(Ok(Needs::Stall(Some(stall)))) => Some(format!("timing: in this schedule {stall}")),
             _ => None,
         };
@@ -131,7 +141,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let steps = found.minimized.as_deref().unwrap_or_default();
         let is_weak = explored.habits & C11 != 0 && misses_store(found);
         let missed = if is_weak && is_replayed { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
-        let fatal = if is_replayed { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
+        let fatal = if is_explained { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -144,7 +154,9 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .collect(),
             critical: critical(found, sources),
             details: stall.iter().chain(&missed).chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
-            interleavings: interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()).filter(|_| !is_weak),
+            interleavings: (depth == Depth::Cause && !is_weak)
+                .then(|| interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()))
+                .flatten(),
         }
     };
     explored.found.failures.iter().enumerate().map(diagnosis).collect()

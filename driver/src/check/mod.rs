@@ -6,7 +6,7 @@ pub(crate) mod callers;
 mod causes;
 mod cluster;
 mod compat;
-mod diagnosis;
+pub(crate) mod diagnosis;
 pub(crate) mod exploration;
 mod guided;
 pub(crate) mod job;

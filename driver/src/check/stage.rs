@@ -15,7 +15,7 @@ use model::memory::MemoryModel;
 use model::report::{Build, CheckResult, Report};
 
 use super::budget::Budget;
-use super::diagnosis::diagnose;
+use super::diagnosis::{Depth, diagnose};
 use super::exploration::{self, Concluded, Task};
 use super::options::Options;
 use super::parts::{self, Joined, Parts};
@@ -102,15 +102,15 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
 type Described = (CheckedBuild, Result<(), Failure>);
 
 pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
-    let checked = diagnosed(task, result, explored, sources);
+    let checked = diagnosed(task, result, explored, sources, Depth::Cause);
     let stored = stored.and_then(|()| summary::store(task, &checked));
     (checked, stored)
 }
 
-pub(crate) fn diagnosed(task: &Task<'_>, result: CheckResult, mut explored: Explored, sources: &Sources<'_>) -> CheckedBuild {
+pub(crate) fn diagnosed(task: &Task<'_>, result: CheckResult, mut explored: Explored, sources: &Sources<'_>, depth: Depth) -> CheckedBuild {
     explored.found.failures.retain(exploration::is_failure);
     let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
-    CheckedBuild { result, diagnoses: diagnose(task, &explored, sources), explored, files }
+    CheckedBuild { result, diagnoses: diagnose(task, &explored, sources, depth), explored, files }
 }
 
 /// Whether a build is explored to be compared with another.

@@ -28,6 +28,7 @@ use crate::base::error::Failure;
 use crate::base::wording::readable;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::{LastRead, Sources};
+use crate::check::diagnosis::Depth;
 use crate::check::exploration::{self, Task, fails, is_failure};
 use crate::check::sequence::followed_by;
 use crate::check::verdict::{Policy, Ruling, rule};
@@ -367,7 +368,9 @@ impl<'a> Trial<'a> {
         let (setup, name) = (self.setup(0), if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos });
         let (task, sources) = (self.confirming(&setup, self.options.step_timeout), self.sources());
         let concluded = exploration::conclude_in(folder, &task, name.to_string(), &explored, &sources);
-        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources))
+        // The time for explaining what is no bug would be missing from the search of other tests.
+        let depth = if status == Status::Failed { Depth::Cause } else { Depth::Steps };
+        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth))
     }
 
     /// Where its failing schedules are kept. Tests of one program differ in their names or their arguments.

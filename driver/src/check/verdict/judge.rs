@@ -4,6 +4,7 @@
 //! |---|---|
 //! | no timer, or stalls of less than 10 ms in all | a bug |
 //! | only timers of the code under test, and is a crash, a misuse or a permanent hang | a bug |
+//! | a timer that the code under test runs for its caller, and is a memory error or a misuse | a bug |
 //! | a longer stall across a sleep or a timeout of the test | a matter of timing |
 
 use std::time::Duration;
@@ -141,6 +142,7 @@ pub(crate) enum Doubt {
 pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
     use FailureKind::{BadFree, DoubleFree, Misuse, UseAfterFree};
     let Evidence { kind, needs, escape, replay, baseline, plain } = evidence;
+    let is_seen = matches!(kind, BadFree | DoubleFree | Misuse | UseAfterFree);
     if policy == Policy::ExcusesTiming && *plain != Plain::Fail {
         match (escape, needs) {
             (Escape::Yes, _) => return Ruling::InStep,
@@ -148,13 +150,15 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
             (Escape::No, Needs::Unknown) => return Ruling::Doubtful(Doubt::MayBeTiming),
             (Escape::No, Needs::Stall(_)) if *replay == Replay::Differs => return Ruling::Doubtful(Doubt::NotRepeated),
             (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::CodeUnderTest && is_fatal(*kind) => {}
+            // A test that is told of a timeout which it does not expect may crash or hang by itself.
+            (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::Caller && is_seen => {}
             (Escape::No, Needs::Stall(_)) => return Ruling::Timing,
             (Escape::No, Needs::Little) => {}
         }
     }
     match (baseline, plain) {
         // The engine has seen it happen, and no file or port excuses it.
-        _ if matches!(kind, BadFree | DoubleFree | Misuse | UseAfterFree) => Ruling::Bug,
+        _ if is_seen => Ruling::Bug,
         (Baseline::Spoiled, _) => Ruling::Doubtful(Doubt::Leftovers),
         (_, Plain::Fail) => Ruling::Bug,
         (Baseline::AllFail, Plain::Pass) => Ruling::Doubtful(Doubt::Model),
@@ -203,6 +207,9 @@ mod tests {
         for kind in [Signal, UseAfterFree, DeadlockCondition] {
             check(&stalled(kind, Owner::Test), Ruling::Timing);
             check(&stalled(kind, Owner::CodeUnderTest), Ruling::Bug);
+        }
+        for (kind, ruling) in [(Signal, Ruling::Timing), (DeadlockCondition, Ruling::Timing), (UseAfterFree, Ruling::Bug)] {
+            check(&stalled(kind, Owner::Caller), ruling);
         }
         assert_eq!(rule(&stalled(Assert, Owner::Test), Policy::CountsTiming), Ruling::Bug);
     }

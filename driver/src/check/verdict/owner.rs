@@ -5,10 +5,13 @@
 
 use model::ids::FunctionId;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Ordered by how much a timer excuses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Owner {
-    Test,
     CodeUnderTest,
+    /// A thread of the code under test passes its end on to another thread, as a service does that runs its callers' timeouts.
+    Caller,
+    Test,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

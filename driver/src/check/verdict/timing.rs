@@ -82,13 +82,15 @@ struct Ended {
     stack: Vec<Frame>,
     /// The stack at which its thread was created.
     creation: Vec<Frame>,
+    /// Whether the thread then notifies, and goes on to wait again.
+    is_passed_on: bool,
 }
 
 /// By step.
 fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sources<'_>) -> BTreeMap<u64, Ended> {
     let steps: BTreeSet<u64> = timers.iter().map(|timer| timer.step).collect();
     let (mut stacks, mut creations, mut last, mut all) = (Stacks::default(), BTreeMap::new(), None, BTreeMap::new());
-    for record in records {
+    for (at, record) in records.iter().enumerate() {
         let stack = stacks.follow(record, sources);
         match *record {
             Record::Done(operation) => match operation.kind.kind() {
@@ -96,7 +98,13 @@ fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sources<'_>) ->
                 kind if kind == EventKind::Sleep || kind.is_timeout() => {
                     let creation = creations.get(&operation.thread.0.into()).cloned().unwrap_or_default();
                     let kind = if kind == EventKind::Sleep { TimerKind::Sleep } else { TimerKind::Timeout };
-                    last = Some(Ended { thread: operation.thread, kind, stack: stack.to_vec(), creation });
+                    last = Some(Ended {
+                        thread: operation.thread,
+                        kind,
+                        stack: stack.to_vec(),
+                        creation,
+                        is_passed_on: passes_on(&records[at + 1..], operation.thread),
+                    });
                 }
                 _ => last = None,
             },
@@ -105,6 +113,23 @@ fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sources<'_>) ->
         }
     }
     all
+}
+
+/// Whether a thread notifies before its next wait, and does not end instead.
+fn passes_on(later: &[Record], thread: ThreadId) -> bool {
+    use EventKind::{Broadcast, Exit, FutexWake, SemPost, Signal, Sleep, WaitRelease};
+    let mut notifies = false;
+    for record in later {
+        let Record::Done(operation) = record else { continue };
+        match operation.kind.kind() {
+            _ if operation.thread != thread => {}
+            Signal | Broadcast | SemPost | FutexWake => notifies = true,
+            Exit => return false,
+            kind if matches!(kind, WaitRelease { .. } | Sleep) || kind.is_timeout() => break,
+            _ => {}
+        }
+    }
+    notifies
 }
 
 fn longest(timers: &BTreeSet<Timer>, ended: &BTreeMap<u64, Ended>, sources: &Sources<'_>) -> Option<Stall> {
@@ -118,10 +143,13 @@ fn longest(timers: &BTreeSet<Timer>, ended: &BTreeMap<u64, Ended>, sources: &Sou
         stack.iter().map(frame).collect()
     };
     let owner_of =
-        |timer: &Timer| ended.get(&timer.step).map_or(Owner::Test, |at| owner::owner(at.kind, &frames(&at.stack), &frames(&at.creation)));
+        |timer: &Timer| match ended.get(&timer.step).map(|at| (owner::owner(at.kind, &frames(&at.stack), &frames(&at.creation)), at)) {
+            Some((Owner::CodeUnderTest, at)) if at.is_passed_on => Owner::Caller,
+            found => found.map_or(Owner::Test, |(owner, _)| owner),
+        };
     let crossed = timers.iter().filter(|timer| timer.since < timer.step && stalls.range(timer.since + 1..=timer.step).next().is_some());
     // A timer of the test is the one that its reader has to judge.
-    let (owner, timer) = crossed.map(|timer| (owner_of(timer), timer)).max_by_key(|&(owner, timer)| (owner == Owner::Test, timer.stall))?;
+    let (owner, timer) = crossed.map(|timer| (owner_of(timer), timer)).max_by_key(|&(owner, timer)| (owner, timer.stall))?;
     let Ended { thread, kind, stack, .. } = ended.get(&timer.step)?;
     let frame = stack.iter().rfind(|frame| !sources.is_from_library(frame.function)).or(stack.last());
     let place = frame.and_then(|frame| sources.position(frame.site)).map(|place| format!(" at {place}")).unwrap_or_default();

@@ -164,6 +164,7 @@ mechanisms! {
     a_wait_gets_the_predicate_that_its_notifier_establishes: "no_predicate.c",
     a_missing_notification_is_added: "no_notification.c",
     all_waiters_are_woken: "one_waiter.c",
+    a_signal_that_the_test_never_ran_wakes_all_too: "twin_signals.c",
     the_notifier_takes_over_the_update_after_a_wait: "hand_off.c",
     a_notification_moves_under_the_mutex: "late_notification.c",
     a_number_is_drawn_under_the_mutex: "drawn_early.c",
@@ -285,6 +286,13 @@ void *work(void *p) {\n  n++;\n  sem_post(&done);\n  sem_wait(&go);\n  sem_post(
 int main(void) {\n  pthread_t t;\n  sem_init(&done, 0, 0);\n  sem_init(&go, 0, 0);\n  sem_init(&idle, 0, 0);\n  pthread_create(&t, 0, work, 0);
   pthread_mutex_lock(&m);\n  n++;\n  pthread_mutex_unlock(&m);\n  sem_wait(&done);\n  assert(n == 2);
   sem_post(&go);\n  sem_destroy(&idle);\n  JOIN;\n}\n";
+
+#[test]
+fn a_patch_for_a_part_of_a_function_that_still_fails_is_not_shown() {
+    let called = "void *serve(void *p);\nvoid *work(void *p) { return serve(p); }\nvoid *serve(void *p) {";
+    let sandbox = compiled(&TWO_BUGS.replace("JOIN", "pthread_exit(0)").replace("void *work(void *p) {", called));
+    sandbox.shell("atomfix fix ./app --patch app.patch").has(1, &["no patch was verified", "would repair only a part of serve"]);
+}
 
 #[test]
 fn each_bug_gets_its_patch_and_one_without_costs_no_other_its_own() {

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use explorer::target::found::FoundFailure;
+use judge::{Refusal, Rule};
 use model::repair::Lock;
 use model::report::FailureKind;
 use report::bugs::{Bug, Verified};
@@ -81,7 +82,10 @@ impl<'a> Search<'a> {
             let left = verifier.classes(&version)?;
             open.retain(|one| one.start.is_none() && one.classes.iter().any(|class| left.contains(class)));
         }
-        Ok(patched.into_iter().map(|(bug, _)| bug).chain(open.into_iter().map(|one| with_lines_to_look_at(one.bug))).collect())
+        let (mut patched, open): (Vec<Bug>, Vec<Bug>) =
+            (patched.into_iter().map(|(bug, _)| bug).collect(), open.into_iter().map(|one| one.bug).collect());
+        let withheld = withhold_partial(&mut patched, &open);
+        Ok(patched.into_iter().chain(withheld.into_iter().chain(open).map(with_lines_to_look_at)).collect())
     }
 
     /// A bug of a version with its edits and the patched version. The bugs that have none are added to `open`.
@@ -230,6 +234,29 @@ impl<'a> Search<'a> {
         patch.verification = self.verifier.verification(version);
         patch
     }
+}
+
+/// Takes out the first patch for a function through which a bug without a patch also runs, since its reader would take that function for
+/// repaired. The later ones build on it, and go too. Returns their bugs.
+fn withhold_partial(patched: &mut Vec<Bug>, open: &[Bug]) -> Vec<Bug> {
+    // The function that a thread starts in does many things.
+    let frames = open.iter().flat_map(|bug| &bug.accesses).flat_map(|access| access.stack.iter().rev().skip(1));
+    let failing: BTreeSet<&String> = frames.map(|frame| &frame.function).collect();
+    let shared = |bug: &Bug| bug.accesses.iter().map(|access| &access.stack[0].function).find(|own| failing.contains(own)).cloned();
+    let Some((first, function)) = patched.iter().enumerate().find_map(|(n, bug)| Some((n, shared(bug)?))) else { return Vec::new() };
+    let mut withheld = patched.split_off(first);
+    for (n, bug) in withheld.iter_mut().enumerate() {
+        let why = match n {
+            0 => format!("would repair only a part of {function}, which has another failure without a patch"),
+            _ => "builds on a patch that is not shown".to_owned(),
+        };
+        let title = bug.patch.take().map(|patch| patch.title).unwrap_or_default();
+        for verdict in bug.candidates.iter_mut().filter(|verdict| verdict.refusals.is_empty()) {
+            verdict.refusals.push(Refusal::new(Rule::Failure, why.clone()));
+        }
+        bug.candidates.sort_by_key(|verdict| verdict.title != title);
+    }
+    withheld
 }
 
 /// Some edits and their result, as if one had not been made.

@@ -33,7 +33,7 @@ struct Style<'a> {
     header: Option<(&'a File, &'a str)>,
 }
 
-/// Where the type of a new mutex comes from, if the test takes none that could be copied.
+/// Where the type of a new mutex comes from.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Origin {
     Project,
@@ -42,15 +42,18 @@ pub(crate) enum Origin {
     Recursive,
 }
 
-/// The project's class may not be visible where it is needed, so the standard one is tried too.
+/// The project's class or lock macro may not be visible where it is needed, so the standard one is tried too.
 const ORIGINS: [Origin; 2] = [Origin::Project, Origin::Standard];
 
 impl<'a> Style<'a> {
     /// That of a mutex which the project takes elsewhere, or else the standard library's.
     fn of(case: &Case<'a>, name: &str, origin: Origin) -> Self {
         let (observed, is_cpp) = (case.observed, case.is_cpp11());
-        if origin == Origin::Recursive {
-            return Self::standard(name, if is_cpp { "std::recursive_mutex" } else { "pthread_mutex_t" });
+        let standard = |cpp_type| Self::standard(name, if is_cpp { cpp_type } else { "pthread_mutex_t" });
+        match origin {
+            Origin::Recursive => return standard("std::recursive_mutex"),
+            Origin::Standard => return standard("std::mutex"),
+            Origin::Project => {}
         }
         let model = |access: &Access| {
             let &n = access.held.first()?;
@@ -70,9 +73,7 @@ impl<'a> Style<'a> {
         };
         let mut seen = BTreeSet::new();
         let taken = observed.accesses.iter().filter(|access| seen.insert(access.held.first())).find_map(model);
-        taken
-            .or_else(|| (is_cpp && origin == Origin::Project).then(|| Self::of_project(case, name))?)
-            .unwrap_or_else(|| Self::standard(name, if is_cpp { "std::mutex" } else { "pthread_mutex_t" }))
+        taken.or_else(|| is_cpp.then(|| Self::of_project(case, name))?).unwrap_or_else(|| standard("std::mutex"))
     }
 
     fn standard(name: &str, type_text: &'a str) -> Self {
@@ -125,7 +126,8 @@ fn is_plain(mutex: Variable<'_>) -> bool {
 
 /// Those that a project offers.
 fn origins(case: &Case<'_>) -> &'static [Origin] {
-    if case.is_cpp11() && Style::of_project(case, "").is_some() { &ORIGINS } else { &ORIGINS[1..] }
+    let [own, standard] = ORIGINS.map(|origin| Style::of(case, "m", origin)).map(|style| (style.type_text, style.initializer, style.idiom));
+    if own != standard { &ORIGINS } else { &ORIGINS[1..] }
 }
 
 /// A mutex in each object, for each class that could hold it.

@@ -136,7 +136,14 @@ impl<'a> Stuck<'_, 'a> {
         // One waiter is woken by either.
         let waiters = observed.ends.iter().filter(|end| observed.notifications.iter().any(|[_, wait]| *wait == end.stack)).count();
         let (mut edits, mut functions) = (Edits::default(), Vec::new());
-        for (token, name) in self.notifications(observed).into_iter().filter_map(|frames| frames.into_iter().find_map(all_for)) {
+        let mut signals: Vec<(Item<'a>, String)> =
+            self.notifications(observed).into_iter().filter_map(|frames| frames.into_iter().find_map(all_for)).collect();
+        // Another signal of this condition variable can wake the wrong waiter too, whether the test ran it or not.
+        let others = Variable::of(code.sources, self.condition.bare()).filter(|_| !signals.is_empty()).map(|own| about(code, own));
+        for twin in others.into_iter().flatten().flat_map(|statement| code.points(statement.into())).filter_map(all_for) {
+            signals.extend(signals.iter().all(|(token, _)| *token != twin.0).then_some(twin));
+        }
+        for (token, name) in signals {
             edits.replace(token, name);
             functions.push(function_of(token));
         }

@@ -10,12 +10,12 @@ packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 # Kernels that call zlib; leveldb's db_bench, SQLite's amalgamation, x264's assembly, and the load for redis.
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
 # The test suites of whole projects.
-packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2 libzmq3-dev"
+packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2 libzmq3-dev libfmt-dev catch2"
 # The solver of `check --strategy mcr`, and git for `check --changed-since`.
 packages="$packages z3 git"
 if [ "${1:-}" = --tests ]; then
     packages="$packages slurmctld slurmd slurm-client"
-    packages="$packages shellcheck catch2 chromium python3-jsonschema"
+    packages="$packages shellcheck chromium python3-jsonschema"
     command -v npm >/dev/null || packages="$packages npm"
 fi
 

@@ -26,14 +26,20 @@ pub(super) const PRELUDE: &str = r#"export CC="$ATOMFIX cc" CXX="$ATOMFIX c++" C
 configure() { cmake -G Ninja -B out -DCMAKE_BUILD_TYPE=Debug "$@"; }
 build() { cmake --build out --target "$@"; }"#;
 
-pub(super) const SUITES: [Suite; 8] = [
+pub(super) const SUITES: [Suite; 11] = [
     Suite {
         name: "nng",
         package: ("nng", "1.5.2"),
         build: "configure; build {aio,sock,reconnect,pair0,pub,sub,push,pull,req,rep,bug1247,pair1,survey,respond}_test",
         target: "out",
         seconds: 220,
-        examined: &["use-after-free at src/core/listener.c"],
+        examined: &[
+            "use-after-free at src/core/listener.c",
+            "use-after-free at src/core/list.c:147",
+            "use-after-free at src/platform/posix/posix_thread.c:93",
+            "use-after-free at src/sp/protocol/reqrep0/req.c:620",
+            "misuse at src/platform/posix/posix_thread.c:84",
+        ],
     },
     Suite {
         name: "libuv",
@@ -99,6 +105,35 @@ pub(super) const SUITES: [Suite; 8] = [
         build: "autoreconf -fi; ./configure --disable-programs --disable-static CFLAGS=-g; make t/test_{control,writer_hello,file_hello}",
         target: ".",
         seconds: 10,
+        examined: &[],
+    },
+    Suite {
+        name: "abseil",
+        package: ("abseil", "20220623.1"),
+        build: "configure -DBUILD_TESTING=ON -DABSL_{BUILD_TESTING,USE_EXTERNAL_GOOGLETEST,FIND_GOOGLETEST}=ON
+            build absl_{notification,barrier,blocking_counter}_test",
+        target: "out",
+        seconds: 15,
+        examined: &[],
+    },
+    Suite {
+        name: "spdlog",
+        package: ("spdlog", "1.10.0"),
+        build: "configure -DSPDLOG_FMT_EXTERNAL=ON -DSPDLOG_BUILD_EXAMPLE=OFF; build spdlog
+            $CXX -g -Iinclude -DSPDLOG_{COMPILED_LIB,FMT_EXTERNAL} tests/{main,utils,test_{async,mpmc_q,backtrace,errors}}.cpp \\
+                out/libspdlogd.a -lfmt -pthread -o out/utests",
+        target: "out/utests",
+        seconds: 30,
+        examined: &[],
+    },
+    Suite {
+        name: "benchmark",
+        package: ("benchmark", "1.7.1"),
+        build: "configure -DGIT_VERSION=1.7.1 -DCMAKE_CXX_FLAGS=-Wno-c2y-extensions \\
+                -DBENCHMARK_ENABLE_{GTEST_TESTS,WERROR,ASSEMBLY_TESTS}=OFF
+            build {benchmark_setup_teardown,fixture,skip_with_error,internal_threading}_test",
+        target: "out",
+        seconds: 20,
         examined: &[],
     },
 ];

@@ -46,11 +46,9 @@ pub(super) const PACKAGES: [Package; 5] = [
         name: "leveldb",
         source: ("leveldb", "1.23"),
         mutated: "db/db_impl.cc util/cache.cc util/env_posix.cc",
-        build: "configure -DLEVELDB_BUILD_BENCHMARKS=OFF -DBUILD_SHARED_LIBS=OFF; build {env,db}_test
+        build: "configure -DLEVELDB_BUILD_BENCHMARKS=OFF -DBUILD_SHARED_LIBS=OFF; build {env,issue200,recovery}_test
             list env out/env_test --gtest_filter=EnvTest.Run*:EnvTest.StartThread
-            for test in GetFromImmutableLayer MinorCompactionsHappen RecoverDuringMemtableCompaction ManualCompaction; do
-                list $test out/db_test --gtest_filter=DBTest.$test
-            done",
+            for test in issue200 recovery; do list $test out/${test}_test; done",
     },
     Package {
         name: "zeromq",

@@ -18,8 +18,8 @@ use crate::real::{Environment, source};
 
 /// Tests sleep most of the time, so up to this many copies of a suite run at once under ThreadSanitizer.
 const MOST_COPIES: u32 = 12;
-/// Each copy has a folder for temporary files, and a network of its own.
-const COPY: &str = r#"export TEST_TMPDIR=$(mktemp -d) UV_RUN_AS_ROOT=1; cp -r listed $TEST_TMPDIR; cd $TEST_TMPDIR/listed"#;
+/// Each copy has a folder for temporary files in memory, so that it does not wait for the disk, and a network of its own.
+const COPY: &str = r#"export TEST_TMPDIR=$(mktemp -d -p /dev/shm) UV_RUN_AS_ROOT=1; cp -r listed $TEST_TMPDIR; cd $TEST_TMPDIR/listed"#;
 
 /// What a tool said of a mutant.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -87,7 +87,7 @@ impl<'a> Builds<'a> {
     pub(super) fn explore(&self, mutant: Option<usize>, seconds: u32, seed: u32) -> Result<Reports> {
         let (name, json) = (selection(mutant), self.explored.join("test.json"));
         let script = format!(
-            "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +; export TEST_TMPDIR=$(mktemp -d) UV_RUN_AS_ROOT=1
+            "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +; export TEST_TMPDIR=$(mktemp -d -p /dev/shm) UV_RUN_AS_ROOT=1
              \"$ATOMFIX\" test listed --timeout {seconds} --seed {seed} --json test.json >mutant{name}.log 2>&1; rm -r $TEST_TMPDIR"
         );
         let end = isolated(self.environment, &self.explored, &script).env("MUTANT", &name).run()?;

@@ -107,7 +107,10 @@ impl<'a> Evidence<'a> {
     #[must_use]
     pub fn candidates(&self) -> (Vec<Candidate>, Vec<String>) {
         let (code, observed) = (self.code, self.observed);
-        let cases = self.suspects().into_iter().map(|suspect| Case::new(code, observed, suspect));
+        let suspects = self.suspects();
+        let twins: Vec<Suspect> =
+            suspects.iter().filter(|_| is_waiting(self.kind)).filter_map(|own| own.with_other_waiters(code)).collect();
+        let cases = suspects.into_iter().chain(twins).map(|suspect| Case::new(code, observed, suspect));
         let cases: Vec<Case<'a>> = cases.flat_map(|case| case.leaner().into_iter().chain([case])).collect();
         let is_order = self.repairs.iter().any(|lock| !lock.order.is_empty()) || self.constraints.iter().all(Constraint::is_order);
         // If all accesses hold a mutex already, another is unlikely to help.

@@ -165,6 +165,8 @@ mechanisms! {
     a_missing_notification_is_added: "no_notification.c",
     all_waiters_are_woken: "one_waiter.c",
     a_signal_that_the_test_never_ran_wakes_all_too: "twin_signals.c",
+    a_waiter_that_the_test_never_ran_tests_under_the_mutex_too: "twin_waiters.cpp",
+    a_store_that_the_test_never_ran_notifies_too: "twin_stores.c",
     the_notifier_takes_over_the_update_after_a_wait: "hand_off.c",
     a_notification_moves_under_the_mutex: "late_notification.c",
     a_number_is_drawn_under_the_mutex: "drawn_early.c",

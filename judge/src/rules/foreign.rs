@@ -10,10 +10,11 @@ use std::rc::Rc;
 
 use crate::compared::Compared;
 use crate::flow::pointer::{Name, Pointer, Root};
-use crate::flow::site::{Act, Foreign};
+use crate::flow::site::{Act, Foreign, Site};
 use crate::mutexes::{Under, is_process_wide};
 use crate::verdict::{Refusal, Rule};
 use crate::version::Version;
+use crate::witness::Side;
 
 /// What tells one piece of foreign code from another in both builds, wherever the patch moves it.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -98,12 +99,17 @@ fn described(compared: &Compared<'_>, polymorphic: &BTreeSet<&str>, under: &Unde
     }
 }
 
-/// Whether the mutex is recursive and of one object, and the failure happens inside this callback.
+/// Whether the mutex is recursive and of one object, and the failure is between this callback and code outside it. If the original's caller
+/// takes that mutex itself, it has chosen to run the callback without it.
 fn guards_cancellation(compared: &Compared<'_>, under: &Under) -> bool {
     let (before, after) = (&compared.before.version, &compared.after.version);
     let is_callback = |act: &Act| matches!(act, Act::Foreign { kind: Foreign::Callback | Foreign::Method(_), .. });
     let Some(caller) = compared.earlier(under.reached.frame().function).filter(|_| is_callback(&under.reached.act)) else { return false };
     let calls: Vec<_> = before.own_sites(caller).filter(|site| is_callback(&site.act)).map(|site| before.spot(&site.stack[0])).collect();
-    let is_inside = compared.witness.conflicts.iter().flatten().any(|side| side.stack.iter().any(|spot| calls.contains(spot)));
+    // The load of the function pointer has the position of the call, and so is no caller.
+    let is_below = |side: &Side| side.stack.iter().rev().skip(1).any(|spot| calls.contains(spot));
+    let is_inside = compared.witness.conflicts.iter().any(|[one, other]| is_below(one) != is_below(other));
+    let takes = |site: &Site| matches!(&site.act, Act::Acquire { hold, .. } if compared.guards.name(&hold.mutex) == under.mutex);
+    let is_inside = is_inside && !before.facts[caller].sites.iter().any(takes);
     is_inside && !is_process_wide(&under.hold.mutex) && after.is_recursive(&compared.guards, &under.hold)
 }

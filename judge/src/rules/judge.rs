@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::coverage::Claims;
-use super::{concurrency, declarations, foreign, order, owner};
+use super::{concurrency, declarations, foreign, order, owner, waits};
 use crate::code::Linked;
 use crate::compared::{Compared, Edit};
 use crate::flow::site::{Act, Frame};
@@ -43,7 +43,11 @@ impl<'u> Judge<'u> {
             return vec![refusal];
         }
         let rules = [declarations::check, owner::check, foreign::check, order::check, concurrency::check];
-        rules.iter().filter_map(|rule| rule(&self.compared)).chain(self.claims.uncovered(&self.compared)).collect()
+        rules
+            .iter()
+            .filter_map(|rule| rule(&self.compared))
+            .chain(self.claims.uncovered(&self.compared).or_else(|| waits::check(&self.compared)))
+            .collect()
     }
 
     /// Whether the patch adds or edits a wait or a sleep, so that it may be right only while timers are timely.

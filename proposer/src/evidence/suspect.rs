@@ -7,6 +7,7 @@ use model::ids::{FunctionKey, NodeId};
 use model::repair::Lock;
 
 use super::code::{Code, Point};
+use super::effects::Effects;
 use super::observed::{Conflict, Observed};
 use crate::syntax::declarations::Variable;
 use crate::syntax::item::Item;
@@ -94,6 +95,21 @@ impl Suspect {
             all.extend((!one.regions.is_empty() && !all.contains(&one)).then_some(one));
         }
         all
+    }
+
+    /// The same with the twins of a region from a test to a wait: the other functions that test that variable, and then wait.
+    pub(crate) fn with_other_waiters(&self, code: &Code<'_>) -> Option<Self> {
+        let is_wait = |point: &Point| code.effects_at(*point).has(Effects::WAITS);
+        let region = self.regions.iter().find(|region| region.head != region.tail && is_wait(&region.tail))?;
+        let twin = |named: Item<'_>| {
+            let head = *code.points(Run::around(named.file, &named.bytes())?).first()?;
+            let later = code.points(Run::body(named.function()?)?).into_iter().skip_while(|point| *point != head);
+            let tail = later.filter(|point| point.0 == head.0).find(is_wait)?;
+            (head.0 != region.head.0).then_some(Region { head, tail, iterates: false })
+        };
+        let uses = Variable::of(code.sources, code.accessed(region.head)?)?.uses(code.sources);
+        let twins: BTreeSet<Region> = uses.into_iter().filter_map(twin).collect();
+        (!twins.is_empty()).then(|| Self { regions: &self.regions | &twins })
     }
 
     /// A store without the mutex under which a waiter tested the variable.

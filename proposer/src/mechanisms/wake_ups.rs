@@ -108,22 +108,37 @@ impl<'a> Stuck<'_, 'a> {
         let point = *store.stack.last()?;
         let (token, name) = (code.token(point)?, self.condition.bare().name());
         let statement = token.statement().filter(|own| own.function().is_some_and(|function| !Run::from(function).mentions(name)))?;
-        let condition = renamed(self.condition.text(), self.condition, token.accessed()?);
-        let called = self.call.field("function")?;
-        let line = match self.call.library_call() {
+        let (notifier, mut edits) = (function_of(statement), Edits::default());
+        edits.after(statement.into(), &[&self.notification(code, token.accessed()?)?]);
+        // Its other stores need one too, but not those by which an object is set up.
+        let is_silent = |function: Item<'a>| {
+            let sets_up =
+                Run::body(function).is_some_and(|body| code.effects(body).has(Effects::INITIALIZES)) || function.field("type").is_none();
+            Some(function) == statement.function() || !(sets_up || Run::from(function).mentions(name))
+        };
+        for other in Variable::of(code.sources, token.accessed()?).into_iter().flat_map(|own| own.uses(code.sources)) {
+            let store = other.statement().filter(|own| *own != statement && own.is("expression_statement") && own.is_statement());
+            if let Some(store) = store.filter(|_| other.is_assigned() && other.function().is_some_and(is_silent)) {
+                edits.after(store.into(), &[&self.notification(code, other)?]);
+            }
+        }
+        let why = format!("{notifier} changed what {} waits for, and did not wake it.", function_of(self.statement));
+        Some(Draft::new(format!("Notify {name} in {notifier}"), why, edits).about([point]))
+    }
+
+    /// The statement that wakes its waiters, for the object whose field is `stored`.
+    fn notification(&self, code: &Code<'a>, stored: Item<'a>) -> Option<String> {
+        let (condition, called) = (renamed(self.condition.text(), self.condition, stored), self.call.field("function")?);
+        Some(match self.call.library_call() {
             Some(_) if self.is_method() => format!("{condition}{}notify_all();", called.field("operator")?.text()),
             Some(name) => format!("{}_broadcast({condition});", name.rsplit_once('_')?.0),
             None => {
                 let others = about(code, Variable::of(code.sources, self.condition.bare())?);
                 let wakes = |effects| others.iter().find(|own| code.effects(**own).has(effects));
                 let model = wakes(Effects::BROADCASTS).or_else(|| wakes(Effects::SIGNALS))?;
-                renamed(model.text(), condition_of(model.child()?)?, token.accessed()?)
+                renamed(model.text(), condition_of(model.child()?)?, stored)
             }
-        };
-        let (notifier, mut edits) = (function_of(statement), Edits::default());
-        edits.after(statement.into(), &[&line]);
-        let why = format!("{notifier} changed what {} waits for, and did not wake it.", function_of(self.statement));
-        Some(Draft::new(format!("Notify {name} in {notifier}"), why, edits).about([point]))
+        })
     }
 
     fn wake_all(&self, code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {

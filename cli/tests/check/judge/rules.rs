@@ -141,6 +141,23 @@ fn work_that_overlapped_still_does() {
 }
 
 #[test]
+fn a_recursive_mutex_is_no_reason_to_hold_it_over_the_jobs_of_a_pool() {
+    let sandbox = built("atomfix cc -g -pthread jobs.c -o app");
+    let gap = "  pthread_mutex_unlock(&pool->mutex);\n  job->run(job);\n  pthread_mutex_lock(&pool->mutex);\n";
+    refuses(&sandbox, &[("jobs.c", gap, "  job->run(job);\n")], &["foreign-code: ", "job::run"]);
+}
+
+#[test]
+fn every_waiter_tests_its_flag_under_the_mutex() {
+    let copy = format!("cp '{}/tests/patches/twin_waiters.cpp' .", env!("CARGO_MANIFEST_DIR"));
+    let sandbox = built(&format!("{copy}; atomfix c++ -g -pthread twin_waiters.cpp -o app"));
+    let open = ("twin_waiters.cpp", "  is_open_ = true;\n", "  std::lock_guard<std::mutex> lock(mutex_);\n  is_open_ = true;\n");
+    let wait = ("twin_waiters.cpp", "wait(lock);", "wait(lock, [this] { return is_open_.load(); });");
+    refuses(&sandbox, &[open, wait], &["coverage: ", "Latch::wait_briefly still waits"]);
+    accepts(&sandbox, &[open, wait, ("twin_waiters.cpp", "seconds(1));", "seconds(1), [this] { return is_open_.load(); });")]);
+}
+
+#[test]
 fn a_loop_of_output_stays_outside_the_mutex() {
     let (sandbox, unlock) = (built("atomfix cc -g -pthread journal.c -o app"), "  pthread_mutex_unlock(&mutex);\n");
     let fill = "  entry->letter = 'a';\n";

@@ -65,7 +65,7 @@ pub(super) const KEPT_WARNING: &str = "-fmodules-ignore-macro=";
 const LTO_NOTE: &str = "-flto is ignored: objects are compiled to native code, and carry their bitcode beside it";
 
 /// Options whose value is the next argument, so that it is not taken for an option itself.
-const VALUED: &[&str] = &[
+pub const VALUED: &[&str] = &[
     "-o",
     "-x",
     "-I",

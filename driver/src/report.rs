@@ -58,7 +58,7 @@ pub struct Reported {
 pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Failure> {
     refuse_unwritable(&options.output)?;
     observer(Event::Reading);
-    let root = patch::root(&[]);
+    let root = input::root(&[]);
     let (mut subject, diagnosed) = gather(options, &root, observer)?;
     let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
     if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {

@@ -10,13 +10,8 @@ use scenarios::declarations::Language;
 use crate::base::error::Failure;
 use crate::base::input;
 
-/// The options whose value is the next argument: those of the compiler, and those of the linker.
-#[rustfmt::skip]
-const WITH_VALUE: [&str; 15] = [
-    "-I", "-D", "-U", "-isystem", "-iquote", "-idirafter", "-include", "-imacros", "-isysroot", "--sysroot", "-Xclang", "-mllvm", "-target",
-    "-x", "-o",
-];
-const OF_LINKER: [&str; 5] = ["-l", "-L", "-Xlinker", "-z", "-u"];
+/// The options that only the linker reads: those that may be joined to their value, and the others.
+const OF_LINKER: [&[&str]; 2] = [&["-l", "-L", "-Wl,"], &["-Xlinker", "-z", "-u", "-T", "-rpath"]];
 /// So many lines of the compiler's output are shown.
 const LINES_SHOWN: usize = 6;
 
@@ -33,10 +28,10 @@ impl Arguments {
     pub(super) fn split(words: impl IntoIterator<Item = String>) -> Self {
         let (mut split, mut words) = (Self::default(), words.into_iter());
         while let Some(word) = words.next() {
-            let value = (WITH_VALUE.contains(&&*word) || OF_LINKER.contains(&&*word)).then(|| words.next()).flatten();
+            let value = capture::VALUED_OPTIONS.contains(&&*word).then(|| words.next()).flatten();
             let list = match &*word {
                 "-o" | "-c" | "-x" | "-shared" => continue,
-                _ if OF_LINKER.contains(&&*word) || ["-l", "-L", "-Wl,"].iter().any(|start| word.starts_with(start)) => &mut split.inputs,
+                _ if OF_LINKER[0].iter().any(|start| word.starts_with(start)) || OF_LINKER[1].contains(&&*word) => &mut split.inputs,
                 _ if word.starts_with(['-', '@']) => &mut split.flags,
                 _ if language_of(word.as_ref()).is_some() => &mut split.sources,
                 _ => &mut split.inputs,

@@ -42,13 +42,7 @@ impl<'a> Source<'a> {
                     flags.extend(rest.next().into_iter().flat_map(|path| [word.clone(), absolute(path)]))
                 }
                 "-D" | "-U" => flags.extend(rest.next().map(|name| format!("{word}{name}"))),
-                "-target-feature" => flags.extend(
-                    rest.next()
-                        .and_then(|feature| feature.strip_prefix('+'))
-                        .map(|feature| format!("-Xclang=-target-feature -Xclang=+{feature}"))
-                        .iter()
-                        .flat_map(|pair| pair.split(' ').map(str::to_owned)),
-                ),
+                "-target-feature" => flags.extend([word].into_iter().chain(rest.next()).map(|word| format!("-Xclang={word}"))),
                 _ if let Some(path) = word.strip_prefix("-I") => flags.push(format!("-I{}", absolute(path))),
                 _ if ["-D", "-U", "-std=", "-fno-rtti"].iter().any(|start| word.starts_with(start)) => flags.push(word.clone()),
                 _ => {}

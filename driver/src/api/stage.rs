@@ -14,7 +14,7 @@ use super::outcome::{Tested, TestedType};
 use super::prepare::{Prepared, prepare};
 use super::search::{Searched, search};
 use super::target::{Library, Target};
-use super::{cluster, header, plain, reports, tree};
+use super::{cluster, header, plain, tree};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -23,7 +23,7 @@ use crate::base::wording::counted;
 use crate::check::Job;
 use crate::project::captured::refuse_unwritable;
 use crate::project::settings::Settings;
-use crate::suite::Status;
+use crate::suite::{Status, reports};
 
 /// So many types are tested unless the user names them. Each takes seconds to build.
 const MOST_TYPES: usize = 16;

@@ -5,7 +5,7 @@
 use std::fs;
 use std::io::{self, Read};
 use std::os::unix::fs::FileTypeExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use model::wire;
 
@@ -101,6 +101,15 @@ pub(crate) fn scratch() -> Result<tempfile::TempDir, Failure> {
 pub fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
     wire::write_atomically(path, content)
         .map_err(|error| Failure::usage(format!("{}: cannot write: {error}", path.display()), help_to_write(&error)))
+}
+
+/// The top of the current git work tree, or else the current folder. If that lacks one of these files, their work tree or common folder.
+pub(crate) fn root(files: &[&Path]) -> PathBuf {
+    let here = std::env::current_dir().unwrap_or_default();
+    let tree = |path: &Path| path.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned);
+    let own = tree(&here).unwrap_or_else(|| here.clone());
+    let mut folders = [own.clone()].into_iter().chain(files.first().and_then(|file| tree(file))).chain(own.ancestors().map(Path::to_owned));
+    folders.find(|folder| files.iter().all(|file| file.starts_with(folder))).unwrap_or(own)
 }
 
 #[cfg(test)]

@@ -33,7 +33,7 @@ mod tried;
 mod compat;
 
 pub use compat::find_and_patch_in;
+pub(crate) use stage::knows_arguments;
 pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, patch, refuse_output, remember, spare_output};
-pub(crate) use stage::{knows_arguments, root};
 pub(crate) use stored::known;
 pub use tried::{Judged, try_patch};

@@ -21,7 +21,7 @@ use super::verify::{Verifier, Version, is_impatient};
 use super::workspace::{Overlay, Warnings, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::input;
+use crate::base::input::{self, root};
 use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
@@ -229,15 +229,6 @@ pub fn refuse_output(program: &Path, output: &Path) -> Result<(), Failure> {
 /// Where `fix` can put the repaired program if only a patch is wanted.
 pub fn spare_output(program: &Path) -> Result<PathBuf, Failure> {
     Ok(Project::open(program, &|_| ())?.subfolder("build")?.join("fixed"))
-}
-
-/// The top of the current git work tree, or else the current folder. If that lacks one of these files, their work tree or common folder.
-pub(crate) fn root(files: &[&Path]) -> PathBuf {
-    let here = std::env::current_dir().unwrap_or_default();
-    let tree = |path: &Path| path.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned);
-    let own = tree(&here).unwrap_or_else(|| here.clone());
-    let mut folders = [own.clone()].into_iter().chain(files.first().and_then(|file| tree(file))).chain(own.ancestors().map(Path::to_owned));
-    folders.find(|folder| files.iter().all(|file| file.starts_with(folder))).unwrap_or(own)
 }
 
 /// A program without its injected locks, and what a search needs to know about it.

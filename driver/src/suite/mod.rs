@@ -24,7 +24,7 @@ mod trial;
 
 mod cluster;
 
-mod reports;
+pub(crate) mod reports;
 
 mod stage;
 

@@ -1,5 +1,7 @@
 //! A suite's results as JSON, JUnit XML, SARIF and HTML. The last two have each distinct bug once.
 
+use std::time::Duration;
+
 use report::suite::{Case, Verdict};
 use report::{Finding, Search, SourceFile, line_of};
 use serde_json::{Value, json};
@@ -9,21 +11,66 @@ use super::outcome::{Bug, Outcome, Status, Tested};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::base::wording::counted;
+use crate::build::source_files::SourceFiles;
 
 /// The version of the JSON form. Fields may be added, never changed.
 const SCHEMA: u32 = 1;
 
+/// What the reports say of tests, or of anything that stands in their place.
+pub(crate) trait Results {
+    /// The fields `seconds`, `tests` and `bugs` of the JSON form.
+    fn as_json(&self) -> (f64, Value, Value);
+    /// One for each test.
+    fn cases(&self) -> Vec<Case>;
+    /// All tests as one search of this program, and for each of its failures the files that it may name.
+    fn as_search(&self, name: &str) -> (Search, Vec<Option<&SourceFiles>>);
+}
+
 /// Writes the files that the options name. One that cannot be written does not cost the others.
-pub(super) fn write(options: &Options, tested: &Tested) -> Result<(), Failure> {
+pub(crate) fn write(options: &Options, results: &impl Results) -> Result<(), Failure> {
     let name = options.target.display().to_string();
-    let subject = || subject(&name, tested);
+    let json = || {
+        let (seconds, tests, bugs) = results.as_json();
+        json!({ "schema": SCHEMA, "target": name, "seconds": seconds, "tests": tests, "bugs": bugs })
+    };
     let formats: [(_, &dyn Fn() -> String); 4] = [
-        (&options.json, &|| format!("{:#}\n", as_json(&name, tested))),
-        (&options.junit, &|| report::suite::junit(&name, &tested.outcomes.iter().map(case).collect::<Vec<_>>())),
-        (&options.sarif, &|| report::sarif(&subject())),
-        (&options.html, &|| report::html(&subject())),
+        (&options.json, &|| format!("{:#}\n", json())),
+        (&options.junit, &|| report::suite::junit(&name, &results.cases())),
+        (&options.sarif, &|| report::sarif(&subject(&name, results))),
+        (&options.html, &|| report::html(&subject(&name, results))),
     ];
     formats.iter().filter_map(|(path, text)| Some(input::write(path.as_ref()?, text().as_bytes()))).fold(Ok(()), Result::and)
+}
+
+/// One test in JUnit's terms.
+pub(crate) fn case(name: &str, status: Status, summary: &str, time: Duration, failures: Vec<Finding>) -> Case {
+    let verdict = match status {
+        Status::Passed => Verdict::Passed,
+        Status::Failed => Verdict::Failed,
+        Status::Timing | Status::Inconclusive | Status::Skipped => Verdict::Skipped,
+    };
+    let mut case = Case::new(name, verdict, summary, time.as_secs_f64());
+    case.failures = failures;
+    case
+}
+
+fn subject(name: &str, results: &impl Results) -> report::Subject {
+    let ((search, files), root) = (results.as_search(name), input::root(&[]));
+    let mut subject = report::Subject { name: name.to_owned(), ..report::Subject::default() };
+    for (finding, files) in search.failures.iter().zip(files) {
+        let places = finding.timeline.iter().map(|step| &step.location).chain([&finding.location]);
+        for (file, _) in places.filter_map(|place| line_of(place)) {
+            // The declaration of a function is named by its whole path.
+            if !subject.sources.contains_key(file)
+                && let Some(path) = files.and_then(|files| files.find(file)).or_else(|| file.starts_with('/').then(|| file.into()))
+                && let Ok(text) = std::fs::read_to_string(&path)
+            {
+                let path = path.strip_prefix(&root).unwrap_or(&path).display().to_string();
+                subject.sources.insert(file.to_owned(), SourceFile { path, text });
+            }
+        }
+    }
+    report::Subject { before: Some(search), ..subject }
 }
 
 fn findings(outcome: &Outcome) -> Vec<Finding> {
@@ -39,63 +86,43 @@ fn names<'a>(tested: &'a Tested, bug: &Bug) -> Vec<&'a str> {
     bug.tests.iter().map(|&test| tested.outcomes[test].name.as_str()).collect()
 }
 
-fn as_json(name: &str, tested: &Tested) -> Value {
-    let test = |outcome: &Outcome| {
-        let Outcome { name, status, summary, time, checked, races, .. } = outcome;
-        let result = checked.as_ref().map(|checked| &checked.result);
-        json!({ "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": result, "races": races })
-    };
-    let bug = |bug: &Bug| {
-        let Finding { kind, message, location, replay, .. } = finding(tested, bug);
-        json!({ "kind": kind, "message": message, "location": location, "replay": replay, "tests": names(tested, bug) })
-    };
-    let (tests, bugs): (Value, Value) = (tested.outcomes.iter().map(test).collect(), tested.bugs.iter().map(bug).collect());
-    json!({ "schema": SCHEMA, "target": name, "seconds": tested.time.as_secs_f64(), "tests": tests, "bugs": bugs })
-}
-
-fn case(outcome: &Outcome) -> Case {
-    let verdict = match outcome.status {
-        Status::Passed => Verdict::Passed,
-        Status::Failed => Verdict::Failed,
-        Status::Timing | Status::Inconclusive | Status::Skipped => Verdict::Skipped,
-    };
-    let mut case = Case::new(&outcome.name, verdict, &outcome.summary, outcome.time.as_secs_f64());
-    case.failures = findings(outcome);
-    case
-}
-
-/// The whole suite as one search of one program.
-fn subject(name: &str, tested: &Tested) -> report::Subject {
-    let results = || tested.outcomes.iter().filter_map(|outcome| Some(&outcome.checked.as_ref()?.result));
-    let is_open = |outcome: &&Outcome| matches!(outcome.status, Status::Timing | Status::Inconclusive);
-    let notes: Vec<_> = tested.outcomes.iter().filter(is_open).map(|outcome| format!("{}: {}", outcome.name, outcome.summary)).collect();
-    let mut search = Search {
-        program: name.to_owned(),
-        schedules: results().map(|result| result.schedules).sum(),
-        coverage: format!("{} with threads", counted(results().count(), "test")),
-        complete: notes.is_empty() && results().count() > 0 && results().all(|result| result.complete),
-        seconds: tested.time.as_secs_f64(),
-        notes,
-        outcomes: Vec::new(),
-        failures: Vec::new(),
-    };
-    let mut subject = report::Subject { name: name.to_owned(), ..report::Subject::default() };
-    let here = std::env::current_dir().unwrap_or_default();
-    let root = here.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(&here);
-    for bug in &tested.bugs {
-        let mut finding = finding(tested, bug);
-        let places = finding.timeline.iter().map(|step| &step.location).chain([&finding.location]);
-        for (file, _) in places.filter_map(|place| line_of(place)) {
-            if !subject.sources.contains_key(file)
-                && let Some(path) = tested.outcomes[bug.tests[0]].checked.as_ref().and_then(|checked| checked.files.find(file))
-                && let Ok(text) = std::fs::read_to_string(&path)
-            {
-                let path = path.strip_prefix(root).unwrap_or(&path).display().to_string();
-                subject.sources.insert(file.to_owned(), SourceFile { path, text });
-            }
-        }
-        finding.details.push(format!("found by: {}", names(tested, bug).join(", ")));
-        search.failures.push(finding);
+impl Results for Tested {
+    fn as_json(&self) -> (f64, Value, Value) {
+        let test = |outcome: &Outcome| {
+            let Outcome { name, status, summary, time, checked, races, .. } = outcome;
+            let result = checked.as_ref().map(|checked| &checked.result);
+            json!({ "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": result, "races": races })
+        };
+        let bug = |bug: &Bug| {
+            let Finding { kind, message, location, replay, .. } = finding(self, bug);
+            json!({ "kind": kind, "message": message, "location": location, "replay": replay, "tests": names(self, bug) })
+        };
+        (self.time.as_secs_f64(), self.outcomes.iter().map(test).collect(), self.bugs.iter().map(bug).collect())
     }
-    report::Subject { before: Some(search), ..subject }
+
+    fn cases(&self) -> Vec<Case> {
+        self.outcomes.iter().map(|own| case(&own.name, own.status, &own.summary, own.time, findings(own))).collect()
+    }
+
+    fn as_search(&self, name: &str) -> (Search, Vec<Option<&SourceFiles>>) {
+        let results = || self.outcomes.iter().filter_map(|outcome| Some(&outcome.checked.as_ref()?.result));
+        let is_open = |outcome: &&Outcome| matches!(outcome.status, Status::Timing | Status::Inconclusive);
+        let notes: Vec<_> = self.outcomes.iter().filter(is_open).map(|outcome| format!("{}: {}", outcome.name, outcome.summary)).collect();
+        let failure = |bug: &Bug| {
+            let mut finding = finding(self, bug);
+            finding.details.push(format!("found by: {}", names(self, bug).join(", ")));
+            finding
+        };
+        let search = Search {
+            program: name.to_owned(),
+            schedules: results().map(|result| result.schedules).sum(),
+            coverage: format!("{} with threads", counted(results().count(), "test")),
+            complete: notes.is_empty() && results().count() > 0 && results().all(|result| result.complete),
+            seconds: self.time.as_secs_f64(),
+            notes,
+            outcomes: Vec::new(),
+            failures: self.bugs.iter().map(failure).collect(),
+        };
+        (search, self.bugs.iter().map(|bug| Some(&self.outcomes[bug.tests[0]].checked.as_ref()?.files)).collect())
+    }
 }

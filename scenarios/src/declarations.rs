@@ -1,6 +1,7 @@
 //! What libclang is asked about a header, and its answers. Types are those of the instantiated template.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
@@ -45,6 +46,8 @@ pub enum Topic {
     Api(Vec<String>),
     /// For each function of the source itself, the call that is its last statement.
     Calls,
+    /// The statements of the file [`Question::home`], which is a test or an example.
+    Client,
 }
 
 /// The answer. Only the errors and the topic's field are filled.
@@ -58,6 +61,53 @@ pub struct Answer {
     pub api: Option<Declared>,
     /// For [`Topic::Calls`], by line.
     pub calls: BTreeMap<u32, Resolved>,
+    /// For [`Topic::Client`].
+    pub client: Client,
+}
+
+/// A test or an example of the project, without its control flow.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Client {
+    /// The namespaces that it lies in or uses.
+    pub namespaces: Vec<String>,
+    /// Its macros without parameters, with their replacements.
+    pub macros: BTreeMap<String, String>,
+    /// In the order of the source. One within an assertion or a condition stands for itself.
+    pub statements: Vec<Statement>,
+}
+
+/// A declaration, an assignment or a call.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Statement {
+    /// As it is written.
+    pub text: String,
+    /// `FILE:LINE`.
+    pub place: String,
+    /// Its offset in the file.
+    pub at: u32,
+    /// The offsets of its block; `None` outside of functions.
+    pub block: Option<Range<u32>>,
+    /// Whether it lies in `main`.
+    pub is_in_main: bool,
+    /// What it does.
+    pub effect: Effect,
+    /// The first function of a header that it calls, with that header.
+    pub callee: Option<(String, String)>,
+    /// Whether it has a lambda, names a function of its own file, or is a parameter.
+    pub needs_own_code: bool,
+    /// The project's headers that declare what it names.
+    pub headers: Vec<String>,
+}
+
+/// What a statement does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Effect {
+    /// It declares these names. Variables have their type, without a reference.
+    Declares(Vec<(String, Option<Type>)>),
+    /// It assigns to its first name, or to a part of that.
+    Assigns,
+    /// It is a call.
+    Calls,
 }
 
 /// An error of the compiler.
@@ -106,6 +156,8 @@ pub struct Declared {
     pub subject: Type,
     /// Its public members, and the free functions that take or return it.
     pub functions: Vec<Function>,
+    /// The other free functions that return a pointer which one of those takes.
+    pub suppliers: Vec<Function>,
 }
 
 /// How a function is called.
@@ -152,8 +204,10 @@ pub struct Parameter {
 /// The function that a call resolves to.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Resolved {
-    /// Its linkage name, unless it is virtual.
+    /// Its linkage name.
     pub symbol: Option<String>,
+    /// Whether it is virtual. Then it may have no definition.
+    pub is_virtual: bool,
     /// Its result, without a reference.
     pub result: Type,
     /// Whether it returns a reference.

@@ -1,8 +1,10 @@
-//! What a function may do, by the call graph of the bitcode. An indirect call may reach every function of its type whose address is taken.
+//! What a function may do, by the call graph of the bitcode. An indirect call may reach every function of its type whose address is taken
+//! in live code or data, as in Bacon and Sweeney's rapid type analysis (OOPSLA 1996).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{SyncOp, plain};
+use model::pointer::{Flow, Pointers};
 use model::program::{Callee, Function, NodeKind, Program};
 
 /// The functions of the C and C++ libraries that generated calls must not reach, by what they touch. A final `*` stands for any rest.
@@ -58,12 +60,14 @@ pub struct CallGraph<'a> {
 }
 
 impl<'a> CallGraph<'a> {
-    /// No indirect call of the library reaches the functions whose name starts with `own`.
+    /// The functions whose name starts with `own` are live, and no indirect call of the library reaches them.
     #[must_use]
     pub fn of(program: &'a Program, own: &str) -> Self {
         let by_name: BTreeMap<_, _> = program.functions.iter().map(|function| (function.call_name(), function)).collect();
-        let mut taken = BTreeMap::<_, Vec<_>>::new();
-        for function in program.taken.iter().filter(|name| !name.starts_with(own)).filter_map(|name| by_name.get(name)) {
+        let (mut taken, dead) = (BTreeMap::<_, Vec<_>>::new(), dead(program, &by_name, own));
+        for function in
+            program.taken.iter().filter(|name| !name.starts_with(own) && !dead.contains(name.as_str())).filter_map(|name| by_name.get(name))
+        {
             taken.entry(function.signature.as_str()).or_default().push(*function);
         }
         Self { by_name, taken }
@@ -78,12 +82,12 @@ impl<'a> CallGraph<'a> {
             .any(|(_, function)| function.name == symbol)
     }
 
-    /// What the function with this name may do. Indirect calls count only for containment, where no path may be missed.
+    /// What the functions with these names may do. Indirect calls count only for containment, where no path may be missed.
     #[must_use]
-    pub fn reach(&self, name: &str) -> Reach {
+    pub fn reach(&self, names: &[&str]) -> Reach {
         let mut reach = Reach::default();
         let mut tries = false;
-        for function in self.closure(name, |_| &[]) {
+        for function in self.closure(names, |_| &[]) {
             reach.callees.insert(function.name.clone());
             let counts_references = ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part));
             for node in &function.nodes {
@@ -98,7 +102,7 @@ impl<'a> CallGraph<'a> {
             }
         }
         reach.only_tries = tries && !reach.locks;
-        let all = self.closure(name, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice));
+        let all = self.closure(names, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice));
         for callee in all.iter().flat_map(|function| callees(function)) {
             let Callee::Direct(callee) = callee else { continue };
             if !self.by_name.contains_key(callee) {
@@ -110,8 +114,8 @@ impl<'a> CallGraph<'a> {
         reach
     }
 
-    fn closure<'s>(&'s self, name: &str, targets: impl Fn(&str) -> &'s [&'a Function]) -> Vec<&'a Function> {
-        let mut found: Vec<&Function> = self.by_name.get(name).copied().into_iter().collect();
+    fn closure<'s>(&'s self, names: &[&str], targets: impl Fn(&str) -> &'s [&'a Function]) -> Vec<&'a Function> {
+        let mut found: Vec<&Function> = names.iter().filter_map(|name| self.by_name.get(*name).copied()).collect();
         let (mut seen, mut next) = (found.iter().map(|function| function.key).collect::<BTreeSet<_>>(), 0);
         while let Some(function) = found.get(next).copied() {
             next += 1;
@@ -127,6 +131,57 @@ impl<'a> CallGraph<'a> {
         }
         found
     }
+}
+
+/// The symbols that are named, but by nothing that these functions or a static constructor lead to: such as the virtual functions of a class
+/// that is never constructed.
+fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, own: &str) -> BTreeSet<&'a str> {
+    let symbols = |pointers: &'a Pointers| {
+        pointers.flows.iter().filter_map(|flow| if let Flow::Symbol { to, name } = flow { Some((*to, name.as_str())) } else { None })
+    };
+    let all = program.functions.iter().map(|function| &function.pointers).chain(&program.data);
+    let mut dead: BTreeSet<&str> = all.flat_map(symbols).map(|(_, name)| name).collect();
+    // An alias takes its target's address, and is a function that calls it.
+    let called = program.functions.iter().flat_map(callees);
+    dead.extend(called.filter_map(|callee| if let Callee::Direct(name) = callee { Some(name.as_str()) } else { None }));
+    let mut waiting: Vec<&str> =
+        program.functions.iter().map(|function| function.name.as_str()).filter(|name| name.starts_with(own)).collect();
+    waiting.extend(program.constructors.iter().map(String::as_str));
+    let mut held = BTreeMap::<&str, Vec<&str>>::new();
+    for data in &program.data {
+        let mut origins: BTreeMap<_, _> = symbols(data).collect();
+        let moves = data.flows.iter().filter_map(|flow| match flow {
+            Flow::Copy { to, from } | Flow::Step { to, from, .. } => Some((*to, *from)),
+            _ => None,
+        });
+        while moves.clone().filter(|(to, from)| origins.get(from).copied().is_some_and(|name| origins.insert(*to, name).is_none())).count()
+            > 0
+        {}
+        for flow in &data.flows {
+            let Flow::Store { at, value } = flow else { continue };
+            origins.get(at).map_or(&mut waiting, |global| held.entry(global).or_default()).extend(origins.get(value));
+        }
+    }
+    // What is taken in a way that no flow shows may be called too.
+    waiting.extend(program.taken.iter().map(String::as_str).filter(|name| !dead.contains(name)));
+    let mut live = BTreeSet::new();
+    while let Some(name) = waiting.pop() {
+        if !live.insert(name) {
+            continue;
+        }
+        dead.remove(name);
+        waiting.extend(held.get(name).into_iter().flatten());
+        let Some(function) = by_name.get(name).copied() else { continue };
+        waiting.extend(symbols(&function.pointers).map(|(_, name)| name));
+        for callee in callees(function) {
+            match callee {
+                Callee::Direct(name) => waiting.push(name),
+                Callee::OneOf(names) => waiting.extend(names.iter().map(String::as_str)),
+                Callee::Indirect(_) | Callee::Assembly => {}
+            }
+        }
+    }
+    dead
 }
 
 fn callees(function: &Function) -> impl Iterator<Item = &Callee> {

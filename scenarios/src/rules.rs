@@ -1,4 +1,5 @@
-//! The API's own rules: the table `[api]` of `atomfix.toml`. A key names a type, a function or `Type::method`, and may have wildcards.
+//! The API's own rules: the table `[api]` of `atomfix.toml`. A key names a type, a function or `Type::method`, and may have
+//! wildcards and alternatives.
 
 use serde::Deserialize;
 use wildmatch::WildMatch;
@@ -54,8 +55,8 @@ impl Rules {
 /// Whether a key names a qualified name.
 #[must_use]
 pub fn names(key: &str, name: &str) -> bool {
-    let pattern = WildMatch::new(key);
-    pattern.matches(name) || name.match_indices("::").any(|(at, _)| pattern.matches(&name[at + 2..]))
+    let mut patterns = key.split('|').map(|part| WildMatch::new(part.trim()));
+    patterns.any(|pattern| pattern.matches(name) || name.match_indices("::").any(|(at, _)| pattern.matches(&name[at + 2..])))
 }
 
 #[cfg(test)]
@@ -64,7 +65,7 @@ mod tests {
 
     #[test]
     fn a_key_may_leave_out_whole_scopes_only() {
-        let keys = ["ns::Queue::pop", "Queue::pop", "pop", "Queue::p*", "ueue::pop", "Queue", "Queue::po"];
-        assert_eq!(keys.map(|key| names(key, "ns::Queue::pop")), [true, true, true, true, false, false, false]);
+        let keys = ["ns::Queue::pop", "Queue::pop", "pop", "Queue::p*", "push | pop", "ueue::pop", "Queue", "Queue::po"];
+        assert_eq!(keys.map(|key| names(key, "ns::Queue::pop")), [true, true, true, true, true, false, false, false]);
     }
 }

@@ -155,6 +155,50 @@ fn a_build_directory_needs_no_hint() {
 }
 
 #[test]
+fn the_set_up_of_a_c_test_is_copied_with_what_it_depends_on() {
+    let sandbox = libraries();
+    api(&sandbox, 20, "tickets.h").has(2, &["tickets: it cannot be constructed"]);
+    sandbox.shell("mkdir build; atomfix cc tickets_test.c -o build/test").has(0, &[]);
+    let copied = ["tickets_startup();", "defaults.version = 0x107;", "defaults.count = x_;", "tickets_create(&t_, store, &defaults);"];
+    let said = api(&sandbox, 20, "build --class tickets").has(1, &copied).has(1, &["tickets_take(x) -> 1 | tickets_take(x) -> 1"]);
+    assert!(!said.out.contains("unrelated"), "{}", said.out);
+    sandbox.shell(&bugs(&sandbox, "replay")[0]).has(1, &["the same failure as recorded"]);
+}
+
+#[test]
+fn a_class_is_opened_as_its_test_does_and_called_with_flags_and_callbacks_that_write() {
+    let sandbox = libraries();
+    sandbox.shell("mkdir build; atomfix c++ meter_test.cpp -o build/test").has(0, &[]);
+    let said = api(&sandbox, 150, "build --class Meter").has(
+        1,
+        &[
+            "Meter meter(unit);",
+            "x.update(g, 1)",
+            "left out open: the project's tests set up the object with it",
+            "left out flush: it may reach a removal of files",
+        ],
+    );
+    assert_eq!(bugs(&sandbox, "function"), ["meters::Meter::update"], "{}", said.out);
+}
+
+#[test]
+fn a_wake_up_that_an_order_loses_is_a_bug_and_arguments_may_differ() {
+    api(&libraries(), 100, "shapes.h --class door").has(1, &["door_init(x, wall_new(...), 1, 2)", "door_pass(x) never returns"]);
+}
+
+#[test]
+fn one_assertion_or_one_wrong_result_is_one_cause_and_a_helper_is_none() {
+    let sandbox = libraries();
+    let said = api(&sandbox, 60, "shapes.h --class lane --class stock --class crew");
+    said.has(1, &["taken for internal, since the library calls them itself and they take no lock against its threads: crew_drop"]);
+    let rules = bugs(&sandbox, "rule");
+    assert!(rules.len() == 2 && rules[0].contains("lane_push") && rules[0].contains("lane_emplace"), "{rules:?}");
+    assert_eq!(rules[1], r#""stock_peek" = "not-atomic""#);
+    sandbox.write("atomfix.toml", "[api]\n'*_push|*_emplace' = { thread = 'writer' }");
+    api(&sandbox, 60, "shapes.h --class lane").has(0, &["PASS"]);
+}
+
+#[test]
 fn slurm_jobs_search_with_seeds_of_their_own() {
     let sandbox = libraries();
     sandbox.write("slurm.sh", include_str!("slurm.sh"));

@@ -14,6 +14,8 @@ mod source;
 
 mod header;
 
+mod clients;
+
 mod tree;
 
 mod prepare;

@@ -57,7 +57,8 @@ pub(super) fn build(compiler: &Compiler, prepared: &Prepared, (number, finding):
 }
 
 /// The error says why the finding is no bug to report.
-pub(super) fn confirm(options: &Options, prepared: &Prepared, Cause { finding, also_beside }: &Cause, test: Test) -> Result<Bug, Failure> {
+pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, test: Test) -> Result<Bug, Failure> {
+    let Cause { finding, also_beside, suspects } = cause;
     let (api, suspect) = (&prepared.api, &prepared.api[finding.suspect]);
     let ((title, kind), scratch) = (title(api, finding), input::scratch()?);
     let Test { source, subject, gated } = test;
@@ -78,7 +79,7 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, Cause { finding, a
         let Some(checked) = checked else { continue };
         let mark = if kind == FailureKind::OutputMismatch { "not-atomic" } else { "not-concurrent" };
         let is_concurrent = finding.scenario.threads.len() > 1;
-        let rule = format!("\"{}\" = \"{}\"", suspect.name, if is_concurrent { mark } else { "skip" });
+        let rule = format!("\"{}\" = \"{}\"", suspects.join("|"), if is_concurrent { mark } else { "skip" });
         let folder = api.opens_files().then(|| folder(&prepared.folder.join("work"))).transpose()?;
         let (function, place, scenario) = (suspect.name.clone(), suspect.place.clone(), table(api, finding));
         return Ok(Bug {

@@ -8,9 +8,10 @@ use model::report::Build;
 use scenarios::calls::{Api, Callee, Candidates, LeftOut, Operation, OperationId, Role, candidates};
 use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, includes, interpreter, probe};
 use scenarios::code::protocol::CONFINEMENT;
-use scenarios::declarations::{Answer, Language, Shape, Topic};
+use scenarios::declarations::{Answer, Declared, Language, Shape, Topic};
 use scenarios::reach::CallGraph;
 use scenarios::rules::Rules;
+use scenarios::set_up::{SetUp, set_ups};
 
 use super::compiler::{Compiler, folder};
 use super::target::{Dialect, Target};
@@ -21,6 +22,8 @@ use crate::project::Project;
 
 /// The interpreter is compiled at most so often. An error in a template is reported only for the first call that instantiates it.
 const MOST_ROUNDS: usize = 12;
+/// After so many rounds a function that does not compile gets no further try.
+const PATIENT_ROUNDS: usize = 4;
 
 /// A type with its interpreter.
 pub(super) struct Prepared {
@@ -47,27 +50,50 @@ pub(super) fn prepare(target: &Target, compiler: &Compiler, rules: &Rules, root:
         let next = format!("name it with its template arguments, as in --class '{name}<int>'");
         return Err(Failure::usage(format!("{}: it cannot be used: {why}", target.spellings[0]), next));
     };
-    let mut all = candidates(name, &declared, dialect.language, rules);
-    let (spelling, headers) = (declared.spelling.clone(), target.headers.clone());
+    let clients: Vec<_> = target.clients.iter().map(|client| &**client).collect();
+    let set_ups = set_ups(&clients, &declared.subject, &target.headers, dialect.language);
+    // A set-up may need a header that conflicts with the type's, or a helper that only its test is linked with.
+    let built = build(target, (&declared, &set_ups), compiler, rules, root);
+    built.or_else(|failure| if set_ups.is_empty() { Err(failure) } else { build(target, (&declared, &[]), compiler, rules, root) })
+}
+
+fn build(
+    target: &Target,
+    (declared, set_ups): (&Declared, &[SetUp]),
+    compiler: &Compiler,
+    rules: &Rules,
+    root: &Path,
+) -> Result<Prepared, Failure> {
+    let (dialect, name) = (&target.dialect, &target.name);
+    let mut all = candidates(name, declared, dialect.language, rules, set_ups);
+    let (spelling, mut headers) = (declared.spelling.clone(), target.headers.clone());
+    for header in set_ups.iter().flat_map(|set_up| &set_up.headers) {
+        headers.extend((!headers.contains(header)).then(|| header.clone()));
+    }
     let mut api = Api { name: name.clone(), spelling, language: dialect.language, headers, operations: Vec::new(), rules: rules.clone() };
-    api.operations = all.iter().flat_map(|one| one.ways.iter().flatten()).cloned().collect();
     // A handle's type may have a private name.
     let flags = [&dialect.flags[..], &["-fno-access-control".to_owned()][..usize::from(api.language == Language::Cxx)]].concat();
-    let (source, checking) = (probe(&api), Dialect { flags: flags.clone(), ..dialect.clone() });
-    resolve(&mut all, &source, &checking.ask(source.text.clone(), Topic::Calls)?);
+    let checking = Dialect { flags: flags.clone(), ..dialect.clone() };
+    resolve(&mut all, &api, &checking)?;
     let own = folder(&root.join(api.spelling.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-')))?;
     let (program, runtime) = (own.join("interpreter"), own.join("runtime.o"));
     let (file, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
     capture::compile_c(&[RUNTIME, CONFINEMENT].concat(), &["-c".as_ref(), "-w".as_ref()], &runtime)?;
     let mut last = String::new();
-    for _ in 0..MOST_ROUNDS {
+    for round in 0..MOST_ROUNDS {
         api.operations = all.iter().filter_map(|one| one.ways.as_ref().ok()?.first()).cloned().collect();
         refuse_without_maker(&api, &all)?;
         let source = interpreter(&api);
         input::write(&file, source.text.as_bytes())?;
         if let Err(said) = compiler.compile(&file, &flags, &object)? {
-            let errors = first_errors(&source, &checking.ask(source.text.clone(), Topic::Calls)?);
             last = said;
+            if round < PATIENT_ROUNDS && resolve(&mut all, &api, &checking)? {
+                continue;
+            }
+            let errors = first_errors(&source, &checking.ask(source.text.clone(), Topic::Calls)?);
+            if round >= PATIENT_ROUNDS {
+                all.iter_mut().flat_map(|one| &mut one.ways).for_each(|ways| ways.truncate(1));
+            }
             if drop_ways(&mut all, |id| errors.get(&id).cloned()) { continue } else { break }
         }
         let link = |more: &[&str]| {
@@ -83,23 +109,30 @@ pub(super) fn prepare(target: &Target, compiler: &Compiler, rules: &Rules, root:
         let subject = open(&program, root)?;
         let extracted = subject.extracted(&|_| ())?;
         let graph = CallGraph::of(&extracted, PREFIX);
-        let symbol = |id: OperationId| api[id].resolved.as_ref()?.symbol.as_ref();
-        let unseen = |id| symbol(id).filter(|symbol| !graph.defines(symbol)).map(|_| "no code that atomfix built defines it".to_owned());
-        match (drop_ways(&mut all, unseen), linked) {
+        let symbol = |id: OperationId| api[id].resolved.as_ref().filter(|resolved| !resolved.is_virtual)?.symbol.as_ref();
+        let unseen = |id: OperationId| {
+            let mut suppliers = api[id].arguments.iter().filter_map(|argument| argument.supplier.as_ref()).filter(|_| linked.is_err());
+            let supplier =
+                suppliers.find(|name| !graph.defines(name)).map(|name| format!("nothing defines {name}, which gives an argument"));
+            symbol(id).filter(|symbol| !graph.defines(symbol)).map(|_| "no code that atomfix built defines it".to_owned()).or(supplier)
+        };
+        match (drop_ways(&mut all, unseen), &linked) {
             (true, _) => continue,
-            (false, Err(said)) => return Err(unlinked(&said)),
+            (false, Err(said)) => return Err(unlinked(said)),
             (false, Ok(())) => {}
         }
-        api.operations
-            .iter_mut()
-            .enumerate()
-            .for_each(|(number, operation)| operation.reach = graph.reach(&function_name(OperationId(number))));
+        for (number, operation) in api.operations.iter_mut().enumerate() {
+            // A virtual call is taken to reach the type's own method.
+            let (own, callee) =
+                (function_name(OperationId(number)), operation.resolved.as_ref().and_then(|resolved| resolved.symbol.as_deref()));
+            operation.reach = graph.reach(&[&own, callee.unwrap_or(&own)]);
+        }
         let left_out = left_out(&all);
         return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, left_out });
     }
     Err(Failure::usage(
         format!("{name}: its generated calls do not compile{last}"),
-        "leave the function out with \"skip\" in the table [api] of atomfix.toml",
+        "give the flags that its header needs after `--`, or leave the function out with \"skip\" in the table [api] of atomfix.toml",
     ))
 }
 
@@ -115,9 +148,13 @@ fn first_errors(source: &Source, answer: &Answer) -> BTreeMap<OperationId, Strin
     errors.filter_map(|error| Some((source.operation_at(error.line?)?, format!("no call of it compiles: {}", error.message)))).collect()
 }
 
-/// Keeps the ways that the probe has no error for, with what their calls resolve to.
-fn resolve(all: &mut [Candidates], source: &Source, answer: &Answer) {
-    let errors = first_errors(source, answer);
+/// Keeps the ways that the probe has no error for, with what their calls resolve to. Whether it has any error.
+fn resolve(all: &mut [Candidates], api: &Api, dialect: &Dialect) -> Result<bool, Failure> {
+    let operations = all.iter().flat_map(|one| one.ways.iter().flatten()).cloned().collect();
+    let api = Api { operations, ..api.clone() };
+    let source = probe(&api);
+    let answer = dialect.ask(source.text.clone(), Topic::Calls)?;
+    let errors = first_errors(&source, &answer);
     let calls: BTreeMap<_, _> = answer.calls.iter().filter_map(|(line, call)| Some((source.operation_at(*line)?, call))).collect();
     let mut ids = (0..).map(OperationId);
     for one in all {
@@ -125,13 +162,15 @@ fn resolve(all: &mut [Candidates], source: &Source, answer: &Answer) {
         let resolved = |(way, id): (Operation, OperationId)| match (errors.get(&id), calls.get(&id)) {
             (Some(error), _) => Err(error.clone()),
             (None, Some(call)) if call.result.shape == Shape::Iterator => Err("it uses iterators".to_owned()),
-            (None, call) => {
-                Ok(Operation { resolved: call.filter(|_| !matches!(way.callee, Callee::Expression(_))).map(|call| (*call).clone()), ..way })
-            }
+            (None, call) => Ok(Operation {
+                resolved: call.filter(|_| matches!(way.callee, Callee::Method(_) | Callee::Function(_))).map(|call| (*call).clone()),
+                ..way
+            }),
         };
         let (good, bad): (Vec<_>, Vec<_>) = ways.drain(..).zip(ids.by_ref()).map(resolved).partition(Result::is_ok);
         one.ways = if good.is_empty() { bad } else { good }.into_iter().collect();
     }
+    Ok(errors.keys().any(|id| id.0 < api.operations.len()))
 }
 
 /// Drops the first way of each function for which there is a reason. Whether there was any.
@@ -150,11 +189,10 @@ fn drop_ways(all: &mut [Candidates], reason: impl Fn(OperationId) -> Option<Stri
 
 /// The functions of which no overload can be called.
 fn left_out(all: &[Candidates]) -> Vec<LeftOut> {
-    let is_called = |name: &str| {
-        name.starts_with('~') || all.iter().any(|one| one.name == name && one.ways.iter().flatten().any(|way| way.role != Role::Initialize))
-    };
+    let is_called =
+        |name: &str| all.iter().any(|one| one.name == name && one.ways.iter().flatten().any(|way| way.role != Role::Initialize));
     all.iter()
-        .filter(|one| !is_called(&one.name))
+        .filter(|one| one.is_declared && !is_called(&one.name))
         .filter_map(|one| Some(LeftOut { name: one.name.clone(), why: one.ways.clone().err()? }))
         .collect()
 }
@@ -177,8 +215,10 @@ fn refuse_without_maker(api: &Api, all: &[Candidates]) -> Result<(), Failure> {
 
 /// `why` is empty, or starts with a semicolon.
 pub(super) fn unconstructible(api: &Api, why: &str) -> Failure {
-    let example = if api.language == Language::Cxx { format!("new {}(8)", api.spelling) } else { "create(8)".to_owned() };
-    let next =
-        format!("give an expression that makes one in the table [api] of atomfix.toml: \"{}\" = {{ factory = \"{example}\" }}", api.name);
+    let next = format!(
+        "give an expression that points to a new one in the table [api] of atomfix.toml: \"{}\" = {{ factory = \"...\" }}; or name a build \
+         directory with a test that makes one",
+        api.name
+    );
     Failure::usage(format!("{}: it cannot be constructed{why}", api.name), next)
 }

@@ -13,7 +13,7 @@ use super::options::Options;
 use super::outcome::{Tested, TestedType};
 use super::prepare::{Prepared, prepare};
 use super::search::{Searched, search};
-use super::target::{Library, Target};
+use super::target::{Library, MOST_TYPES, Target};
 use super::{cluster, header, plain, tree};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
@@ -24,9 +24,6 @@ use crate::check::Job;
 use crate::project::captured::refuse_unwritable;
 use crate::project::settings::Settings;
 use crate::suite::{Status, reports};
-
-/// So many types are tested unless the user names them. Each takes seconds to build.
-const MOST_TYPES: usize = 16;
 
 /// So many bugs of one type get a test and a report.
 const MOST_BUGS: usize = 8;
@@ -133,7 +130,7 @@ fn warn_of_idle_rules(settings: &Settings, targets: &[Target], built: &[Built], 
         .chain(prepared().flat_map(|prepared| &prepared.left_out).map(|one| &one.name))
         .chain(targets.iter().map(|target| &target.name))
         .collect();
-    for (place, key, _) in &settings.api {
+    for (place, key) in settings.api.iter().flat_map(|(place, key, _)| key.split('|').map(move |part| (place, part.trim()))) {
         let is_ours = key.rsplit_once("::").is_some_and(|(of, _)| prepared().any(|prepared| names(of, &prepared.api.name)));
         if is_ours && !known.iter().any(|name| names(key, name)) {
             observer(Event::Warning(&format!("{place}: `{key}` names no public function of that type")));
@@ -147,9 +144,16 @@ fn conclude(options: &Options, compiler: &Compiler, prepared: &Prepared, searche
     input::write(&workload, &protocol::workload(&prepared.api, &passed))?;
     let workload = (!passed.is_empty()).then(|| [prepared.subject.program.clone(), workload]);
     let (mut bugs, mut unconfirmed) = (Vec::new(), 0);
+    let (helpers, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.is_of_helper(&prepared.api));
     let mut causes = causes(&prepared.api, &findings);
     let further: Vec<_> =
         causes.drain(MOST_BUGS.min(causes.len())..).map(|cause| prepared.api[cause.finding.suspect].short_name()).collect();
+    let helpers: BTreeSet<_> = helpers.iter().map(|finding| prepared.api[finding.suspect].short_name()).collect();
+    notes.extend((!helpers.is_empty()).then(|| {
+        let names = Vec::from_iter(helpers).join(", ");
+        format!("taken for internal, since the library calls them itself and they take no lock against its threads: {names}")
+    }));
+    notes.extend((illegal > scenarios && scenarios > 0).then(|| format!("{illegal} more scenarios fail or block without concurrency")));
     notes.extend((!further.is_empty()).then(|| format!("scenarios of these fail too, and have no report: {}", further.join(", "))));
     let numbered: Vec<_> = (1..).zip(&causes).collect();
     let tests =

@@ -1,6 +1,8 @@
 //! A type to test, and how it is chosen among those of a library.
 
-use scenarios::declarations::{Answer, Language, Outlined, Question, Synchronized, Topic};
+use std::sync::Arc;
+
+use scenarios::declarations::{Answer, Client, Language, Outlined, Question, Synchronized, Topic};
 use scenarios::rules::names;
 
 use super::compiler::{Compiler, flags_for, flags_of_libclang};
@@ -12,6 +14,8 @@ const TEMPLATE_ARGUMENTS: [&str; 9] =
     ["<int>", "<int, int>", "<int, 2>", "<void(int)>", "<int, void(int)>", "<2>", "<int, int, int>", "<int, int, 2>", "<>"];
 /// The namespaces that are private by convention.
 const PRIVATE: [&str; 5] = ["detail", "details", "internal", "impl", "priv"];
+/// So many types are tested unless the user names them. Each takes seconds to build.
+pub(super) const MOST_TYPES: usize = 16;
 /// An error lists so many types.
 const TYPES_SHOWN: usize = 12;
 
@@ -48,6 +52,8 @@ pub(super) struct Target {
     pub(super) dialect: Dialect,
     /// Whether the user named it. Otherwise it is tested only if it synchronizes.
     pub(super) is_named: bool,
+    /// The project's tests and examples that may show how to make one.
+    pub(super) clients: Vec<Arc<Client>>,
 }
 
 impl Target {
@@ -55,7 +61,7 @@ impl Target {
         let name = &outlined.name;
         let spellings =
             if outlined.is_template { TEMPLATE_ARGUMENTS.map(|arguments| format!("{name}{arguments}")).into() } else { vec![name.clone()] };
-        Self { name: name.trim_start_matches("struct ").to_owned(), spellings, headers, dialect, is_named: false }
+        Self { name: name.trim_start_matches("struct ").to_owned(), spellings, headers, dialect, is_named: false, clients: Vec::new() }
     }
 
     /// A type that the outline does not list may still be an alias.
@@ -65,7 +71,8 @@ impl Target {
             .iter()
             .filter(|_| name == wish && dialect.language == Language::Cxx)
             .map(|arguments| format!("{name}{arguments}"));
-        Self { name: name.to_owned(), spellings: [wish.to_owned()].into_iter().chain(guesses).collect(), headers, dialect, is_named: true }
+        let spellings = [wish.to_owned()].into_iter().chain(guesses).collect();
+        Self { name: name.to_owned(), spellings, headers, dialect, is_named: true, clients: Vec::new() }
     }
 
     /// The same as the user wishes it, if the wish names this type.

@@ -1,4 +1,4 @@
-//! The types of a build directory. Flags come from its units, and template arguments from their code.
+//! The types of a build directory. Flags come from its units, and template arguments and set-up from their code.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
@@ -10,11 +10,12 @@ use capture::{InputKind, OutputKind, Unit};
 
 use scenarios::declarations::{Language, Outlined, Synchronized};
 
+use super::clients;
 use super::compiler::{Arguments, Compiler};
 use super::header::with_run_path;
 use super::options::Options;
 use super::source::Source;
-use super::target::{Dialect, Library, Target, choices, is_likely};
+use super::target::{Dialect, Library, MOST_TYPES, Target, choices, is_likely};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::parallel::in_parallel;
@@ -61,7 +62,8 @@ pub(super) fn library(options: &Options, folder: &Path, observer: Observer<'_>) 
     }
     observer(Event::Reading);
     let outlines = in_parallel(&read, options.suite.jobs, |read| read.source.outline(&given.flags).filter(|_| !(options.suite.stop)()));
-    let (all, likely) = types(read.iter().zip(outlines).filter_map(|(read, outline)| Some((read, outline?))), &tree);
+    let outlines: Vec<_> = read.iter().zip(outlines).filter_map(|(read, outline)| Some((read, outline?))).collect();
+    let (all, likely) = types(outlines.iter().cloned(), &tree);
     let wished = |wish: &String| {
         let unknown = || {
             Failure::usage(format!("{}: its headers declare no class or structure `{wish}`", options.suite.target.display()), choices(&all))
@@ -77,11 +79,19 @@ pub(super) fn library(options: &Options, folder: &Path, observer: Observer<'_>) 
     }
     if targets.iter().any(|target| target.spellings.len() > 1) {
         let names = function_names(&read);
-        targets
-            .iter_mut()
-            .filter(|target| target.spellings.len() > 1)
-            .for_each(|target| _ = target.spellings.splice(..0, uses(&target.name, &names)));
+        for target in targets.iter_mut().filter(|target| target.spellings.len() > 1) {
+            let uses = uses(&target.name, &names);
+            // The arguments of the first may be types of other headers.
+            let words: Vec<&str> = uses.iter().take(1).flat_map(|spelling| spelling.split(['<', '>', ',', ' ', '*'])).collect();
+            for header in all.iter().filter(|other| words.contains(&other.name.as_str())).flat_map(|other| &other.headers) {
+                target.headers.extend((!target.headers.contains(header)).then(|| header.clone()));
+            }
+            target.spellings.splice(..0, uses);
+        }
     }
+    let programs: Vec<_> = outlines.iter().filter(|(read, _)| !read.is_library).map(|(_, outline)| outline).collect();
+    let tested = if options.types.is_empty() { targets.len().min(MOST_TYPES) } else { targets.len() };
+    clients::attach(&options.suite, &mut targets[..tested], &programs);
     (compiler.inputs, compiler.has_cxx) =
         (inputs, read.iter().any(|read| read.is_library && read.source.dialect(&[]).language == Language::Cxx));
     Ok(Library { targets, compiler })

@@ -12,6 +12,7 @@ use explorer::target::setup::{Driver, End, MostSteps, Sequel, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Ending, Explored, Limits, Pause, Watched};
 use model::event::Range;
+use model::report::FailureKind;
 use scenarios::calls::Api;
 use scenarios::code::protocol::{self, CONFINE_VARIABLE, PAGE_VARIABLE, REPLY_AT, REPLY_BYTES, REQUEST_AT, STATUS_BYTES};
 use scenarios::rules::Mark;
@@ -28,6 +29,8 @@ use crate::suite;
 /// The executions of a systematic search of one scenario, and the samples that follow if it is not complete.
 const SYSTEMATIC: u64 = 80;
 const SAMPLES: u64 = 60;
+/// After so many such searches in a row that were not complete, with threads of the object, only one scenario in so many gets one.
+const MOST_INCOMPLETE: u32 = 8;
 /// The executions of a search for few preemptions.
 const BOUNDED: u64 = 3000;
 /// Those of an order whose woken calls and own threads may lag behind.
@@ -62,6 +65,8 @@ pub(super) struct Worker<'a> {
     slots: [Slot; 2],
     /// Has the page, and the working folder of the process.
     scratch: TempDir,
+    /// The concurrent scenarios since the last one that was explored completely, or had no threads of the object.
+    incomplete: u32,
     /// The executions of concurrent scenarios.
     pub(super) schedules: u64,
     /// Whether a thread was started before `main`.
@@ -93,7 +98,18 @@ impl<'a> Worker<'a> {
         let page =
             File::create_new(scratch.path().join("page")).and_then(|page| page.set_len(REPLY_AT + REPLY_BYTES as u64).map(|()| page));
         let page = page.map_err(|error| Failure::usage(format!("no temporary file: {error}"), "set TMPDIR to a writable folder"))?;
-        Ok(Self { api, program, options, page, slots: Default::default(), scratch, schedules: 0, has_early_thread: false, failure: None })
+        Ok(Self {
+            api,
+            program,
+            options,
+            page,
+            slots: Default::default(),
+            scratch,
+            incomplete: 0,
+            schedules: 0,
+            has_early_thread: false,
+            failure: None,
+        })
     }
 
     fn start(&self, slot: usize, setup: &Setup, limits: Limits) -> std::io::Result<Watched> {
@@ -142,9 +158,11 @@ impl<'a> Worker<'a> {
         self.page.write_all_at(&[0; STATUS_BYTES], 0)?;
         self.page.write_all_at(&protocol::request(self.api, plan, mode), REQUEST_AT)?;
         let (options, slot) = (self.options, usize::from(plan.opens_files(self.api)));
+        let is_sampled = mode == Mode::Concurrent && self.incomplete > MOST_INCOMPLETE && !self.incomplete.is_multiple_of(MOST_INCOMPLETE);
         let mut explored = self.search(
             slot,
             match mode {
+                Mode::Concurrent if is_sampled => setup(Name::Pos, SAMPLES, options),
                 Mode::Concurrent => setup(Name::Dpor, SYSTEMATIC, options),
                 Mode::FewestPreemptions => setup(Name::DepthFirst, BOUNDED, options),
                 Mode::Ordered(_, Pace::Eager) => Setup { races: false, ..setup(Name::Dpor, EAGER, options) },
@@ -152,8 +170,11 @@ impl<'a> Worker<'a> {
             },
         )?;
         let is_complete = explored.found.coverage.is_some_and(|coverage| coverage.is_complete());
+        let lanes = plan.steps.iter().filter_map(|step| if let Lane::Thread(thread) = step.lane { Some(thread + 1) } else { None });
+        let threads = 1 + lanes.max().unwrap_or(0) as u64;
         if mode == Mode::Concurrent {
-            if !is_complete && explored.found.failures.is_empty() {
+            self.incomplete = if is_complete || explored.threads <= threads { 0 } else { self.incomplete + 1 };
+            if !is_complete && !is_sampled && explored.found.failures.is_empty() {
                 self.schedules += explored.counts.schedules;
                 explored = self.search(slot, setup(Name::Pos, SAMPLES, options))?;
             }
@@ -168,14 +189,17 @@ impl<'a> Worker<'a> {
         let protocol::Status { interrupted, open, is_stuck, length } = protocol::status(&status);
         let mut reply = vec![0; length];
         self.page.read_exact_at(&mut reply, REPLY_AT)?;
-        let lanes = plan.steps.iter().filter_map(|step| if let Lane::Thread(thread) = step.lane { Some(thread + 1) } else { None });
         let fault = explored.found.failures.iter().find(|found| is_failure(found));
         Ok(Run {
             outcomes: protocol::outcomes(plan, &reply),
-            fault: fault.map(|found| Fault { kind: found.kind, interrupted, open }),
+            blocked: if is_stuck { open.clone() } else { Vec::new() },
+            fault: fault.map(|found| {
+                let assertion = found.location.clone().filter(|_| found.kind == FailureKind::Assert);
+                Fault { kind: found.kind, interrupted, open, assertion }
+            }),
             is_stuck: is_stuck || exploration::cut(&explored) > 0 || explored.timed_out || explored.ending != Ending::Ended,
             is_complete,
-            has_own_threads: explored.threads > 1 + lanes.max().unwrap_or(0) as u64,
+            has_own_threads: explored.threads > threads,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::declarations::{Language, Parameter, Shape, Type};
+use crate::declarations::{Function, Language, Parameter, Shape, Type};
 
 /// Stands for the value in an argument's code.
 pub const HOLE: &str = "$";
@@ -43,6 +43,8 @@ pub struct Argument {
     pub output: Option<Type>,
     /// The result and the parameters of the function that it needs.
     pub function: Option<(String, Vec<String>)>,
+    /// The function of the library that it calls.
+    pub supplier: Option<String>,
 }
 
 /// What the ways depend on.
@@ -51,11 +53,13 @@ pub(super) struct Context<'a> {
     pub(super) language: Language,
     /// The types that some function returns.
     pub(super) handles: &'a BTreeSet<String>,
+    /// As [`Declared::suppliers`](crate::declarations::Declared::suppliers).
+    pub(super) suppliers: &'a [Function],
 }
 
 impl Argument {
     pub(super) fn new(domain: Domain, code: impl Into<String>) -> Self {
-        Self { domain, code: code.into(), variable: None, output: None, function: None }
+        Self { domain, code: code.into(), variable: None, output: None, function: None, supplier: None }
     }
 
     fn within(self, wrap: impl Fn(&str) -> String) -> Self {
@@ -97,8 +101,9 @@ pub(super) fn ways(context: Context<'_>, parameter: &Parameter) -> Vec<Vec<Argum
 }
 
 fn dependent() -> Vec<Argument> {
-    let callbacks = ["api_function<void, int>{$}", "api_function<void>{$}", "api_callback<void>{$}", "api_callback<bool>{$}"];
-    let others = [Argument::new(Domain::Name, "std::string($)"), Argument::new(Domain::Number, "std::chrono::hours($)")];
+    let callbacks = ["api_callback<void>{$}", "api_function<void, int>{$}", "api_function<void>{$}", "api_callback<bool>{$}"];
+    let times = ["std::chrono::hours($)", "std::chrono::steady_clock::now() + std::chrono::hours($)"];
+    let others = [Argument::new(Domain::Name, "std::string($)")].into_iter().chain(times.map(|code| Argument::new(Domain::Number, code)));
     [Argument::new(Domain::Number, HOLE)]
         .into_iter()
         .chain(callbacks.map(|code| Argument::new(Domain::Callback, code)))
@@ -141,13 +146,35 @@ fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
             vec![first.within(|first| format!("{name}({first}, {second})"))]
         }
         Shape::Record { is_complete: true, .. } if is_cxx => {
-            let made = [(Domain::Name, "($)"), (Domain::Number, "{$}"), (Domain::Fixed, "()")];
+            let made = [
+                (Domain::Name, "($)"),
+                (Domain::Number, "{$}"),
+                (Domain::Fixed, "()"),
+                (Domain::Name, "($, $)"),
+                (Domain::Name, "($, $, $)"),
+            ];
             made.map(|(domain, rest)| Argument::new(domain, format!("{name}{rest}"))).into()
         }
         Shape::Record { is_complete: true, .. } => one(Domain::Fixed, &format!("({name}){{0}}")),
         Shape::Dependent => dependent(),
         _ => Vec::new(),
     }
+}
+
+/// A new structure of another type, from the factory with the fewest parameters among those that need only constants.
+fn supplied(context: Context<'_>, of: &Type) -> Option<Argument> {
+    let constant = |parameter: &Parameter| match &parameter.of.shape {
+        Shape::Bool | Shape::Byte | Shape::Integer | Shape::Real => Some("1"),
+        Shape::Pointer { target, is_const: true } if target.shape == Shape::Byte => Some("\"a\""),
+        _ => None,
+    };
+    let call = |supplier: &Function| {
+        let constants: Vec<_> = supplier.parameters.iter().map(constant).collect::<Option<_>>()?;
+        let argument = Argument::new(Domain::Fixed, format!("{}({})", supplier.name, constants.join(", ")));
+        Some((constants.len(), Argument { supplier: Some(supplier.name.clone()), ..argument }))
+    };
+    let fitting = context.suppliers.iter().filter(|supplier| supplier.result.target().is_some_and(|given| given.spelling == of.spelling));
+    fitting.filter_map(call).min_by_key(|(parameters, _)| *parameters).map(|(_, argument)| argument)
 }
 
 fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> Vec<Argument> {
@@ -163,12 +190,13 @@ fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> V
         Shape::Record { .. } if let Some(handle) = context.handles.iter().find(|handle| name.strip_prefix("const ") == Some(handle)) => {
             vec![Argument::new(Domain::Handle(handle.clone()), HOLE)]
         }
+        Shape::Record { is_complete: false, .. } if !is_cxx => supplied(context, target).into_iter().collect(),
         Shape::Record { is_complete: false, .. } | Shape::Dependent | Shape::Other | Shape::Iterator => Vec::new(),
         Shape::Record { .. } if is_cxx => vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling))],
         Shape::Text | Shape::Sequence(_) | Shape::Optional(_) | Shape::Owner(_) | Shape::Pair(_) | Shape::Callable(_) => {
             vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling)).stored(name, Some(of).filter(|_| !is_const))]
         }
-        Shape::Record { .. } => vec![zeroed()],
+        Shape::Record { .. } => supplied(context, target).into_iter().chain([zeroed()]).collect(),
         _ => vec![zeroed().stored(name, Some(of).filter(|_| !is_const))],
     }
 }

@@ -7,6 +7,7 @@ use super::operation::{Callee, Operation, Role};
 use crate::declarations::{Declared, Form, Function, Language, Parameter, Shape, Type};
 use crate::reach::Reach;
 use crate::rules::{Mark, Rules};
+use crate::set_up::SetUp;
 
 /// So many ways to call one function are tried.
 const MOST_WAYS: usize = 32;
@@ -18,17 +19,19 @@ const MOST_ARGUMENTS: usize = 12;
 pub struct Candidates {
     /// As [`Operation::name`].
     pub name: String,
+    /// Whether it is a function of the API, which a report names if it is left out.
+    pub is_declared: bool,
     /// Never empty.
     pub ways: Result<Vec<Operation>, String>,
 }
 
 /// The candidates for each function of the type with this name.
 #[must_use]
-pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &Rules) -> Vec<Candidates> {
+pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &Rules, set_ups: &[SetUp]) -> Vec<Candidates> {
     let handles = handles(declared);
-    let context = Context { language, handles: &handles };
-    let own =
-        |role, code: String| Candidates { name: name.to_owned(), ways: Ok(vec![operation(name, "", role, Callee::Expression(code))]) };
+    let context = Context { language, handles: &handles, suppliers: &declared.suppliers };
+    let single = |way: Operation, is_declared| Candidates { name: way.name.clone(), is_declared, ways: Ok(vec![way]) };
+    let own = |role, code: String| single(operation(name, "", role, Callee::Expression(code)), true);
     let factory = rules.of(name).find_map(|rule| rule.factory.clone());
     let mut all = Vec::new();
     for function in &declared.functions {
@@ -44,11 +47,12 @@ pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &R
             } else {
                 operations(context, (&name, role), function, declared, rules)
             };
-            all.push(Candidates { name: name.clone(), ways });
+            all.push(Candidates { name: name.clone(), is_declared: true, ways });
         }
     }
     let is_class = declared.functions.iter().any(|function| function.form != Form::Free);
     let makes = |role| all.iter().any(|one: &Candidates| one.ways.iter().flatten().any(|way| way.role == role));
+    let set_ups = if factory.is_some() { &[] } else { set_ups };
     match factory {
         Some(code) if language == Language::Cxx => all.push(own(Role::Lend, format!("api_object({code})"))),
         Some(code) => all.push(own(Role::Lend, code)),
@@ -59,11 +63,11 @@ pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &R
         None => {}
     }
     if is_class {
-        all.push(Candidates {
-            name: format!("~{name}"),
-            ways: Ok(vec![operation(&format!("{name}::~"), "", Role::Delete, Callee::Expression(format!("delete {HOLE}")))]),
-        });
+        let destructor = format!("{name}::~{}", name.rsplit("::").next().unwrap_or(name));
+        all.push(single(operation(&destructor, "", Role::Delete, Callee::Expression(format!("delete {HOLE}"))), false));
     }
+    // Last, since a syntax error may spoil the lines behind it.
+    all.extend(set_ups.iter().map(|set_up| single(operation(name, &set_up.place, Role::Lend, Callee::Copied(set_up.clone())), false)));
     all
 }
 
@@ -155,8 +159,13 @@ fn operations(
     }
     let mut lists: Vec<Vec<Argument>> = vec![Vec::new()];
     for (at, parameter) in function.parameters.iter().enumerate() {
-        // A default size is rarely small enough for a container to fill up.
-        if parameter.has_default && !(at == 0 && role != Role::Call && parameter.of.shape == Shape::Integer) {
+        // A default size is rarely small enough for a container to fill up, and the other value of a flag selects other code.
+        let is_varied = match parameter.of.shape {
+            Shape::Integer => role != Role::Call && !function.parameters[..at].iter().any(|earlier| earlier.has_default),
+            Shape::Bool | Shape::Enum(_) => role == Role::Call,
+            _ => false,
+        };
+        if parameter.has_default && !is_varied {
             break;
         }
         let ways = match () {
@@ -208,7 +217,7 @@ fn for_role(mut ways: Vec<Vec<Argument>>, role: Role, parameter: &Parameter) -> 
     match parameter.of.target().map(|target| &target.shape) {
         Some(Shape::Record { .. } | Shape::Subject | Shape::Other) => match ways.first().and_then(|way| way.first()) {
             Some(value) => vec![
-                vec![Argument::new(Domain::Choice(vec![0, 1]), format!("({HOLE} ? {} : {null})", value.code))],
+                vec![Argument { domain: Domain::Choice(vec![0, 1]), code: format!("({HOLE} ? {} : {null})", value.code), ..value.clone() }],
                 vec![Argument::new(Domain::Fixed, null)],
             ],
             None => vec![vec![Argument::new(Domain::Fixed, null)]],

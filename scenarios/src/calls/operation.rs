@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::argument::{Argument, Domain};
 use crate::declarations::{Resolved, Shape};
 use crate::reach::Reach;
+use crate::set_up::SetUp;
 
 /// The number of an operation in its [`Api`](super::Api).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -34,6 +35,8 @@ pub enum Callee {
     Function(String),
     /// An expression as it is.
     Expression(String),
+    /// Statements of a test.
+    Copied(SetUp),
 }
 
 /// One function with one way to write its arguments.
@@ -60,6 +63,12 @@ impl Operation {
     #[must_use]
     pub fn short_name(&self) -> &str {
         self.name.rsplit("::").next().unwrap_or_default()
+    }
+
+    /// The statements of a test that it consists of, if so.
+    #[must_use]
+    pub fn set_up(&self) -> Option<&SetUp> {
+        if let Callee::Copied(set_up) = &self.callee { Some(set_up) } else { None }
     }
 
     /// Whether it has an argument of this domain.

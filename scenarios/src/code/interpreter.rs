@@ -44,7 +44,7 @@ pub fn includes(headers: &[String]) -> String {
 pub fn probe(api: &Api) -> Source {
     source(api, |operation, written| match operation.role {
         Role::Call | Role::Delete => format!("{}{};", written.variables, written.expression),
-        _ => format!("{} {};", making(api, operation, written, "object"), written.expression),
+        _ => format!("{{ {} {}; }}", making(api, operation, written, "object"), written.expression),
     })
 }
 
@@ -68,6 +68,7 @@ fn source(api: &Api, body: impl Fn(&Operation, &Written) -> String) -> Source {
     let names = NAMES.map(|name| format!("\"{name}\"")).join(", ");
     let mut text = format!("{}/* {SUPPORT_NAME} */\n{}", includes(&api.headers), support(api));
     text += &format!("#define API_C {linkage}\ntypedef {} api_subject;\nstatic const char api_name[][32] = {{{names}}};\n", api.spelling);
+    text += &format!("API_C void {PREFIX}proceed(void);\nextern void *{PREFIX}made;\n");
     let first_line = text.lines().count() + 1;
     for (id, operation) in api.numbered() {
         let written = written(operation, "object", "", |at, argument| match &argument.domain {
@@ -105,6 +106,10 @@ fn body(api: &Api, operation: &Operation, written: &Written) -> String {
             format!("{variables}if (is_alone) {{ {} }} else {{ {} }}", show(of, expression), show(None, expression))
         }
         (Role::Call, _) => format!("{variables}{}", show(of, expression)),
+        // The rest of the scenario runs within this call, so the variables of the set-up live on.
+        _ if operation.set_up().is_some() => {
+            format!("{} {PREFIX}made = (void *)object; {PREFIX}proceed();", making(api, operation, written, "object"))
+        }
         _ => format!("{} return (void *)object;", making(api, operation, written, "object")),
     };
     format!("API_TRY(out, {statements})")

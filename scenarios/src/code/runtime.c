@@ -54,7 +54,11 @@ static void perform(int at) {
     page->open |= 1LL << at;
     handles[at] = call(at, page->steps[at].object, results[at]);
     page->open &= ~(1LL << at);
-    if (page->steps[at].lane == MAKE && !(objects[page->steps[at].object] = handles[at])) _exit(0);
+}
+
+/* The object's own threads come to rest. */
+static void settle(void) {
+    if (page->mode == SETTLED || page->mode == LATE) usleep(page->mode == LATE ? 7000 : 5000);
 }
 
 static void perform_all(int lane) {
@@ -64,8 +68,7 @@ static void perform_all(int lane) {
         if (is_ordered) sem_wait(&go[lane - THREAD]);
         perform(at);
         if (is_ordered) sem_post(&done[lane - THREAD]);
-        /* The object's own threads come to rest. */
-        if (lane < THREAD && (page->mode == SETTLED || page->mode == LATE)) usleep(page->mode == LATE ? 7000 : 5000);
+        if (lane < THREAD) settle();
     }
 }
 
@@ -108,7 +111,7 @@ static void follow_order(int threads) {
         owed[*turn]++;
         sem_post(&go[*turn]);
         returns((int)*turn, &owed[*turn]);
-        if (page->mode != EAGER) usleep(page->mode == LATE ? 7000 : 5000);
+        settle();
     }
     for (int n = 0; n < threads; n++)
         if (!returns(n, &owed[n])) page->stuck = 1, _exit(0);
@@ -127,16 +130,22 @@ static void reply(void) {
     page->length += end - line;
 }
 
-static void run(int is_real) {
-    page->interrupted = -1, page->open = 0;
-    if (page->opens_files) {
-        char name[32];
-        snprintf(name, sizeof name, "%012lld", page->folders++);
-        if (mkdir(name, 0700) || chdir(name)) _exit(0);
-    }
-    if (page->mode == LATE) sleep(4000);
-    atomfix_api_prepare((int)page->items, nested);
-    perform_all(MAKE);
+static int is_real, made;
+void *atomfix_api_made;
+void atomfix_api_proceed(void);
+
+static void make_next(void) {
+    page->open = 1LL << made;
+    atomfix_api_made = call(made, made, results[made]);
+    atomfix_api_proceed();
+}
+
+/* Takes the object that was just made, runs the rest of the scenario, and ends the process. A set-up of a test calls this itself. */
+void atomfix_api_proceed(void) {
+    page->open = 0;
+    if (!(objects[made++] = atomfix_api_made)) _exit(0);
+    settle();
+    if (made < page->count && page->steps[made].lane == MAKE) make_next();
     perform_all(PREFIX);
     int threads = 0;
     pthread_t ids[THREADS];
@@ -151,6 +160,20 @@ static void run(int is_real) {
     perform_all(DESTROY);
     if (!is_real) usleep(5000);
     reply();
+    if (is_real) exit(0);
+    _exit(0);
+}
+
+static void run(void) {
+    page->interrupted = -1;
+    if (page->opens_files) {
+        char name[32];
+        snprintf(name, sizeof name, "%012lld", page->folders++);
+        if (mkdir(name, 0700) || chdir(name)) _exit(0);
+    }
+    if (page->mode == LATE) sleep(4000);
+    atomfix_api_prepare((int)page->items, nested);
+    make_next();
 }
 
 /* Each scenario of the file gets a process of its own, as it did when it was explored. */
@@ -163,7 +186,7 @@ static int run_workload(const char *path) {
     if (file < 0 || !mkdtemp(folder) || chdir(folder)) return perror(path), 2;
     for (page = &own; !status && read(file, &own.mode, bytes) == (ssize_t)bytes; own.folders++) {
         pid_t child = fork();
-        if (!child) alarm(20), run(1), exit(0);
+        if (!child) alarm(20), is_real = 1, run();
         if (child < 0 || waitpid(child, &status, 0) < 0) status = -1;
     }
     rmdir(folder);
@@ -173,8 +196,7 @@ static int run_workload(const char *path) {
 int main(int count, char **arguments) {
     if (!page && count == 2) return run_workload(arguments[1]);
     if (!page) return fputs("usage: interpreter WORKLOAD\n", stderr), 2;
-    run(0);
-    _exit(0);
+    run();
 }
 
 /* Before `main`, so that the mapping outlives each execution. */

@@ -38,6 +38,11 @@ pub(super) fn written(operation: &Operation, object: &str, suffix: &str, value: 
         Callee::Function(name) => format!("{name}({arguments})"),
         Callee::Expression(code) if operation.role == Role::Delete => code.replace(HOLE, object),
         Callee::Expression(code) => code.clone(),
+        Callee::Copied(set_up) => {
+            variables.extend(set_up.namespaces.iter().map(|name| format!("using namespace {name};\n    ")));
+            variables.extend(set_up.statements.iter().map(|statement| format!("{statement}\n    ")));
+            set_up.object.clone()
+        }
     };
     Written { variables, expression, outputs }
 }

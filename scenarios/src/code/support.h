@@ -83,9 +83,17 @@ static inline int api_is_one_of(char (*results)[API_TEXT], int count, const char
 #include <thread>
 #include <unistd.h>
 
+/* The callback `g` adds one to a number that it is given to change. */
+template <class T> void api_change(const T &) {}
+inline void api_change(int &value) { value = (int)(value + 1u); }
+template <class K> void api_change(std::pair<K, int> &entry) { api_change(entry.second); }
+
 template <class R> struct api_callback {
     int number;
-    template <class... A> R operator()(A &&...) const { return api_called(number), R(); }
+    template <class... A> R operator()(A &&...given) const {
+        int each[] = {0, (number == 1 ? api_change(static_cast<A &&>(given)) : void(), 0)...};
+        return (void)each, api_called(number), R();
+    }
 };
 template <class R, class... A> struct api_function {
     int number;

@@ -16,7 +16,11 @@ pub fn table(api: &Api, finding: &Finding) -> Vec<String> {
         let steps = plan.steps.iter().enumerate().filter(|(_, step)| step.lane == lane);
         steps.map(|(at, step)| format!("{}{}", call(api, &plan, at, step), ending(&finding.symptom, at))).collect()
     };
-    let mut lines = [cells(Lane::Make), cells(Lane::Prefix)].concat();
+    let set_up = api[finding.scenario.make.operation].set_up().into_iter().flat_map(|set_up| {
+        let statements = set_up.statements.iter().map(|statement| format!("  {statement}"));
+        [format!("each object is set up as at {}:", set_up.place)].into_iter().chain(statements)
+    });
+    let mut lines = [set_up.collect(), cells(Lane::Make), cells(Lane::Prefix)].concat();
     lines.extend(
         cells(Lane::Nested).into_iter().map(|call| format!("where the callback `nested` of one object calls, on the other, {call}")),
     );
@@ -61,6 +65,8 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         Domain::Object => object.to_owned(),
         Domain::Other => object_name(1 - call.object).to_owned(),
         Domain::Fixed if argument.output.is_some() => "out".to_owned(),
+        Domain::Fixed if argument.supplier.is_some() => argument.code.clone(),
+        Domain::Choice(_) if let Some(supplier) = argument.supplier.as_ref().filter(|_| *value == 1) => format!("{supplier}(...)"),
         Domain::Fixed => "{}".to_owned(),
         Domain::Name => format!("\"{}\"", NAMES[usize::try_from(*value).unwrap_or(0) % NAMES.len()]),
         Domain::Item => format!("item {value}"),
@@ -80,6 +86,7 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
     let text = match (&operation.callee, operation.role) {
         (_, Role::Delete) => format!("delete {object}"),
         (Callee::Expression(code), _) => code.clone(),
+        (Callee::Copied(set_up), _) => set_up.object.clone(),
         (Callee::Method(_), _) if *lane == Lane::Nested => format!("{}({arguments})", operation.short_name()),
         (Callee::Method(_), _) => format!("{object}.{}({arguments})", operation.short_name()),
         (Callee::Function(name), _) => format!("{name}({arguments})"),

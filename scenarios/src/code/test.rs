@@ -47,7 +47,10 @@ pub fn plain_test(api: &Api, finding: &Finding, title: &str) -> Option<String> {
     if finding.scenario.destroy.is_none() && plan.steps.iter().any(|step| api[step.call.operation].reach.starts_threads) {
         lines.push("usleep(5000); /* The object's own threads come to rest. */".to_owned());
     }
-    lines.push("return 0;".to_owned());
+    // The variables of a set-up are never destroyed, as in the interpreter. Those of a second object have an inner block.
+    let is_copied = api[finding.scenario.make.operation].set_up().is_some();
+    lines.push(if is_copied { "exit(0);" } else { "return 0;" }.to_owned());
+    lines.extend((is_copied && test.steps(Lane::Make).count() > 1).then(|| "}".to_owned()));
     Some(lines.iter().fold(text, |text, line| format!("{text}    {line}\n")) + "}\n")
 }
 
@@ -116,7 +119,8 @@ impl Test<'_> {
         let operation = &api[call.operation];
         let written = written(operation, object, &format!("_{at}"), |index, argument| constant(api, call, index, argument));
         if *lane == Lane::Make {
-            return making(api, operation, &written, object);
+            let block = if operation.set_up().is_some() && call.object == 1 { "{\n    " } else { "" };
+            return format!("{block}{}", making(api, operation, &written, object));
         }
         let (mut text, mut result) = (written.variables.clone(), written.expression.clone());
         let is_kept = api.is_kept(operation) && (self.plan.is_handle(api, at) || !self.throwing.contains(&at));

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use model::report::FailureKind;
 
-use super::engine::{Engine, Mode, Pace, Run, is_hang};
+use super::alone::{alone, returns, uniform};
+use super::engine::{Engine, Run, is_hang};
+use super::makers::{Makers, makers};
 use crate::calls::{Api, Domain, LeftOut, OperationId, Role};
-use crate::scenario::{Call, Scenario};
+use crate::scenario::Call;
 
-/// The values that constructors are tried with. A capacity of one or two fills up soon, and zero often selects another mode.
-const SIZES: [i64; 5] = [2, 1, 0, 4, 16];
 /// So many calls look at an object to see whether another call has changed it.
 const MOST_READERS: usize = 24;
 
@@ -43,29 +43,21 @@ pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool)
         }
     }
     let with_role = |role| usable.iter().copied().filter(move |id| api[*id].role == role);
-    let initializers: Vec<_> = with_role(Role::Initialize).filter(|id| api[*id].reach.initializes).collect();
-    let makers = if initializers.is_empty() { with_role(Role::Make).chain(with_role(Role::Lend)).collect() } else { initializers };
-    for (&maker, size) in makers.iter().flat_map(|maker| SIZES.map(|size| (maker, size))) {
-        let make = uniform(api, maker, size);
-        let is_enough = size > 4 && found.makers.iter().any(|known| known.operation == maker);
-        if !is_enough && !found.makers.contains(&make) {
-            let run = alone(api, &make, Vec::new(), engine);
-
-            found.makers.extend(returns(&run).then_some(make));
-        }
-    }
+    let Makers { calls, constructors, set_up } = makers(api, &usable, engine, is_late);
+    found.makers = calls;
     let Some(make) = found.makers.first().cloned() else { return found };
     let mut run = |calls: &[OperationId]| alone(api, &make, calls.iter().map(|id| uniform(api, *id, 1)).collect(), engine);
-    let mut destroyers: Vec<_> =
-        with_role(Role::Delete).filter(|_| found.makers.iter().all(|make| api[make.operation].role == Role::Make)).collect();
+    let mut destroyers: Vec<_> = with_role(Role::Delete).filter(|_| api[make.operation].role == Role::Make).collect();
     let (mut returning, mut first) = (Vec::new(), BTreeMap::new());
     for id in with_role(Role::Call) {
         let (operation, once) = (&api[id], run(&[id]));
 
         let again = returns(&once).then(|| run(&[id, id]).fault).flatten().map(|fault| fault.kind);
         let constructs = |maker: &OperationId| api.involves(*maker, id);
-        let why = if operation.reach.initializes && makers.iter().any(constructs) {
+        let why = if operation.reach.initializes && constructors.iter().any(constructs) {
             "it constructs the object"
+        } else if set_up.iter().any(|name| name == operation.short_name()) {
+            "the project's tests set up the object with it"
         } else if matches!(again, Some(FailureKind::UseAfterFree | FailureKind::DoubleFree | FailureKind::Misuse)) {
             destroyers.push(id);
             "it destroys the object"
@@ -95,25 +87,4 @@ pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool)
         found.writers.extend(is_writer.then_some(id));
     }
     found
-}
-
-/// A call whose arguments are all this value, as far as they can be.
-pub(super) fn uniform(api: &Api, operation: OperationId, value: i64) -> Call {
-    let of = |domain: &Domain| match domain {
-        Domain::Choice(values) => values[usize::try_from(value).unwrap_or(0) % values.len()],
-        Domain::Number => value,
-        Domain::Name | Domain::Item => value % 3,
-        Domain::Callback => value % 2,
-        Domain::Fixed | Domain::Handle(_) | Domain::Object | Domain::Other => 0,
-    };
-    Call { operation, object: 0, values: api[operation].arguments.iter().map(|argument| of(&argument.domain)).collect() }
-}
-
-fn alone(api: &Api, make: &Call, observers: Vec<Call>, engine: &mut dyn Engine) -> Run {
-    let scenario = Scenario { make: make.clone(), prefix: Vec::new(), threads: Vec::new(), observers, nested: None, destroy: None };
-    scenario.plan(api).map(|plan| engine.run(&plan, Mode::Ordered(&[], Pace::Settled))).unwrap_or_default()
-}
-
-fn returns(run: &Run) -> bool {
-    run.passes() && !run.outcomes.is_empty()
 }

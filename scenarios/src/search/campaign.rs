@@ -1,4 +1,4 @@
-//! The search of one type: rounds in which each pair of operations gets one new scenario.
+//! The search of one type: rounds in which each pair of functions gets one new scenario, with any of their overloads.
 //!
 //! No later scenario has all the operations of a finding in its threads, so a bug that is easy to hit does not take the time of others.
 
@@ -77,14 +77,20 @@ impl<'a> Campaign<'a> {
     pub fn draw(&mut self) -> Option<Scenario> {
         for _ in 0..MOST_REPEATS {
             if self.pairs.is_empty() {
-                let all = &self.concurrent;
+                let mut names = BTreeSet::new();
+                let all: Vec<_> = self.concurrent.iter().copied().filter(|id| names.insert(&self.api[*id].name)).collect();
                 self.pairs = all.iter().enumerate().flat_map(|(at, a)| all[at..].iter().map(move |b| [*a, *b])).collect();
                 self.random.shuffle(&mut self.pairs);
                 self.rounds += 1;
             }
+            let pair = self.pairs.pop()?.map(|id| {
+                let overloads: Vec<_> =
+                    self.concurrent.iter().copied().filter(|other| self.api[*other].name == self.api[id].name).collect();
+                self.random.choice(overloads).unwrap_or(id)
+            });
             let mut generator =
                 Generator { api: self.api, calibrated: &self.calibrated, concurrent: &self.concurrent, random: &mut self.random };
-            let scenario = generator.scenario(self.pairs.pop()?, self.rounds - 1);
+            let scenario = generator.scenario(pair, self.rounds - 1);
             let operations = scenario.concurrent().map(|call| call.operation).collect();
             let is_known = self.findings.iter().any(|finding| finding.is_within(self.api, &operations));
             if !is_known && scenario.plan(self.api).is_some() && self.seen.insert(scenario.clone()) {

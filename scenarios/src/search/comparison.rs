@@ -18,7 +18,7 @@ pub fn regression(api: &Api, scenario: &Scenario, before: &mut dyn Engine, after
         let fault = after.run(&plan, Mode::Ordered(&order, Pace::Settled)).fault?;
         let is_broken = !matches!(fault.kind, FailureKind::DeadlockCondition | FailureKind::LostWakeUp | FailureKind::Livelock);
         let suspect = plan.steps.get(*fault.open.first().filter(|_| is_broken)?)?.call.operation;
-        let symptom = Symptom::Fault { kind: fault.kind, open: fault.open };
+        let symptom = Symptom::Fault { kind: fault.kind, open: fault.open, assertion: fault.assertion };
         Finding { scenario: scenario.clone(), symptom, expected: [].into(), suspect }
     } else {
         minimize(api, &[], scenario.clone(), verdict, after)?

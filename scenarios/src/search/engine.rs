@@ -50,6 +50,8 @@ pub struct Fault {
     pub interrupted: Option<usize>,
     /// The steps that had begun and not returned.
     pub open: Vec<usize>,
+    /// Of a failed assertion: where it stands.
+    pub assertion: Option<String>,
 }
 
 /// The executions of one run.
@@ -61,6 +63,8 @@ pub struct Run {
     pub fault: Option<Fault>,
     /// Whether an order ended with a call still blocked, or an execution did not end.
     pub is_stuck: bool,
+    /// The steps that were blocked at the end of an order.
+    pub blocked: Vec<usize>,
     /// Whether all schedules were explored.
     pub is_complete: bool,
     /// Whether the object started threads.

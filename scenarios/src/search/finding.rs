@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::calibration::uniform;
+use super::alone::uniform;
 use super::engine::{Engine, Mode};
 use super::oracle::{Symptom, Verdict, judge};
 use crate::calls::{Api, Domain, OperationId};
+use crate::declarations::Language;
 use crate::scenario::{Call, Lane, Scenario};
 
 /// A bug.
@@ -24,6 +25,26 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Whether it only shows that a C header, which has nothing private, declares a helper. The library calls the suspect itself, and that
+    /// takes no lock against the object's own threads, so no client can ever call it safely.
+    #[must_use]
+    pub fn is_of_helper(&self, api: &Api) -> bool {
+        let is_called = api
+            .numbered()
+            .any(|(id, other)| other.set_up().is_none() && other.name != api[self.suspect].name && api.involves(id, self.suspect));
+        let has_threads = api[self.scenario.make.operation].reach.starts_threads;
+        api.language == Language::C && has_threads && is_called && !api[self.suspect].reach.synchronizes
+    }
+
+    /// The one concurrent call whose result no order gives, if there is such a call.
+    pub(super) fn witness(&self, api: &Api) -> Option<OperationId> {
+        let Symptom::Results(seen) = &self.symptom else { return None };
+        let steps = self.scenario.plan(api)?.steps;
+        let mut wrong = steps.iter().enumerate().filter(|(at, _)| self.expected.iter().all(|results| results[*at] != seen[*at]));
+        let (_, step) = wrong.next()?;
+        (wrong.next().is_none() && matches!(step.lane, Lane::Thread(_))).then_some(step.call.operation)
+    }
+
     /// The suspect, and what the threads call.
     pub(super) fn operations(&self) -> BTreeSet<OperationId> {
         self.scenario.concurrent().map(|call| call.operation).chain([self.suspect]).collect()

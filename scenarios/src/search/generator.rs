@@ -2,8 +2,9 @@
 
 use fastrand::Rng;
 
-use super::calibration::{Calibrated, uniform};
-use crate::calls::{Api, Domain, OperationId};
+use super::alone::uniform;
+use super::calibration::Calibrated;
+use crate::calls::{Api, Domain, OperationId, Role};
 use crate::scenario::{Call, OWN_HANDLE, REENTERS, Scenario};
 
 /// The calls of each thread: `a` and `b` are the two operations, and `x` is any. The first rounds use the first shape.
@@ -78,7 +79,8 @@ impl Generator<'_> {
             let observer = self.pick_where(readers, |_, id| may_write || !writers.contains(&id)).map(|id| self.call(id, key));
             scenario.observers.extend(observer);
         }
-        scenario.destroy = self.calibrated.destroy.filter(|_| self.random.bool());
+        let is_owned = self.api[scenario.make.operation].role == Role::Make;
+        scenario.destroy = self.calibrated.destroy.filter(|id| self.random.bool() && (is_owned || self.api[*id].role != Role::Delete));
         scenario
     }
 

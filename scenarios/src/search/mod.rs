@@ -4,6 +4,10 @@ mod engine;
 
 mod oracle;
 
+mod alone;
+
+mod makers;
+
 mod calibration;
 
 mod generator;

@@ -2,6 +2,8 @@
 //!
 //! A scenario is a legal use of the type if every sequential order of it runs to its end. Then no schedule may crash or hang, and each must
 //! give the results of some order. Orders are run only until they explain what was seen.
+//!
+//! An order may also end with blocked calls that would return if they began only then. That is a lost wake-up, and no misuse.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::engine::{Engine, Mode, Outcome, Pace, is_hang};
 use crate::calls::Api;
 use crate::rules::Mark;
-use crate::scenario::{Plan, Scenario};
+use crate::scenario::{Lane, Plan, Scenario};
 
 /// What a schedule does and no sequential order does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +24,8 @@ pub enum Symptom {
         kind: FailureKind,
         /// The steps that did not return.
         open: Vec<usize>,
+        /// Of a failed assertion: where it stands.
+        assertion: Option<String>,
     },
     /// It gives these results, one for each step.
     Results(Vec<String>),
@@ -63,7 +67,7 @@ fn verdict(api: &Api, scenario: &Scenario, plan: &Plan, mode: Mode<'_>, engine: 
     let (mut waiting, mut expected) = (orders.iter(), BTreeSet::new());
     // Most illegal scenarios show it in any order, which is cheaper than an exploration.
     while expected.is_empty() {
-        expected.extend(ordered(plan, waiting.next()?, Pace::Settled, engine)?);
+        expected.extend(settled(plan, waiting.next()?, engine)?);
     }
     let run = engine.run(plan, mode);
     // A call that fails when it finds the lock taken has an effect that no order shows, and the others see that.
@@ -77,14 +81,14 @@ fn verdict(api: &Api, scenario: &Scenario, plan: &Plan, mode: Mode<'_>, engine: 
             return Some(Verdict::Passed);
         }
         let Some(order) = waiting.next() else { break };
-        expected.extend(ordered(plan, order, Pace::Settled, engine)?);
+        expected.extend(settled(plan, order, engine)?);
     }
     if let Some(fault) = fault {
         if awaits_a_call(fault.kind) && run.has_own_threads && !is_robust(plan, &orders, engine) {
             return None;
         }
         return Some(Verdict::Failed {
-            symptom: Symptom::Fault { kind: fault.kind, open: fault.open },
+            symptom: Symptom::Fault { kind: fault.kind, open: fault.open, assertion: fault.assertion },
             interrupted: fault.interrupted,
             expected,
         });
@@ -125,6 +129,21 @@ fn awaits_a_call(kind: FailureKind) -> bool {
 fn is_robust(plan: &Plan, orders: &[Vec<u8>], engine: &mut dyn Engine) -> bool {
     let operations: BTreeSet<_> = plan.steps.iter().skip(1).map(|step| step.call.operation).collect();
     operations.len() <= 2 || orders.iter().all(|order| engine.run(plan, Mode::Ordered(order, Pace::Eager)).passes())
+}
+
+/// As [`ordered`], but an order that loses a wake-up only has no results.
+fn settled(plan: &Plan, order: &[u8], engine: &mut dyn Engine) -> Option<Vec<Vec<String>>> {
+    let run = engine.run(plan, Mode::Ordered(order, Pace::Settled));
+    if run.passes() {
+        return Some(run.outcomes.into_iter().map(|outcome| outcome.results).collect());
+    }
+    let has_returned = |turn: &usize| {
+        let (lane, earlier) = (Lane::Thread(order[*turn].into()), order[..*turn].iter().filter(|thread| **thread == order[*turn]).count());
+        (0..plan.steps.len()).filter(|at| plan.steps[*at].lane == lane).take(earlier + 1).all(|at| !run.blocked.contains(&at))
+    };
+    let (returned, blocked): (Vec<usize>, Vec<usize>) = (0..order.len()).partition(has_returned);
+    let late: Vec<u8> = returned.into_iter().chain(blocked).map(|turn| order[turn]).collect();
+    (run.fault.is_none() && late != order && !ordered(plan, &late, Pace::Settled, engine)?.is_empty()).then(Vec::new)
 }
 
 /// `None` if the order fails or gets stuck.

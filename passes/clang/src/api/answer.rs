@@ -7,7 +7,7 @@ use scenarios::declarations::{Answer, Question, Resolved, Topic};
 
 use super::library::{declarations, errors, parse};
 use super::types::{Subjects, without_reference};
-use super::{members, outline};
+use super::{client, members, outline};
 use crate::unit::ClangError;
 
 /// Paths are relative to the current folder.
@@ -21,6 +21,7 @@ pub fn answer(question: &Question) -> Result<Answer, ClangError> {
     let mut answer = Answer { errors: errors(&unit), ..Answer::default() };
     match question.topic {
         Topic::Outline => answer.outline = outline::outline(&declarations(&unit, &question.home), question.language),
+        Topic::Client => answer.client = client::client(&unit, &question.home).unwrap_or_default(),
         _ => answer.calls = calls(&unit),
     }
     Ok(answer)
@@ -41,7 +42,8 @@ fn last_call(function: Entity<'_>) -> Option<Resolved> {
     let callee = call.get_reference().filter(|_| call.get_kind() == EntityKind::CallExpr)?;
     let result = callee.get_result_type()?.get_canonical_type();
     Some(Resolved {
-        symbol: callee.get_mangled_name().filter(|_| !callee.is_virtual_method()),
+        symbol: callee.get_mangled_name(),
+        is_virtual: callee.is_virtual_method(),
         result: Subjects(&[]).describe(call.get_type()?),
         is_reference: without_reference(result) != result,
     })

@@ -19,6 +19,7 @@ pub(super) fn parse<'i>(index: &'i Index<'_>, question: &Question, more: &str) -
     let mut parser = index.parser(SOURCE);
     parser.arguments(&arguments).unsaved(&[Unsaved::new(SOURCE, format!("{}{more}", question.source))]);
     parser.skip_function_bodies(matches!(question.topic, Topic::Outline));
+    parser.detailed_preprocessing_record(matches!(question.topic, Topic::Client));
     parser.parse().map_err(|why| ClangError::Parse { file: question.home.clone(), why })
 }
 
@@ -112,8 +113,13 @@ pub(super) fn parameters(function: Entity<'_>) -> Vec<Entity<'_>> {
         .unwrap_or_else(|| function.get_children().into_iter().filter(|child| child.get_kind() == EntityKind::ParmDecl).collect())
 }
 
+/// libclang gives an undeduced `auto` as its own target.
+pub(super) fn pointee(of: clang::Type<'_>) -> Option<clang::Type<'_>> {
+    of.get_pointee_type().filter(|target| *target != of)
+}
+
 /// The class behind any references and pointers.
 pub(super) fn class_behind(of: clang::Type<'_>) -> Option<Entity<'_>> {
-    let innermost = std::iter::successors(Some(of.get_canonical_type()), |of| of.get_pointee_type()).last()?;
+    let innermost = std::iter::successors(Some(of.get_canonical_type()), |of| pointee(*of)).last()?;
     innermost.get_declaration().filter(|class| is_class(*class)).map(primary)
 }

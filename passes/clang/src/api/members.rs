@@ -1,7 +1,8 @@
 //! The functions of one type.
 //!
 //! libclang does not list the members of an instantiated template. So their names come from the template, and a second parse looks each up
-//! in a call with a dependent argument, which leaves all its overloads in the syntax tree.
+//! in a call with a dependent argument, which leaves all its overloads in the syntax tree. Constructors, and members that `using` brings in, come
+//! from `using` in a derived class.
 
 use std::collections::BTreeSet;
 
@@ -35,12 +36,15 @@ pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) 
         declared(&first, question, (number, spelling))
     } else {
         let all = declarations(&first, &question.home);
-        let names: BTreeSet<String> =
-            members(class, &all).iter().filter(|member| is_method(**member)).filter_map(Entity::get_name).collect();
-        let calls: String = names.iter().map(|name| format!("object.{name}(dependent);\n")).collect();
+        let names = |is_fit: fn(Entity<'_>) -> bool| -> BTreeSet<String> {
+            members(class, &all).into_iter().filter(|member| is_fit(*member)).filter_map(|member| member.get_name()).collect()
+        };
+        let inherited = names(|member| member.get_kind() == EntityKind::UsingDeclaration && is_public(member) && is_call(member));
+        let usings: String = inherited.iter().map(|name| format!("using atomfix_type_{number}::{name}; ")).collect();
+        let calls: String = names(is_method).iter().map(|name| format!("object.{name}(dependent);\n")).collect();
         let more = format!(
             "{}template <class D> void atomfix_members(atomfix_type_{number} &object, D dependent) {{\n{calls}}}\n\
-             struct atomfix_derived : atomfix_type_{number} {{ using atomfix_type_{number}::atomfix_type_{number}; }};\n",
+             struct atomfix_derived : atomfix_type_{number} {{ using atomfix_type_{number}::atomfix_type_{number}; {usings}}};\n",
             alias((number, spelling))
         );
         declared(&parse(index, question, &more)?, question, (number, spelling))
@@ -111,7 +115,10 @@ fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling):
     let class = of.get_declaration()?;
     let lineage = lineage(class, &all);
     let subjects = Subjects(&lineage);
-    let methods = referenced(named(unit, "atomfix_members")).into_iter().filter(|member| is_method(*member));
+    let methods = ["atomfix_members", "atomfix_derived"]
+        .into_iter()
+        .flat_map(|name| referenced(named(unit, name)))
+        .filter(|member| is_method(*member));
     let is_constructor = |member: &Entity<'_>| kind(*member) == EntityKind::Constructor;
     let mut constructors: Vec<_> = referenced(named(unit, "atomfix_derived")).into_iter().filter(is_constructor).collect();
     let members = members(class, &all);
@@ -125,13 +132,16 @@ fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling):
     for entity in constructors.into_iter().chain(methods).chain(free).map(|function| function.get_canonical_entity()) {
         if is_public(entity) && !seen.contains(&entity) {
             seen.push(entity);
-            functions.extend(function(entity, subjects).filter(is_relevant));
+            functions.extend(function(entity, subjects));
         }
     }
+    let (functions, mut suppliers): (Vec<_>, Vec<_>) = functions.into_iter().partition(is_relevant);
+    let taken: Vec<_> = functions.iter().flat_map(|function| &function.parameters).filter_map(|parameter| parameter.of.target()).collect();
+    suppliers.retain(|supplier| supplier.result.target().is_some_and(|given| taken.iter().any(|of| of.spelling == given.spelling)));
     let is_pointer =
         named(unit, &format!("atomfix_type_{number}"))?.get_typedef_underlying_type()?.get_canonical_type().get_kind() == TypeKind::Pointer;
     let subject = Subjects(&[]).describe(of);
-    Some(Declared { spelling: if is_pointer { subject.spelling.clone() } else { spelling.clone() }, subject, functions })
+    Some(Declared { spelling: if is_pointer { subject.spelling.clone() } else { spelling.clone() }, subject, functions, suppliers })
 }
 
 fn is_relevant(function: &Function) -> bool {

@@ -8,6 +8,8 @@ mod outline;
 
 mod members;
 
+mod client;
+
 mod answer;
 
 pub use answer::answer;

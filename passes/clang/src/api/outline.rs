@@ -6,7 +6,7 @@ use clang::{Accessibility, Entity, EntityKind, TypeKind};
 use proposer::facts::MUTEXES;
 use scenarios::declarations::{Language, Outlined, Synchronized};
 
-use super::library::{base, class_behind, definitions, file, is_class, parameters, primary, qualified};
+use super::library::{base, class_behind, definitions, file, is_class, parameters, pointee, primary, qualified};
 
 /// Parts of a type are followed through so many levels.
 const DEEPEST: u32 = 5;
@@ -59,7 +59,11 @@ fn has_methods(definition: Entity<'_>) -> bool {
 }
 
 fn of_class<'u>(class: Entity<'u>, all: &[Entity<'u>], depth: u32) -> Synchronized {
-    let (definitions, Some(depth)) = (definitions(class, all), depth.checked_sub(1)) else { return Synchronized::No };
+    let definitions = definitions(class, all);
+    if definitions.is_empty() {
+        return Synchronized::Perhaps;
+    }
+    let Some(depth) = depth.checked_sub(1) else { return Synchronized::No };
     let members = definitions.iter().flat_map(Entity::get_children);
     let parts = members.filter_map(|member| match member.get_kind() {
         EntityKind::FieldDecl | EntityKind::VarDecl => Some(of_type(member.get_type()?, all, depth)),
@@ -70,11 +74,11 @@ fn of_class<'u>(class: Entity<'u>, all: &[Entity<'u>], depth: u32) -> Synchroniz
         }
         _ => None,
     });
-    parts.max().unwrap_or(if definitions.is_empty() { Synchronized::Perhaps } else { Synchronized::No })
+    parts.max().unwrap_or(Synchronized::No)
 }
 
 fn of_type<'u>(of: clang::Type<'u>, all: &[Entity<'u>], depth: u32) -> Synchronized {
-    if let Some(inner) = of.get_pointee_type().or_else(|| of.get_element_type()) {
+    if let Some(inner) = pointee(of).or_else(|| of.get_element_type()) {
         return of_type(inner, all, depth);
     }
     let (canonical, aliases) = (
@@ -85,8 +89,8 @@ fn of_type<'u>(of: clang::Type<'u>, all: &[Entity<'u>], depth: u32) -> Synchroni
     if names.any(|name| MUTEXES.contains(&&*name) || SYNCHRONIZERS.contains(&&*name)) || canonical.get_display_name().contains("_Atomic(") {
         return Synchronized::Yes;
     }
-    let arguments = canonical.get_template_argument_types().into_iter().flatten().flatten().filter(|_| depth > 0);
-    let inside = arguments.map(|argument| of_type(argument, all, depth - 1)).max().unwrap_or(Synchronized::No);
+    let arguments = canonical.get_template_argument_types().into_iter().flatten().flatten();
+    let inside = arguments.map(|argument| of_type(argument, all, depth.saturating_sub(1))).max().unwrap_or(Synchronized::No);
     inside.max(match class_behind(canonical) {
         Some(class) if qualified(class).starts_with("std::") => Synchronized::No,
         Some(class) => of_class(class, all, depth),

@@ -1,0 +1,116 @@
+//! Chooses the calls that give an object.
+//!
+//! Small arguments come first, since a container of two fills up. The set-up of a test replaces them if more calls work with it, and joins
+//! them if its object answers differently.
+
+use super::alone::{alone, returns, uniform};
+use super::engine::{Engine, is_hang};
+use crate::calls::{Api, Callee, Domain, OperationId, Role};
+use crate::declarations::Language;
+use crate::scenario::Call;
+use crate::set_up::SetUp;
+
+/// The values that constructors are tried with. A capacity of one or two fills up soon, and zero often selects another mode.
+const SIZES: [i64; 5] = [2, 1, 0, 4, 16];
+const MOST_COMBINATIONS: usize = 64;
+
+/// How objects are made.
+pub(super) struct Makers {
+    /// The first is the one to calibrate with.
+    pub(super) calls: Vec<Call>,
+    /// The constructors and factories, whether they work or not.
+    pub(super) constructors: Vec<OperationId>,
+    /// The functions that tests call once on a new object, and that it needs.
+    pub(super) set_up: Vec<String>,
+}
+
+/// What each operation does as the first call on an object.
+#[derive(PartialEq, Eq)]
+struct Answers {
+    crashes: usize,
+    results: Vec<Option<String>>,
+}
+
+pub(super) fn makers(api: &Api, usable: &[OperationId], engine: &mut dyn Engine, is_late: &dyn Fn() -> bool) -> Makers {
+    let with_role = |role| usable.iter().copied().filter(move |id| api[*id].role == role && api[*id].set_up().is_none());
+    let initializers: Vec<_> = with_role(Role::Initialize).filter(|id| api[*id].reach.initializes).collect();
+    let constructors = if initializers.is_empty() { with_role(Role::Make).chain(with_role(Role::Lend)).collect() } else { initializers };
+    let operations: Vec<_> = with_role(Role::Call).collect();
+    let mut found = Makers { calls: generated(api, &constructors, &operations, engine, is_late), constructors, set_up: Vec::new() };
+    let mut copied: Vec<(Call, &SetUp, Answers)> = Vec::new();
+    for (id, set_up) in usable.iter().filter_map(|id| Some((*id, api[*id].set_up()?))) {
+        let (make, can_stop) = (uniform(api, id, 0), !found.calls.is_empty() || !copied.is_empty());
+        if !(can_stop && is_late()) && returns(&alone(api, &make, Vec::new(), engine)) {
+            copied.push((make.clone(), set_up, answers(api, &make, &operations, engine)));
+        }
+    }
+    let Some((best, set_up, its)) = copied.iter().min_by_key(|(_, set_up, answers)| (set_up.begins_use, answers.crashes)) else {
+        return found;
+    };
+    // Zeroed memory is only a guess at how C makes an object.
+    let is_guess = |make: &&Call| api.language == Language::C && matches!(api[make.operation].callee, Callee::Expression(_));
+    let own = found.calls.first().filter(|make| !is_guess(make) || set_up.begins_use).map(|make| answers(api, make, &operations, engine));
+    match own {
+        Some(own) if own.crashes <= its.crashes || set_up.begins_use => {
+            // A lone constructor differs from the generated calls only in its sizes.
+            let other = copied.iter().find(|(_, set_up, its)| set_up.statements.len() > 1 && its.crashes <= own.crashes && *its != own);
+            found.calls.extend(other.filter(|(_, set_up, _)| !set_up.begins_use).map(|(make, ..)| make.clone()));
+        }
+        _ => {
+            (found.calls, found.set_up) = (vec![best.clone()], set_up.called_once.clone());
+            found.constructors.push(best.operation);
+        }
+    }
+    found
+}
+
+/// The calls of constructors with all arguments equal. If most operations crash on their objects, unequal arguments are tried.
+fn generated(
+    api: &Api,
+    constructors: &[OperationId],
+    operations: &[OperationId],
+    engine: &mut dyn Engine,
+    is_late: &dyn Fn() -> bool,
+) -> Vec<Call> {
+    let mut calls: Vec<Call> = Vec::new();
+    for (&maker, size) in constructors.iter().flat_map(|maker| SIZES.map(|size| (maker, size))) {
+        let make = uniform(api, maker, size);
+        let is_enough = size > 4 && calls.iter().any(|known| known.operation == maker);
+        if !is_enough && !calls.contains(&make) && returns(&alone(api, &make, Vec::new(), engine)) {
+            calls.push(make);
+        }
+    }
+    let mut works = |make: &Call| {
+        returns(&alone(api, make, Vec::new(), engine)) && 2 * answers(api, make, operations, engine).crashes <= operations.len()
+    };
+    if calls.first().is_some_and(|first| is_late() || works(first)) {
+        return calls;
+    }
+    let mut working: Vec<Call> = calls.iter().skip(1).take_while(|_| !is_late()).filter(|make| works(make)).cloned().collect();
+    if working.is_empty() {
+        working.extend(constructors.iter().flat_map(|maker| unequal(api, *maker)).take_while(|_| !is_late()).find(|make| works(make)));
+    }
+    if working.is_empty() { calls } else { working }
+}
+
+/// The calls of a constructor with all combinations of a few numbers, the smallest first.
+fn unequal(api: &Api, maker: OperationId) -> Vec<Call> {
+    // A number may be that of threads.
+    let numbers = if api[maker].reach.starts_threads { &[1, 2, 4][..] } else { &[1, 2, 4, 1024] };
+    let mut calls = vec![uniform(api, maker, 1)];
+    for (at, _) in api[maker].arguments.iter().enumerate().filter(|(_, argument)| argument.domain == Domain::Number) {
+        calls = calls.iter().flat_map(|call| vec![call.clone(); numbers.len()]).collect();
+        calls.iter_mut().zip(numbers.iter().cycle()).for_each(|(call, number)| call.values[at] = *number);
+        calls.sort_by_key(|call| call.values.iter().fold(0_i64, |sum, value| sum.saturating_add(*value)));
+        calls.truncate(MOST_COMBINATIONS);
+    }
+    calls.split_off(1)
+}
+
+fn answers(api: &Api, make: &Call, operations: &[OperationId], engine: &mut dyn Engine) -> Answers {
+    let runs: Vec<_> = operations.iter().map(|id| alone(api, make, vec![uniform(api, *id, 1)], engine)).collect();
+    Answers {
+        crashes: runs.iter().filter(|run| run.fault.as_ref().is_some_and(|fault| !is_hang(fault.kind))).count(),
+        results: runs.iter().map(|run| run.outcomes.first().and_then(|outcome| outcome.results.last().cloned())).collect(),
+    }
+}

@@ -1,0 +1,7 @@
+//! How the project's tests and examples make an object.
+
+mod tokens;
+
+mod slice;
+
+pub use slice::{SetUp, set_ups};

@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -79,6 +79,10 @@ bench-suites: build
 # Planted bugs, beside ThreadSanitizer.
 bench-planted: build
 	"$(RELEASE)/atomfix-bench" planted $(PROGRAMS)
+
+# `atomfix api` on ten libraries of Debian. PROGRAMS="critnib xenium" selects among them.
+bench-api: build
+	"$(RELEASE)/atomfix-bench" api $(PROGRAMS)
 
 # `cargo atomfix` on crates of crates.io: published bugs, their own tests, and beside loom and Shuttle.
 bench-rust: build

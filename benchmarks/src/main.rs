@@ -88,6 +88,8 @@ enum Command {
     Migration(benchmarks::migration::Options),
     /// Run `atomfix test` on the test suites of Debian's source packages
     ExploreSuites(real::explored_suites::Options),
+    /// Count the bugs and false alarms of `atomfix api` on ten libraries of Debian
+    Api(real::generated::Options),
     /// Run `cargo atomfix` on crates of crates.io
     Rust(benchmarks::rust::Options),
     /// Run the test suites of four projects, plain and hardened, and compare each test's result
@@ -267,6 +269,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             print!("{table}");
             Ok(problems)
         }
+        Command::Api(options) => real::generated::run(atomfix, work, options, &|table| print!("{table}")),
         Command::Rust(options) => benchmarks::rust::run(&atomfix, &work, options, &|table| print!("{table}")),
         Command::TestSuites { names } => {
             let (table, problems) = real::test_suites::run(&Environment { atomfix, work, length: Length::Full, rounds: 1 }, names)?;

@@ -2,13 +2,16 @@
 //!
 //! `source` fetches and unpacks, `corpus` makes input data, one file a program knows how that program is built, exercised and
 //! judged, `latency` times single requests,
-//! `in_process`, `bugs`, `schedules` and `explored_suites` explore the code of such programs, `outcome` is what they hand back and how it is printed.
+//! `in_process`, `bugs`, `schedules`, `explored_suites` and `generated` explore the code of such programs,
+//! `outcome` is what they hand back and how it is printed.
 
 pub mod bugs;
 pub mod corpus;
 pub mod explored_suites;
+pub mod generated;
 pub mod in_process;
 pub mod latency;
+mod library_catalog;
 pub mod memcached;
 pub mod outcome;
 pub mod pbzip2;

@@ -40,6 +40,23 @@ pub fn fetch_upstream(work: &Path, package: &str, version: &str) -> Result<PathB
     Ok(tree)
 }
 
+/// The files of a binary package that holds a library as source, unpacked and not installed.
+pub fn fetch_binary(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
+    let folder = work.join("src");
+    let tree = folder.join(format!("binary-{package}-{version}"));
+    if !tree.is_dir() {
+        fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
+        let download = || apt_get(&folder, &["download", package]);
+        download().or_else(|error| apt_get(&folder, &["update"]).and_then(|()| download()).map_err(|_| error))?;
+        let start = format!("{package}_{version}");
+        let archive = files_of(&folder)?.into_iter().find(|path| is_of(&path.file_name().unwrap_or_default().to_string_lossy(), &start));
+        let archive =
+            archive.with_context(|| format!("{package}: this machine's Debian does not offer version {version} (Debian 12 does)"))?;
+        Child::new("dpkg-deb", LIMIT).arg("-x").arg(archive).arg(&tree).run()?.succeeded()?;
+    }
+    Ok(tree)
+}
+
 /// The description of a source package, downloaded with all that it names.
 fn download(folder: &Path, package: &str, version: &str) -> Result<PathBuf> {
     // apt refuses a second user of its lists, and benchmarks run side by side as tests.

@@ -118,6 +118,9 @@ pub(crate) fn transform_module(
     done.operations += strengthened.iter().sum::<usize>() as u64;
     let leaves = Leaves::of(module);
     let mut locking = Vec::new();
+    if hooks == Some(Hooks::Gate) {
+        crate::rust::announce_tasks(module, &bodies)?;
+    }
     for ((body, planned), atomics) in bodies.iter().zip(&planned).zip(atomics) {
         let waits = what.plan.map_or_else(Vec::new, |plan| inject::listed_calls(module, plan, body));
         let open = is_open(body, hooks);

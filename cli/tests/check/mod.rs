@@ -53,6 +53,7 @@ mod seeds;
 mod settings;
 mod stored;
 mod suites;
+mod tasks;
 mod test_schedules;
 mod trust;
 mod ui;

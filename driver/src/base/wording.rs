@@ -40,6 +40,12 @@ pub fn pasted(path: &Path) -> String {
     if !text.is_empty() && text.chars().all(is_plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
+/// Why the tasks of a program that runs async code are not explored.
+pub(crate) fn unknown_runtime() -> String {
+    let [oldest, newest] = model::tasks::TOKIO_VERSIONS;
+    format!("its async tasks are not explored: they do not run on tokio 1.{oldest} to 1.{newest} from a registry")
+}
+
 /// A text with every linkage name of C++ or Rust in it replaced by the name in the source, without parameters and long template arguments, and
 /// with paths through parents (`lib/gcc/../../include`) made direct.
 pub fn readable(text: &str) -> String {

@@ -9,7 +9,7 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OUT_OF_SIGHT, UNFOLLOWED};
+use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OTHER_TASKS, OUT_OF_SIGHT, TASKS, UNFOLLOWED};
 use explorer::target::setup::{Driver, MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored};
 use explorer::violation::{Pairs, Violation, violations};
@@ -25,7 +25,7 @@ pub(crate) use super::task::Task;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::seeded::Seeded;
-use crate::base::wording::{counted, not_covered, pasted, readable};
+use crate::base::wording::{counted, not_covered, pasted, readable, unknown_runtime};
 use crate::build::gated::Subject;
 use crate::build::monitors::Monitors;
 use crate::build::sources::Sources;
@@ -135,6 +135,11 @@ pub(crate) fn is_failure(found: &FoundFailure) -> bool {
 /// Whether that is so in any execution.
 pub(crate) fn fails(explored: &Explored) -> bool {
     explored.found.failures.iter().any(is_failure)
+}
+
+/// Whether the program runs async code, but only its threads are explored.
+pub(crate) fn has_unexplored_tasks(explored: &Explored) -> bool {
+    explored.notes & OTHER_TASKS != 0 && explored.habits & TASKS == 0
 }
 
 /// How many schedules hit a limit.
@@ -296,6 +301,7 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
     let remarks = explored.found.remarks.iter().filter(|remark| !names_driver(remark));
     let mut notes: Vec<String> = remarks.map(|remark| sources.resolve(remark)).chain(driver_note(explored).cloned()).collect();
     notes.extend(NOTES.iter().filter(|(note, _)| explored.notes & note.bit() != 0).map(|(_, text)| (*text).to_owned()));
+    notes.extend(has_unexplored_tasks(explored).then(unknown_runtime));
     notes.extend(explored.early_ends.iter().map(|end| early_end(end, task)));
     notes.extend(explored.found.divergence.as_ref().map(|text| format!("the program is not deterministic: {text}")));
     let given_up = explored.executions.saturating_sub(explored.counts.executions());

@@ -8,7 +8,7 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{BUSY, LATE_WAKE_UPS, Note, REUSES_THREADS, TIMELY, TIMERS};
+use explorer::target::page::{BUSY, LATE_WAKE_UPS, Note, REUSES_THREADS, TASKS, TIMELY, TIMERS};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::ids::fnv1a;
@@ -25,7 +25,7 @@ use super::searches::{self, Length};
 use super::suppressions::Suppressions;
 use super::wording;
 use crate::base::error::Failure;
-use crate::base::wording::readable;
+use crate::base::wording::{readable, unknown_runtime};
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::{LastRead, Sources};
 use crate::check::diagnosis::Depth;
@@ -147,7 +147,7 @@ impl<'a> Trial<'a> {
         let has = |note: Note| run.notes & note.bit() != 0;
         let (status, why) = match first {
             Some(found) if self.skips_itself(found) => (Status::Skipped, "it skips itself".to_owned()),
-            _ if run.threads > 1 => return Ok(None),
+            _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
             Some(found) if is_failure(found) => {
                 let what = self.sources().resolve(&told(found));
                 (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
@@ -155,6 +155,7 @@ impl<'a> Trial<'a> {
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
             None if self.first != First::Passed => (Status::Inconclusive, self.unfinished("its first run ended")),
             None if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
+            None if exploration::has_unexplored_tasks(&run) => (Status::Skipped, unknown_runtime()),
             None if has(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
             None => (Status::Skipped, "no threads".to_owned()),
         };
@@ -299,6 +300,8 @@ impl<'a> Trial<'a> {
         let limit = searched.found.failures.first().map(|found| found.message.clone());
         let checked = self.describe(searched, Status::Inconclusive)?;
         let (status, summary) = wording::search(&checked, (self.length, self.is_over), limit, self.unfinished("a schedule ended"));
+        let summary =
+            if exploration::has_unexplored_tasks(&checked.explored) { format!("{summary}; {}", unknown_runtime()) } else { summary };
         Ok(Some(self.outcome(status, summary, Some(checked))))
     }
 

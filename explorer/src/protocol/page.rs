@@ -342,9 +342,14 @@ pub const CLOCK_READS: u64 = 1 << 62;
 pub const ADDRESS_REUSE: u64 = 1 << 61;
 /// A further bit: a read and a write that count as one step are pending beside a conflicting write.
 pub const UNSPLIT_UPDATES: u64 = 1 << 60;
+/// A further bit: the choices of an async runtime were steps.
+pub const SAMPLED_TASKS: u64 = 1 << 55;
+/// A further bit: async code ran outside any runtime whose tasks can be explored.
+pub const OTHER_TASKS: u64 = 1 << 56;
 
 /// The further bits that always leave a search incomplete, with what they say to people.
 pub const HIDDEN: &[(u64, &str)] = &[
+    (SAMPLED_TASKS, "tasks: their order, their yields and the branches of `select!` are explored, but not all that tokio may do"),
     (FLUSHES_ALL, "streams: `fflush(NULL)` flushes those of other threads; its order with their writes is not explored"),
     (EDITED_ENVIRONMENT, "environment: a thread writes its memory directly; the order with `getenv` and similar calls is not explored"),
     (MIXED_SEMAPHORES, "System V semaphores: a call that mixes waiting and `IPC_NOWAIT` operations always waits"),
@@ -369,6 +374,8 @@ pub const BUSY: u64 = IDLE | 1 << 15;
 pub const LATE_WAKE_UPS: u64 = 1 << 11;
 /// A bit of `Setup::habits`: a new thread takes the number of one that was joined, or was detached and has ended. Only for samplers.
 pub const REUSES_THREADS: u64 = 1 << 12;
+/// A bit of `Setup::habits`: the choices of an async runtime are steps.
+pub const TASKS: u64 = 1 << 13;
 /// A bit of `Setup::habits` that is not reported back: data races do not end the search, and keep only the beginning of their schedule.
 pub const LISTS_RACES: u64 = 1 << 16;
 /// Likewise: each sleep or timeout that ends is reported as a `Remark::Timer`.

@@ -18,3 +18,9 @@ pub fn is_library_file(path: &str) -> bool {
 pub fn is_source(path: &str) -> bool {
     path.ends_with(".rs")
 }
+
+/// Whether a source path is one of the workspace's own Rust. Cargo names those from the workspace's root, and all others in full.
+#[must_use]
+pub fn is_in_workspace(path: &str) -> bool {
+    is_source(path) && !path.starts_with('/')
+}

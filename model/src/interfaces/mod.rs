@@ -5,5 +5,6 @@ pub mod budget;
 pub mod cause;
 #[cfg(feature = "std")]
 pub mod pass;
+pub mod tasks;
 #[cfg(feature = "std")]
 pub mod weave;

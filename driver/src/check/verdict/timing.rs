@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use explorer::target::detail::{Remark, Timer};
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, TIMELY, TIMERS};
+use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, TASKS, TIMELY, TIMERS};
 use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
@@ -72,7 +72,9 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     let timer = |remark: &String| if let Remark::Timer(timer) = Remark::read(remark)? { Some(timer) } else { None };
     // A replay that starts over reports them again.
     let timers: BTreeSet<Timer> = traced.found.remarks.iter().filter_map(timer).collect();
-    Ok(Needs::Stall(longest(&timers, &ended(&records, &timers, sources), sources)))
+    let stall = longest(&timers, &ended(&records, &timers, sources), sources);
+    // An async runtime waits for the timers of all tasks, those of the test among them.
+    Ok(Needs::Stall(stall.map(|stall| if explored.habits & TASKS == 0 { stall } else { Stall { owner: Owner::Test, ..stall } })))
 }
 
 /// Where a timer has ended.

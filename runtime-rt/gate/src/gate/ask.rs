@@ -107,6 +107,8 @@ pub(crate) enum Ask {
     Unreserved { mutex: Range },
     /// Let others run.
     Yield,
+    /// Let others run, and go on with one of so many options, which is the result.
+    Choose { options: u32 },
     /// Sleep. Who may be interrupted is so by this word of its own.
     Sleep { span: Nanoseconds, word: Option<Range> },
 }
@@ -202,6 +204,7 @@ impl Ask {
                 | Self::SendToAll { .. }
                 | Self::Cancel { .. }
                 | Self::Yield
+                | Self::Choose { .. }
                 | Self::Sleep { word: None, .. }
         )
     }

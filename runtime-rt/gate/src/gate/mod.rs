@@ -2,7 +2,7 @@
 //!
 //! In reading order: synchronization objects (`lock`, `waiting`, `holds`) and where they are found (`objects`, `stamp`); what a
 //! thread asks for (`ask`, with `readiness` for system calls and `compare` for compare-and-swaps); the model of all of it (`model`), which says who is enabled (`pending`) and performs events (`perform`, with `words` for futexes and signals, `ends` for waits that end by themselves); which plain
-//! accesses are scheduling points (`shadow`); which store an atomic access reads (`memory`).
+//! accesses are scheduling points (`shadow`); which store an atomic access reads (`memory`); async tasks (`tasks`).
 //!
 //! All of this is plain data and functions, tested without fibers.
 
@@ -22,6 +22,7 @@ pub(crate) mod readiness;
 pub(crate) mod shadow;
 pub(crate) mod stamp;
 mod stuck;
+pub(crate) mod tasks;
 pub(crate) mod thread;
 pub(crate) mod timely;
 pub(crate) mod waiting;

@@ -225,7 +225,7 @@ impl Model {
             Ask::Call { until: Until::Deadline(_), .. } if !self.is_free(thread) => (EventKind::WaitTimeout { by }, None, None),
             Ask::Call { .. } => (EventKind::External, None, None),
             Ask::Acquire { hold } => return hold.event(),
-            Ask::Yield => (EventKind::Yield, None, None),
+            Ask::Yield | Ask::Choose { .. } => (EventKind::Yield, None, None),
             Ask::Sleep { word, .. } => (EventKind::Sleep, word, None),
         };
         Event { kind, range, object, site: entry.request.site }

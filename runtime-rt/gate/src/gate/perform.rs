@@ -188,6 +188,7 @@ impl Model {
                 self.calls += 1;
                 0
             }
+            (Ask::Choose { options: options @ 2.. }, _, _) => pick(&Pick::Value { options }).cast_signed(),
             (Ask::Sleep { span, .. }, _, _) => {
                 self.end_sleep(thread, span);
                 0

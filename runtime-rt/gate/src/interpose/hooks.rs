@@ -2,6 +2,7 @@
 
 mod rust;
 mod sized;
+mod tasks;
 
 use explorer::races::Party;
 use model::abi::{KIND_ATOMIC, KIND_UNCHECKED, LENGTH_STRING, MODE_RESUMES};

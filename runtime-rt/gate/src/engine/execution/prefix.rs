@@ -32,6 +32,7 @@ fn is_to_be_kept(engine: &Engine) -> bool {
         && engine.model.borrow().calls() == 0
         && engine.syscalls.names.borrow().0.is_empty()
         && !is_watched(engine)
+        && engine.tasks.borrow().live.is_empty()
         && !engine.points.habits.has(Habit::Interrupts)
 }
 

@@ -104,6 +104,7 @@ fn begin(engine: &Engine) {
     engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
     engine.syscalls.names.borrow_mut().clear();
     engine.timers.borrow_mut().clear();
+    engine.tasks.borrow_mut().begin();
     engine.syscalls.supplies.begin();
     engine.syscalls.inside.borrow_mut().clear();
     engine.unseen.begin();

@@ -14,3 +14,4 @@ pub(crate) mod quick;
 pub(crate) mod request;
 mod skipped;
 pub(crate) mod stamps;
+pub(crate) mod tasks;

@@ -193,6 +193,7 @@ fn may_be_silent(ask: &Ask) -> bool {
             | Ask::Create { .. }
             | Ask::Join { .. }
             | Ask::Yield
+            | Ask::Choose { .. }
             | Ask::Sleep { .. }
             | Ask::Waiting { .. }
     )

@@ -21,6 +21,7 @@ use crate::engine::state::timer_table::Timers;
 use crate::engine::state::unmodeled_use::Unseen;
 use crate::gate::model::Model;
 use crate::gate::shadow::Shadow;
+use crate::gate::tasks::Tasks;
 use crate::gate::thread::Hope;
 use crate::sys::call::process;
 use crate::sys::switch::{StackPointer, TlsBase, set_tls_base, swap};
@@ -77,6 +78,8 @@ pub(crate) struct Engine {
     tls: Cell<TlsBase>,
     /// Timers that are descriptors.
     pub(crate) timers: RefCell<Timers>,
+    /// Async tasks.
+    pub(crate) tasks: RefCell<Tasks>,
     /// What the execution has done that is not modeled.
     pub(crate) unseen: Unseen,
     /// The state of the execution.
@@ -136,6 +139,7 @@ impl Engine {
             active,
             tls: Cell::new(initial.tls),
             timers: RefCell::default(),
+            tasks: RefCell::default(),
             unseen: Unseen::default(),
             model: RefCell::default(),
             shadow: RefCell::default(),

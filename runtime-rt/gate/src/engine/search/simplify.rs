@@ -17,6 +17,7 @@ use crate::engine::host::control;
 use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::libraries::output;
 use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::expected;
 use crate::engine::state::rounds::Ignored;
 
@@ -56,7 +57,7 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
         let whole: Vec<Expected> = class.steps.iter().map(expected).collect();
         let Some(steps) = replay(&whole) else { continue };
         let replays = u32::try_from(STEPS / steps.len().max(1)).map_or(REPLAYS, |replays| replays.min(REPLAYS));
-        let choices = if engine.memory.is_c11.get() { replays } else { 0 };
+        let choices = if engine.memory.is_c11.get() || engine.points.habits.has(Habit::Tasks) { replays } else { 0 };
         let steps = fewest_choices(steps, choices, &mut replay);
         let minimized = fewest_choices(minimize(steps, replays, &mut replay).steps, choices, replay);
         if let Some((_, steps)) = taken.iter().find(|(traced, _)| *traced == minimized) {

@@ -2,7 +2,7 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::{LATE_WAKE_UPS, REUSES_THREADS, UNTIL_WEAK};
+use explorer::target::page::{LATE_WAKE_UPS, REUSES_THREADS, TASKS, UNTIL_WEAK};
 use model::event::Range;
 
 /// Something that few programs do.
@@ -21,6 +21,8 @@ pub(crate) enum Habit {
     InitializesLate = 7,
     /// A small block goes to the thread that frees it, as in glibc's thread cache, and not back to the one that allocated it.
     ReusesFreed = 4,
+    /// It runs async tasks: the choices of their runtime are steps.
+    Tasks = 13,
     /// Not learned but asked for: `page::LATE_WAKE_UPS`.
     LateWakeUps = 11,
     /// Likewise: `page::REUSES_THREADS`.
@@ -36,6 +38,7 @@ impl Habit {
 }
 
 const _: () = assert!(1 << Habit::LateWakeUps as u8 == LATE_WAKE_UPS && 1 << Habit::ReusesThreads as u8 == REUSES_THREADS);
+const _: () = assert!(1 << Habit::Tasks as u8 == TASKS);
 
 /// The habits of a program.
 #[derive(Default)]
@@ -44,7 +47,9 @@ pub(crate) struct Habits(pub(crate) Cell<u16>);
 impl Habits {
     /// Takes over what is known with the memory that is shared.
     pub(crate) fn know(&self, shared: &[Range]) {
-        for habit in [Habit::LooksForEnds, Habit::Interrupts, Habit::SignalsForAll, Habit::AsksForNames, Habit::InitializesLate] {
+        for habit in
+            [Habit::LooksForEnds, Habit::Interrupts, Habit::SignalsForAll, Habit::AsksForNames, Habit::InitializesLate, Habit::Tasks]
+        {
             if shared.contains(&habit.range()) {
                 self.0.set(self.0.get() | 1 << habit as u8);
             }

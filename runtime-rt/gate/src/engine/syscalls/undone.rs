@@ -42,12 +42,17 @@ fn outputs(engine: &Engine, number: c_long, arguments: &[usize; 6]) -> Option<Ou
         libc::SYS_recvfrom if arguments[4] == 0 => one(second, third),
         libc::SYS_read | libc::SYS_pread64 | libc::SYS_getdents64 => one(second, third),
         libc::SYS_fcntl if matches!(descriptor(second), libc::F_GETFD | libc::F_SETFD | libc::F_GETFL) => Some(NONE),
+        libc::SYS_fcntl if duplicates(second) => Some(NONE),
         libc::SYS_fcntl if descriptor(second) == libc::F_SETFL && third & word(libc::O_ASYNC) == 0 => Some(NONE),
         libc::SYS_ioctl if second as u64 == libc::FIONBIO => Some(NONE),
         libc::SYS_epoll_ctl if is_own(third) => Some(NONE),
         libc::SYS_epoll_wait | libc::SYS_epoll_pwait => one(second, each(third, size_of::<libc::epoll_event>())),
         _ => None,
     }
+}
+
+fn duplicates(command: usize) -> bool {
+    matches!(descriptor(command), libc::F_DUPFD | libc::F_DUPFD_CLOEXEC)
 }
 
 fn is_for_reading(flags: usize) -> bool {
@@ -81,6 +86,7 @@ pub(super) fn after(engine: &Engine, number: c_long, arguments: &[usize; 6], res
         libc::SYS_eventfd | libc::SYS_eventfd2 | libc::SYS_epoll_create | libc::SYS_epoll_create1 | libc::SYS_openat => {
             own.push(descriptor(result));
         }
+        libc::SYS_fcntl if duplicates(arguments[1]) => own.push(descriptor(result)),
         libc::SYS_close => own.retain(|&open| open != descriptor(arguments[0])),
         _ => {}
     }

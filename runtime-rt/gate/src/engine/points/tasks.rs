@@ -1,0 +1,226 @@
+//! The choices of an async runtime, as steps: whether a resource yields, which ready task runs, and which branch `select!` tries first.
+//!
+//! Option 0 is always what tokio would do. The others stay within what it documents: a task's budget may run out at any resource, and
+//! ready tasks have no order. A budget is spent as tokio spends it, so it stays so until the poll returns, and never after code has seen that
+//! some is left.
+//!
+//! Nothing is followed until the program shows [`Habit::Tasks`].
+
+use model::ids::SiteKey;
+use model::tasks::Notice;
+
+use explorer::target::page::{OTHER_TASKS, SAMPLED_TASKS};
+
+use crate::engine::host::control;
+use crate::engine::runtime::habits;
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
+use crate::gate::ask::Ask;
+use crate::gate::tasks::{Poll, Wait, Wakers};
+
+/// One of so many tasks at the front of a queue runs next.
+const MOST_READY: u64 = 16;
+
+/// In a fiber: does what a notice calls for. Returns the hook's result.
+pub(crate) fn notice(engine: &Engine, notice: Notice, first: u64, second: u64) -> u64 {
+    if !engine.points.habits.has(Habit::Tasks) {
+        look_for_tasks(engine, notice);
+        return second;
+    }
+    match notice {
+        Notice::Poll | Notice::PollRoot => poll(engine, notice, first, second),
+        Notice::Resource => resource(engine, first),
+        Notice::Select => return select(engine, first, second),
+        Notice::Pop | Notice::PopLocal => pop(engine, notice, Queue(first)),
+        _ => follow(engine, notice, first),
+    }
+    0
+}
+
+fn look_for_tasks(engine: &Engine, notice: Notice) {
+    let mut tasks = engine.tasks.borrow_mut();
+    match notice {
+        Notice::PollRoot => tasks.has_runtime = true,
+        Notice::Body if !tasks.has_runtime => control::note_bit(OTHER_TASKS),
+        Notice::Spawn | Notice::Select | Notice::Join | Notice::PollSet
+            if tasks.are_wanted && (tasks.has_runtime || notice == Notice::Spawn) =>
+        {
+            drop(tasks);
+            habits::show(engine, Habit::Tasks);
+        }
+        _ => {}
+    }
+}
+
+/// The notices that are no steps.
+fn follow(engine: &Engine, notice: Notice, word: u64) {
+    let (me, tasks) = (engine.current(), &mut *engine.tasks.borrow_mut());
+    match notice {
+        Notice::Call => tasks.runner(me).call = Some(SiteKey(word)),
+        Notice::Spawn => tasks.add(me, word, None),
+        Notice::End => tasks.end(me, word),
+        Notice::EndRoot => tasks.end_root(me),
+        Notice::PollSet | Notice::Probe => {
+            let polls = &mut tasks.runner(me).polls;
+            let is_open = |outer: Poll| notice == Notice::PollSet && outer.wakers.include(word);
+            let inner = polls.last().map(|&outer| Poll { wakers: if is_open(outer) { Wakers::Any } else { Wakers::None }, ..outer });
+            polls.extend(inner);
+        }
+        Notice::Leave => {
+            let runner = tasks.runner(me);
+            runner.polls.pop();
+            runner.call = runner.call.filter(|_| !runner.polls.is_empty());
+        }
+        Notice::Budget => tasks.runner(me).budget = Some(word),
+        Notice::Observe => {
+            let runner = tasks.runner(me);
+            runner.granted = runner.granted.into_iter().chain(runner.budget.and_then(left)).min();
+        }
+        Notice::Yield => tasks.runner(me).is_settling |= tasks.polled(me).is_some_and(|task| task.root_of.is_some()),
+        Notice::Wake | Notice::Turn => tasks.runner(me).has_woken = notice == Notice::Wake,
+        Notice::Popped => tasks.runner(me).hidden.take().into_iter().for_each(|length| Queue(word).set_length(length)),
+        _ => {}
+    }
+}
+
+impl Wakers {
+    fn include(self, context: u64) -> bool {
+        self == Self::Any || self == Self::Own(context)
+    }
+}
+
+/// A step with so many options. Returns the one that was taken.
+fn choose(engine: &Engine, site: Option<SiteKey>, options: u64) -> u64 {
+    control::note_bit(SAMPLED_TASKS);
+    engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
+    let taken = engine.point_at(site, Ask::Choose { options: u32::try_from(options).unwrap_or(u32::MAX) });
+    if options > 1 {
+        // Another option may end a loop that this one repeats.
+        engine.liveness.rounds.disturb();
+    }
+    u64::try_from(taken).unwrap_or(0)
+}
+
+/// A poll begins. That is a step, so that a schedule shows which task runs.
+fn poll(engine: &Engine, notice: Notice, future: u64, context: u64) {
+    let (me, mut tasks) = (engine.current(), engine.tasks.borrow_mut());
+    let outer = tasks.runner(me).polls.last().copied();
+    if let Some(outer) = outer.filter(|outer| notice == Notice::PollRoot && outer.wakers == Wakers::Own(context)) {
+        // A `block_on` that waits for the scheduler polls its future within another.
+        return tasks.runner(me).polls.push(outer);
+    }
+    if notice == Notice::PollRoot {
+        tasks.runner(me).is_settling = false;
+        if !tasks.live.contains_key(&future) {
+            tasks.add(me, future, Some(me));
+        }
+    }
+    let address = if notice == Notice::PollRoot { future } else { tasks.around(future).unwrap_or(future) };
+    tasks.runner(me).polls.push(Poll { task: address, wakers: Wakers::Own(context) });
+    let Some(task) = tasks.polled(me) else { return };
+    let (wait, origin) = (core::mem::take(&mut task.wait), task.origin);
+    let runner = tasks.runner(me);
+    // The operation at which it was made to yield goes ahead, so that each task makes progress.
+    (runner.granted, runner.call) = (runner.budget.and_then(left).filter(|_| wait.is_forced), None);
+    drop(tasks);
+    choose(engine, wait.site.or(origin), 1);
+}
+
+/// What is left of the budget at this address, which is an `Option<u8>`. `None` if the task is unconstrained.
+fn left(budget: u64) -> Option<u8> {
+    // SAFETY: the address is that of the running thread's budget.
+    let [is_some, left] = unsafe { place::<[u8; 2]>(budget).read() };
+    (is_some == 1).then_some(left)
+}
+
+fn resource(engine: &Engine, context: u64) {
+    let (me, mut tasks) = (engine.current(), engine.tasks.borrow_mut());
+    let runner = tasks.runner(me);
+    let is_open = !runner.is_settling && runner.polls.last().is_some_and(|poll| poll.wakers.include(context));
+    let Some((budget, left)) = runner.budget.and_then(|budget| Some((budget, left(budget)?))) else { return };
+    if left == 0 || runner.granted.is_some_and(|granted| granted <= left) {
+        return;
+    }
+    runner.granted = Some(left);
+    let site = runner.call;
+    drop(tasks);
+    if is_open && choose(engine, site, 2) == 1 {
+        // SAFETY: as in `left`.
+        unsafe { place::<[u8; 2]>(budget).write([1, 0]) };
+        engine.tasks.borrow_mut().polled(me).into_iter().for_each(|task| task.wait = Wait { site, is_forced: true });
+    }
+}
+
+/// Options count from tokio's own draw, which keeps a loop around `select!` fair in the default schedule.
+fn select(engine: &Engine, branches: u64, drawn: u64) -> u64 {
+    let site = engine.tasks.borrow_mut().runner(engine.current()).call;
+    if branches > 1 { (drawn + choose(engine, site, branches)) % branches } else { drawn }
+}
+
+/// Brings the task that is to run to the front. The last option of a runtime is to look first at what is ready outside its queue, as it does
+/// every few tasks.
+fn pop(engine: &Engine, notice: Notice, queue: Queue) {
+    let (me, mut tasks) = (engine.current(), engine.tasks.borrow_mut());
+    let ready = queue.length().min(MOST_READY);
+    // At shutdown the queue has tasks that have ended, and must be drained.
+    let are_live = (0..ready).all(|at| tasks.live.contains_key(&queue.get(at)));
+    let runner = tasks.runner(me);
+    let may_pass = notice == Notice::Pop && runner.has_woken && !core::mem::take(&mut runner.has_passed) && ready > 0;
+    let options = ready + u64::from(may_pass);
+    if !are_live || runner.is_settling || options < 2 {
+        return;
+    }
+    drop(tasks);
+    match choose(engine, None, options) {
+        chosen if chosen < ready => queue.bring_to_front(chosen),
+        _ => {
+            let mut tasks = engine.tasks.borrow_mut();
+            let runner = tasks.runner(me);
+            (runner.has_passed, runner.hidden) = (true, Some(queue.length()));
+            queue.set_length(0);
+        }
+    }
+}
+
+fn place<T>(address: u64) -> *mut T {
+    core::ptr::with_exposed_provenance_mut(usize::try_from(address).unwrap_or(0))
+}
+
+/// The address of a `VecDeque` of pointers to tasks, which the running thread has borrowed. The passes have checked its layout.
+#[derive(Clone, Copy)]
+struct Queue(u64);
+
+impl Queue {
+    /// Its capacity, buffer, head and length.
+    fn words(self) -> [u64; 4] {
+        // SAFETY: it is a `VecDeque`.
+        unsafe { place::<[u64; 4]>(self.0).read() }
+    }
+
+    fn length(self) -> u64 {
+        self.words()[3]
+    }
+
+    fn set_length(self, length: u64) {
+        // SAFETY: as above. Its own length is back before it is used for anything but one `pop_front`.
+        unsafe { place::<u64>(self.0 + 24).write(length) };
+    }
+
+    fn slot(self, at: u64) -> *mut u64 {
+        let [capacity, buffer, head, _] = self.words();
+        place(buffer + (head + at) % capacity * 8)
+    }
+
+    /// `at` is less than its length.
+    fn get(self, at: u64) -> u64 {
+        // SAFETY: the slot holds an element.
+        unsafe { self.slot(at).read() }
+    }
+
+    fn bring_to_front(self, at: u64) {
+        for at in (0..at).rev() {
+            // SAFETY: both slots hold elements.
+            unsafe { self.slot(at).swap(self.slot(at + 1)) };
+        }
+    }
+}

@@ -10,6 +10,7 @@ use explorer::target::page::Note;
 use model::cause::Cause;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
+use model::pair::Rw;
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
@@ -27,6 +28,9 @@ use crate::sys::call::{Errno, descriptor, process, system_call, word};
 use crate::sys::ipc::{self, Kind};
 use crate::sys::poll::{self, Waiting, is_nonblocking, set_waiting};
 use crate::sys::trap::Saved;
+
+/// Stands for all `epoll` sets. An event carries a pointer from the thread that has registered it, so the wait comes after that call.
+const EPOLL: u64 = 0xffff_fe00_0000_0000;
 
 /// What the landing calls: makes the call that the fiber wanted.
 pub(crate) extern "C" fn on_fiber(saved: &mut Saved) {
@@ -58,6 +62,11 @@ impl Caller<'_> {
     }
 
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
+        match number {
+            libc::SYS_epoll_ctl => self.engine.note_order(EPOLL, Rw::Write),
+            libc::SYS_epoll_wait | libc::SYS_epoll_pwait | libc::SYS_epoll_pwait2 => self.engine.note_order(EPOLL, Rw::Read),
+            _ => {}
+        }
         self.engine.suspend();
         unseen::before(self.engine, number, &arguments);
         undone::before(self.engine, number, &arguments);

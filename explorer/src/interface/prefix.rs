@@ -45,6 +45,8 @@ impl Strategy for Prefix {
     fn choose(&mut self, point: &Point<'_>) -> Choice {
         self.picked = 0;
         let Some(expected) = self.steps.get(self.at) else {
+            // The options of the last known step are not for this one.
+            self.at = self.steps.len() + 1;
             let rank = self.random.below(point.enabled.len());
             return point.enabled.nth(rank).map_or(Choice::Abandon, Choice::Run);
         };

@@ -27,6 +27,7 @@ use crate::check::STEP_TIMEOUT;
 use crate::check::callers::Callers;
 use crate::check::exploration::{self, Task};
 use crate::check::missed::missed_stores;
+use crate::check::tasks::Story;
 
 /// The options of [`replay`].
 #[derive(Clone, Debug)]
@@ -166,11 +167,12 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
         step.picks.retain(|_| !is_c11 || step.kind.access().is_none());
         shown.push(exploration::to_schedule(&step));
     }
-    let missed = explored.found.failures.iter().flat_map(missed_stores).map(|(number, text)| (number, sources.resolve(text))).collect();
+    let missed = explored.found.failures.iter().flat_map(missed_stores).map(|(number, text)| (number, sources.resolve(text)));
+    let notes = missed.chain(Story::of(&task).iter().flat_map(Story::notes)).collect();
     Ok(Replayed {
         verdict: judge(&schedule, &explored, &sources, &callers, age),
         age,
-        timeline: annotated(&shown, &sources, &missed),
+        timeline: annotated(&shown, &sources, &notes),
         critical,
         files: SourceFiles::of(&subject.project.program, &subject.linked),
         process: subject.process(&gated, &program_arguments),

@@ -73,11 +73,27 @@ fn replay(failure: &Failure) -> String {
 
 /// `t1 reads counter`.
 fn action(step: &Step) -> String {
-    let (thread, operation) = (step.thread, step.operation.trim_start_matches("atomic-"));
+    let (thread, operation) = (step.actor(), step.operation.trim_start_matches("atomic-"));
     if operation.starts_with("acquire-") {
         return format!("{thread} takes an injected lock");
     }
-    let is_verb = matches!(operation, "read" | "write" | "update" | "free" | "delete" | "lock" | "unlock" | "signal" | "start" | "exit");
+    let is_verb = matches!(
+        operation,
+        "read"
+            | "write"
+            | "update"
+            | "free"
+            | "delete"
+            | "lock"
+            | "unlock"
+            | "signal"
+            | "start"
+            | "exit"
+            | "run"
+            | "yield"
+            | "select"
+            | "proceed"
+    );
     match (&step.variable, is_verb) {
         (Some(variable), true) => format!("{thread} {operation}s {variable}"),
         (Some(variable), false) => format!("{thread} does {operation} on {variable}"),
@@ -92,7 +108,7 @@ fn place(step: &Step) -> String {
 
 pub(super) fn interleaved(Interleaving { first, remote, second, .. }: &Interleaving) -> String {
     let [one, other] = [first, second].map(|step| format!("{}{}", step.operation, place(step)));
-    format!("interleaved pair: {}{} between {}'s {one} and {other}", action(remote), place(remote), first.thread)
+    format!("interleaved pair: {}{} between {}'s {one} and {other}", action(remote), place(remote), first.actor())
 }
 
 fn unprotected(why: &Unprotected) -> String {

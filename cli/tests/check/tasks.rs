@@ -6,7 +6,7 @@ use crate::check::suites::statuses;
 const PACKAGE: &str = include_str!("cargo/tasks.txt");
 
 #[test]
-fn yields_the_order_of_tasks_and_select_are_choices_that_replay() {
+fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported_in_the_workspace() {
     let sandbox = unpacked(PACKAGE);
     let said = shell(&sandbox, "cargo atomfix test --timeout 600 --json out.json");
     let said = said.has(1, &["shop sequential: no threads", "shop other_executor: its async tasks are not explored"]);
@@ -15,9 +15,25 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay() {
     assert_eq!(statuses(&sandbox), [&bugs[..], &others[..]].concat());
     assert!(!said.out.contains(", complete") && !said.out.contains("does not replay"), "{said:?}");
 
+    let at = |mark: &str| {
+        format!(
+            "src/lib.rs:{}:",
+            PACKAGE.lines().skip_while(|line| *line != "--- src/lib.rs").position(|line| line.ends_with(mark)).expect("a line")
+        )
+    };
+    let has_line =
+        |parts: &[&str]| assert!(said.out.lines().any(|line| parts.iter().all(|part| line.contains(part))), "{parts:?}: {said:?}");
+    has_line(&["bug_cycle: deadlock-lock at", &at("The second lock.")]);
+    has_line(&["task 1 spawned at", &at("The spawn."), "waits for a lock held by task 0 at", &at("The second lock.")]);
+    has_line(&["bug_permits: deadlock-condition at", &at("The second permit.")]);
+    has_line(&["interleaved pair: task", &at("The check."), &at("The update.")]);
+    has_line(&["critical step", ": task ", " at src/lib.rs:"]);
+    has_line(&["5 distinct bugs"]);
+    assert!(!said.out.contains("/registry/src/"), "{said:?}");
+
     let replay = said.out.lines().filter_map(|line| line.strip_prefix("  to reproduce: ")).find(|line| line.contains("bug_yield"));
     let replay = replay.expect("a command");
-    shell(&sandbox, replay).has(1, &["reproduced: the same failure", "sold twice"]);
+    shell(&sandbox, replay).has(1, &["reproduced: the same failure", "sold twice", "^ task 1 runs"]);
     let schedule = sandbox.read(replay.rsplit(' ').next().expect("a path"));
     let choices = schedule.lines().filter(|line| line.starts_with("pick ") && *line != "pick 0").count();
     assert!((1..=3).contains(&choices), "{schedule}");

@@ -20,6 +20,7 @@ use super::exploration::{self, Task};
 use super::memory::misses_store;
 use super::missed::missed_stores;
 use super::passing::Passing;
+use super::tasks::{self, Story};
 use super::unprotected::{Protection, Unprotected};
 use super::verdict::{Needs, timing};
 use crate::build::sources::Sources;
@@ -81,7 +82,7 @@ pub enum Critical {
 /// One step of a schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// The thread that takes it.
+    /// The thread that takes it. In a pair or a critical step it may stand for an async task, so name it by [`Self::actor`].
     pub thread: ThreadId,
     /// The operation: `read`, `lock`, `free`.
     pub operation: String,
@@ -92,6 +93,12 @@ pub struct Step {
 }
 
 impl Step {
+    /// The name of its thread or task: `t1`, `task 2`.
+    #[must_use]
+    pub fn actor(&self) -> String {
+        tasks::actor(self.thread)
+    }
+
     fn of(step: &TakenStep, sources: &Sources<'_>) -> Self {
         Self {
             thread: step.thread,
@@ -99,6 +106,13 @@ impl Step {
             variable: step.site.and_then(|site| sources.variable(site)).map(str::to_owned),
             position: step.site.and_then(|site| sources.position(site)).map(str::to_owned),
         }
+    }
+}
+
+impl Interleaving {
+    fn of(steps: &[TakenStep; 3], sources: &Sources<'_>) -> Self {
+        let [first, remote, second] = steps.each_ref().map(|step| Step::of(step, sources));
+        Self { first, remote, second, unprotected: None }
     }
 }
 
@@ -142,6 +156,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let is_weak = explored.habits & C11 != 0 && misses_store(found);
         let missed = if is_weak && is_replayed { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
         let fatal = if is_explained { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
+        let story = is_explained.then(|| Story::of(&Task { setup: &replay, ..*task })).flatten();
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -152,11 +167,13 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .filter(|(number, _)| is_shown(*number))
                 .map(|(number, step)| (number, Step::of(step, sources)))
                 .collect(),
-            critical: critical(found, sources),
+            critical: story.as_ref().and_then(|story| critical_of_task(found, story, sources)).or_else(|| critical(found, sources)),
             details: stall.iter().chain(&missed).chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
-            interleavings: (depth == Depth::Cause && !is_weak)
-                .then(|| interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()))
-                .flatten(),
+            interleavings: match story.filter(|_| fatal.is_none() && has_pairs(found.kind)) {
+                _ if depth == Depth::Steps || is_weak => None,
+                Some(story) => Some(story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect()),
+                None => interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()),
+            },
         }
     };
     explored.found.failures.iter().enumerate().map(diagnosis).collect()
@@ -169,6 +186,12 @@ fn missed(replay: &Task<'_>, kind: FailureKind) -> Vec<String> {
     missed.into_values().map(|text| format!("weak memory: {text}")).collect()
 }
 
+/// Whether atomicity may explain a failure of this kind.
+fn has_pairs(kind: FailureKind) -> bool {
+    use FailureKind::{DataRace, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
+    !matches!(kind, DataRace | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock)
+}
+
 /// `unmapped` are the failure's steps with their own sites, in place of the user's calls. `fatal` comes first.
 fn interleavings(
     found: &FoundFailure,
@@ -176,8 +199,7 @@ fn interleavings(
     (sources, passing): (&Sources<'_>, &Passing<'_>),
     protection: Option<&Protection<'_>>,
 ) -> Option<Vec<Interleaving>> {
-    use FailureKind::{DataRace, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
-    if matches!(found.kind, DataRace | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock) {
+    if !has_pairs(found.kind) {
         return None;
     }
     let steps = &without_rusts_own(found, unmapped, sources);
@@ -280,4 +302,13 @@ fn critical(found: &FoundFailure, sources: &Sources<'_>) -> Option<Critical> {
     let (number, steps) = (usize::try_from(found.critical?).ok()?, found.minimized.as_ref()?);
     let step = number.checked_sub(1).and_then(|at| steps.get(at));
     Some(step.map_or(Critical::Start, |step| Critical::After { number, of: steps.len(), step: Step::of(step, sources) }))
+}
+
+/// The first step in the workspace after which the failure is certain. The critical one itself may be a choice within the runtime.
+fn critical_of_task(found: &FoundFailure, story: &Story, sources: &Sources<'_>) -> Option<Critical> {
+    let (from, steps) = (usize::try_from(found.critical?).ok().filter(|_| !found.comes_out)?, found.minimized.as_ref()?);
+    let (number, step) = story.next_in_workspace(steps, from, sources)?;
+    let step = Step::of(&step, sources);
+    let step = story.verb(number).map_or_else(|| step.clone(), |verb| Step { operation: verb.to_owned(), variable: None, ..step.clone() });
+    Some(Critical::After { number, of: steps.len(), step })
 }

@@ -25,6 +25,7 @@ pub(crate) mod slurm;
 pub(crate) mod stage;
 pub(crate) mod summary;
 mod task;
+pub(crate) mod tasks;
 mod unprotected;
 pub(crate) mod verdict;
 

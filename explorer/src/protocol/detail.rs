@@ -51,6 +51,54 @@ pub enum Remark<'a> {
     Unfollowed(&'a str),
     /// A sleep or a timeout of a replay has ended.
     Timer(Timer),
+    /// An async task of a replay has taken a step.
+    Task(TaskStep),
+}
+
+/// A step that is a choice of an async runtime.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TaskStep {
+    /// Its number, from 1.
+    pub step: u64,
+    /// The number of the task.
+    pub task: u32,
+    /// What came of it.
+    pub act: TaskAct,
+}
+
+/// What a task does at such a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum TaskAct {
+    /// A poll of it begins.
+    Runs {
+        /// The address of the poll's `Context`. The thread's stack below it is the poll's own.
+        context: u64,
+    },
+    /// It goes on at a resource.
+    Proceeds,
+    /// It yields there.
+    Yields,
+    /// It is at a `select!`.
+    Selects {
+        /// The one that it tries first, from 0.
+        branch: u64,
+    },
+}
+
+impl TaskStep {
+    fn read(text: &str) -> Option<Self> {
+        let mut words = text.split(' ');
+        let (step, task) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+        let act = match (words.next()?, words.next().and_then(|word| word.parse().ok())) {
+            ("runs", Some(context)) => TaskAct::Runs { context },
+            ("proceeds", None) => TaskAct::Proceeds,
+            ("yields", None) => TaskAct::Yields,
+            ("selects", Some(branch)) => TaskAct::Selects { branch },
+            _ => return None,
+        };
+        Some(Self { step, task, act })
+    }
 }
 
 /// The end of a sleep or a timeout, on a machine where steps take no time and timers end on time.
@@ -76,6 +124,7 @@ impl Timer {
 
 const DRIVER: &str = "driver ";
 const TIMER: &str = "timer ";
+const TASK: &str = "task ";
 const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats what comes after it as sequentially consistent"];
 
 impl<'a> Remark<'a> {
@@ -84,7 +133,8 @@ impl<'a> Remark<'a> {
     pub fn read(line: &'a str) -> Option<Self> {
         let unfollowed = || line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1]);
         let timer = || Timer::read(line.strip_prefix(TIMER)?).map(Self::Timer);
-        line.strip_prefix(DRIVER).map(Self::Driver).or_else(|| unfollowed().map(Self::Unfollowed)).or_else(timer)
+        let task = || TaskStep::read(line.strip_prefix(TASK)?).map(Self::Task);
+        line.strip_prefix(DRIVER).map(Self::Driver).or_else(|| unfollowed().map(Self::Unfollowed)).or_else(timer).or_else(task)
     }
 }
 
@@ -94,6 +144,12 @@ impl fmt::Display for Remark<'_> {
             Self::Driver(which) => write!(f, "{DRIVER}{which}"),
             Self::Unfollowed(what) => write!(f, "{}{what}{}", UNFOLLOWED[0], UNFOLLOWED[1]),
             Self::Timer(Timer { step, since, span, stall }) => write!(f, "{TIMER}{step} {since} {span} {stall}"),
+            Self::Task(TaskStep { step, task, act }) => match act {
+                TaskAct::Runs { context } => write!(f, "{TASK}{step} {task} runs {context}"),
+                TaskAct::Proceeds => write!(f, "{TASK}{step} {task} proceeds"),
+                TaskAct::Yields => write!(f, "{TASK}{step} {task} yields"),
+                TaskAct::Selects { branch } => write!(f, "{TASK}{step} {task} selects {branch}"),
+            },
         }
     }
 }
@@ -136,6 +192,10 @@ mod tests {
     fn remarks_and_statuses_read_back_also_as_the_releases_wrote_them() {
         let timer = Timer { step: 9, since: 2, span: 1000, stall: 0 };
         for remark in [Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
+            assert_eq!(Remark::read(&remark.to_string()), Some(remark));
+        }
+        for act in [TaskAct::Runs { context: 64 }, TaskAct::Proceeds, TaskAct::Yields, TaskAct::Selects { branch: 1 }] {
+            let remark = Remark::Task(TaskStep { step: 9, task: 2, act });
             assert_eq!(Remark::read(&remark.to_string()), Some(remark));
         }
         assert_eq!(Exited::read(&Exited(3).to_string()), Some(Exited(3)));

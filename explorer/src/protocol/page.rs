@@ -382,6 +382,8 @@ pub const LISTS_RACES: u64 = 1 << 16;
 pub const LISTS_TIMERS: u64 = 1 << 17;
 /// Likewise: a request to stop abandons the execution that is under way. Only for samplers.
 pub const STOPS_AT_ONCE: u64 = 1 << 18;
+/// Likewise: what a task does at each of its choices is reported as a `Remark::Task`.
+pub const LISTS_TASKS: u64 = 1 << 24;
 
 /// An execution with more steps is not recorded, so its failure has an empty schedule.
 pub const MOST_RECORDED: u64 = 2_000_000;

@@ -11,11 +11,12 @@ use model::tasks::{GATE_TASK, Notice, TOKIO_VERSIONS};
 use crate::PassError;
 use crate::extract::{Act, Body, Target};
 use crate::instrument::{Declared, behind};
-use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value, source_of};
+use crate::llvm::{Block, Builder, Function, Instruction, Module, Opcode, Value, source_of};
 
 const TASK: &str = "runtime/task/core.rs";
 const CURRENT_THREAD: &str = "runtime/scheduler/current_thread/mod.rs";
 const PARK: &str = "runtime/park.rs";
+const SEMAPHORE: &str = "sync/batch_semaphore.rs";
 const DEFER: &str = "runtime/scheduler/defer.rs";
 /// The scheduler of the tasks that are closures on a thread of their own.
 const BLOCKING: &str = "blocking::schedule::BlockingSchedule";
@@ -77,7 +78,7 @@ pub(crate) fn announce_tasks<'m>(module: Module<'m>, bodies: &[Body<'m>]) -> Res
             notices.at_entry(Notice::Body, &[]);
         }
         match origin {
-            Origin::Workspace if has_tokio => notices.in_workspace(),
+            Origin::Workspace if has_tokio => notices.in_workspace(position),
             Origin::Tokio(file) if !position.function.contains(BLOCKING) => {
                 notices.in_tokio(file, plain(position));
                 notices.at_calls_in_tokio(file, plain(position), knows_queues)?;
@@ -96,6 +97,18 @@ fn reads_length_of_queue(function: Function<'_>, position: &Position) -> bool {
         && function.instructions().filter(|instruction| instruction.opcode() == Opcode::LLVMGetElementPtr).any(is_length)
 }
 
+/// Whether the last access of a block makes an `async` body suspend. Its last store before it returns is that of its state, where 0 to 2
+/// stand for new, done and panicked.
+fn suspends(store: Instruction<'_>) -> bool {
+    let is_return = |exit: Instruction<'_>| exit.opcode() == Opcode::LLVMRet;
+    let only_returns = |block: &Block<'_>| {
+        block.terminator().is_some_and(is_return) && block.instructions().all(|instruction| instruction.opcode() != Opcode::LLVMStore)
+    };
+    let state = Value::from(store).operand(0).and_then(Value::as_integer).filter(|_| store.opcode() == Opcode::LLVMStore);
+    let leads_out = |exit: Instruction<'_>| is_return(exit) || matches!(&exit.successors()[..], [next] if only_returns(next));
+    state.is_some_and(|state| !(0..=2).contains(&state)) && store.block().terminator().is_some_and(leads_out)
+}
+
 /// Inserts notices into one body.
 struct Notices<'a, 'm> {
     body: &'a Body<'m>,
@@ -105,7 +118,8 @@ struct Notices<'a, 'm> {
 }
 
 impl<'m> Notices<'_, 'm> {
-    fn in_workspace(&self) {
+    fn in_workspace(&self, position: &Position) {
+        let is_async = self.declared.u64(is_async_body(position).into());
         for point in &self.body.points {
             let (Act::Call(call), Some(site)) = (&point.act, point.site) else { continue };
             let leaves = match call.target {
@@ -114,7 +128,14 @@ impl<'m> Notices<'_, 'm> {
                 _ => false,
             };
             if leaves && self.is_in_workspace(call.instruction) {
-                self.before(call.instruction, Notice::Call, &[self.declared.u64(site.0)]);
+                self.before(call.instruction, Notice::Call, &[self.declared.u64(site.0), is_async]);
+            }
+        }
+        for block in self.body.points.chunk_by(|one, other| one.block == other.block).filter(|_| is_async_body(position)) {
+            let last =
+                block.iter().rev().find_map(|point| if let Act::Access(touch) = &point.act { Some((touch, point.site?)) } else { None });
+            if let Some((store, site)) = last.filter(|(store, _)| suspends(store.instruction) && self.is_in_workspace(store.instruction)) {
+                self.before(store.instruction, Notice::Suspend, &[self.declared.u64(site.0)]);
             }
         }
     }
@@ -135,6 +156,9 @@ impl<'m> Notices<'_, 'm> {
             (CURRENT_THREAD, "wake_by_ref") | (DEFER, "defer") => self.at_entry(Notice::Wake, &[]),
             (DEFER, "wake") => self.at_entry(Notice::Turn, &[]),
             ("future/maybe_done.rs", "poll") => self.at_entry(Notice::Join, &[]),
+            ("runtime/task/join.rs", "poll") => self.at_entry(Notice::Await, &parameters[parameters.len().saturating_sub(2)..]),
+            (SEMAPHORE, "poll_acquire") => self.at_returns(Notice::Acquire, first, true),
+            (SEMAPHORE, "add_permits_locked") => self.at_entry(Notice::Release, first),
             ("time/timeout.rs", "poll") => self.at_entry(Notice::Resource, last),
             (_, "poll_proceed" | "poll_budget_available") if is_budgets => self.at_entry(Notice::Resource, last),
             (_, "has_budget_remaining") if is_budgets => self.at_entry(Notice::Observe, &[]),
@@ -159,6 +183,8 @@ impl<'m> Notices<'_, 'm> {
             let Some(called) = self.places.0.get(&callee) else { continue };
             let (call, arguments) = (call.instruction, call.instruction.arguments());
             let polls = (plain(called) == "poll" || is_async_body(called)) && arguments.len() >= 2;
+            let is_lock = self.declared.u64(matches!(file, "sync/mutex.rs" | "sync/rwlock.rs").into());
+            let request: Vec<Value<'m>> = arguments.iter().rev().nth(1).copied().into_iter().chain([is_lock]).collect();
             let (notice, after, words) = match (file, plain(called)) {
                 (TASK, _) if polls => (Notice::Poll, Some(Notice::Leave), &arguments[arguments.len() - 2..]),
                 (CURRENT_THREAD | PARK, _) if polls => (Notice::PollRoot, Some(Notice::Leave), &arguments[arguments.len() - 2..]),
@@ -168,6 +194,7 @@ impl<'m> Notices<'_, 'm> {
                 ("task/local.rs", "pop_front") if knows_queues && self.is_within("task_pop_front") => {
                     (Notice::PopLocal, None, &arguments[..])
                 }
+                (_, "acquire") if Origin::of(&called.file) == Origin::Tokio(SEMAPHORE) => (Notice::Request, None, &request[..]),
                 ("task/yield_now.rs", "defer") => (Notice::Yield, None, &[][..]),
                 _ => continue,
             };

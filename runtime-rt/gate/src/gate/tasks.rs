@@ -2,12 +2,19 @@
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use core::fmt;
 
 use model::ids::{SiteKey, ThreadId};
 
 /// A task, by the order in which tasks appear.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TaskId(pub(crate) u32);
+
+impl fmt::Display for TaskId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "task {}", self.0)
+    }
+}
 
 /// A task that has not ended. The future of a `block_on` counts as one.
 #[derive(Clone, Debug)]
@@ -26,6 +33,10 @@ pub(crate) struct Task {
 pub(crate) struct Wait {
     /// In the workspace.
     pub(crate) site: Option<SiteKey>,
+    /// The address of the task whose `JoinHandle` it has polled.
+    pub(crate) task: Option<u64>,
+    /// The semaphore from which it has not got its permits.
+    pub(crate) lock: Option<u64>,
     /// Whether the schedule has spent its budget.
     pub(crate) is_forced: bool,
 }
@@ -77,6 +88,8 @@ pub(crate) struct Tasks {
     pub(crate) has_runtime: bool,
     /// By address.
     pub(crate) live: BTreeMap<u64, Task>,
+    /// The semaphores of async locks, each with the addresses of the tasks that hold it.
+    pub(crate) locks: BTreeMap<u64, Vec<u64>>,
     count: u32,
     runners: Vec<Runner>,
 }
@@ -85,6 +98,7 @@ impl Tasks {
     /// An execution begins.
     pub(crate) fn begin(&mut self) {
         self.live.clear();
+        self.locks.clear();
         self.count = 0;
         self.runners.clear();
     }
@@ -120,6 +134,23 @@ impl Tasks {
         self.live.remove(&start);
         let polls = &mut self.runner(thread).polls;
         polls.truncate(polls.iter().position(|poll| poll.task == start).unwrap_or(polls.len()));
+    }
+
+    /// The task that a thread polls has its permits of a semaphore.
+    pub(crate) fn acquire(&mut self, thread: ThreadId, semaphore: u64) {
+        let task = self.runner(thread).polls.last().map(|poll| poll.task);
+        if let Some(holders) = self.locks.get_mut(&semaphore) {
+            holders.extend(task.filter(|task| !holders.contains(task)));
+        }
+    }
+
+    /// A thread gives permits back. If its task holds none, a guard was handed over, and the holders are no longer known.
+    pub(crate) fn release(&mut self, thread: ThreadId, semaphore: u64) {
+        let task = self.runner(thread).polls.last().map(|poll| poll.task);
+        if let Some(holders) = self.locks.get_mut(&semaphore) {
+            let is_holder = task.is_some_and(|task| holders.contains(&task));
+            holders.retain(|&holder| is_holder && Some(holder) != task);
+        }
     }
 
     /// A `block_on` of this thread returns.

@@ -18,7 +18,7 @@ use super::reviews::{at_rest, end_timer, review};
 use super::{prefix, repeat, reuse};
 use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early, panic};
-use crate::engine::liveness::{endless, several};
+use crate::engine::liveness::{endless, several, stuck_tasks};
 use crate::engine::points::endings::{end_process, end_thread};
 use crate::engine::points::quick;
 use crate::engine::runtime::habits;
@@ -93,6 +93,9 @@ fn begin(engine: &Engine) {
     engine.follow(Follower::begin);
     engine.points.lifetimes.begin();
     engine.liveness.rounds.begin();
+    if engine.points.habits.has(Habit::Tasks) {
+        engine.liveness.rounds.ignore_signs();
+    }
     engine.points.pieces.begin();
     engine.libraries.streams.begin();
     engine.search.guide.begin();
@@ -351,7 +354,7 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
     {
         return Ok(());
     }
-    Err(Box::new(Ended::Failed(failed)))
+    Err(Box::new(Ended::Failed(stuck_tasks::with_tasks(failed, &engine.model.borrow(), &mut engine.tasks.borrow_mut()))))
 }
 
 /// All threads have ended, so the process ends as by `exit`: the initial thread lives on to run what that runs. The C library has the last

@@ -3,4 +3,5 @@
 pub(crate) mod circle;
 pub(crate) mod endless;
 pub(crate) mod several;
+pub(crate) mod stuck_tasks;
 pub(crate) mod waits;

@@ -6,17 +6,19 @@
 //!
 //! Nothing is followed until the program shows [`Habit::Tasks`].
 
+use alloc::string::ToString;
+
+use explorer::target::detail::{Remark, TaskAct, TaskStep};
+use explorer::target::page::{LISTS_TASKS, OTHER_TASKS, SAMPLED_TASKS};
 use model::ids::SiteKey;
 use model::tasks::Notice;
-
-use explorer::target::page::{OTHER_TASKS, SAMPLED_TASKS};
 
 use crate::engine::host::control;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::Ask;
-use crate::gate::tasks::{Poll, Wait, Wakers};
+use crate::gate::tasks::{Poll, Task, Wait, Wakers};
 
 /// One of so many tasks at the front of a queue runs next.
 const MOST_READY: u64 = 16;
@@ -32,6 +34,9 @@ pub(crate) fn notice(engine: &Engine, notice: Notice, first: u64, second: u64) -
         Notice::Resource => resource(engine, first),
         Notice::Select => return select(engine, first, second),
         Notice::Pop | Notice::PopLocal => pop(engine, notice, Queue(first)),
+        Notice::Call | Notice::Body | Notice::Suspend | Notice::Await | Notice::Request | Notice::Acquire | Notice::Release => {
+            follow_wait(engine, notice, first, second);
+        }
         _ => follow(engine, notice, first),
     }
     0
@@ -56,7 +61,6 @@ fn look_for_tasks(engine: &Engine, notice: Notice) {
 fn follow(engine: &Engine, notice: Notice, word: u64) {
     let (me, tasks) = (engine.current(), &mut *engine.tasks.borrow_mut());
     match notice {
-        Notice::Call => tasks.runner(me).call = Some(SiteKey(word)),
         Notice::Spawn => tasks.add(me, word, None),
         Notice::End => tasks.end(me, word),
         Notice::EndRoot => tasks.end_root(me),
@@ -80,6 +84,42 @@ fn follow(engine: &Engine, notice: Notice, word: u64) {
         Notice::Wake | Notice::Turn => tasks.runner(me).has_woken = notice == Notice::Wake,
         Notice::Popped => tasks.runner(me).hidden.take().into_iter().for_each(|length| Queue(word).set_length(length)),
         _ => {}
+    }
+}
+
+/// The notices that say where a task waits, and for what.
+fn follow_wait(engine: &Engine, notice: Notice, word: u64, more: u64) {
+    let (me, tasks) = (engine.current(), &mut *engine.tasks.borrow_mut());
+    match (notice, more) {
+        (Notice::Call, _) => tasks.runner(me).call = Some(SiteKey(word)),
+        (Notice::Request, 0) => drop(tasks.locks.remove(&word)),
+        (Notice::Request, _) => _ = tasks.locks.entry(word).or_default(),
+        (Notice::Acquire, 0) => tasks.acquire(me, word),
+        (Notice::Release, _) => tasks.release(me, word),
+        _ => {}
+    }
+    // SAFETY: a `JoinHandle` is the address of its task.
+    let joined = (notice == Notice::Await).then(|| unsafe { place::<u64>(word).read() }).filter(|task| tasks.live.contains_key(task));
+    let Some(Task { wait, .. }) = tasks.polled(me) else { return };
+    match (notice, more) {
+        // An `async` body goes on, so what has suspended before may have been dropped.
+        (Notice::Call, 1) | (Notice::Body, _) => *wait = Wait { is_forced: wait.is_forced, ..Wait::default() },
+        // The innermost body suspends first.
+        (Notice::Suspend, _) => wait.site = wait.site.or(Some(SiteKey(word))),
+        (Notice::Await, _) => wait.task = joined.or(wait.task),
+        (Notice::Acquire, 1..) => wait.lock = Some(word),
+        _ => {}
+    }
+}
+
+/// After a step: tells what the polled task has done, if a replay asks for that.
+fn tell(engine: &Engine, act: TaskAct) {
+    if engine.search.asked.get() & LISTS_TASKS != 0
+        && let Some(task) = engine.tasks.borrow_mut().polled(engine.current()).map(|task| task.id.0)
+    {
+        let ran = engine.suspend();
+        control::remark(&Remark::Task(TaskStep { step: engine.recorder.borrow().length(), task, act }).to_string());
+        engine.go_on(ran);
     }
 }
 
@@ -124,6 +164,7 @@ fn poll(engine: &Engine, notice: Notice, future: u64, context: u64) {
     (runner.granted, runner.call) = (runner.budget.and_then(left).filter(|_| wait.is_forced), None);
     drop(tasks);
     choose(engine, wait.site.or(origin), 1);
+    tell(engine, TaskAct::Runs { context });
 }
 
 /// What is left of the budget at this address, which is an `Option<u8>`. `None` if the task is unconstrained.
@@ -144,17 +185,24 @@ fn resource(engine: &Engine, context: u64) {
     runner.granted = Some(left);
     let site = runner.call;
     drop(tasks);
-    if is_open && choose(engine, site, 2) == 1 {
+    if !is_open {
+        return;
+    }
+    let yields = choose(engine, site, 2) == 1;
+    tell(engine, if yields { TaskAct::Yields } else { TaskAct::Proceeds });
+    if yields {
         // SAFETY: as in `left`.
         unsafe { place::<[u8; 2]>(budget).write([1, 0]) };
-        engine.tasks.borrow_mut().polled(me).into_iter().for_each(|task| task.wait = Wait { site, is_forced: true });
+        engine.tasks.borrow_mut().polled(me).into_iter().for_each(|task| task.wait = Wait { site, is_forced: true, ..task.wait });
     }
 }
 
 /// Options count from tokio's own draw, which keeps a loop around `select!` fair in the default schedule.
 fn select(engine: &Engine, branches: u64, drawn: u64) -> u64 {
     let site = engine.tasks.borrow_mut().runner(engine.current()).call;
-    if branches > 1 { (drawn + choose(engine, site, branches)) % branches } else { drawn }
+    let branch = (drawn + choose(engine, site, branches)) % branches.max(1);
+    tell(engine, TaskAct::Selects { branch });
+    branch
 }
 
 /// Brings the task that is to run to the front. The last option of a runtime is to look first at what is ready outside its queue, as it does

@@ -171,6 +171,11 @@ impl Rounds {
         self.noted.borrow_mut().forget();
     }
 
+    /// Signs do not count in this execution. The choices of async tasks are yields, and their stacks are deep.
+    pub(crate) fn ignore_signs(&self) {
+        self.signs.set(SIGNS);
+    }
+
     /// From the next execution on: which that go round go on all the same.
     pub(crate) fn ignore(&self, ignored: Ignored) {
         self.ignored.set(ignored);

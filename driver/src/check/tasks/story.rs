@@ -1,0 +1,115 @@
+//! Which task runs at each step of a schedule, from a replay.
+
+use std::collections::BTreeMap;
+
+use explorer::target::detail::{Remark, TaskAct, TaskStep};
+use explorer::target::found::TakenStep;
+use explorer::target::page::{LISTS_TASKS, TASKS};
+use explorer::target::setup::Setup;
+use model::ids::{SiteKey, ThreadId};
+use model::trace::Record;
+use predictor::execution::Execution;
+
+use super::pairs::{self, Entry};
+use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+
+/// In a diagnosis a task stands in the place of a thread, with this number and the following ones.
+const FIRST_TASK: u32 = 1 << 16;
+/// How far the frames of a poll may reach below its `Context`. All tasks of a thread use that memory in turn.
+const POLL_STACK: u64 = 1 << 20;
+
+/// The name of a thread, or of the task that it stands for.
+pub(crate) fn actor(thread: ThreadId) -> String {
+    thread.0.checked_sub(FIRST_TASK).map_or_else(|| thread.to_string(), |task| format!("task {task}"))
+}
+
+/// One execution with tasks.
+pub(crate) struct Story {
+    /// By the number of the step.
+    acts: BTreeMap<u64, TaskStep>,
+    /// The beginnings of polls, by their thread and step.
+    polls: BTreeMap<(ThreadId, u64), TaskStep>,
+    records: Vec<Record>,
+}
+
+impl Story {
+    /// Runs a replay. `None` if it has no tasks, or cannot be traced.
+    pub(crate) fn of(replay: &Task<'_>) -> Option<Self> {
+        let steps = replay.setup.replay.as_ref().filter(|_| replay.setup.habits & TASKS != 0)?;
+        let setup = Setup { habits: replay.setup.habits | LISTS_TASKS, ..replay.setup.clone() };
+        let (explored, records) = exploration::trace(&Task { setup: &setup, ..*replay }).ok()?;
+        let act = |remark: &String| if let Remark::Task(act) = Remark::read(remark)? { Some((act.step, act)) } else { None };
+        let acts: BTreeMap<u64, TaskStep> = explored.found.remarks.iter().filter_map(act).collect();
+        let polls = (1..).zip(steps).filter_map(|(number, step)| Some(((step.thread, number), *acts.get(&number)?)));
+        let polls = polls.filter(|(_, own)| matches!(own.act, TaskAct::Runs { .. })).collect();
+        Some(Self { acts, polls, records })
+    }
+
+    /// What the task does at each of its choices, by the number of the step.
+    pub(crate) fn notes(&self) -> impl Iterator<Item = (u64, String)> {
+        self.acts.iter().map(|(&number, own)| {
+            let does = match own.act {
+                TaskAct::Runs { .. } => "runs".to_owned(),
+                TaskAct::Yields => "yields".to_owned(),
+                TaskAct::Selects { branch } => format!("tries branch {} first", branch + 1),
+                _ => "goes on".to_owned(),
+            };
+            (number, format!("task {} {does}", own.task))
+        })
+    }
+
+    /// The verb of a step that is a task's choice.
+    pub(crate) fn verb(&self, number: usize) -> Option<&'static str> {
+        Some(match self.acts.get(&(number as u64))?.act {
+            TaskAct::Runs { .. } => "run",
+            TaskAct::Yields => "yield",
+            TaskAct::Selects { .. } => "select",
+            _ => "proceed",
+        })
+    }
+
+    /// The first step from this number on that lies in the workspace, with its number and as that of its task.
+    pub(crate) fn next_in_workspace(&self, steps: &[TakenStep], from: usize, sources: &Sources<'_>) -> Option<(usize, TakenStep)> {
+        let (number, step) = (1..).zip(steps).skip(from.checked_sub(1)?).find(|(_, step)| is_in_workspace(step.site, sources))?;
+        Some((number, TakenStep { thread: self.running(step.thread, number as u64).0, ..step.clone() }))
+    }
+
+    /// The pairs in the workspace that another task or thread has interleaved, the likeliest cause first.
+    pub(crate) fn pairs(&self, critical: Option<u64>, sources: &Sources<'_>) -> Vec<[TakenStep; 3]> {
+        let execution = Execution::of(&self.records, &|site| sources.users_function(site));
+        let (mut events, mut entries, mut last) = (execution.events().iter(), Vec::new(), None);
+        for record in &self.records {
+            entries.extend(last.filter(|_| *record == Record::Freed).map(Entry::Free));
+            let Some(((thread, own), event)) = record.origin().and_then(|origin| Some((origin, events.next()?))) else { continue };
+            let (operation, step) = (event.operation, u64::from(event.step));
+            last = operation.range;
+            let Some(range) = operation.range.filter(|_| matches!(record, Record::Done(_)) && operation.kind.access().is_some()) else {
+                continue;
+            };
+            let (actor, context) = self.running(thread, step);
+            let is_bookkeeping = own.and_then(|site| sources.position(site)).is_some_and(|place| {
+                model::rust::is_library_file(place) && (operation.kind.word().starts_with("atomic-") || place.contains("/std/src/"))
+            });
+            let is_local = (context.saturating_sub(POLL_STACK)..context).contains(&range.address);
+            if is_in_workspace(operation.site, sources) && !is_bookkeeping && !is_local {
+                let (kind, site) = (operation.kind, operation.site);
+                let access = TakenStep { thread: actor, kind, site, ordinal: None, range: Some(range), picks: Vec::new() };
+                entries.push(Entry::Access(step, access));
+            }
+        }
+        pairs::interleaved(&entries, critical)
+    }
+
+    /// The task that a thread has last begun to poll at this step, and the address of its `Context`. Otherwise the thread itself, and 0.
+    fn running(&self, thread: ThreadId, step: u64) -> (ThreadId, u64) {
+        match self.polls.range((thread, 0)..=(thread, step)).next_back() {
+            Some((_, &TaskStep { task, act: TaskAct::Runs { context }, .. })) => (ThreadId(FIRST_TASK + task), context),
+            _ => (thread, 0),
+        }
+    }
+}
+
+fn is_in_workspace(site: Option<SiteKey>, sources: &Sources<'_>) -> bool {
+    site.and_then(|site| sources.position(site)?.split(':').next()).is_some_and(model::rust::is_in_workspace)
+}

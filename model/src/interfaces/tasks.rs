@@ -8,8 +8,9 @@ use super::abi::{Archive, Hook, Type};
 pub const GATE_TASK: Hook =
     Hook { name: "__atomfix_gate_task", result: Type::U32, arguments: &[Type::U32, Type::U64, Type::U64], archives: &[Archive::Gate] };
 
-/// The oldest and the newest minor version of tokio 1 whose tasks are explored.
-pub const TOKIO_VERSIONS: [u32; 2] = [38, 55];
+/// The oldest and the newest minor version of tokio 1 whose tasks are explored. Before 1.44, `select!` did not yield when the budget
+/// was spent, but took a branch that needs none.
+pub const TOKIO_VERSIONS: [u32; 2] = [44, 55];
 
 macro_rules! notices {
     ($($(#[$doc:meta])* $name:ident,)*) => {

@@ -148,7 +148,7 @@ impl<'m> Notices<'_, 'm> {
     fn in_tokio(&self, file: &str, name: &str) {
         let parameters = self.body.function.parameters();
         let (first, last) = (parameters.get(..1).unwrap_or_default(), &parameters[parameters.len().saturating_sub(1)..]);
-        let is_budgets = matches!(file, "task/coop/mod.rs" | "runtime/coop.rs");
+        let is_budgets = file == "task/coop/mod.rs";
         match (file, name) {
             (TASK, "new") if self.body.function.result_type().is_plain_pointer() => self.at_returns(Notice::Spawn, &[], true),
             (TASK, "store_output") => self.at_entry(Notice::End, first),
@@ -260,8 +260,8 @@ mod tests {
     fn only_the_tested_versions_of_tokio_are_known() {
         for (path, expected) in [
             ("src/lib.rs", Origin::Workspace),
-            ("/c/registry/src/index/tokio-1.38.2/src/runtime/park.rs", Origin::Tokio(PARK)),
-            ("/c/registry/src/index/tokio-1.37.0/src/runtime/park.rs", Origin::Other),
+            ("/c/registry/src/index/tokio-1.44.2/src/runtime/park.rs", Origin::Tokio(PARK)),
+            ("/c/registry/src/index/tokio-1.43.0/src/runtime/park.rs", Origin::Other),
             ("/c/registry/src/index/tokio-1.999.0/src/runtime/park.rs", Origin::Other),
             ("/c/registry/src/index/tokio-util-0.7.1/src/lib.rs", Origin::Other),
             ("/c/registry/src/index/futures-util-0.3.31/src/lib.rs", Origin::Futures("lib.rs")),

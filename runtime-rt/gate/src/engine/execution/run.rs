@@ -94,7 +94,7 @@ fn begin(engine: &Engine) {
     engine.points.lifetimes.begin();
     engine.liveness.rounds.begin();
     if engine.points.habits.has(Habit::Tasks) {
-        engine.liveness.rounds.ignore_signs();
+        engine.liveness.rounds.watch_late();
     }
     engine.points.pieces.begin();
     engine.libraries.streams.begin();

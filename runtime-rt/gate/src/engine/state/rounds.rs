@@ -87,6 +87,7 @@ pub(crate) struct Rounds {
     watch: Cell<Watch>,
     noted: RefCell<Noted>,
     signs: Cell<u32>,
+    unwatched: Cell<u64>,
     steps: Cell<u64>,
     /// A hash of what the memory written to by steps has come to, since states are looked at.
     memory: Cell<u64>,
@@ -149,6 +150,7 @@ impl Default for Rounds {
             watch: Cell::new(Watch::Signs),
             noted: RefCell::default(),
             signs: Cell::default(),
+            unwatched: Cell::new(MANY_STEPS),
             steps: Cell::default(),
             memory: Cell::default(),
             looks: Cell::default(),
@@ -164,6 +166,7 @@ impl Rounds {
     pub(crate) fn begin(&self) {
         self.watch.set(Watch::Signs);
         self.signs.set(0);
+        self.unwatched.set(MANY_STEPS);
         self.steps.set(0);
         self.looks.set(0);
         self.memory.set(0);
@@ -171,9 +174,10 @@ impl Rounds {
         self.noted.borrow_mut().forget();
     }
 
-    /// Signs do not count in this execution. The choices of async tasks are yields, and their stacks are deep.
-    pub(crate) fn ignore_signs(&self) {
+    /// Watches this execution only once it is very long. The steps of an async runtime look like signs, and its stacks are deep.
+    pub(crate) fn watch_late(&self) {
         self.signs.set(SIGNS);
+        self.unwatched.set(10 * LONG);
     }
 
     /// From the next execution on: which that go round go on all the same.
@@ -246,7 +250,7 @@ impl Rounds {
         let number = self.steps.get() + 1;
         self.steps.set(number);
         let is_plain = matches!(step.event.kind, EventKind::Access { .. } | EventKind::Lock | EventKind::Unlock);
-        if !is_plain || number == MANY_STEPS || self.watch.get() != Watch::Signs {
+        if !is_plain || number == self.unwatched.get() || self.watch.get() != Watch::Signs {
             self.look_at(&Taken { step, result, before }, number);
         }
     }
@@ -268,7 +272,7 @@ impl Rounds {
         }
         match watched {
             Watch::Signs => {
-                if number == MANY_STEPS {
+                if number == self.unwatched.get() {
                     self.watch.set(Watch::Steps);
                 }
                 return;

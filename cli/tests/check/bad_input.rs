@@ -259,12 +259,6 @@ int main(void) {
 fn what_differs_from_run_to_run_is_the_same_in_all_executions() {
     for (what, source) in [
         ("the clock", "#include <time.h>\nlong read_it(void) { return time(0); }\n"),
-        ("random numbers", "#include <sys/random.h>\nlong read_it(void) { long n; getrandom(&n, sizeof n, 0); return n; }\n"),
-        (
-            "a random device",
-            "#include <fcntl.h>\n#include <unistd.h>\nlong read_it(void) {\n  long n = 0;\n  int f = open(\"/dev/urandom\", O_RDONLY);\n  \
-             if (read(f, &n, sizeof n) != sizeof n) return 0;\n  close(f);\n  return n;\n}\n",
-        ),
         ("its own addresses", "#include <stdlib.h>\nlong read_it(void) { char here; return (long)&here + (long)malloc(9); }\n"),
         (
             "the time that it takes",

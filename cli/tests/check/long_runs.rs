@@ -30,6 +30,16 @@ fn executions_that_go_on_from_the_prefix_are_those_that_begin_at_main() {
 }
 
 #[test]
+fn random_numbers_vary_within_the_prefix_and_after_it() {
+    let sandbox = compiled(include_str!("long/set_up.c"));
+    for what in ["random", "late"] {
+        let [kept, forked] = ["auto", "fork"]
+            .map(|driver| check(&sandbox, &format!("--strategy random --max-schedules 40 -j 1 --outcomes --driver {driver} -- {what}")));
+        assert!(seen(&kept) == seen(&forked) && kept.outcomes.len() > 5, "{what}: {kept:?} {forked:?}");
+    }
+}
+
+#[test]
 fn what_the_prefix_has_freed_locked_or_destroyed_stays_so() {
     let sandbox = compiled(include_str!("long/set_up.c"));
     for (what, message) in [("freed", "that was freed"), ("destroyed", "destroyed"), ("held", "deadlock")] {

@@ -40,6 +40,7 @@ mod prediction;
 mod primitives;
 mod projects;
 mod races;
+mod random_numbers;
 mod released;
 mod released_repairs;
 mod released_traces;

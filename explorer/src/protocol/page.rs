@@ -346,9 +346,15 @@ pub const UNSPLIT_UPDATES: u64 = 1 << 60;
 pub const SAMPLED_TASKS: u64 = 1 << 55;
 /// A further bit: async code ran outside any runtime whose tasks can be explored.
 pub const OTHER_TASKS: u64 = 1 << 56;
+/// A further bit: the program has drawn random numbers from the kernel.
+pub const RANDOM_NUMBERS: u64 = 1 << 57;
 
 /// The further bits that always leave a search incomplete, with what they say to people.
 pub const HIDDEN: &[(u64, &str)] = &[
+    (
+        RANDOM_NUMBERS,
+        "random numbers: the program gets some from the kernel, as for the keys of a hash table; only a few seeds are explored",
+    ),
     (SAMPLED_TASKS, "tasks: their order, their yields and the branches of `select!` are explored, but not all that tokio may do"),
     (FLUSHES_ALL, "streams: `fflush(NULL)` flushes those of other threads; its order with their writes is not explored"),
     (EDITED_ENVIRONMENT, "environment: a thread writes its memory directly; the order with `getenv` and similar calls is not explored"),

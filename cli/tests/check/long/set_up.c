@@ -33,12 +33,12 @@ static void *work(void *second) {
 }
 
 int main(int arguments, char **words) {
-  unsigned char before, after;
+  unsigned char before = 0, after = 0;
   what = words[1];
   signal(SIGUSR1, ignore);
   printf("set up\n");
   fflush(stdout);
-  getrandom(&before, 1, 0);
+  if (is("random")) getrandom(&before, 1, 0);
   freed = malloc(700);
   for (int i = 0; i < 5000; i++) table[i] += i;
   free((void *)freed);
@@ -52,7 +52,7 @@ int main(int arguments, char **words) {
   pthread_create(&other, NULL, work, &other);
   work(NULL);
   pthread_join(other, NULL);
-  getrandom(&after, 1, 0);
+  if (is("random") || is("late")) getrandom(&after, 1, 0);
   printf("%d %d %d\n", before, after, table[4999]);
   table[4999] = 0;
   assert(count == 2);

@@ -82,8 +82,6 @@ pub(crate) struct Runner {
 /// All of it.
 #[derive(Default)]
 pub(crate) struct Tasks {
-    /// Whether tasks may begin to be explored. A replay follows its schedule in that.
-    pub(crate) are_wanted: bool,
     /// Whether a known runtime has polled a future, in any execution.
     pub(crate) has_runtime: bool,
     /// By address.

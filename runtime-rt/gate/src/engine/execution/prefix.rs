@@ -3,7 +3,7 @@
 //! The prefix lies within the first step. At its end the driver's snapshot moves to the memory of that moment, and the engine's own state is
 //! copied. Later executions take the first step as always, but their initial thread goes on from there. Strategies see no difference.
 //!
-//! Not kept: a short prefix, one with a step in it (a sleep) or a descriptor, and one of which each access is wanted.
+//! Not kept: a short prefix, one with a step in it (a sleep), a descriptor or a random number, and one of which each access is wanted.
 
 use crate::engine::points::quick::SPELL;
 use crate::engine::runtime::instance::{Engine, Stop};
@@ -32,6 +32,7 @@ fn is_to_be_kept(engine: &Engine) -> bool {
         && engine.model.borrow().calls() == 0
         && engine.syscalls.names.borrow().0.is_empty()
         && !is_watched(engine)
+        && !engine.syscalls.has_drawn.get()
         && engine.tasks.borrow().live.is_empty()
         && !engine.points.habits.has(Habit::Interrupts)
 }
@@ -49,7 +50,6 @@ pub(super) fn keep(engine: &Engine) -> Stop {
         timers: engine.timers.borrow().clone(),
         printed: engine.libraries.printed.end_of(usize::MAX),
         given: engine.libraries.streams.given.borrow().clone(),
-        entropy: engine.syscalls.entropy.get(),
         asked: engine.unseen.own_state.asked.get(),
         clock_reads: engine.unseen.clock_reads.get(),
     });
@@ -66,7 +66,6 @@ fn load(engine: &Engine) {
     engine.timers.borrow_mut().clone_from(&prefix.timers);
     engine.libraries.printed.add(&prefix.printed);
     engine.libraries.streams.given.borrow_mut().clone_from(&prefix.given);
-    engine.syscalls.entropy.set(prefix.entropy);
     engine.unseen.own_state.asked.set(prefix.asked);
     engine.unseen.clock_reads.set(prefix.clock_reads);
 }

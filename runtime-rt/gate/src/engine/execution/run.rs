@@ -28,6 +28,7 @@ use crate::engine::state::follower::Follower;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::{Recorded, ends_timer};
 use crate::engine::state::rounds::{Digest, is_sign};
+use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::{stalls, timers};
 use crate::engine::traps::child;
@@ -112,6 +113,7 @@ fn begin(engine: &Engine) {
     engine.syscalls.inside.borrow_mut().clear();
     engine.unseen.begin();
     engine.syscalls.entropy.set(0);
+    engine.syscalls.has_drawn.set(false);
     control::set(Word::AwaitsOutside, 0);
     if !prefix::add_fiber(engine) {
         add_fiber(engine, ThreadId(0), engine.initial.get(), None);
@@ -174,6 +176,11 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         recorder.pick(at, option);
         option
     });
+    if at == 0
+        && let Some(seed) = entropy::choose_seed(engine, strategy)
+    {
+        recorder.pick(at, seed);
+    }
     drop(recorder);
     drop(model);
     strategy.executed(&step);

@@ -48,7 +48,7 @@ fn look_for_tasks(engine: &Engine, notice: Notice) {
         Notice::PollRoot => tasks.has_runtime = true,
         Notice::Body if !tasks.has_runtime => control::note_bit(OTHER_TASKS),
         Notice::Spawn | Notice::Select | Notice::Join | Notice::PollSet
-            if tasks.are_wanted && (tasks.has_runtime || notice == Notice::Spawn) =>
+            if !engine.search.is_replay.get() && (tasks.has_runtime || notice == Notice::Spawn) =>
         {
             drop(tasks);
             habits::show(engine, Habit::Tasks);

@@ -82,6 +82,8 @@ pub(crate) struct Syscalls {
     pub(crate) names: RefCell<Names>,
     /// Where the execution's random numbers have got to.
     pub(crate) entropy: Cell<u64>,
+    /// Whether it has drawn any.
+    pub(crate) has_drawn: Cell<bool>,
 }
 
 /// Faults, and instructions that cannot be controlled.
@@ -126,6 +128,8 @@ pub(crate) struct RaceDetection {
 /// How the search is steered and traced.
 #[derive(Default)]
 pub(crate) struct Search {
+    /// Whether a schedule is replayed. One that was stored without tasks or a seed is followed without them.
+    pub(crate) is_replay: Cell<bool>,
     /// The habits of the setup, with those that are not reported back.
     pub(crate) asked: Cell<u64>,
     /// Under `page::LISTS_TIMERS`: the time on a real machine, and by thread the time and the number of its last step.

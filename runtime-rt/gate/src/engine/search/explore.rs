@@ -79,7 +79,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     engine.points.habits.know(&setup.shared);
     engine.points.habits.adopt(setup.habits);
     engine.search.asked.set(setup.habits);
-    engine.tasks.borrow_mut().are_wanted = setup.replay.is_none();
+    engine.search.is_replay.set(setup.replay.is_some());
     control::set(Word::Habits, engine.points.habits.all());
     let (mut scouts, mut limit) = (Scouts::new(setup), Limit::new(setup.steps));
     let strategy = loop {

@@ -57,7 +57,12 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
         let whole: Vec<Expected> = class.steps.iter().map(expected).collect();
         let Some(steps) = replay(&whole) else { continue };
         let replays = u32::try_from(STEPS / steps.len().max(1)).map_or(REPLAYS, |replays| replays.min(REPLAYS));
-        let choices = if engine.memory.is_c11.get() || engine.points.habits.has(Habit::Tasks) { replays } else { 0 };
+        let choices =
+            if engine.memory.is_c11.get() || [Habit::Tasks, Habit::Random].into_iter().any(|habit| engine.points.habits.has(habit)) {
+                replays
+            } else {
+                0
+            };
         let steps = fewest_choices(steps, choices, &mut replay);
         let minimized = fewest_choices(minimize(steps, replays, &mut replay).steps, choices, replay);
         if let Some((_, steps)) = taken.iter().find(|(traced, _)| *traced == minimized) {

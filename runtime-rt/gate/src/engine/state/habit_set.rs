@@ -23,6 +23,8 @@ pub(crate) enum Habit {
     ReusesFreed = 4,
     /// It runs async tasks: the choices of their runtime are steps.
     Tasks = 13,
+    /// It draws random numbers from the kernel: their seed is a choice in the first step.
+    Random = 14,
     /// Not learned but asked for: `page::LATE_WAKE_UPS`.
     LateWakeUps = 11,
     /// Likewise: `page::REUSES_THREADS`.
@@ -47,9 +49,15 @@ pub(crate) struct Habits(pub(crate) Cell<u16>);
 impl Habits {
     /// Takes over what is known with the memory that is shared.
     pub(crate) fn know(&self, shared: &[Range]) {
-        for habit in
-            [Habit::LooksForEnds, Habit::Interrupts, Habit::SignalsForAll, Habit::AsksForNames, Habit::InitializesLate, Habit::Tasks]
-        {
+        for habit in [
+            Habit::LooksForEnds,
+            Habit::Interrupts,
+            Habit::SignalsForAll,
+            Habit::AsksForNames,
+            Habit::InitializesLate,
+            Habit::Tasks,
+            Habit::Random,
+        ] {
             if shared.contains(&habit.range()) {
                 self.0.set(self.0.get() | 1 << habit as u8);
             }

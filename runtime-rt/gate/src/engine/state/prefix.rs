@@ -20,7 +20,6 @@ pub(crate) struct Prefix {
     pub(crate) printed: Vec<u8>,
     /// Memory that streams were given.
     pub(crate) given: Vec<Range>,
-    pub(crate) entropy: u64,
     /// Whose state in the kernel was asked for.
     pub(crate) asked: u64,
     pub(crate) clock_reads: (u64, u64),

@@ -1,10 +1,9 @@
 //! System calls that are answered here, without the kernel: clocks, random numbers, and what is a thread's own but would be that
 //! of the one OS thread.
 //!
-//! An execution's random numbers are the same in every execution: a schedule then says all that happens.
 //! Not handled: the processor's own time stamps and random numbers.
 
-use super::thread_names;
+use super::{entropy, thread_names};
 use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::time::clocks::{self, parts};
@@ -37,7 +36,7 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
             isize::try_from(seconds).ok()
         }
         libc::SYS_getrandom => {
-            fill(engine, first, second);
+            entropy::fill(engine, first, second);
             isize::try_from(second).ok()
         }
         libc::SYS_rt_sigaction => handlers::set(first, second, third),
@@ -89,25 +88,6 @@ fn store<T>(address: usize, value: T) {
         // SAFETY: the program passes a valid place, or null.
         unsafe { place.write(value) };
     }
-}
-
-/// Fills the program's memory with random bytes (SplitMix64).
-pub(crate) fn fill(engine: &Engine, address: usize, length: usize) {
-    let place: *mut u8 = core::ptr::with_exposed_provenance_mut(address);
-    for at in 0..length {
-        let byte = next(engine);
-        // SAFETY: the program passes so many bytes.
-        let target = unsafe { place.add(at) };
-        // SAFETY: as above.
-        unsafe { target.write(byte) };
-    }
-}
-
-fn next(engine: &Engine) -> u8 {
-    let mut state = engine.syscalls.entropy.get();
-    let [first, ..] = explorer::random::split_mix(&mut state).to_le_bytes();
-    engine.syscalls.entropy.set(state);
-    first
 }
 
 /// Keeps what the thread has said of another stack for handlers. Nothing runs there: faults are handled on our own, other handlers where the thread is.

@@ -14,7 +14,7 @@ use model::pair::Rw;
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{answers, futexes, origins, seen, thread_names, undone};
+use super::{entropy, futexes, origins, seen, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -172,7 +172,7 @@ pub(crate) fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 
         return caller.kernel(number, arguments);
     }
     if number == libc::SYS_read && caller.asking(|| is_random(descriptor(arguments[0]))) {
-        answers::fill(engine, arguments[1], arguments[2]);
+        entropy::fill(engine, arguments[1], arguments[2]);
         return Ok(arguments[2]);
     }
     if seen::CANCELLABLE.contains(&number) {
@@ -251,7 +251,7 @@ fn pages(number: libc::c_long, arguments: &[usize; 6]) -> Option<Range> {
     (length > 0).then_some(Range { address: arguments[0] as u64, length })
 }
 
-/// Whether a descriptor gives random numbers, which are the same in every execution.
+/// Whether a descriptor gives random numbers.
 fn is_random(descriptor: i32) -> bool {
     matches!(&poll::link(descriptor)[..], b"/dev/urandom" | b"/dev/random")
 }

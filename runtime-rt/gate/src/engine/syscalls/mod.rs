@@ -3,6 +3,7 @@
 pub(crate) mod answers;
 pub(crate) mod arguments;
 pub(crate) mod calls;
+pub(crate) mod entropy;
 pub(crate) mod futexes;
 mod origins;
 pub(crate) mod outside;

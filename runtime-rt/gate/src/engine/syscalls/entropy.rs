@@ -1,0 +1,45 @@
+//! The kernel's random numbers: `getrandom` and the random devices.
+//!
+//! They follow from a seed, which is a choice in an execution's first step once the program has shown [`Habit::Random`]. So a schedule says all
+//! that happens. Seed 0 gives the numbers of the schedules that have no such choice.
+
+use explorer::random::split_mix;
+use explorer::strategy::{Pick, Strategy};
+use explorer::target::page::RANDOM_NUMBERS;
+
+use crate::engine::host::control;
+use crate::engine::runtime::habits;
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
+
+/// A systematic search is repeated for each.
+const SEEDS: u32 = 32;
+
+/// In the first step of an execution: has the strategy choose the seed, if the program draws numbers. Returns that option.
+#[cold]
+pub(crate) fn choose_seed(engine: &Engine, strategy: &mut dyn Strategy) -> Option<u32> {
+    let option = engine.points.habits.has(Habit::Random).then(|| strategy.pick(&Pick::Value { options: SEEDS }))?;
+    engine.syscalls.entropy.set(u64::from(option) << 32);
+    Some(option)
+}
+
+/// Fills the program's memory with random bytes.
+pub(crate) fn fill(engine: &Engine, address: usize, length: usize) {
+    if length > 0 {
+        if !engine.search.is_replay.get() {
+            habits::show(engine, Habit::Random);
+        }
+        control::note_bit(RANDOM_NUMBERS);
+        engine.syscalls.has_drawn.set(true);
+    }
+    let place: *mut u8 = core::ptr::with_exposed_provenance_mut(address);
+    let mut state = engine.syscalls.entropy.get();
+    for at in 0..length {
+        let [byte, ..] = split_mix(&mut state).to_le_bytes();
+        // SAFETY: the program passes so many bytes.
+        let target = unsafe { place.add(at) };
+        // SAFETY: as above.
+        unsafe { target.write(byte) };
+    }
+    engine.syscalls.entropy.set(state);
+}

@@ -86,7 +86,7 @@ bench-api: build
 
 # `cargo atomfix` on crates of crates.io: published bugs, their own tests, and beside loom and Shuttle.
 bench-rust: build
-	status=0; for part in bugs suites compared; do "$(RELEASE)/atomfix-bench" rust $$part || status=1; done; exit $$status
+	status=0; for part in bugs suites compared tasks; do "$(RELEASE)/atomfix-bench" rust $$part || status=1; done; exit $$status
 
 # DIR holds SCTBench's programs, already built with `atomfix cc` (docs/internals/search-benchmarks.md).
 bench-sct: build

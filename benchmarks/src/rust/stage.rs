@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 
 use super::packages::Bench;
-use super::{bugs, compared, suites};
+use super::{bugs, compared, suites, tasks};
 
 /// The arguments of `rust`.
 #[derive(clap::Args)]
@@ -24,6 +24,8 @@ enum Part {
     Suites,
     /// Five small tests, beside loom and Shuttle
     Compared,
+    /// Tests on tokio: schedules a second, and the time of a rebuild
+    Tasks,
 }
 
 /// Measures one part, and shows its table. Returns what misses a target.
@@ -33,6 +35,7 @@ pub fn run(atomfix: &Path, work: &Path, options: &Options, show: &dyn Fn(&str)) 
         Part::Bugs => bugs::run(&bench),
         Part::Suites => suites::run(&bench),
         Part::Compared => compared::run(&bench),
+        Part::Tasks => tasks::run(&bench),
     }?;
     show(&table.to_string());
     Ok(problems)

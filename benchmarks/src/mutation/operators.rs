@@ -35,7 +35,10 @@ impl Mutation {
 pub(super) fn mutations(source: &str) -> Vec<Mutation> {
     let code = code_lines(source);
     let of = |section| operators(&code, section).into_iter().flatten().map(move |operator| Mutation { section, operator });
-    (0..code.len()).flat_map(of).collect()
+    // Behind a directive there may be an `else` that belongs to the statement.
+    let is_before_directive = |after: usize| source.lines().nth(after + 1).is_some_and(|next| next.trim_start().starts_with('#'));
+    let fits = |own: &Mutation| !matches!(own.operator, Operator::Split { after, .. } if is_before_directive(after));
+    (0..code.len()).flat_map(of).filter(fits).collect()
 }
 
 /// The file with one mutation.
@@ -270,6 +273,7 @@ mod tests {
     #[test]
     fn waits_wrappers_and_comments_are_left_alone() {
         check("m.Lock();|c.Wait();|m.Unlock();|}", &[]);
+        check("m.Lock();|if (x)|#if A|f();|#else|g();|#endif|else|c.Wait();|m.Unlock();|}", &[]);
         check("m_lock(a);|}|void g() {|m_unlock(a);|}", &[]);
         check("/*|m_lock(a);|x++;|m_unlock(a);|*/|}", &[]);
     }

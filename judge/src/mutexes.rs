@@ -53,6 +53,8 @@ pub(crate) struct Under {
     pub(crate) hold: Hold,
     pub(crate) mutex: Option<Name>,
     pub(crate) reached: Reached,
+    /// Whether the holder has that mutex on every path there. It has not after a callee that leaves it locked only on an error.
+    pub(crate) is_always: bool,
 }
 
 impl Version<'_> {
@@ -61,7 +63,15 @@ impl Version<'_> {
         let holds: BTreeSet<&Hold> = self.facts[holder].sites.iter().flat_map(|site| &site.held).collect();
         let under = |hold: &Hold| {
             let start = self.facts[holder].sites.iter().filter(|site| site.held.contains(hold));
-            let under = |reached| Under { hold: hold.clone(), mutex: guards.name(&hold.mutex), reached };
+            let mutex = guards.name(&hold.mutex);
+            let held_at: BTreeSet<_> = start.clone().map(|site| (site.place, &site.stack)).collect();
+            let twins = self.facts[holder].sites.iter().filter(|site| held_at.contains(&(site.place, &site.stack)));
+            let is_bare = |site: &&Site| site.held.iter().all(|other| guards.name(&other.mutex) != mutex);
+            let bare: BTreeSet<_> = twins.filter(is_bare).map(|site| &site.stack[..]).collect();
+            let under = |reached: Reached| {
+                let is_always = (1..=reached.stack.len()).all(|depth| !bare.contains(&reached.stack[..depth]));
+                Under { hold: hold.clone(), mutex: mutex.clone(), reached, is_always }
+            };
             self.walk(start, search).into_iter().filter(|reached| reached.held.contains(hold)).map(under).collect::<Vec<_>>()
         };
         holds.into_iter().flat_map(under).collect()

@@ -1,6 +1,7 @@
 // A worker lets go of the pool's recursive mutex to run a job, and removes the job only afterwards.
 #include <assert.h>
 #include <pthread.h>
+#include <stdlib.h>
 
 struct job {
   void (*run)(struct job *);
@@ -11,6 +12,7 @@ struct pool {
   pthread_mutex_t mutex;
   struct job jobs[2];
   int next;
+  void *scratch;
 };
 
 void pool_init(struct pool *pool, void (*run)(struct job *)) {
@@ -21,7 +23,16 @@ void pool_init(struct pool *pool, void (*run)(struct job *)) {
   pool->jobs[0].run = pool->jobs[1].run = run;
 }
 
+// Leaves the mutex locked if there is no memory.
+int pool_reserve(struct pool *pool) {
+  pthread_mutex_lock(&pool->mutex);
+  if (!pool->scratch && !(pool->scratch = malloc(64))) return -1;
+  pthread_mutex_unlock(&pool->mutex);
+  return 0;
+}
+
 void pool_step(struct pool *pool) {
+  if (RESERVES) pool_reserve(pool);
   pthread_mutex_lock(&pool->mutex);
   struct job *job = &pool->jobs[pool->next];
   pthread_mutex_unlock(&pool->mutex);

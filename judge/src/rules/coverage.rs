@@ -138,7 +138,7 @@ fn covered(compared: &Compared<'_>, version: &Version<'_>, holders: impl Iterato
     let (racing, mut places) = (&compared.racing, BTreeMap::<(Leaf, Claim), BTreeSet<_>>::new());
     let all: Vec<Under> =
         version.searching(racing, |search| holders.flat_map(|holder| version.under(&compared.guards, holder, search)).collect());
-    for Under { hold, mutex, reached } in all {
+    for Under { hold, mutex, reached, .. } in all {
         let Some(((at, _), mutex)) = reached.access().zip(mutex) else { continue };
         let Some(leaf) = at.leaf().filter(|leaf| racing.leaves.contains(leaf)) else { continue };
         let claim = Claim { owner: owner(at, &mutex), mutex };

@@ -27,8 +27,8 @@ enum Identity {
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     let (before, after) = (&compared.before, &compared.after);
-    let identified = |under: &'_ Under| Some((under.mutex.clone(), identity(&before.version, under)?));
-    let known: BTreeSet<(Option<Name>, Identity)> = before.nested.iter().filter_map(identified).collect();
+    let identified = |under: &'_ Under| Some((under.mutex.clone(), identity(&before.version, under)?, under.is_always));
+    let known: BTreeSet<(Option<Name>, Identity, bool)> = before.nested.iter().filter_map(identified).collect();
     // A patch may give the function around a wait another name.
     let waits = before.nested.iter().filter(|under| matches!(under.reached.act, Act::Wait(_) | Act::Join));
     let waits: BTreeSet<_> = waits.filter_map(|under| Some((&under.mutex, before.unchanged(under.reached.frame())?))).collect();
@@ -37,7 +37,9 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
         let (what, identity) = (described(compared, &polymorphic, under)?, identity(&after.version, under)?);
         // A hook of the whole process, such as an allocator, cannot call back in if it runs under some mutex already.
         let is_hook = through(under).is_some_and(|at| matches!(at.root, Root::Global(_)) && at.hops.len() == 2 && !at.hops[0].is_computed);
-        let is_known = known.iter().any(|(mutex, other)| *other == identity && (is_hook || *mutex == under.mutex))
+        // What ran under the mutex only on some path is newly under it, if it now is on all.
+        let is_same = |mutex: &Option<Name>, was_always: bool| *mutex == under.mutex && (was_always || !under.is_always);
+        let is_known = known.iter().any(|(mutex, other, was_always)| *other == identity && (is_hook || is_same(mutex, *was_always)))
             || after.unchanged(under.reached.frame()).is_some_and(|line| waits.contains(&(&under.mutex, line)));
         (!is_known && !guards_cancellation(compared, under)).then(|| {
             let message = format!("holds {} over {what}", compared.told(under.mutex.as_ref()));

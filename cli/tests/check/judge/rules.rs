@@ -142,7 +142,16 @@ fn work_that_overlapped_still_does() {
 
 #[test]
 fn a_recursive_mutex_is_no_reason_to_hold_it_over_the_jobs_of_a_pool() {
-    let sandbox = built("atomfix cc -g -pthread jobs.c -o app");
+    refuses_jobs_under_the_mutex(0);
+}
+
+#[test]
+fn an_error_path_that_keeps_the_mutex_is_no_reason_to_hold_it_over_a_callback() {
+    refuses_jobs_under_the_mutex(1);
+}
+
+fn refuses_jobs_under_the_mutex(reserves: u8) {
+    let sandbox = built(&format!("atomfix cc -g -pthread -DRESERVES={reserves} jobs.c -o app"));
     let gap = "  pthread_mutex_unlock(&pool->mutex);\n  job->run(job);\n  pthread_mutex_lock(&pool->mutex);\n";
     refuses(&sandbox, &[("jobs.c", gap, "  job->run(job);\n")], &["foreign-code: ", "job::run"]);
 }

@@ -97,18 +97,17 @@ impl Suspect {
         all
     }
 
-    /// The same with the twins of a region from a test to a wait: the other functions that test that variable, and then wait.
+    /// The same with the twins of a test that a wait follows: the other functions that test that variable, and then wait.
     pub(crate) fn with_other_waiters(&self, code: &Code<'_>) -> Option<Self> {
-        let is_wait = |point: &Point| code.effects_at(*point).has(Effects::WAITS);
-        let region = self.regions.iter().find(|region| region.head != region.tail && is_wait(&region.tail))?;
-        let twin = |named: Item<'_>| {
-            let head = *code.points(Run::around(named.file, &named.bytes())?).first()?;
-            let later = code.points(Run::body(named.function()?)?).into_iter().skip_while(|point| *point != head);
-            let tail = later.filter(|point| point.0 == head.0).find(is_wait)?;
-            (head.0 != region.head.0).then_some(Region { head, tail, iterates: false })
+        let is_before_wait = |test: &Point| {
+            let body = code.token(*test).and_then(Item::function).and_then(Run::body);
+            let mut later = body.into_iter().flat_map(|body| code.points(body)).skip_while(|point| point != test);
+            later.any(|point| point.0 == test.0 && code.effects_at(point).has(Effects::WAITS))
         };
-        let uses = Variable::of(code.sources, code.accessed(region.head)?)?.uses(code.sources);
-        let twins: BTreeSet<Region> = uses.into_iter().filter_map(twin).collect();
+        let test = self.regions.iter().map(|region| region.head).find(is_before_wait)?;
+        let uses = Variable::of(code.sources, code.accessed(test)?)?.uses(code.sources);
+        let tests = uses.into_iter().filter_map(|named| code.points(Run::around(named.file, &named.bytes())?).first().copied());
+        let twins: BTreeSet<Region> = tests.filter(|other| other.0 != test.0 && is_before_wait(other)).map(Region::at).collect();
         (!twins.is_empty()).then(|| Self { regions: &self.regions | &twins })
     }
 

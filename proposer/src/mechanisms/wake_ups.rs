@@ -68,7 +68,10 @@ impl<'a> Stuck<'_, 'a> {
             let earlier = token.function()?.descendants().into_iter().filter(|item| item.end() <= token.start());
             let Some((variable, term)) = earlier.filter_map(|item| established(code, item)).next_back() else { continue };
             is_new |= test.is_none_or(|test| !Run::from(test).mentions(variable.name()));
-            let term = renamed(&term, condition, self.condition);
+            // A lambda cannot return a `std::atomic`.
+            let is_loaded =
+                self.is_method() && !term.starts_with('!') && Variable::of(code.sources, variable).is_some_and(|own| own.is_atomic());
+            let term = renamed(&term, condition, self.condition) + if is_loaded { ".load()" } else { "" };
             terms.extend((!terms.contains(&term)).then_some(term));
         }
         let (predicate, mut edits) = (terms.join(" || "), Edits::default());

@@ -12,6 +12,8 @@
 // covers heap: what is seen
 // note heap: `mallinfo2` reports on libc's heap, which exploration replaces
 // case heap-alone: done
+// covers heap-alone: what is seen
+// note heap-alone: random numbers: the program gets some from the kernel
 // case heap-full: 1
 // covers heap-full: what is seen
 // note heap-full: memory: an allocation failed

@@ -54,6 +54,16 @@ fn a_stored_patch_is_reported_and_removes_its_bug() {
 }
 
 #[test]
+fn a_stored_patch_is_judged_again_by_another_build() {
+    let sandbox = compiled(include_str!("../patches/twin_stores.c"));
+    let (patch, stored) = ("atomfix fix ./app --patch app.patch >/dev/null; head -1 app.patch", "app.atomfix/build/bugs-*.json");
+    let title = sandbox.shell(patch).has(0, &["Notify "]).out;
+    sandbox.shell(&format!("sed -i 's/{}/Stale/' {stored}; {patch}", title.trim())).has(0, &["Stale"]);
+    let again = sandbox.shell(&format!(r#"sed -i 's/"judged_by":"/&other /' {stored}; {patch}"#));
+    assert_eq!(again.out, title);
+}
+
+#[test]
 fn every_key_of_the_settings_has_its_effect() {
     let sandbox = compiled(include_str!("golden/settings.c"));
     sandbox.shell("atomfix profile ./app --runs 5 --seed 1 --no-experiments").has(0, &[]);

@@ -35,7 +35,7 @@ pub fn passes() -> PathBuf {
 }
 
 /// What tells this build of atomfix from others.
-pub(super) fn own_version() -> String {
+pub(crate) fn own_version() -> String {
     let version = |path: PathBuf| {
         let file = std::fs::metadata(path).ok()?;
         Some(format!("{:?} {}", file.modified().ok(), file.len()))

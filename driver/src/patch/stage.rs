@@ -25,6 +25,7 @@ use crate::base::input::{self, root};
 use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
+use crate::build::units::own_version;
 use crate::check::{CheckedBuild, summary};
 use crate::fix::budget::Budget;
 use crate::fix::probe::{Goal, Probe};
@@ -118,9 +119,9 @@ pub fn find_and_patch_with(
             false => observer(Event::Warning(&format!("there is no profile, so patches follow from exploration alone: {}", failure.what))),
         }
     }
-    let earlier =
-        Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments).map(|earlier| earlier.searching(settings).bugs);
-    let stored = Stored { bugs: earlier.unwrap_or_default(), ..Stored::new(test.arguments.clone(), test.timeout).searching(settings) };
+    let earlier = Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments);
+    let stored = earlier.unwrap_or_else(|| Stored::new(test.arguments.clone(), test.timeout));
+    let stored = Stored { timeout: test.timeout, ..stored.searching(settings) };
     write(&options, &named, stored, Failures::Unknown, observer)
 }
 
@@ -164,7 +165,7 @@ fn plan(test: &fix::Options, named: &Subject, seed: u64, observer: Observer<'_>)
 /// Searches unless every stored bug has a patch that still applies, and writes the patches.
 fn write(options: &Options, named: &Subject, mut stored: Stored, failures: Failures, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
     if !stored.is_complete() {
-        stored.bugs = search(options, &stored, failures, observer)?;
+        (stored.bugs, stored.judged_by) = (search(options, &stored, failures, observer)?, own_version());
         if !(options.stop)() {
             stored.write(named)?;
         }

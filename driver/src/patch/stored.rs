@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::error::Failure;
 use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
+use crate::build::units::own_version;
 use crate::replay;
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -23,6 +24,9 @@ pub(super) struct Stored {
     #[serde(default)]
     pub(super) max_schedules: Option<u64>,
     pub(super) bugs: Vec<Bug>,
+    /// The build of atomfix that has judged their patches.
+    #[serde(default)]
+    pub(super) judged_by: String,
 }
 
 fn name(subject: &Subject) -> String {
@@ -37,7 +41,7 @@ pub(crate) fn known(subject: &Subject) -> Vec<Bug> {
 impl Stored {
     /// A search that has found nothing yet.
     pub(super) fn new(arguments: Vec<OsString>, timeout: Duration) -> Self {
-        Self { arguments, timeout, seed: 0, max_schedules: None, bugs: Vec::new() }
+        Self { arguments, timeout, seed: 0, max_schedules: None, bugs: Vec::new(), judged_by: own_version() }
     }
 
     /// Forgets the bugs if they are of a search with other settings.
@@ -59,13 +63,13 @@ impl Stored {
         subject.project.store_text(&name(subject), &serde_json::to_string(self).expect("bugs have a JSON form")).map(drop)
     }
 
-    /// Whether every bug has a patch, and that still applies. The patches of an earlier release have no verdict of the judge, and do not count.
+    /// Whether every bug has a patch, and that still applies. Those of another build of atomfix do not count, since this one may refuse them.
     pub(super) fn is_complete(&self) -> bool {
         let mut seen = BTreeSet::new();
         let mut first =
             self.bugs.iter().flat_map(|bug| &bug.patch).flat_map(|patch| &patch.changes).filter(|change| seen.insert(&change.path));
         let applies = first.all(|change| fs::read(&change.path).is_ok_and(|bytes| proposer::change::decode(&bytes) == change.old));
-        applies && !self.bugs.is_empty() && self.bugs.iter().all(|bug| bug.patch.is_some() && !bug.candidates.is_empty())
+        applies && self.judged_by == own_version() && !self.bugs.is_empty() && self.bugs.iter().all(|bug| bug.patch.is_some())
     }
 }
 

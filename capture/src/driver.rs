@@ -66,7 +66,9 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     // The last of them ends the range in which unused arguments get no warning.
     let (last, first) = additions.before.split_last().unzip();
     let list = own_header::folder_with(unsanitized::LIST).filter(|_| additions.stage != Stage::Neither);
-    let marks = list.map(|folder| unsanitized::additions(&expanded, &folder)).unwrap_or_default();
+    let list = list.map(|folder| folder.join(unsanitized::LIST));
+    let list = list.map(|path| unsanitized::open(&path).map_err(|source| CaptureError::Read { path, source })).transpose()?;
+    let marks = list.as_ref().map(|list| unsanitized::additions(&expanded, list)).unwrap_or_default();
     command.args(first.unwrap_or_default()).args(&additions.warnings).args(marks).args(last);
     if let Some(folder) = own_header::missing_folder(&expanded) {
         command.arg("-idirafter").arg(folder);

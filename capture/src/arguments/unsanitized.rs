@@ -2,30 +2,44 @@
 //!
 //! clang marks such functions only if it is to emit sanitizer metadata. So we ask for metadata, with a list that exempts every function:
 //! the marks stay, and the machine code is the same. Both arguments are left out when a command is read back, so they are no part of the
-//! identity of a build.
+//! identity of a build. clang stores its arguments in the object, so it gets the list by a descriptor, whose name is the same wherever
+//! atomfix is installed.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
+use std::fs::File;
+use std::io;
+use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::path::Path;
+
+use rustix::io::{FdFlags, fcntl_dupfd_cloexec, fcntl_setfd};
 
 /// The argument of `clang -cc1` that has the functions marked.
 pub(crate) const MARK: &str = "-fexperimental-sanitize-metadata=atomics";
 const METADATA: &str = "-fexperimental-sanitize-metadata";
-const IGNORE: &str = "-fexperimental-sanitize-metadata-ignorelist=";
+const IGNORE: &str = "-fexperimental-sanitize-metadata-ignorelist=/proc/self/fd/";
+/// Above those that a shell or `make` hands down.
+const DESCRIPTOR: RawFd = 50;
 /// The list, within our own include folder.
 pub(crate) const LIST: &str = "atomfix/metadata.ignorelist";
 
-/// What to add to a call, given the folder with the list. Nothing if the user asks for metadata.
-pub(crate) fn additions(arguments: &[OsString], folder: &Path) -> Vec<OsString> {
+/// Opens the list so that clang inherits it.
+pub(crate) fn open(list: &Path) -> io::Result<OwnedFd> {
+    let list = fcntl_dupfd_cloexec(File::open(list)?, DESCRIPTOR)?;
+    fcntl_setfd(&list, FdFlags::empty())?;
+    Ok(list)
+}
+
+/// What to add to a call while the list is open. Nothing if the user asks for metadata.
+pub(crate) fn additions(arguments: &[OsString], list: &OwnedFd) -> Vec<OsString> {
     if arguments.iter().any(|argument| argument.as_encoded_bytes().starts_with(METADATA.as_bytes())) {
         return Vec::new();
     }
-    let ignore = [OsStr::new(IGNORE), folder.join(LIST).as_os_str()].join(OsStr::new(""));
-    vec!["-Xclang".into(), MARK.into(), "-Xclang".into(), ignore]
+    vec!["-Xclang".into(), MARK.into(), "-Xclang".into(), format!("{IGNORE}{}", list.as_raw_fd()).into()]
 }
 
 /// Takes what [`additions`] added out of a stored command.
 pub(crate) fn forget(command: &mut Vec<String>) {
-    if let Some(at) = command.windows(2).position(|two| two[0] == MARK && two[1].starts_with(IGNORE) && two[1].ends_with(LIST)) {
+    if let Some(at) = command.windows(2).position(|two| two[0] == MARK && two[1].starts_with(IGNORE)) {
         command.drain(at..at + 2);
     }
 }

@@ -68,7 +68,32 @@ impl<'u> Compared<'u> {
     }
 }
 
+/// What runs under the mutexes of a build, by what identifies it in both.
+pub(crate) struct Known<'b, K>(BTreeMap<K, Vec<&'b Under>>);
+
+impl<K: Ord> Known<'_, K> {
+    /// Whether it runs under any mutex.
+    pub(crate) fn has(&self, key: &K) -> bool {
+        self.0.contains_key(key)
+    }
+
+    /// Whether it runs under the mutex of `patched` already.
+    pub(crate) fn excuse(&self, key: &K, patched: &Under) -> bool {
+        self.0.get(key).is_some_and(|all| all.iter().any(|own| own.excuses(patched)))
+    }
+}
+
 impl Build<'_> {
+    /// What runs under a mutex and has a key.
+    pub(crate) fn nested_by<K: Ord>(&self, key: impl Fn(&Under) -> Option<K>) -> Known<'_, K> {
+        let mut known = BTreeMap::<K, Vec<&Under>>::new();
+        self.nested
+            .iter()
+            .filter_map(|under| Some((key(under)?, under)))
+            .for_each(|(key, under)| known.entry(key).or_default().push(under));
+        Known(known)
+    }
+
     pub(crate) fn is_changed(&self, function: &Function<'_>, line: u32) -> bool {
         self.changed.get(&function.outline.file).is_some_and(|lines| lines.contains(&line))
     }

@@ -57,6 +57,14 @@ pub(crate) struct Under {
     pub(crate) is_always: bool,
 }
 
+impl Under {
+    /// Whether this, in the original, is at least as certain to run under its mutex as `patched` is. What ran under a mutex only on some
+    /// path is newly under it, if it now is on all.
+    pub(crate) fn excuses(&self, patched: &Self) -> bool {
+        self.mutex == patched.mutex && (self.is_always || !patched.is_always)
+    }
+}
+
 impl Version<'_> {
     /// The sites that run under a mutex which one function holds, at any depth below it.
     pub(crate) fn under(&self, guards: &Guards, holder: FunctionId, search: &Search<'_>) -> Vec<Under> {

@@ -196,7 +196,8 @@ fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &
         };
         is_of_object || is_entered_for_it || (&*own.symbol != "main" && version.facts[function].sites.iter().any(manages))
     };
-    // Set-up and tear-down of a module: what ran only before or after the threads, and does not depend on what it finds.
+    // Set-up and tear-down of a module: what ran only before or after the threads, and does not depend on what it finds. Code
+    // that takes a mutex expects other threads.
     let is_alone = |function: FunctionId| compared.witness.ran.get(&*code.functions[function].symbol) == Some(&false);
     let own = || all.iter().filter(|other| other.frame().function == innermost);
     let frees =
@@ -212,5 +213,5 @@ fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &
         || is_initializer
         || is_directed
         || reached.stack.iter().any(|frame| makes_or_ends(frame.function))
-        || (is_alone(innermost) && (sets_up || is_closed))
+        || (is_alone(innermost) && reached.held.is_empty() && (sets_up || is_closed))
 }

@@ -27,20 +27,18 @@ enum Identity {
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     let (before, after) = (&compared.before, &compared.after);
-    let identified = |under: &'_ Under| Some((under.mutex.clone(), identity(&before.version, under)?, under.is_always));
-    let known: BTreeSet<(Option<Name>, Identity, bool)> = before.nested.iter().filter_map(identified).collect();
+    let known = before.nested_by(|under| identity(&before.version, under));
     // A patch may give the function around a wait another name.
-    let waits = before.nested.iter().filter(|under| matches!(under.reached.act, Act::Wait(_) | Act::Join));
-    let waits: BTreeSet<_> = waits.filter_map(|under| Some((&under.mutex, before.unchanged(under.reached.frame())?))).collect();
+    let is_wait = |under: &Under| matches!(under.reached.act, Act::Wait(_) | Act::Join);
+    let waits = before.nested_by(|under| before.unchanged(under.reached.frame()).filter(|_| is_wait(under)));
     let polymorphic = after.version.code.polymorphic();
     let fault = |under: &Under| {
         let (what, identity) = (described(compared, &polymorphic, under)?, identity(&after.version, under)?);
         // A hook of the whole process, such as an allocator, cannot call back in if it runs under some mutex already.
         let is_hook = through(under).is_some_and(|at| matches!(at.root, Root::Global(_)) && at.hops.len() == 2 && !at.hops[0].is_computed);
-        // What ran under the mutex only on some path is newly under it, if it now is on all.
-        let is_same = |mutex: &Option<Name>, was_always: bool| *mutex == under.mutex && (was_always || !under.is_always);
-        let is_known = known.iter().any(|(mutex, other, was_always)| *other == identity && (is_hook || is_same(mutex, *was_always)))
-            || after.unchanged(under.reached.frame()).is_some_and(|line| waits.contains(&(&under.mutex, line)));
+        let is_known = (is_hook && known.has(&identity))
+            || known.excuse(&identity, under)
+            || after.unchanged(under.reached.frame()).is_some_and(|line| waits.excuse(&line, under));
         (!is_known && !guards_cancellation(compared, under)).then(|| {
             let message = format!("holds {} over {what}", compared.told(under.mutex.as_ref()));
             Refusal::new(Rule::ForeignCode, message).at(after.version.lines(&under.reached.stack))

@@ -22,42 +22,35 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     [relock, cycle, lifetime].iter().find_map(|rule| rule(compared))
 }
 
-/// Each lock that waits under another mutex.
-fn inner_locks<'b>(build: &'b Build<'_>) -> impl Iterator<Item = (&'b Under, &'b Hold)> {
-    build
-        .nested
-        .iter()
-        .filter_map(|under| if let Act::Acquire { hold, waits: true } = &under.reached.act { Some((under, hold)) } else { None })
+/// The lock that waits there.
+fn inner_lock(under: &Under) -> Option<&Hold> {
+    if let Act::Acquire { hold, waits: true } = &under.reached.act { Some(hold) } else { None }
 }
 
 fn relock(compared: &Compared<'_>) -> Option<Refusal> {
-    let relocks = |build: &'_ Build<'_>| -> Vec<(String, Option<Name>, usize)> {
-        let is_relock =
-            |under: &Under| matches!(&under.reached.act, Act::Acquire { hold, waits: true } if hold.mutex.is(&under.hold.mutex));
-        let found = build
-            .nested
-            .iter()
-            .enumerate()
-            .filter(|(_, under)| is_relock(under) && !build.version.is_recursive(&compared.guards, &under.hold));
-        found.map(|(n, under)| (build.version.code.functions[under.reached.stack[0].function].name(), under.mutex.clone(), n)).collect()
+    let (before, after) = (&compared.before, &compared.after);
+    let holder = |build: &Build<'_>, under: &Under| {
+        let is_relock = inner_lock(under)?.mutex.is(&under.hold.mutex) && !build.version.is_recursive(&compared.guards, &under.hold);
+        is_relock.then(|| build.version.code.functions[under.reached.stack[0].function].name())
     };
-    let known = relocks(&compared.before);
-    let (_, mutex, n) = relocks(&compared.after).into_iter().find(|new| !known.iter().any(|old| (&old.0, &old.1) == (&new.0, &new.1)))?;
-    let message = format!("locks {} while the thread holds it", compared.told(mutex.as_ref()));
-    Some(Refusal::new(Rule::Order, message).at(compared.after.version.lines(&compared.after.nested[n].reached.stack)))
+    let known = before.nested_by(|under| holder(before, under));
+    let under = after.nested.iter().find(|under| holder(after, under).is_some_and(|holder| !known.excuse(&holder, under)))?;
+    let message = format!("locks {} while the thread holds it", compared.told(under.mutex.as_ref()));
+    Some(Refusal::new(Rule::Order, message).at(after.version.lines(&under.reached.stack)))
 }
 
 fn cycle(compared: &Compared<'_>) -> Option<Refusal> {
-    let edge = |(under, inner): (&Under, &Hold)| {
-        Some([under.mutex.clone()?, compared.guards.name(&inner.mutex)?]).filter(|_| !inner.mutex.is(&under.hold.mutex))
+    let edge = |under: &Under| {
+        let inner = inner_lock(under).filter(|inner| !inner.mutex.is(&under.hold.mutex))?;
+        Some([under.mutex.clone()?, compared.guards.name(&inner.mutex)?])
     };
-    let known: BTreeSet<[Name; 2]> = inner_locks(&compared.before).filter_map(edge).collect();
-    let edges: Vec<([Name; 2], &Under)> = inner_locks(&compared.after).filter_map(|lock| Some((edge(lock)?, lock.0))).collect();
+    let known = compared.before.nested_by(edge);
+    let edges: Vec<([Name; 2], &Under)> = compared.after.nested.iter().filter_map(|under| Some((edge(under)?, under))).collect();
     let names: Vec<&Name> = edges.iter().flat_map(|(edge, _)| edge).collect::<BTreeSet<_>>().into_iter().collect();
     let nodes = |edge: &[Name; 2]| edge.each_ref().map(|name| names.partition_point(|&other| other < name));
     let graph: DiGraphMap<usize, ()> = edges.iter().map(|(edge, _)| <(usize, usize)>::from(nodes(edge))).collect();
-    let closes = |edge: &[Name; 2]| !known.contains(edge) && has_path_connecting(&graph, nodes(edge)[1], nodes(edge)[0], None);
-    let ([outer, inner], under) = edges.iter().find(|(edge, _)| closes(edge))?;
+    let closes = |edge: &[Name; 2]| has_path_connecting(&graph, nodes(edge)[1], nodes(edge)[0], None);
+    let ([outer, inner], under) = edges.iter().find(|(edge, under)| !known.excuse(edge, under) && closes(edge))?;
     let [held, taken] = [outer, inner].map(|name| compared.told(Some(name)));
     let message = match outer == inner {
         true => format!("locks the {taken} of one object while it holds that of another, in no fixed order"),

@@ -14,7 +14,8 @@ use crate::walk::Reached;
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     let (before, after, data) = (&compared.before.version, &compared.after.version, Data::written(&compared.failing));
-    let (was, is) = (blind_waiters(before, &data), blind_waiters(after, &data));
+    let is = Some(blind_waiters(after, &data)).filter(|is| !is.is_empty())?;
+    let was = blind_waiters(before, &data);
     let is_mended = |(function, leaf): &(FunctionId, Leaf)| {
         after.code.function(&before.code.functions[*function].symbol).is_some_and(|own| !is.contains_key(&(own, leaf.clone())))
     };

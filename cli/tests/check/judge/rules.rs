@@ -185,6 +185,30 @@ fn cache_with(code: &str) -> Sandbox {
 }
 
 #[test]
+fn a_function_that_takes_another_mutex_is_no_set_up_though_it_ran_alone() {
+    let (sandbox, other) = (built(":"), |line: &str| line.replace("->mutex", "->log_mutex"));
+    let clear = ["void cache_clear(struct cache *cache) {\n", &other(LOCK), "  cache->count = 0;\n", &other(UNLOCK), "}\n"].concat();
+    sandbox.write("cache.c", sandbox.read("cache.c") + &clear);
+    let call = "sed -i 's/^  assert(cache_count.*/&  void cache_clear(struct cache *); cache_clear(\\&cache);/' cache_test.c";
+    sandbox.shell(&format!("{call}; atomfix cc -g -pthread cache.c cache_test.c -o app")).has(0, &[]);
+    refuses(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY], &["coverage: ", "cache_clear still writes it"]);
+}
+
+#[test]
+fn an_error_path_that_keeps_the_mutex_excuses_no_relock_and_no_cycle() {
+    let reserve = ["int cache_reserve(struct cache *cache) {\n", LOCK, "  if (cache->hits > 9) return -1;\n", UNLOCK, "  return 0;\n}\n"];
+    let reset = ["void cache_reset(struct cache *cache) {\n  cache_reserve(cache);\n", LOCK, "  cache->hits = 0;\n", UNLOCK];
+    let sandbox = cache_with(&[&reserve.concat(), &reset.concat(), "  cache_log(cache);\n}\n"].concat());
+    let with = |call: &str, text: &str| {
+        let edit = ("cache.c", "  cache->hits = 0;\n", &*["  cache->hits = 0;\n", call].concat());
+        refuses(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY, edit], &["order: ", text, "(cache_reset)"]);
+    };
+    with("  cache_count(cache);\n", "locks cache::mutex while the thread holds it");
+    with("  cache_log(cache);\n", "opposite order");
+    accepts(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY]);
+}
+
+#[test]
 fn a_function_that_is_called_only_on_a_dead_path_is_no_entry() {
     let code =
         "int cache_undo(struct cache *cache) { return cache->count--; }\nvoid cache_retry(struct cache *cache) {\n  int failed = 0;\n";

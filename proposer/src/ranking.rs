@@ -116,9 +116,9 @@ pub(crate) fn ranked<'f, 'a>(failure: &Failure<'f, 'a>) -> Vec<(Option<&'f Case<
     found.into_iter().map(|(_, case, proposal)| (case, proposal)).collect()
 }
 
-/// Whether a failure may be a thread that is never woken.
+/// Whether a failure may be a thread that is never woken. It is a livelock if another polls for that thread.
 pub(crate) fn is_waiting(kind: FailureKind) -> bool {
-    matches!(kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition | FailureKind::DeadlockJoin)
+    matches!(kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition | FailureKind::DeadlockJoin | FailureKind::Livelock)
 }
 
 /// Whether it may be a thread that never gets a mutex, or that ends with one.

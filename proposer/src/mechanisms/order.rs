@@ -7,6 +7,7 @@ use model::program::Call;
 
 use crate::draft::{Draft, function_of};
 use crate::evidence::code::{Code, Point};
+use crate::evidence::effects::Effects;
 use crate::evidence::observed::{Access, Observed};
 use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
@@ -48,7 +49,13 @@ pub(crate) fn join_earlier<'a>(code: &Code<'a>, observed: &Observed) -> Option<D
     };
     let first = std::iter::successors(Some(teardown), |item| item.previous().filter(is_racing)).last()?;
     let mut edits = Edits::default();
-    edits.move_before(join, first.into());
+    // What lets the thread end must stay before its join.
+    let ends_thread = |item: &Item<'a>| code.effects(*item).has(Effects::RELEASES | Effects::SIGNALS | Effects::BROADCASTS);
+    let stop = teardown.following().into_iter().take_while(|item| *item != join).find(ends_thread);
+    match stop.and_then(Item::previous) {
+        Some(last) => Run { first, last }.statements().into_iter().for_each(|own| edits.move_after(own, join.into())),
+        None => edits.move_before(join, first.into()),
+    }
     let why = "The thread has now ended before what it uses is freed or destroyed.".to_owned();
     Some(
         Draft::new(format!("Join the thread before the teardown in {}", function_of(join)), why, edits).about(access.stack.last().copied()),

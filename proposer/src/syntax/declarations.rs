@@ -223,8 +223,9 @@ pub(crate) fn class_named<'a>(sources: &'a Sources, name: &str) -> Option<Item<'
 
 /// Whether a class is another or names it as a base.
 pub(crate) fn derives(sources: &Sources, class: &str, base: &str) -> bool {
-    let names_base = |part: &Item<'_>| part.is("base_class_clause") && has_word(part.text(), base);
-    class == base || class_named(sources, class).is_some_and(|class| class.children().iter().any(names_base))
+    let clause = || class_named(sources, class)?.children().into_iter().find(|part| part.is("base_class_clause")).map(Item::text);
+    let mut bases = sources.bases.borrow_mut();
+    class == base || has_word(bases.entry(class.to_owned()).or_insert_with(|| clause().unwrap_or_default().to_owned()), base)
 }
 
 /// A name like the wanted one that none of these files has.

@@ -1,6 +1,6 @@
 //! The files of a project that a patch may edit.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
 use std::sync::Arc;
@@ -29,6 +29,8 @@ pub struct Sources {
     pub(crate) macros: Arc<Macros>,
     /// The oldest standard of a C++ unit.
     pub(crate) standard: Option<Standard>,
+    /// The base clause of each class that was asked for, by its name. Finding a class takes long in a large header.
+    pub(super) bases: RefCell<HashMap<String, String>>,
 }
 
 /// One file, which is parsed when it is needed.

@@ -139,6 +139,9 @@ fn write_patch(options: &Options, settings: SearchSettings, output: &Path, timeo
 /// Returns whether every bug has its patch.
 fn show_patch(output: &Path, diagnosed: Diagnosed, detail: Detail) -> bool {
     let is_patched = diagnosed.bugs.iter().all(|bug| bug.patch.is_some());
-    render::report::show_patch(output, &diagnosed.into(), detail);
+    match interruption::requested() && diagnosed.bugs.is_empty() {
+        true => println!("{} is empty: interrupted before a failure was found", output.display()),
+        false => render::report::show_patch(output, &diagnosed.into(), detail),
+    }
     is_patched
 }

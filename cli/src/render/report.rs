@@ -29,7 +29,7 @@ pub(crate) fn show_patch(output: &Path, reported: &Reported, detail: Detail) {
     patch.diff.lines().take(detail.room(SHOWN)).for_each(|line| println!("{}", printable(line)));
     show_rest(patch.diff.lines().count().saturating_sub(detail.room(SHOWN)), "more line");
     match (bugs, patch.patched) {
-        (0, _) => println!("{name} is empty: exploration finds no failure to patch"),
+        (0, _) => println!("{name} is empty: exploration finds no failure to patch; `atomfix check --races` looks for data races"),
         (_, 0) => println!("{name} is empty: no patch was verified"),
         (_, patched) => println!("\n{name}: verified patches for {patched} of {}", counted(bugs, "bug")),
     }

@@ -36,6 +36,8 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Warning(text) => spinner.suspend(|| eprintln!("atomfix: {text}")),
         Event::Trying { constraint, failure } => spinner.suspend(|| eprintln!("{failure}: trying: {constraint}")),
         Event::Patching(title) => spinner.set_message(format!("compiling a patch: {title}")),
+        Event::Proposing => spinner.set_message("writing candidate patches"),
+        Event::Judging => spinner.set_message("checking the patch against other callers"),
         Event::Reading => spinner.set_message("reading bitcode and profiles"),
         Event::Inferring => spinner.set_message("inferring locks"),
         Event::Measuring => spinner.set_message("timing both builds"),

@@ -47,7 +47,8 @@ fn a_stored_patch_is_reported_and_removes_its_bug() {
     let bugs = golden("6b490c0e/bugs.json").replace("/tmp/golden", &folder.to_string_lossy());
     sandbox.write(&format!("app.atomfix/build/bugs-{build}.json"), bugs);
     // This format runs no search, so its patch is the stored one.
-    sandbox.shell("atomfix report ./app -o out.sarif; cat out.sarif").has(0, &["Keep mutex in add", "artifactChanges"]);
+    sandbox.shell("atomfix report ./app -o out.sarif; cat out.sarif").has(0, &["Keep mutex in add", "artifactChanges", "may refuse it"]);
+    sandbox.shell("atomfix report ./app -o out.html; cat out.html").has(0, &["Keep mutex in add", "may refuse it"]);
     sandbox.shell("atomfix report ./app -o app.patch; patch -p1 <app.patch").has(0, &[]);
     sandbox.compile("main.c", &sandbox.read("main.c"), &[]);
     sandbox.shell("atomfix check ./app --strategy dpor --require-complete").has(0, &[]);

@@ -49,6 +49,10 @@ pub enum Event<'a> {
     },
     /// A source patch with this title is being compiled, to be explored.
     Patching(&'a str),
+    /// Patches for a failure are being written.
+    Proposing,
+    /// A patch that removes its failure is being checked against other callers.
+    Judging,
     /// Schedules are being explored. Sent several times a second.
     Exploring {
         /// The name of the program.

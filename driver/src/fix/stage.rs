@@ -191,7 +191,7 @@ fn open(
             interrupt: options.interrupt.clone(),
             ..profile::Options::new(&subject.program)
         };
-        profile(&runs, observer)?.stored?;
+        profile::profile_for_repair(&runs, observer)?;
     }
     let parts = match library.zip(own) {
         Some((library, project)) => {

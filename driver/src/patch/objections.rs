@@ -10,6 +10,7 @@ use super::verify::{Verifier, Version, unexplored};
 use super::workspace::Overlay;
 use super::{harm, others};
 use crate::base::error::Failure;
+use crate::base::event::Event;
 use crate::base::wording::{counted, readable};
 use crate::fix::probe::Goal;
 
@@ -23,9 +24,11 @@ impl<'a> Verifier<'a> {
         if let Some(refusal) = self.harm(version, earlier)? {
             return Ok(Some(refusal));
         }
+        (self.conditions.observer)(Event::Judging);
         if let Some(refusal) = self.beyond_the_test(basis, version)? {
             return Ok(Some(refusal));
         }
+        (self.conditions.observer)(Event::Judging);
         if let Some(why) = self.workspace.broken_branch(&version.overlay)? {
             return Ok(Some(Refusal::new(Rule::Declarations, why)));
         }

@@ -102,6 +102,7 @@ pub(super) fn check(
             _ => tried.passed += usize::from(passes(&explored)),
         }
     }
+    (conditions.observer)(Event::Judging);
     Ok(generated(before, overlay, conditions).map_or(Ok(tried), Err))
 }
 

@@ -18,6 +18,7 @@ use super::reading::Basis;
 use super::verify::{Class, Verifier, Version};
 use super::workspace::Overlay;
 use crate::base::error::Failure;
+use crate::base::event::Event;
 use crate::base::wording::readable;
 
 /// One failure gets the edits of at most so many candidates, and a search patches at most so many failures.
@@ -203,6 +204,7 @@ impl<'a> Search<'a> {
         (bug.location, bug.accesses) = (probe.location(found, habits), evidence(&[]).accesses());
         let mut candidates = Vec::new();
         if depth == Depth::Patches {
+            (conditions.observer)(Event::Proposing);
             (candidates, bug.reasons) = evidence(&[]).candidates();
         }
         // The plan comes second: it depends on how the profiled runs happened to go. Its nodes are those of the original.

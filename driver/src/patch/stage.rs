@@ -149,7 +149,8 @@ fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
 fn plan(test: &fix::Options, named: &Subject, seed: u64, observer: Observer<'_>) -> Result<(), Failure> {
     if !named.project.is_profiled() && test.infer.profiles.is_empty() {
         let (arguments, interrupt) = (test.arguments.clone(), test.interrupt.clone());
-        profile(&profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&named.program) }, observer)?.stored?;
+        let runs = profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&named.program) };
+        profile::profile_for_repair(&runs, observer)?;
     }
     for library in named.linked.iter().filter(|linked| linked.is_library() && linked.capture.record.hardened.is_none()) {
         if Project::of(&library.path).profile_path().exists() {

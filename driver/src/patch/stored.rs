@@ -15,6 +15,9 @@ use crate::build::gated::Subject;
 use crate::build::units::own_version;
 use crate::replay;
 
+const OF_ANOTHER_BUILD: &str =
+    "Another build of atomfix wrote this patch, and this one may refuse it. Run `atomfix fix --patch` again before you merge it.";
+
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Stored {
     pub(super) arguments: Vec<OsString>,
@@ -33,9 +36,13 @@ fn name(subject: &Subject) -> String {
     format!("build/bugs-{}.json", subject.identity(Build::Original))
 }
 
-/// The bugs that `fix` explained or that were patched.
+/// The bugs that `fix` explained or that were patched. The patches of another build of atomfix say that they are.
 pub(crate) fn known(subject: &Subject) -> Vec<Bug> {
-    Stored::read(subject).map(|stored| stored.bugs).unwrap_or_default()
+    let Some(Stored { mut bugs, judged_by, .. }) = Stored::read(subject) else { return Vec::new() };
+    for patch in bugs.iter_mut().flat_map(|bug| &mut bug.patch).filter(|_| judged_by != own_version()) {
+        patch.paragraphs.insert(0, OF_ANOTHER_BUILD.to_owned());
+    }
+    bugs
 }
 
 impl Stored {

@@ -22,7 +22,7 @@ use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
 
 use super::correlation::{self, Steps};
-use super::options::{LONGEST_ROUND, Options};
+use super::options::{LEAST_RUNS, LONGEST_ROUND, Options};
 use super::tally::Tally;
 use super::target::{Shape, Target};
 use crate::base::error::Failure;
@@ -51,6 +51,16 @@ pub(super) struct Task<'a> {
     pub(super) frees: &'a BTreeSet<SiteKey>,
     /// Whether a command's output is dropped, as a program's is.
     pub(super) is_quiet: bool,
+    pub(super) purpose: Purpose,
+}
+
+/// Why a program is profiled.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// The user has asked for these runs.
+    Asked,
+    /// A repair needs a profile first.
+    Repair,
 }
 
 impl Task<'_> {
@@ -69,6 +79,10 @@ impl Task<'_> {
     fn needs_a_pass(&self, tally: &Tally, runs: u32, started: Instant) -> bool {
         let is_default = self.target.shape == Shape::Swapped && self.options.runs.is_none() && self.options.duration.is_none();
         is_default && tally.passed == 0 && !tally.conflicting.is_empty() && runs < MOST_FAILING && started.elapsed() < LONGEST_ROUND
+    }
+
+    fn is_given_up(&self, tally: &Tally) -> bool {
+        self.purpose == Purpose::Repair && hangs(tally)
     }
 
     /// All that is known so far.
@@ -98,7 +112,8 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     let subject = (steps.watching > 0).then(|| Subject::of(task.known.0));
     let started = Instant::now();
     for number in 0.. {
-        if task.options.interrupt.requested() || (number >= runs && !task.needs_a_pass(&tally, number, started)) {
+        if task.options.interrupt.requested() || task.is_given_up(&tally) || (number >= runs && !task.needs_a_pass(&tally, number, started))
+        {
             break;
         }
         let runs = runs.max(number + 1);
@@ -139,11 +154,16 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         tally.count(ending, orders);
         collect::discard(task.recordings)?;
     }
-    if tally.shut_down == 0 && !task.options.interrupt.requested() {
+    if tally.shut_down == 0 && !task.is_given_up(&tally) && !task.options.interrupt.requested() {
         tally.set_baseline(baseline(task, runs)?);
     }
     stdin::unread().into_iter().for_each(|warning| (task.observer)(Event::Warning(warning)));
     Ok(tally)
+}
+
+/// Whether further runs would mostly cost their whole time limit. A deadlock is seen at once, and so does not count.
+fn hangs(tally: &Tally) -> bool {
+    tally.failed.get(&Ending::TimedOut).is_some_and(|runs| *runs > tally.deadlocked) && (tally.passed > 0 || tally.runs() >= LEAST_RUNS)
 }
 
 /// The sites at which the program's own code deallocates.
@@ -206,4 +226,21 @@ fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
     (execution.program, execution.arguments) = (Path::new(command), arguments);
     execution.output = if task.is_quiet { Output::Keep { folder: task.scratch, expected: None } } else { Output::Pass };
     Ok(task.target.swapped(task.builds, &setting, task.observer, || execute_timed(&execution, input, stop))??)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repair_waits_for_few_runs_that_last_until_their_limit() {
+        let after = |endings: &[Ending], deadlocked| {
+            let mut tally = Tally::default();
+            endings.iter().for_each(|ending| tally.count(*ending, Vec::new()));
+            tally.deadlocked = deadlocked;
+            hangs(&tally)
+        };
+        assert!(after(&[Ending::Passed, Ending::TimedOut], 0) && after(&[Ending::TimedOut; 3], 0));
+        assert!(!after(&[Ending::TimedOut], 0) && !after(&[Ending::Passed, Ending::TimedOut], 1) && !after(&[Ending::Status(1); 3], 0));
+    }
 }

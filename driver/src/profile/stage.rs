@@ -16,7 +16,7 @@ use super::correlation::Steps;
 use super::force::{Forced, force};
 use super::fuzz::{self, Fuzzed};
 use super::options::Options;
-use super::runs::{Task, run_all};
+use super::runs::{Purpose, Task, run_all};
 use super::tally::Tally;
 use super::target::{Shape, Target};
 use crate::base::error::Failure;
@@ -54,14 +54,19 @@ pub struct Profiled {
 
 /// Runs a program with injected delays and adds the passing runs to its profile.
 pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Failure> {
-    profile_then(options, observer, |_, _, _| ()).map(|(profiled, _)| profiled)
+    profile_then(options, Purpose::Asked, observer, |_, _, _| ()).map(|(profiled, _)| profiled)
+}
+
+/// The same for a repair, which does not wait for one hanging run after the other.
+pub(crate) fn profile_for_repair(options: &Options, observer: Observer<'_>) -> Result<(), Failure> {
+    profile_then(options, Purpose::Repair, observer, |_, _, _| ())?.0.stored.map(drop)
 }
 
 /// The same, and if a command runs the program, then pauses its threads in further runs. Pairs whose interleaving fails it become repairs.
 ///
 /// The profile is stored first, so a failure of these experiments is a warning.
 pub fn profile_and_force(options: &Options, observer: Observer<'_>) -> Result<(Profiled, Option<Forced>), Failure> {
-    let (mut profiled, forced) = profile_then(options, observer, force)?;
+    let (mut profiled, forced) = profile_then(options, Purpose::Asked, observer, force)?;
     let forced = forced.unwrap_or(Ok(None)).unwrap_or_else(|failure| {
         observer(Event::Warning(&format!("the experiments ended early: {}", failure.what)));
         None
@@ -75,6 +80,7 @@ pub fn profile_and_force(options: &Options, observer: Observer<'_>) -> Result<(P
 /// `then` follows if the profile was stored, and gets the time of a run.
 fn profile_then<T>(
     options: &Options,
+    purpose: Purpose,
     observer: Observer<'_>,
     then: impl FnOnce(&Task<'_>, &Tally, Duration) -> T,
 ) -> Result<(Profiled, Option<T>), Failure> {
@@ -109,6 +115,7 @@ fn profile_then<T>(
         known: (&program, &profile),
         frees: &super::runs::frees(&program),
         is_quiet: false,
+        purpose,
     };
     let (steps, statuses) = (task.steps(), task.statuses());
     let started = Instant::now();

@@ -33,7 +33,7 @@ pub(super) fn commands_of(file: &object::File<'_>) -> Vec<Vec<String>> {
 }
 
 /// The units in a section.
-fn units(section: &[u8]) -> Result<Vec<&[u8]>, String> {
+pub(super) fn units(section: &[u8]) -> Result<Vec<&[u8]>, String> {
     let mut units = Vec::new();
     let mut start = 0;
     while start < section.len() {

@@ -9,7 +9,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use rayon::prelude::*;
+
 use super::CaptureError;
+use super::cache::{Cache, Entry};
 use super::toolchain::{self, Tool};
 
 /// What to leave out: an option alone, with the next argument, or by its beginning.
@@ -107,6 +110,46 @@ pub(super) fn compile(clang: &Path, command: &[String], bitcode: &[u8], origin: 
     // The object is what counts; what is left is removed with the folder.
     let _ = fs::remove_file(&source);
     Ok(())
+}
+
+/// The same, without compiling again what the cache has.
+pub(super) fn compile_cached(
+    clang: &Path,
+    command: &[String],
+    bitcode: &[u8],
+    (origin, cache): (&str, Option<&Cache>),
+    object: &Path,
+) -> Result<(), CaptureError> {
+    let compiler = format!("{:?}", fs::metadata(clang).and_then(|file| file.modified()).ok());
+    let entry = cache.map(|cache| cache.entry(&[compiler.as_bytes(), again(command).join("\0").as_bytes(), bitcode]));
+    if let Some(content) = entry.as_ref().and_then(Entry::read) {
+        return fs::write(object, content).map_err(|source| CaptureError::Write { path: object.to_owned(), source });
+    }
+    compile(clang, command, bitcode, origin, object)?;
+    if let Some((entry, content)) = entry.zip(fs::read(object).ok()) {
+        entry.write(&content);
+    }
+    Ok(())
+}
+
+/// The same for the parts of one module, in parallel. Returns their objects, which lie in `folder`.
+pub(super) fn compile_parts(
+    clang: &Path,
+    command: &[String],
+    parts: &[&[u8]],
+    (origin, cache): (&str, Option<&Cache>),
+    folder: &Path,
+) -> Result<Vec<PathBuf>, CaptureError> {
+    let compile = |(number, part): (usize, &&[u8])| {
+        let object = folder.join(format!("part{number}.o"));
+        compile_cached(clang, command, part, (origin, cache), &object).map(|()| object)
+    };
+    parts.par_iter().enumerate().map(compile).collect()
+}
+
+/// Makes one object of several.
+pub(super) fn join(linker: &Path, objects: &[PathBuf], origin: &str, joined: &Path) -> Result<(), CaptureError> {
+    run(Command::new(linker).arg("-r").arg("-o").arg(joined).args(objects), &linker.display().to_string(), origin)
 }
 
 /// Compiles bitcode of our own, which has no command.

@@ -15,6 +15,12 @@ use object::{Object, ObjectSymbol};
 use super::CaptureError;
 use super::toolchain::{self, Tool};
 
+/// Ends the name of a local symbol that the parts of a Rust program share (`passes/src/llvm/linking.cpp`).
+const PROMOTED: &str = ".llvm.0";
+
+/// Begins the name of the pointer to a personality routine, which only the back end makes.
+const PERSONALITY: &str = "DW.ref.";
+
 /// Why the bitcode does not stand for the object, if it does not.
 pub(super) fn gap(object: &object::File<'_>, bitcodes: &[&[u8]], origin: &str) -> Result<Option<&'static str>, CaptureError> {
     if bitcodes.len() <= 1 && is_written_by_clang(object) {
@@ -23,7 +29,9 @@ pub(super) fn gap(object: &object::File<'_>, bitcodes: &[&[u8]], origin: &str) -
     let in_object: BTreeSet<String> = object
         .symbols()
         .filter(|symbol| symbol.is_global() && !symbol.is_undefined())
-        .filter_map(|symbol| symbol.name().ok().map(str::to_owned))
+        .filter_map(|symbol| {
+            symbol.name().ok().filter(|name| !name.ends_with(PROMOTED) && !name.starts_with(PERSONALITY)).map(str::to_owned)
+        })
         .collect();
     let folder = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
     let mut in_bitcode = Symbols::default();

@@ -21,8 +21,8 @@ use std::process::Command;
 use rayon::prelude::*;
 use tempfile::{NamedTempFile, TempDir};
 
-use super::bitcode::{BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
-use super::cache::{Cache, Entry};
+use super::bitcode::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
+use super::cache::Cache;
 use super::files::{archive, fresh, read, store, unpack};
 use super::open::{Capture, DataEnds, Part, Piece, Unit};
 use super::record::{
@@ -34,7 +34,8 @@ use super::{Bypass, CaptureError, calls, command, link_arguments, section, versi
 /// What to link anew.
 #[derive(Clone, Debug)]
 pub struct Relink {
-    /// For each unit, in the order of `Capture::units`: its new bitcode, or `None` if it stays as it is.
+    /// For each unit, in the order of `Capture::units`: its new bitcode, or `None` if it stays as it is. Several modules, one after the
+    /// other, are its parts.
     pub bitcode: Vec<Option<Vec<u8>>>,
     /// Further modules: a name for messages, and bitcode.
     pub extra_bitcode: Vec<(String, Vec<u8>)>,
@@ -152,20 +153,17 @@ fn compile_units(
     clang: &Path,
     folder: &Path,
 ) -> Result<Vec<Option<PathBuf>>, CaptureError> {
-    let compiler = format!("{:?}", fs::metadata(clang).and_then(|file| file.modified()).ok());
     let work: Vec<_> = capture.units.iter().zip(&relink.bitcode).enumerate().collect();
     work.into_par_iter()
         .map(|(index, (unit, bitcode))| {
             let Some(bitcode) = bitcode else { return Ok(None) };
-            let object = fresh(folder, &format!("unit{index}"), "unit.o")?;
-            let entry =
-                cache.map(|cache| cache.entry(&[compiler.as_bytes(), command::again(&unit.command).join("\0").as_bytes(), bitcode]));
-            if let Some(content) = entry.as_ref().and_then(Entry::read) {
-                store(&object, &content)?;
-            } else {
-                command::compile(clang, &unit.command, bitcode, &unit.origin, &object)?;
-                if let Some((entry, content)) = entry.zip(fs::read(&object).ok()) {
-                    entry.write(&content);
+            let own = format!("unit{index}");
+            let object = fresh(folder, &own, "unit.o")?;
+            match bitcode::units(bitcode).unwrap_or_default().as_slice() {
+                [] | [_] => command::compile_cached(clang, &unit.command, bitcode, (&unit.origin, cache), &object)?,
+                parts => {
+                    let objects = command::compile_parts(clang, &unit.command, parts, (&unit.origin, cache), &folder.join(&own))?;
+                    command::join(&capture.record.linker, &objects, &unit.origin, &object)?;
                 }
             }
             Ok(Some(object))
@@ -225,9 +223,7 @@ fn piece_file(capture: &Capture, piece: &Piece, objects: &[Option<PathBuf>], fol
                 origin: piece.name.clone(),
                 why: "an object joined by `ld -r` is transformed whole or not at all".to_owned(),
             })?;
-            let mut linker = Command::new(&capture.record.linker);
-            linker.arg("-r").arg("-o").arg(&path).args(objects);
-            command::run(&mut linker, &capture.record.linker.display().to_string(), &piece.name)?;
+            command::join(&capture.record.linker, &objects, &piece.name, &path)?;
         }
     }
     Ok(path)

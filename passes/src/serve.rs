@@ -5,13 +5,13 @@
 use std::collections::BTreeSet;
 
 use model::hardening::Hardening;
-use model::pass::{Answer, GATED, MECHANISMS, Order, RUST, SYMBOLS, Work};
+use model::pass::{Answer, FINISHED, GATED, MECHANISMS, Order, PARTS, RUST, SYMBOLS, Work};
 use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
 use crate::llvm::{defined, symbols};
-use crate::transform::rewrite_unit;
+use crate::transform::{finish_part, gate_in_parts, rewrite_unit};
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite, rust};
 
@@ -47,6 +47,15 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         let what = Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &own };
         return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None)).collect::<Vec<_>>())
             .map_err(unwritable);
+    }
+    if let Some(units) = order.strip_prefix(PARTS) {
+        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
+        let own = own(&units);
+        return postcard::to_stdvec(&units.par_iter().map(|unit| gate_in_parts(unit, &own)).collect::<Vec<_>>()).map_err(unwritable);
+    }
+    if let Some(parts) = order.strip_prefix(FINISHED) {
+        let parts: Vec<&Bytes> = postcard::from_bytes(parts).map_err(unreadable)?;
+        return postcard::to_stdvec(&parts.par_iter().map(|part| finish_part(part)).collect::<Vec<_>>()).map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(MECHANISMS) {
         let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;

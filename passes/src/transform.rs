@@ -8,8 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::hardening::Hardening;
 use model::operation::is_standard_library;
+use model::pass::Divided;
 use model::plan::Plan;
 use model::repair::Repair;
+use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Body, Calls};
 use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
@@ -78,13 +80,36 @@ pub(crate) fn rewrite_unit(
         }
         let done = transform_module(module, what, terms, weaver)?;
         if what.hooks == Some(Hooks::Gate) {
-            unhook_locals(module)?;
-            use_sized_hooks(module);
-            bind_hooks_early(module);
-            module.verify()?;
+            finish_gated(module)?;
         }
         Ok(Transformed { bitcode: module.bitcode(), ..done })
     })
+}
+
+/// As [`rewrite_unit`] with only the gate's hooks, except that a Rust program is divided and its parts are left to [`finish_part`].
+pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Divided, PassError> {
+    with_module(bitcode, |module| {
+        let is_rust = crate::rust::trim(module)?;
+        let mut transformed = transform_module(module, &Rewrite { plan: None, hooks: Some(Hooks::Gate), own }, None, None)?;
+        let parts: Vec<ByteBuf> = if is_rust { module.divide().into_iter().map(ByteBuf::from).collect() } else { Vec::new() };
+        if parts.is_empty() {
+            finish_gated(module)?;
+            transformed.bitcode = module.bitcode();
+        }
+        Ok(Divided { transformed, parts })
+    })
+}
+
+pub(crate) fn finish_part(bitcode: &[u8]) -> Result<ByteBuf, PassError> {
+    with_module(bitcode, |module| finish_gated(module).map(|()| module.bitcode().into()))
+}
+
+/// Makes the gate's hooks cheap.
+fn finish_gated(module: Module<'_>) -> Result<(), PassError> {
+    unhook_locals(module)?;
+    use_sized_hooks(module);
+    bind_hooks_early(module);
+    module.verify()
 }
 
 /// Transforms a live module; the result's bitcode is left empty.

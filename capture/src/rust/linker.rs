@@ -1,7 +1,7 @@
 //! What rustc calls in place of its linker. All bitcode among the inputs becomes one object, which `atomfix cc` links with the rest.
 //!
 //! That object and the native members of Rust libraries, such as C code that a build script compiled, are kept in `OUTPUT.inputs/`: rustc
-//! deletes its own inputs, and relinking needs them.
+//! deletes its own inputs, and relinking needs them. `OUTPUT.parts/` caches the objects of crates.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -12,11 +12,12 @@ use model::pass::Crates;
 use object::{Object, ObjectSection};
 
 use super::support;
-use crate::bitcode::{CLANG_SECTION, MAGIC};
+use crate::bitcode::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION, MAGIC};
+use crate::cache::Cache;
 use crate::files::{archive, fresh, members_of, read, store};
 use crate::members::Member;
 use crate::toolchain::{self, Tool};
-use crate::{CaptureError, command, response};
+use crate::{CaptureError, command, response, section};
 
 /// The wrapper names the folder of `support` in this variable.
 pub(super) const SUPPORT_VARIABLE: &str = "ATOMFIX_RUST_SUPPORT";
@@ -29,7 +30,7 @@ pub fn is_requested(program: &OsStr) -> bool {
     Path::new(program).file_name().is_some_and(|name| name == support::LINKER)
 }
 
-/// Links. `merge` makes one module of the crates.
+/// Links. `merge` makes one module of the crates, which its parts may follow (`model::pass::RUST`).
 pub fn run<E: From<CaptureError>>(arguments: &[OsString], merge: impl FnOnce(&Crates) -> Result<Vec<u8>, E>) -> Result<ExitStatus, E> {
     let arguments = response::expand(arguments);
     let misused = || CaptureError::DamagedInput { origin: support::LINKER.to_owned(), why: "only atomfix-rustc calls it".to_owned() };
@@ -54,8 +55,16 @@ pub fn run<E: From<CaptureError>>(arguments: &[OsString], merge: impl FnOnce(&Cr
     let level = env::var(LEVEL_VARIABLE).unwrap_or_default();
     crates.is_optimized = level != "0";
     let program = env::current_exe().map_err(|source| CaptureError::Read { path: "/proc/self/exe".into(), source })?;
-    compile(&program, &merge(&crates)?, &format!("-O{level}"), &output, &object)?;
-    let linker = toolchain::find(Tool::Lld).ok().map(|lld| format!("--ld-path={}", lld.display()));
+    let (merged, level, lld) = (merge(&crates)?, format!("-O{level}"), toolchain::find(Tool::Lld).ok());
+    match bitcode::units(&merged).unwrap_or_default().as_slice() {
+        [] | [_] => compile(&program, &merged, &level, &output, &object)?,
+        [whole, parts @ ..] => {
+            // Only for the command that clang stores.
+            compile(&program, b"", &level, &output, &object)?;
+            compile_parts(whole, parts, lld.as_deref().unwrap_or("ld".as_ref()), &output, &object)?;
+        }
+    }
+    let linker = lld.map(|lld| format!("--ld-path={}", lld.display()));
     let status = Command::new(&program).arg("cc").args(linker).args(line).status();
     Ok(status.map_err(|source| CaptureError::ToolStart { tool: program, source })?)
 }
@@ -104,4 +113,20 @@ fn compile(program: &Path, bitcode: &[u8], level: &str, output: &Path, object: &
     // The object has a copy.
     let _ = fs::remove_file(source);
     Ok(())
+}
+
+/// Replaces an object by that of the parts, which carries the whole module and the same command. Only changed parts are compiled.
+fn compile_parts(whole: &[u8], parts: &[&[u8]], linker: &Path, output: &Path, object: &Path) -> Result<(), CaptureError> {
+    let (content, origin) = (read(object)?, output.display().to_string());
+    let damaged = || CaptureError::DamagedInput { origin: origin.clone(), why: "clang stored no command in its object".to_owned() };
+    let file = object::File::parse(&*content).map_err(|_| damaged())?;
+    let stored = file.section_by_name(COMMAND_SECTION).and_then(|section| section.data().ok()).ok_or_else(damaged)?;
+    let command = bitcode::commands_of(&file).pop().ok_or_else(damaged)?;
+    let unwritable = |source| CaptureError::Write { path: object.to_owned(), source };
+    let folder = tempfile::tempdir_in(object.parent().unwrap_or(object)).map_err(unwritable)?;
+    let (clang, cache) = (toolchain::find(Tool::Clang)?, Cache::open(output.with_added_extension("parts")));
+    // The empty part is the one to append to: an object with very many sections cannot take more.
+    let objects = command::compile_parts(&clang, &command, &[&[&b""[..]], parts].concat(), (&origin, Some(&cache)), folder.path())?;
+    section::append(&objects[0], &[(BITCODE_SECTION, whole), (COMMAND_SECTION, stored)]).map_err(unwritable)?;
+    command::join(linker, &objects, &origin, object)
 }

@@ -52,6 +52,26 @@ fn a_workspace_is_explored_and_a_bug_replayed_until_it_is_fixed() {
 }
 
 #[test]
+fn an_edit_compiles_only_its_crate_again() {
+    let sandbox = unpacked(include_str!("cargo/parts.txt"));
+    let run = "program=$(cargo atomfix build -p app); $program; atomfix check $program -v >&2
+        ls target/atomfix/*/debug/deps/*.parts | wc -l; ls $program.atomfix/build/units | wc -l";
+    let numbers = |said: Said| {
+        assert!(!said.err.contains("crates.o"), "{said:?}");
+        said.out.lines().map(|line| line.parse().expect("a number")).collect::<Vec<u32>>()
+    };
+    let before = numbers(shell(&sandbox, run).has(0, &[]));
+    sandbox.write("app/src/main.rs", sandbox.read("app/src/main.rs").replace("add(20)", "add(30)"));
+    // One more object; and for the gate one more module with its object.
+    assert_eq!(numbers(shell(&sandbox, run).has(0, &[])), [131, before[1] + 1, before[2] + 2]);
+    assert_eq!(before[0], 121);
+
+    let assembly = r#"std::arch::global_asm!(".globl twice", "twice: lea eax, [rdi + rdi]", "ret");"#;
+    sandbox.write("app/src/main.rs", sandbox.read("app/src/main.rs") + assembly);
+    assert_eq!(numbers(shell(&sandbox, run).has(0, &[]))[..2], [131, before[1] + 1]);
+}
+
+#[test]
 fn c_that_the_cc_crate_compiles_is_explored() {
     let sandbox = unpacked(include_str!("cargo/native.txt"));
     shell(&sandbox, "cargo atomfix test --offline").has(1, &["FAIL", "count.c:4"]);

@@ -6,6 +6,7 @@ pub(crate) mod gated;
 pub(crate) mod mechanisms;
 pub(crate) mod monitors;
 pub(crate) mod outlined;
+mod parts;
 pub(crate) mod recorded;
 pub(crate) mod reliance;
 pub(crate) mod runtime;

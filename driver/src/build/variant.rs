@@ -12,7 +12,7 @@ use model::program::{Gap, Uncovered};
 
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
-use super::{sanitizers, shared_units, support, units};
+use super::{parts, sanitizers, shared_units, support, units};
 use crate::base::error::Failure;
 use crate::base::input::scratch;
 use crate::project::Project;
@@ -107,7 +107,10 @@ pub(crate) struct Instrumented<'a> {
 impl Instrumented<'_> {
     /// Builds them in their order, each whole or not at all. Returns the functions that got no hooks.
     pub(crate) fn build(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
-        self.link(cache, |units| units::transform(units, self.plan, Some(self.hooks)))
+        self.link(cache, |units| match (self.plan, self.hooks) {
+            (None, Hooks::Gate) => Ok((parts::gated(units, cache)?, None)),
+            _ => units::transform(units, self.plan, Some(self.hooks)),
+        })
     }
 
     /// The same with the gate, in a cache that other programs use too.

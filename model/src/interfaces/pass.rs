@@ -22,8 +22,23 @@ pub const SYMBOLS: &[u8] = b"symbols";
 /// `Vec<Result<Transformed, PassError>>`, unit by unit.
 pub const GATED: &[u8] = b"gated";
 
-/// Before [`Crates`], asks for them as one module. The answer is a `Result<ByteBuf, PassError>`.
+/// Before all units of a program, asks for them with the gate's hooks. The answer is a `Vec<Result<Divided, PassError>>`, unit by unit.
+pub const PARTS: &[u8] = b"parts";
+/// Before a list of [`Divided::parts`], asks for them ready to be compiled. The answer is a `Vec<Result<ByteBuf, PassError>>`.
+pub const FINISHED: &[u8] = b"finished";
+
+/// Before [`Crates`], asks for them as one module. The answer is a `Result<ByteBuf, PassError>`. Behind the module of a program that is
+/// not optimized follow its parts, which are compiled in its place.
 pub const RUST: &[u8] = b"rust";
+
+/// A unit with the gate's hooks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Divided {
+    /// Its bitcode is empty if there are parts.
+    pub transformed: Transformed,
+    /// Of a Rust program, a module for each crate, which has yet to be [`FINISHED`].
+    pub parts: Vec<ByteBuf>,
+}
 
 /// The bitcode that rustc hands to a linker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -11,6 +11,8 @@ pub const GATE_TASK: Hook =
 /// The oldest and the newest minor version of tokio 1 whose tasks are explored. Before 1.44, `select!` did not yield when the budget
 /// was spent, but took a branch that needs none.
 pub const TOKIO_VERSIONS: [u32; 2] = [44, 55];
+/// Where a `VecDeque` has its length. The passes check that before the gate relies on it.
+pub const QUEUE_LENGTH_OFFSET: u8 = 24;
 
 macro_rules! notices {
     ($($(#[$doc:meta])* $name:ident,)*) => {

@@ -1,31 +1,44 @@
-//! Merging modules, and changing whole symbols.
+//! Merging and dividing modules, and changing whole symbols.
 
-use inkwell::llvm_sys::{LLVMLinkage, bit_reader, core, debuginfo, linker};
+use std::ffi::{c_int, c_void};
+
+use inkwell::llvm_sys::prelude::LLVMModuleRef;
+use inkwell::llvm_sys::{LLVMLinkage, core, debuginfo};
 
 use super::build::{Builder, Signature};
 use super::handles::{Function, Instruction, Value};
 use super::module::Module;
+use super::shim::Text;
 use crate::PassError;
 
+// `linking.cpp`, whose `AtomfixBitcode` has the layout of `Text`.
+unsafe extern "C" {
+    fn atomfix_link(module: LLVMModuleRef, modules: *const Text, count: usize) -> c_int;
+    fn atomfix_divide(module: LLVMModuleRef, take: extern "C" fn(*mut c_void, Text), context: *mut c_void);
+}
+
 impl<'m> Module<'m> {
-    /// Adds all that the bitcode has. **Handles of declarations are dead afterwards.**
-    pub(crate) fn link(self, bitcode: &[u8]) -> Result<(), PassError> {
-        // SAFETY: the range is readable, and outlives the buffer.
-        let buffer = unsafe { core::LLVMCreateMemoryBufferWithMemoryRange(bitcode.as_ptr().cast(), bitcode.len(), c"crate".as_ptr(), 0) };
-        let mut read = std::ptr::null_mut();
-        let is_refused = llvm!(bit_reader::LLVMParseBitcodeInContext2(self.context, buffer, &raw mut read)) != 0;
-        // SAFETY: made above, and a module that is read whole keeps nothing of it.
-        unsafe { core::LLVMDisposeMemoryBuffer(buffer) };
-        if is_refused {
-            return Err(PassError::Unreadable { message: "it is no module".to_owned() });
+    /// Adds all that these modules have. **Handles of declarations are dead afterwards.**
+    pub(crate) fn link(self, modules: &[impl AsRef<[u8]>]) -> Result<(), PassError> {
+        let modules: Vec<Text> = modules.iter().map(|own| Text { data: own.as_ref().as_ptr().cast(), size: own.as_ref().len() }).collect();
+        // SAFETY: the module is alive, the ranges are readable, and a module that is read whole keeps nothing of its range.
+        let message = match unsafe { atomfix_link(self.raw, modules.as_ptr(), modules.len()) } {
+            0 => return Ok(()),
+            1 => "it is no module",
+            _ => "two crates define the same symbol",
+        };
+        Err(PassError::Unreadable { message: message.to_owned() })
+    }
+
+    /// The bitcode of a module for each compile unit; none if it cannot be divided. What they share gets other names, also in this module.
+    pub(crate) fn divide(self) -> Vec<Vec<u8>> {
+        extern "C" fn take(parts: *mut c_void, bitcode: Text) {
+            // SAFETY: it is the vector below, which nothing else uses during the call.
+            unsafe { &mut *parts.cast::<Vec<Vec<u8>>>() }.extend(bitcode.to_bytes());
         }
-        // clang and rustc name the vendor differently.
-        llvm!(core::LLVMSetTarget(read, core::LLVMGetTarget(self.raw)));
-        // Takes what was read over.
-        match llvm!(linker::LLVMLinkModules2(self.raw, read)) {
-            0 => Ok(()),
-            _ => Err(PassError::Unreadable { message: "two crates define the same symbol".to_owned() }),
-        }
+        let mut parts: Vec<Vec<u8>> = Vec::new();
+        llvm!(atomfix_divide(self.raw, take, (&raw mut parts).cast()));
+        parts
     }
 
     /// Has a function do nothing but call another of its type. **Handles of its instructions are dead afterwards.**

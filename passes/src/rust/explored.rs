@@ -16,9 +16,9 @@ const BACKOFF: [Item; 2] = [Item("std/src/sync/mpmc/utils.rs", "spin_light"), It
 const SYMBOLIZER: [Item; 2] =
     [Item("std/src/../../backtrace/src/symbolize/gimli.rs", "with_global"), Item("std/src/sys/backtrace.rs", "fmt")];
 
-/// Does nothing to a module that is no Rust program.
-pub(crate) fn trim(module: Module<'_>) -> Result<(), PassError> {
-    let Some(ours) = module.function(OUR_START).filter(|ours| ours.is_defined()) else { return Ok(()) };
+/// Whether the module is a Rust program. It does nothing to any other.
+pub(crate) fn trim(module: Module<'_>) -> Result<bool, PassError> {
+    let Some(ours) = module.function(OUR_START).filter(|ours| ours.is_defined()) else { return Ok(false) };
     for start in START.functions(module).into_iter().filter(|start| start.function_type() == ours.function_type()) {
         module.forward(start, ours);
         STACK_HANDLER.functions(module).into_iter().for_each(|handler| module.empty(handler));
@@ -26,7 +26,7 @@ pub(crate) fn trim(module: Module<'_>) -> Result<(), PassError> {
     BACKOFF.iter().flat_map(|item| item.functions(module)).for_each(|backoff| module.empty(backoff));
     drop_symbolizer(module);
     // This pass changes nothing but unreachable blocks.
-    module.run_passes("function(unreachableblockelim),globaldce")
+    module.run_passes("function(unreachableblockelim),globaldce").map(|()| true)
 }
 
 /// A panic then prints no backtrace, and captured ones have no names.

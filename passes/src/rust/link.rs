@@ -22,15 +22,16 @@ const THREAD_NAME: [Item; 2] = [Item("std/src/thread/thread.rs", "name"), Item("
 /// Folds what constant orders and replaced atomics decide.
 const SIMPLIFY: &str = "function(lower-expect,sroa,instsimplify,simplifycfg,sroa,sccp,instsimplify,simplifycfg),globaldce";
 
-/// The merged module. A primitive of which anything is left after lowering is not lowered at all, so each object has one protocol.
+/// The merged module, and then its parts (`model::pass::RUST`). A primitive of which anything is left after lowering is not lowered at all,
+/// so each object has one protocol.
 pub(crate) fn link(crates: &Crates) -> Result<Vec<u8>, PassError> {
     let (first, own) = crates.own.split_first().ok_or_else(|| PassError::Unreadable { message: "no crate has bitcode".to_owned() })?;
     let mut lowered = Primitive::ALL.to_vec();
     loop {
         let attempt = with_module(first, |module| {
-            own.iter().try_for_each(|bitcode| module.link(bitcode))?;
+            module.link(own)?;
             let own: HashSet<String> = module.functions().filter(|function| function.is_defined()).map(Function::name).collect();
-            crates.precompiled.iter().try_for_each(|bitcode| module.link(bitcode))?;
+            module.link(&crates.precompiled)?;
             let is_own = |function: Function<'_>| own.contains(&function.name());
             prune(module, crates, &is_own)?;
             inline_small(module, &is_own)?;
@@ -42,7 +43,9 @@ pub(crate) fn link(crates: &Crates) -> Result<Vec<u8>, PassError> {
             }
             mark_library(module, &is_own);
             module.verify()?;
-            Ok(Ok(module.bitcode()))
+            let mut bitcode = module.bitcode();
+            bitcode.extend(if crates.is_optimized || crates.is_shared { Vec::new() } else { module.divide().concat() });
+            Ok(Ok(bitcode))
         })?;
         match attempt {
             Ok(bitcode) => return Ok(bitcode),

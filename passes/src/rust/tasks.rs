@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 
 use model::site::Position;
-use model::tasks::{GATE_TASK, Notice, TOKIO_VERSIONS};
+use model::tasks::{GATE_TASK, Notice, QUEUE_LENGTH_OFFSET, TOKIO_VERSIONS};
 
 use crate::PassError;
 use crate::extract::{Act, Body, Target};
@@ -20,8 +20,6 @@ const SEMAPHORE: &str = "sync/batch_semaphore.rs";
 const DEFER: &str = "runtime/scheduler/defer.rs";
 /// The scheduler of the tasks that are closures on a thread of their own.
 const BLOCKING: &str = "blocking::schedule::BlockingSchedule";
-/// Where the gate expects a `VecDeque` to have its length.
-const LENGTH_OFFSET: i64 = 24;
 
 /// Whose a function is. A file is named from its crate's `src`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +90,7 @@ pub(crate) fn announce_tasks<'m>(module: Module<'m>, bodies: &[Body<'m>]) -> Res
 
 /// Whether this is `VecDeque::len`, and finds the length where the gate will look for it.
 fn reads_length_of_queue(function: Function<'_>, position: &Position) -> bool {
-    let is_length = |field: Instruction<'_>| Value::from(field).operand(1).and_then(Value::as_integer) == Some(LENGTH_OFFSET);
+    let is_length = |field: Instruction<'_>| Value::from(field).operand(1).and_then(Value::as_integer) == Some(QUEUE_LENGTH_OFFSET.into());
     super::sources::Item("alloc/src/collections/vec_deque/mod.rs", "len").is(position)
         && function.instructions().filter(|instruction| instruction.opcode() == Opcode::LLVMGetElementPtr).any(is_length)
 }

@@ -251,7 +251,7 @@ impl Queue {
 
     fn set_length(self, length: u64) {
         // SAFETY: as above. Its own length is back before it is used for anything but one `pop_front`.
-        unsafe { place::<u64>(self.0 + 24).write(length) };
+        unsafe { place::<u64>(self.0 + u64::from(model::tasks::QUEUE_LENGTH_OFFSET)).write(length) };
     }
 
     fn slot(self, at: u64) -> *mut u64 {

@@ -1,0 +1,219 @@
+// Merging many modules at once, and dividing one by the compile units of its debug information. `linking.rs` declares exactly these.
+
+#include "llvm-c/Core.h"
+#include "llvm/ADT/SetVector.h"
+#include "llvm/Bitcode/BitcodeReader.h"
+#include "llvm/Bitcode/BitcodeWriter.h"
+#include "llvm/IR/Constants.h"
+#include "llvm/IR/DebugInfoMetadata.h"
+#include "llvm/IR/InstIterator.h"
+#include "llvm/IR/Module.h"
+#include "llvm/Linker/Linker.h"
+#include "llvm/Support/MemoryBufferRef.h"
+#include "llvm/Transforms/Utils/Cloning.h"
+
+using namespace llvm;
+
+namespace {
+
+/// The definitions of each part. A function belongs to its compile unit, and a variable to the first part that uses it.
+struct Division {
+  std::vector<std::vector<GlobalValue *>> parts{1};
+  DenseMap<const GlobalValue *, size_t> owners;
+  /// Used by a part that does not own them.
+  SetVector<GlobalValue *> shared;
+
+  explicit Division(Module &module) {
+    // A crate is linked before its dependencies. They come first here, so that what they own does not depend on it.
+    DenseMap<const DICompileUnit *, size_t> places;
+    const std::vector<DICompileUnit *> units(module.debug_compile_units_begin(), module.debug_compile_units_end());
+    for (const DICompileUnit *unit : reverse(units)) {
+      places[unit] = parts.size();
+      parts.emplace_back();
+    }
+    for (Function &function : module)
+      if (!function.isDeclaration())
+        give(&function, function.getSubprogram() ? places.lookup(function.getSubprogram()->getUnit()) : 0);
+    for (GlobalAlias &alias : module.aliases())
+      give(&alias, owners.lookup(alias.getAliaseeObject()));
+    // An alias lies with what it names, and `llvm.used` keeps only what its own module defines.
+    for (GlobalAlias &alias : module.aliases())
+      give(alias.getAliaseeObject(), 0);
+    for (GlobalVariable &variable : module.globals())
+      if (!variable.hasLocalLinkage())
+        give(&variable, 0);
+    for (size_t part = 0; part < parts.size(); part++)
+      follow(part);
+  }
+
+  void give(GlobalValue *value, size_t part) {
+    if (value && !value->isDeclaration() && owners.try_emplace(value, part).second)
+      parts[part].push_back(value);
+  }
+
+  void follow(size_t part) {
+    SmallPtrSet<const Constant *, 32> seen;
+    // The list grows meanwhile.
+    for (size_t next = 0; next < parts[part].size(); next++) {
+      GlobalValue *definition = parts[part][next];
+      use(*definition, part, seen);
+      if (auto *function = dyn_cast<Function>(definition))
+        for (Instruction &instruction : instructions(*function))
+          use(instruction, part, seen);
+    }
+  }
+
+  void use(User &user, size_t part, SmallPtrSetImpl<const Constant *> &seen) {
+    for (Value *operand : user.operand_values()) {
+      auto *constant = dyn_cast_or_null<Constant>(operand);
+      if (!constant || isa<ConstantData>(constant) || !seen.insert(constant).second)
+        continue;
+      auto *global = dyn_cast<GlobalValue>(constant);
+      if (!global) {
+        use(*constant, part, seen);
+        continue;
+      }
+      give(global, part);
+      if (!global->isDeclaration() && owners.lookup(global) != part)
+        shared.insert(global);
+    }
+  }
+};
+
+/// Lets other parts refer to a definition. Demanglers drop the suffix, which keeps it apart from the symbols of other objects.
+/// `capture/src/coverage.rs` knows it too.
+void promote(GlobalValue &value) {
+  if (value.hasLinkOnceLinkage())
+    value.setLinkage(GlobalValue::WeakODRLinkage);
+  if (!value.hasLocalLinkage())
+    return;
+  value.setName(value.getName() + ".llvm.0");
+  value.setLinkage(GlobalValue::ExternalLinkage);
+  value.setVisibility(GlobalValue::HiddenVisibility);
+}
+
+/// A module with copies of some definitions, which declares what they use in the order of its first use.
+struct Part final : ValueMaterializer {
+  Module module;
+  ValueToValueMapTy copies;
+
+  Part(const Module &whole, ArrayRef<GlobalValue *> definitions) : module("part", whole.getContext()) {
+    module.setSourceFileName(whole.getSourceFileName());
+    module.setDataLayout(whole.getDataLayout());
+    module.setTargetTriple(whole.getTargetTriple());
+    for (const GlobalValue *definition : definitions)
+      copies[definition] = begin(*definition);
+    for (const GlobalValue *definition : definitions)
+      fill(*definition, *cast<GlobalValue>(copies[definition]));
+    if (const NamedMDNode *flags = whole.getModuleFlagsMetadata())
+      for (const MDNode *flag : flags->operands())
+        module.getOrInsertModuleFlagsMetadata()->addOperand(MapMetadata(flag, copies, RF_None, nullptr, this));
+    NamedMDNode *units = module.getOrInsertNamedMetadata("llvm.dbg.cu");
+    units->clearOperands();
+    for (const DICompileUnit *unit : whole.debug_compile_units())
+      if (auto copy = copies.getMappedMD(unit))
+        units->addOperand(cast<MDNode>(*copy));
+  }
+
+  Value *materialize(Value *value) override {
+    const auto *global = dyn_cast<GlobalValue>(value);
+    return global ? declare(*global) : nullptr;
+  }
+
+  GlobalObject *declare(const GlobalValue &old) {
+    const auto linkage = old.hasExternalWeakLinkage() ? GlobalValue::ExternalWeakLinkage : GlobalValue::ExternalLinkage;
+    const GlobalObject *object = old.getAliaseeObject();
+    GlobalObject *declared;
+    if (const auto *function = dyn_cast<Function>(object)) {
+      Function *copy = Function::Create(function->getFunctionType(), linkage, old.getAddressSpace(), old.getName(), &module);
+      copy->copyAttributesFrom(function);
+      copy->setPersonalityFn(nullptr);
+      declared = copy;
+    } else {
+      const auto *variable = cast<GlobalVariable>(object);
+      auto *copy = new GlobalVariable(module, old.getValueType(), variable->isConstant(), linkage, nullptr, old.getName(), nullptr,
+                                      old.getThreadLocalMode(), old.getAddressSpace());
+      copy->copyAttributesFrom(variable);
+      declared = copy;
+    }
+    declared->setVisibility(old.getVisibility());
+    declared->setDSOLocal(old.isDSOLocal());
+    return declared;
+  }
+
+  GlobalValue *begin(const GlobalValue &old) {
+    if (isa<GlobalAlias>(old)) {
+      GlobalAlias *copy = GlobalAlias::create(old.getValueType(), old.getAddressSpace(), old.getLinkage(), old.getName(), &module);
+      copy->copyAttributesFrom(cast<GlobalAlias>(&old));
+      return copy;
+    }
+    GlobalObject *copy = declare(old);
+    copy->setLinkage(old.getLinkage());
+    if (const Comdat *group = old.getComdat()) {
+      copy->setComdat(module.getOrInsertComdat(group->getName()));
+      copy->getComdat()->setSelectionKind(group->getSelectionKind());
+    }
+    return copy;
+  }
+
+  void fill(const GlobalValue &old, GlobalValue &copy) {
+    if (const auto *function = dyn_cast<Function>(&old)) {
+      for (auto [from, to] : zip(function->args(), cast<Function>(copy).args()))
+        copies[&from] = &to;
+      SmallVector<ReturnInst *, 8> returns;
+      CloneFunctionInto(cast<Function>(&copy), function, copies, CloneFunctionChangeType::ClonedModule, returns, "", nullptr, nullptr, this);
+    } else if (const auto *variable = dyn_cast<GlobalVariable>(&old)) {
+      cast<GlobalVariable>(copy).setInitializer(MapValue(variable->getInitializer(), copies, RF_None, nullptr, this));
+    } else {
+      cast<GlobalAlias>(copy).setAliasee(MapValue(cast<GlobalAlias>(old).getAliasee(), copies, RF_None, nullptr, this));
+    }
+  }
+};
+
+} // namespace
+
+extern "C" {
+
+struct AtomfixBitcode {
+  const char *data;
+  size_t size;
+};
+
+/// Links the modules in their order. Returns 0, 1 if one cannot be read, or 2 if it does not link.
+///
+/// One linker takes them all, since each new one first walks the whole destination.
+int atomfix_link(LLVMModuleRef raw, const AtomfixBitcode *modules, size_t count) {
+  Module &module = *unwrap(raw);
+  Linker linker(module);
+  for (const AtomfixBitcode &bitcode : ArrayRef(modules, count)) {
+    auto read = parseBitcodeFile(MemoryBufferRef(StringRef(bitcode.data, bitcode.size), "crate"), module.getContext());
+    if (!read) {
+      consumeError(read.takeError());
+      return 1;
+    }
+    // clang and rustc name the vendor differently.
+    (*read)->setTargetTriple(module.getTargetTriple());
+    if (linker.linkInModule(std::move(*read)))
+      return 2;
+  }
+  return 0;
+}
+
+/// Hands out the bitcode of each part. It hands out none if assembly or an ifunc of the module could need a local symbol of another part.
+void atomfix_divide(LLVMModuleRef raw, void (*take)(void *, AtomfixBitcode), void *context) {
+  Module &module = *unwrap(raw);
+  if (!module.getModuleInlineAsm().empty() || !module.ifunc_empty())
+    return;
+  const Division division(module);
+  for (GlobalValue *value : division.shared)
+    promote(*value);
+  for (const auto &definitions : division.parts) {
+    if (definitions.empty())
+      continue;
+    SmallVector<char, 0> bytes;
+    raw_svector_ostream stream(bytes);
+    WriteBitcodeToFile(Part(module, definitions).module, stream);
+    take(context, {bytes.data(), bytes.size()});
+  }
+}
+}

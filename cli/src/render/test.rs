@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use driver::suite::{Outcome, Race, Status, Tested};
+use driver::suite::{Frame, Inversion, Outcome, Race, Status, Tested};
 use driver::wording::{counted, readable};
 
 use super::check::{say, show_rest, show_search};
@@ -28,8 +28,14 @@ const WORDS: [(Status, &str, &str); 5] = [
 /// One test's line.
 pub(crate) fn line(outcome: &Outcome) -> String {
     let label = WORDS.iter().find(|(status, ..)| *status == outcome.status).map_or("", |(_, label, _)| label);
-    let races = if outcome.races.is_empty() { String::new() } else { format!("; {}", counted(outcome.races.len(), "data race")) };
-    plain(&format!("{label:>12} [{:7.2} s] {}: {}{races}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
+    let listed = listed(outcome.races.len(), outcome.inversions.len());
+    plain(&format!("{label:>12} [{:7.2} s] {}: {}{listed}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
+}
+
+/// The end of a line that counts what is listed.
+fn listed(races: usize, inversions: usize) -> String {
+    let counts = [(races, "data race"), (inversions, "lock-order inversion")].into_iter().filter(|(count, _)| *count > 0);
+    counts.map(|(count, what)| format!("; {}", counted(count, what))).collect()
 }
 
 /// A line with names or output, which are the project's own text.
@@ -57,7 +63,7 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
             (0..checked.result.failures.len()).for_each(|index| show_failure(outcome, index, detail));
         }
     }
-    let races = show_races(tested, detail);
+    let listed = listed(show_races(tested, detail), show_inversions(tested, detail));
     for bug in &tested.bugs {
         println!();
         show_failure(&tested.outcomes[bug.tests[0]], bug.failure, detail);
@@ -72,8 +78,7 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
     let counts: Vec<String> =
         WORDS.iter().filter(|(status, ..)| count(*status) > 0).map(|&(status, _, word)| format!("{} {word}", count(status))).collect();
     let (tests, bugs) = (counted(tested.outcomes.len(), "test"), counted(tested.bugs.len(), "distinct bug"));
-    let races = if races == 0 { String::new() } else { format!("; {}", counted(races, "data race")) };
-    println!("\n{tests} in {:.1} s: {}; {bugs}{races}", tested.time.as_secs_f64(), counts.join(", "));
+    println!("\n{tests} in {:.1} s: {}; {bugs}{listed}", tested.time.as_secs_f64(), counts.join(", "));
 }
 
 fn names(tested: &Tested, tests: &[usize], detail: Detail) -> String {
@@ -92,15 +97,39 @@ fn show_races(tested: &Tested, detail: Detail) -> usize {
         println!("\n{}", plain(&format!("data race{}", race.variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default())));
         for access in &race.accesses {
             println!("  t{} {}", access.thread, access.operation);
-            for frame in access.stack.iter().take(detail.room(FRAMES_SHOWN)) {
-                let function = if frame.function.is_empty() { String::new() } else { format!("in {} ", frame.function) };
-                println!("    {}", plain(&format!("{function}at {}", frame.location)));
-            }
+            show_stack(&access.stack, detail);
         }
         println!("  seen in: {}", names(tested, tests, detail));
     }
     show_rest(races.len().saturating_sub(detail.room(RACES_SHOWN)), "more data race");
     races.len()
+}
+
+/// The same for lock-order inversions.
+fn show_inversions(tested: &Tested, detail: Detail) -> usize {
+    let mut inversions: BTreeMap<_, (&Inversion, Vec<usize>)> = BTreeMap::new();
+    for (test, outcome) in tested.outcomes.iter().enumerate() {
+        outcome.inversions.iter().for_each(|own| inversions.entry(own.places()).or_insert((own, Vec::new())).1.push(test));
+    }
+    for (inversion, tests) in inversions.values().take(detail.room(RACES_SHOWN)) {
+        println!("\nlock-order inversion (potential deadlock)");
+        for (n, lock) in inversion.locks.iter().enumerate() {
+            println!("  t{} locks mutex M{}", lock.thread, (n + 1) % inversion.locks.len());
+            show_stack(&lock.stack, detail);
+            println!("  while it holds M{n}, locked");
+            show_stack(&lock.held, detail);
+        }
+        println!("  seen in: {}", names(tested, tests, detail));
+    }
+    show_rest(inversions.len().saturating_sub(detail.room(RACES_SHOWN)), "more lock-order inversion");
+    inversions.len()
+}
+
+fn show_stack(stack: &[Frame], detail: Detail) {
+    for frame in stack.iter().take(detail.room(FRAMES_SHOWN)) {
+        let function = if frame.function.is_empty() { String::new() } else { format!("in {} ", frame.function) };
+        println!("    {}", plain(&format!("{function}at {}", frame.location)));
+    }
 }
 
 fn show_failure(outcome: &Outcome, index: usize, detail: Detail) {

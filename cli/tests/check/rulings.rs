@@ -69,6 +69,29 @@ fn races_are_listed_with_their_stacks_and_fail_only_on_request() {
 }
 
 #[test]
+fn a_lock_order_inversion_is_listed_and_fails_nothing() {
+    let sandbox = built("inverted.c", &[]);
+    let texts = ["PASS", "t1 locks mutex M1", "in deposit at inverted.c:32", "in main at inverted.c:47", "; 1 lock-order inversion"];
+    sandbox.shell("atomfix test ./app --json out.json -- apart").has(0, &texts);
+    let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+    assert_eq!(report["tests"][0]["inversions"][0]["locks"][0]["held"][0]["location"], "inverted.c:13:3");
+    expect(&sandbox, "wait", 0, &["in nap at inverted.c:26", "; 1 lock-order inversion"]);
+    sandbox.write("known", "deadlock:^deposit$\n");
+    for [options, name] in [["", "gated"], ["", "tried"], ["", "renewed"], ["suppressions=known", "apart"]] {
+        let said = sandbox.shell(&format!("TSAN_OPTIONS={options} atomfix test ./app -- {name}")).has(0, &["PASS"]);
+        assert!(!said.out.contains("inversion"), "{name}: {}", said.out);
+    }
+}
+
+#[test]
+fn an_error_that_the_engine_sees_fails_a_test_that_has_started_no_thread() {
+    expect(&built("inverted.c", &[]), "alone", 1, &["FAIL", "deadlock-self at inverted.c:15"]);
+    let frees = "#include <stdlib.h>\nint main(void) { void *volatile block = malloc(1); free(block); free(block); }\n";
+    expect(&compiled(frees), "", 1, &["FAIL", "double-free"]);
+    expect(&compiled("int main(void) { return 1; }\n"), "", 4, &["it fails before it starts a thread"]);
+}
+
+#[test]
 fn a_race_late_in_a_long_test_is_listed_and_shows_what_it_breaks() {
     let sandbox = built("far_apart.c", &[]);
     expect(&sandbox, "", 1, &["FAIL", "data race on total", "total == 2"]);

@@ -15,7 +15,7 @@ use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::check::plain::{self, Plain};
-use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, rule, timing};
+use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule, timing};
 
 /// How many random schedules must fail before all are taken to.
 const SAMPLES: u64 = 10;
@@ -97,7 +97,7 @@ pub(super) fn gather(
     }
     let Origin::Search(first) = origin else { return Ok(evidence) };
     let is_timing = rule(&evidence, policy) == Ruling::Timing;
-    if rule(&evidence, policy) == Ruling::Bug && !(task.limits.stop)() {
+    if rule(&evidence, policy) == Ruling::Bug && !is_seen(found.kind) && !(task.limits.stop)() {
         evidence.baseline = baseline(task, found, first)?;
     }
     if evidence.baseline == Baseline::AllFail {

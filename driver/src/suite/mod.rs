@@ -13,6 +13,8 @@ mod suppressions;
 mod races;
 
 mod aims;
+mod inversions;
+
 mod outcome;
 
 mod portable;
@@ -29,6 +31,7 @@ pub(crate) mod reports;
 mod stage;
 
 pub(crate) use discovery::{Case, LISTING, neighbors};
+pub use inversions::{Inversion, NestedLock};
 pub use options::Options;
 pub use outcome::{Bug, Outcome, Status, Tested};
 pub use races::{Access, Frame, Race};

@@ -8,6 +8,7 @@ use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::discovery::Case;
+use super::inversions::Inversion;
 use super::races::Race;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
@@ -46,6 +47,8 @@ pub struct Outcome {
     pub checked: Option<CheckedBuild>,
     /// The data races that it showed, whether or not they count as failures.
     pub races: Vec<Race>,
+    /// The lock-order inversions of its default schedule, which never count as failures.
+    pub inversions: Vec<Inversion>,
     pub(super) case: Case,
 }
 

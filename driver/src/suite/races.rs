@@ -53,6 +53,23 @@ pub struct Frame {
     pub location: String,
 }
 
+impl Frame {
+    /// A traced stack, innermost first; or else the site alone.
+    pub(super) fn stack(traced: &[stacks::Frame], site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
+        let frame = |function: Option<_>, site: Option<SiteKey>| Self {
+            function: function.map(|function| sources.function_name(function)).unwrap_or_default(),
+            location: site.and_then(|site| sources.position(site)).unwrap_or("?").to_owned(),
+        };
+        let mut stack: Vec<Self> = traced.iter().rev().map(|own| frame(Some(own.function), Some(own.site))).collect();
+        stack.extend(stack.is_empty().then(|| frame(site.and_then(|site| sources.users_function(site)), site)));
+        stack
+    }
+
+    pub(super) fn file(&self) -> &str {
+        self.location.split(':').next().unwrap_or_default()
+    }
+}
+
 impl Race {
     /// What makes two races the same: the places of their accesses, in order.
     #[must_use]
@@ -63,10 +80,8 @@ impl Race {
     }
 
     fn is_covered_by(&self, suppressions: &Suppressions) -> bool {
-        let covers = |(depth, frame): (usize, &Frame)| {
-            let file = frame.location.split(':').next().unwrap_or_default();
-            suppressions.cover(&frame.function, depth) || suppressions.cover(file, depth)
-        };
+        let covers =
+            |(depth, frame): (usize, &Frame)| suppressions.cover(&frame.function, depth) || suppressions.cover(frame.file(), depth);
         self.variable.as_ref().is_some_and(|variable| suppressions.cover(variable, 1))
             || self.accesses.iter().any(|access| access.stack.iter().enumerate().any(covers))
     }
@@ -134,16 +149,10 @@ fn parties(found: &FoundFailure) -> Option<[Party; 2]> {
 }
 
 fn described(parties: &[Party; 2], records: &[Record], sources: &Sources<'_>) -> Race {
-    let frame = |function: Option<_>, site| Frame {
-        function: function.map(|function| sources.function_name(function)).unwrap_or_default(),
-        location: sources.position(site).unwrap_or("?").to_owned(),
-    };
     let stacks = closest(parties, records, sources);
     let access = |side: usize| {
         let Party { thread, operation, site } = &parties[side];
-        let mut stack: Vec<Frame> = stacks[side].iter().rev().map(|own| frame(Some(own.function), own.site)).collect();
-        stack.extend(stack.is_empty().then(|| frame(sources.users_function(*site), *site)));
-        Access { thread: thread.0, operation: operation.clone(), stack }
+        Access { thread: thread.0, operation: operation.clone(), stack: Frame::stack(&stacks[side], Some(*site), sources) }
     };
     let variable = parties.iter().filter(|party| !sources.is_in_library(party.site)).find_map(|party| sources.variable(party.site));
     Race { variable: variable.map(str::to_owned), accesses: [0, 1].map(access) }

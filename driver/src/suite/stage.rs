@@ -29,7 +29,7 @@ use crate::project::captured::refuse_unwritable;
 
 /// No test's first run gets more than this part of the time that is left, unless its share is larger.
 const PROBE_PART: u32 = 4;
-/// The race detector's part of the time, unless races fail the run.
+/// The race detector's part of a short test's time, unless races fail the run. Otherwise it gets half.
 const DETECTOR_PART: u32 = 5;
 /// A search for less time would be over before its process has started.
 const LEAST_SEARCH: Duration = Duration::from_millis(200);
@@ -184,7 +184,7 @@ fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Resul
 
 fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
     let (name, summary) = (case.name.clone(), why.to_owned());
-    Outcome { name, status, summary, time: Duration::ZERO, checked: None, races: Vec::new(), case: case.clone() }
+    Outcome { name, status, summary, time: Duration::ZERO, checked: None, races: Vec::new(), inversions: Vec::new(), case: case.clone() }
 }
 
 fn until(end: Instant) -> Duration {
@@ -199,12 +199,20 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     let trials = round(options, trials, deadline, record, |trial, share| {
         trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(left() / PROBE_PART).max(LEAST_SEARCH)) })
     });
-    let trials = round(options, trials, Instant::now() + left() / if options.races { 2 } else { DETECTOR_PART }, record, |trial, share| {
-        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(share, left()) })
-    });
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
-    let (mut trials, long): (Trials<'_>, Trials<'_>) = trials.into_iter().partition(|(_, trial)| trial.length.is_short());
+    let is_short = |(_, trial): &(usize, Trial<'_>)| trial.length.is_short();
+    let weight = |trials: &Trials<'_>| trials.iter().map(|(_, trial)| trial.weight).sum::<f64>();
+    let (all, time) = (weight(&trials).max(1.0), left());
+    let (short, long): (Trials<'_>, Trials<'_>) = trials.into_iter().partition(is_short);
+    // The detector sees a long test's later races only if its one run gets that far.
+    let detected = [(short, if options.races { 2 } else { DETECTOR_PART }), (long, 2)].map(|(trials, part)| {
+        let end = Instant::now() + time.mul_f64(weight(&trials) / all) / part;
+        round(options, trials, end, record, |trial, share| {
+            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(share, left()) })
+        })
+    });
+    let (mut trials, long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);
     let mut search = |trials, end, is_last: bool| {
         round(options, trials, end, record, |trial, share| {
             trial.advance(|trial| match share.max(LEAST_SEARCH) {

@@ -1,4 +1,4 @@
-//! ThreadSanitizer's suppression file, which `TSAN_OPTIONS` names with `suppressions=FILE`. Its `race` and `race_top` lines count.
+//! ThreadSanitizer's suppression file, which `TSAN_OPTIONS` names with `suppressions=FILE`. Its `race`, `race_top` and `deadlock` lines count.
 
 use std::path::Path;
 
@@ -15,6 +15,8 @@ pub(super) struct Suppressions {
     anywhere: Vec<String>,
     /// For the innermost frame.
     top: Vec<String>,
+    /// For any frame of a lock-order inversion.
+    deadlocks: Vec<String>,
 }
 
 impl Suppressions {
@@ -31,9 +33,14 @@ impl Suppressions {
 
     fn parse(text: &str) -> Self {
         let of_type = |kind: &str| text.lines().filter_map(|line| line.trim().strip_prefix(kind)).map(str::to_owned).collect();
-        Self { anywhere: of_type("race:"), top: of_type("race_top:") }
+        Self { anywhere: of_type("race:"), top: of_type("race_top:"), deadlocks: of_type("deadlock:") }
     }
 
+    pub(super) fn cover_deadlock(&self, name: &str) -> bool {
+        self.deadlocks.iter().any(|pattern| matches(pattern, name))
+    }
+
+    /// Whether it suppresses no race.
     pub(super) fn is_empty(&self) -> bool {
         self.anywhere.is_empty() && self.top.is_empty()
     }

@@ -17,6 +17,7 @@ use model::report::{Estimate, FailureKind};
 use super::aims::Aims;
 use super::discovery::{Case, SKIP_STATUS};
 use super::doubts::{self, First, Origin};
+use super::inversions::{self, Inversion};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
@@ -31,7 +32,7 @@ use crate::build::sources::{LastRead, Sources};
 use crate::check::diagnosis::Depth;
 use crate::check::exploration::{self, Task, fails, is_failure};
 use crate::check::sequence::followed_by;
-use crate::check::verdict::{Policy, Ruling, rule};
+use crate::check::verdict::{Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
 use crate::replay;
 
@@ -78,6 +79,7 @@ pub(super) struct Trial<'a> {
     /// Whether more time would add no schedules.
     is_over: bool,
     races: Vec<Race>,
+    inversions: Vec<Inversion>,
     /// Those that no search was aimed at yet.
     aims: Aims,
     /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
@@ -109,6 +111,7 @@ impl<'a> Trial<'a> {
             is_timed: false,
             is_over: false,
             races: Vec::new(),
+            inversions: Vec::new(),
             aims: Aims::default(),
             seeks_races: false,
         }
@@ -148,6 +151,7 @@ impl<'a> Trial<'a> {
         let (status, why) = match first {
             Some(found) if self.skips_itself(found) => (Status::Skipped, "it skips itself".to_owned()),
             _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
+            Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
             Some(found) if is_failure(found) => {
                 let what = self.sources().resolve(&told(found));
                 (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
@@ -229,14 +233,19 @@ impl<'a> Trial<'a> {
         if self.is_over { self.finish() } else { Ok(None) }
     }
 
-    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one.
+    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, and its
+    /// default schedule is searched for lock-order inversions.
     pub(super) fn detect_races(&mut self, share: Duration, left: Duration) -> Judged {
         let suppressions = Suppressions::of(self.case)?;
+        if self.length.is_short() && self.first == First::Passed {
+            let (_, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), share.max(self.spent).min(left)))?;
+            self.inversions = inversions::of(&records, &suppressions, &self.sources());
+        }
         self.seeks_races = self.options.races && suppressions.is_empty();
         if self.seeks_races {
             return Ok(None);
         }
-        let (listing, least) = if self.length.is_short() { (RACE_RUNS, self.spent * DETECTOR_COST) } else { (2, Duration::ZERO) };
+        let (listing, least) = if self.length.is_short() { (RACE_RUNS, self.spent * DETECTOR_COST) } else { (1, Duration::ZERO) };
         let setup = races::detecting(&self.setup(0), Some(if self.options.races { RACE_RUNS.pow(3) } else { listing }));
         let time = share.max(least).min(left);
         let task = self.task(&setup, time);
@@ -418,6 +427,7 @@ impl<'a> Trial<'a> {
             time: self.spent,
             checked,
             races: self.races.clone(),
+            inversions: self.inversions.clone(),
             case: self.case.clone(),
         }
     }

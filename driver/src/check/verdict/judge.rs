@@ -140,9 +140,8 @@ pub(crate) enum Doubt {
 }
 
 pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
-    use FailureKind::{BadFree, DoubleFree, Misuse, UseAfterFree};
     let Evidence { kind, needs, escape, replay, baseline, plain } = evidence;
-    let is_seen = matches!(kind, BadFree | DoubleFree | Misuse | UseAfterFree);
+    let is_seen = is_seen(*kind);
     if policy == Policy::ExcusesTiming && *plain != Plain::Fail {
         match (escape, needs) {
             (Escape::Yes, _) => return Ruling::InStep,
@@ -166,6 +165,12 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
         (Baseline::Passes, _) if *replay == Replay::Differs => Ruling::Doubtful(Doubt::NotRepeated),
         (Baseline::Passes, _) => Ruling::Bug,
     }
+}
+
+/// Whether the engine sees the error itself, and not only how the program ends.
+pub(crate) fn is_seen(kind: FailureKind) -> bool {
+    use FailureKind::{BadFree, DeadlockSelf, DoubleFree, Misuse, UseAfterFree};
+    matches!(kind, BadFree | DeadlockSelf | DoubleFree | Misuse | UseAfterFree)
 }
 
 /// Whether it is a crash, a misuse or a permanent hang, as opposed to a result that the test did not expect.

@@ -6,4 +6,4 @@ pub(crate) mod stacks;
 pub(crate) mod timing;
 
 pub use judge::Verdict;
-pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, rule};
+pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule};

@@ -28,6 +28,8 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     has_line(&["bug_permits: deadlock-condition at", &at("The second permit.")]);
     has_line(&["interleaved pair: task", &at("The check."), &at("The update.")]);
     has_line(&["critical step", ": task ", " at src/lib.rs:"]);
+    has_line(&["not tokio's usual order, but one that it allows: task ", " yields at src/lib.rs:"]);
+    has_line(&["not tokio's usual order", "runs before its turn"]);
     has_line(&["5 distinct bugs"]);
     assert!(!said.out.contains("/registry/src/"), "{said:?}");
 

@@ -157,6 +157,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let missed = if is_weak && is_replayed { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
         let fatal = if is_explained { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
         let story = is_explained.then(|| Story::of(&Task { setup: &replay, ..*task })).flatten();
+        let order = story.as_ref().and_then(|story| story.departures(steps, sources));
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -167,8 +168,12 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .filter(|(number, _)| is_shown(*number))
                 .map(|(number, step)| (number, Step::of(step, sources)))
                 .collect(),
-            critical: story.as_ref().and_then(|story| critical_of_task(found, story, sources)).or_else(|| critical(found, sources)),
-            details: stall.iter().chain(&missed).chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
+            critical: match &story {
+                // The last step is in the runtime or the standard library, and says nothing.
+                Some(_) if found.critical == Some(steps.len() as u64) && !found.comes_out => None,
+                story => story.as_ref().and_then(|story| critical_of_task(found, story, sources)).or_else(|| critical(found, sources)),
+            },
+            details: stall.iter().chain(&order).chain(&missed).chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
             interleavings: match story.filter(|_| fatal.is_none() && has_pairs(found.kind)) {
                 _ if depth == Depth::Steps || is_weak => None,
                 Some(story) => Some(story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect()),

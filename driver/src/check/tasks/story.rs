@@ -6,11 +6,13 @@ use explorer::target::detail::{Remark, TaskAct, TaskStep};
 use explorer::target::found::TakenStep;
 use explorer::target::page::{LISTS_TASKS, TASKS};
 use explorer::target::setup::Setup;
+use model::event::EventKind;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Record;
 use predictor::execution::Execution;
 
 use super::pairs::{self, Entry};
+use crate::base::wording::counted;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 
@@ -57,6 +59,26 @@ impl Story {
             };
             (number, format!("task {} {does}", own.task))
         })
+    }
+
+    /// A line that says where these steps leave the order that tokio would take, if they do. A test may rely on that order by mistake.
+    pub(crate) fn departures(&self, steps: &[TakenStep], sources: &Sources<'_>) -> Option<String> {
+        let told = |(number, step): (u64, &TakenStep)| {
+            if step.kind != EventKind::Yield.code() || step.picks.iter().all(|pick| *pick == 0) {
+                return None;
+            }
+            // The choice of a task is no act of one, but the next act is that task's.
+            let (&at, own) = self.acts.range(number..).next()?;
+            let place = step.site.and_then(|site| sources.position(site)).map(|place| format!(" at {place}")).unwrap_or_default();
+            match own.act {
+                TaskAct::Yields if at == number => Some(format!("task {} yields{place}", own.task)),
+                TaskAct::Runs { .. } if at > number => Some(format!("task {} runs before its turn", own.task)),
+                _ => None,
+            }
+        };
+        let all: Vec<String> = (1..).zip(steps).filter_map(told).collect();
+        let more = if all.len() > 1 { format!(" (and {})", counted(all.len() - 1, "more such choice")) } else { String::new() };
+        Some(format!("not tokio's usual order, but one that it allows: {}{more}", all.first()?))
     }
 
     /// The verb of a step that is a task's choice.

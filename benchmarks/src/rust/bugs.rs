@@ -17,17 +17,19 @@ struct Bug {
     features: &'static [&'static str],
     /// `--races`, for a data race that has no visible effect.
     flags: &'static [&'static str],
+    /// Where the fixed version fails, if it has another real bug (docs/measurements.md).
+    other_bug: Option<&'static str>,
 }
 
 const fn bug(name: &'static str, advisory: &'static str, affected: &'static str, fixed: &'static str) -> Bug {
-    Bug { name, advisory, affected, fixed, features: &[], flags: &[] }
+    Bug { name, advisory, affected, fixed, features: &[], flags: &[], other_bug: None }
 }
 
 const BUGS: [Bug; 7] = [
     bug("crossbeam-channel", "RUSTSEC-2025-0024", "0.5.14", "0.5.15"),
     bug("crossbeam-deque", "RUSTSEC-2021-0093", "0.8.0", "0.8.1"),
     bug("internment", "RUSTSEC-2020-0017", "0.3.13", "0.4.0"),
-    bug("oneshot", "RUSTSEC-2026-0005", "0.1.11", "0.1.12"),
+    Bug { other_bug: Some("oneshot-0.1.12/src/lib.rs:455"), ..bug("oneshot", "RUSTSEC-2026-0005", "0.1.11", "0.1.12") },
     bug("spin", "RUSTSEC-2023-0031", "0.9.7", "0.9.8"),
     Bug { features: &["sync"], ..bug("tokio", "RUSTSEC-2021-0124", "1.13.0", "1.13.1") },
     Bug { flags: &["--races"], ..bug("thread_local", "RUSTSEC-2022-0006", "1.1.3", "1.1.4") },
@@ -38,7 +40,8 @@ pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
     let mut problems = Vec::new();
     for bug in bench.chosen(&BUGS, |bug| bug.name)? {
         let (affected, fixed) = (explore(bench, bug, bug.affected)?, explore(bench, bug, bug.fixed)?);
-        for (version, test, expected) in [(bug.affected, &affected, "failed"), (bug.fixed, &fixed, "passed")] {
+        let once_fixed = if bug.other_bug.is_some_and(|place| fixed.summary.contains(place)) { "failed" } else { "passed" };
+        for (version, test, expected) in [(bug.affected, &affected, "failed"), (bug.fixed, &fixed, once_fixed)] {
             problems.extend((test.status != expected).then(|| format!("{} {version}: {}: {}", bug.name, test.status, test.summary)));
         }
         let failure = affected.result.as_ref().and_then(|result| result.failures.first());

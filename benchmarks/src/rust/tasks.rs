@@ -1,6 +1,6 @@
 //! The tests of `rust/tasks.rs` on tokio: how many schedules they get, and how soon a search starts after an edit.
 //!
-//! Times are processor time, of debug builds. A rate includes the start of its command.
+//! Builds are debug builds. A rate is that of `cargo atomfix test` with default flags, and the time of a rebuild is processor time.
 
 use anyhow::{Context, Result};
 
@@ -14,41 +14,29 @@ tokio = { version = '=1.55.0', features = ['rt-multi-thread', 'macros', 'sync', 
 ";
 /// Each test, with the schedules a second that it is to get.
 const TESTS: [(&str, u32); 2] = [("current_thread", 2000), ("multi_thread", 500)];
-/// A search has as many schedules as it is to get in so many seconds.
-const SECONDS: u32 = 4;
+/// The `--timeout` of a search.
+const SECONDS: &str = "5";
 /// How many times as long as `cargo test --no-run` a rebuild may take.
 const MOST_REBUILD: f64 = 3.0;
 
 pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
     let (mut table, mut problems) = (Table::new(["what", "measured", "target"]), Vec::new());
-    let report = bench.folder.join("tasks/check.json");
-    let check = |program: &std::path::Path, test: &str, schedules: u32| {
-        let options = ["--max-schedules", &schedules.to_string(), "--memory-model", "sc", "--json"].map(str::to_owned);
-        Child::new(bench.atomfix, LIMIT)
-            .arg("check")
-            .arg(program)
-            .args(options)
-            .arg(&report)
-            .args(["--", "--exact", test])
-            .run()?
-            .succeeded()
-    };
     // Up to the end of the first schedule.
     let build = |source: &str| {
         let package = bench.package("tasks", source, DEPENDENCIES)?;
         let plain = bench.cargo(&package).args(["test", "--no-run"]).run()?.succeeded()?;
         let ours = bench.cargo_atomfix(&package).args(["build", "--tests"]).run()?.succeeded()?;
         let program = package.join(ours.stdout.trim());
-        let first = check(&program, TESTS[0].0, 1)?;
-        anyhow::Ok((program, plain.cpu.as_secs_f64(), (ours.cpu + first.cpu).as_secs_f64()))
+        let first = Child::new(bench.atomfix, LIMIT).arg("check").arg(program).args(["--max-schedules", "1", "--", "--exact", TESTS[0].0]);
+        let first = first.run()?.succeeded()?;
+        anyhow::Ok((package, plain.cpu.as_secs_f64(), (ours.cpu + first.cpu).as_secs_f64()))
     };
     build(SOURCE)?;
     // The process number keeps the caches of an earlier run from having this edit.
-    let (program, plain, ours) = build(&SOURCE.replace("= 100;", &format!("= 100 + {};", std::process::id())))?;
+    let (package, plain, ours) = build(&SOURCE.replace("= 100;", &format!("= 100 + {};", std::process::id())))?;
     for &(test, target) in bench.chosen(&TESTS, |test| test.0)? {
-        let ran = check(&program, test, SECONDS * target)?;
-        let schedules = ran.report(&report)?.results.pop().context("no result")?.schedules;
-        let rate = f64::from(u32::try_from(schedules)?) / ran.cpu.as_secs_f64();
+        let searched = bench.test(&package, &[test, "--timeout", SECONDS])?.pop().and_then(|test| test.result);
+        let rate = searched.context("no result")?.schedules_per_second;
         table.row([format!("{test}: schedules/s"), format!("{rate:.0}"), format!("at least {target}")]);
         problems.extend((rate < f64::from(target)).then(|| format!("{test}: {rate:.0} schedules a second, which is less than {target}")));
     }

@@ -21,20 +21,25 @@ const MOST_COPIES: u32 = 12;
 /// Each copy has a folder for temporary files in memory, so that it does not wait for the disk, and a network of its own.
 const COPY: &str = r#"export TEST_TMPDIR=$(mktemp -d -p /dev/shm) UV_RUN_AS_ROOT=1; cp -r listed $TEST_TMPDIR; cd $TEST_TMPDIR/listed"#;
 
+/// Stands before the test of a failure. Where a package wraps its waits, all its hangs have one place.
+const IN_TEST: &str = " in ";
+
 /// What a tool said of a mutant.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reports {
-    /// The source lines of data races. ThreadSanitizer's other reports count here too.
+    /// The source lines of data races and lock-order inversions. ThreadSanitizer's other reports count here too.
     pub(super) races: BTreeSet<String>,
-    /// Tests that failed; with atomfix, the kind and the place of each failure.
+    /// Tests that failed; with atomfix, the kind, the place and the test of each failure.
     pub(super) failures: BTreeSet<String>,
     pub(super) cpu: Duration,
 }
 
 impl Reports {
-    /// Those that the package does not get without a mutant.
+    /// Those that the package does not get without a mutant, in whatever test.
     pub(super) fn beyond(&self, known: &Self) -> Self {
-        Self { races: &self.races - &known.races, failures: &self.failures - &known.failures, cpu: self.cpu }
+        let is_known = |failure: &String| known.failures.iter().any(|own| own.split(IN_TEST).next() == failure.split(IN_TEST).next());
+        let failures = self.failures.iter().filter(|failure| !is_known(failure)).cloned().collect();
+        Self { races: &self.races - &known.races, failures, cpu: self.cpu }
     }
 
     pub(super) fn add(&mut self, more: Self) {
@@ -96,9 +101,20 @@ impl<'a> Builds<'a> {
         let line = |location: &Value| location.as_str().unwrap_or("?").split(':').take(2).collect::<Vec<_>>().join(":");
         let lines = |race: &Value| [0, 1].map(|side| line(&race["accesses"][side]["stack"][0]["location"]));
         let races = list(&report["tests"]).iter().flat_map(|test| list(&test["races"])).collect::<Vec<_>>();
-        let failure = |bug: &Value| format!("{} at {}", bug["kind"].as_str().unwrap_or("?"), line(&bug["location"]));
+        let inversions = list(&report["tests"]).iter().flat_map(|test| list(&test["inversions"])).collect::<Vec<_>>();
+        let locks = inversions.iter().flat_map(|inversion| list(&inversion["locks"]));
+        let locks =
+            locks.map(|lock| list(&lock["stack"]).iter().take(2).map(|frame| line(&frame["location"])).collect::<Vec<_>>().join(" "));
+        let failure = |bug: &Value| {
+            format!(
+                "{} at {}{IN_TEST}{}",
+                bug["kind"].as_str().unwrap_or("?"),
+                line(&bug["location"]),
+                bug["tests"][0].as_str().unwrap_or("?")
+            )
+        };
         Ok(Reports {
-            races: races.iter().flat_map(lines).collect(),
+            races: races.iter().flat_map(lines).chain(locks).collect(),
             failures: list(&report["bugs"]).iter().map(failure).collect(),
             cpu: end.cpu,
         })

@@ -80,7 +80,7 @@ pub(super) const SUITES: [Suite; 11] = [
         build: "configure -DCZMQ_BUILD_STATIC=OFF -DENABLE_DRAFTS=OFF; build czmq_selftest copy-selftest-ro make-selftest-rw",
         target: "out",
         seconds: 40,
-        examined: &[],
+        examined: &["misuse at src/zsys.c:1839"],
     },
     Suite {
         name: "leveldb",

@@ -24,7 +24,9 @@ fn a_short_stall_is_a_bug_and_a_long_one_names_its_timer() {
 
 #[test]
 fn a_test_that_crashes_at_a_timeout_of_its_own_request_shows_no_bug() {
-    expect(&built("timer_service.c", &["-w"]), "", 0, &["TIMING", "across t1's timeout at timer_service.c:19"]);
+    let sandbox = built("timer_service.c", &["-w"]);
+    expect(&sandbox, "", 0, &["TIMING", "across t1's timeout at timer_service.c:19"]);
+    expect(&sandbox, "frees", 0, &["TIMING", "use-after-free"]);
 }
 
 #[test]

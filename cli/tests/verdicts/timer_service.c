@@ -1,7 +1,7 @@
-// A library's thread runs a timeout for its caller. The test does not expect it, and follows the null pointer that it then gets.
+// A library's thread runs a timeout for its caller. The test does not expect it, and follows a null pointer or uses what it has freed.
 #include <pthread.h>
+#include <stdlib.h>
 #include <time.h>
-
 struct request {
   pthread_mutex_t mutex;
   pthread_cond_t changed;
@@ -35,9 +35,15 @@ int *request_finish(struct request *request, int *answer) {
   return request->answer;
 }
 
-int main(void) {
+int main(int count, char **arguments) {
   static struct request request = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER};
   static int answer;
   request_start(&request);
-  return *request_finish(&request, &answer);
+  int *result = request_finish(&request, &answer);
+  if (count > 1 && !result) {
+    int *volatile earlier = calloc(1, sizeof(int));
+    free(earlier);
+    result = earlier;
+  }
+  return *result;
 }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | no timer, or stalls of less than 10 ms in all | a bug |
 //! | only timers of the code under test, and is a crash, a misuse or a permanent hang | a bug |
-//! | a timer that the code under test runs for its caller, and is a memory error or a misuse | a bug |
+//! | a timer that the code under test runs for its caller, and is a memory error, a misuse or a relock | a bug |
 //! | a longer stall across a sleep or a timeout of the test | a matter of timing |
 
 use std::time::Duration;

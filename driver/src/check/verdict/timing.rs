@@ -72,9 +72,19 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     let timer = |remark: &String| if let Remark::Timer(timer) = Remark::read(remark)? { Some(timer) } else { None };
     // A replay that starts over reports them again.
     let timers: BTreeSet<Timer> = traced.found.remarks.iter().filter_map(timer).collect();
-    let stall = longest(&timers, &ended(&records, &timers, sources), sources);
-    // An async runtime waits for the timers of all tasks, those of the test among them.
-    Ok(Needs::Stall(stall.map(|stall| if explored.habits & TASKS == 0 { stall } else { Stall { owner: Owner::Test, ..stall } })))
+    let ended = ended(&records, &timers, sources);
+    let stall = longest(&timers, &ended, sources);
+    // An async runtime waits for the timers of all tasks, those of the test among them. And a thread that is told of a timeout may go
+    // wrong all by itself.
+    let is_tests = |stall: &Stall| explored.habits & TASKS != 0 || (stall.owner == Owner::Caller && is_callers_own(found, &ended));
+    Ok(Needs::Stall(stall.map(|stall| if is_tests(&stall) { Stall { owner: Owner::Test, ..stall } } else { stall })))
+}
+
+/// Whether the failing thread runs none of the timers, and has itself freed or destroyed what it uses.
+fn is_callers_own(found: &FoundFailure, ended: &BTreeMap<u64, Ended>) -> bool {
+    // The first detail of such a failure begins with the thread that did.
+    let ender = found.details.first().and_then(|detail| detail.split(' ').next()?.strip_prefix('t')?.parse().ok()).map(ThreadId);
+    found.thread.is_some_and(|thread| ender == Some(thread) && ended.values().all(|timer| timer.thread != thread))
 }
 
 /// Where a timer has ended.

@@ -1,16 +1,11 @@
 //! Paths in messages, relative to the working directory where they lie inside it. Those in cargo's cache begin with their crate.
 
+use driver::wording::from_crate;
+
 /// The text without the working directory at the start of any path.
 pub(crate) fn relative(text: &str) -> String {
     let text = std::env::current_dir().map_or_else(|_| text.to_owned(), |here| below(text, &format!("{}/", here.display())));
     text.split_inclusive([' ', '\n', '(']).map(from_crate).collect()
-}
-
-/// A source position in a dependency, without the folders of cargo's cache. Any other word stays.
-fn from_crate(word: &str) -> &str {
-    let in_registry = || Some(word.split_once("/registry/src/")?.1.split_once('/')?.1);
-    let short = in_registry().or_else(|| Some(word.split_once("/git/checkouts/")?.1));
-    short.filter(|short| word.starts_with('/') && short.contains(".rs:")).unwrap_or(word)
 }
 
 fn below(text: &str, folder: &str) -> String {

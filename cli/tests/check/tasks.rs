@@ -36,6 +36,7 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let replay = said.out.lines().filter_map(|line| line.strip_prefix("  to reproduce: ")).find(|line| line.contains("bug_yield"));
     let replay = replay.expect("a command");
     shell(&sandbox, replay).has(1, &["reproduced: the same failure", "sold twice", "^ task 1 runs"]);
+    shell(&sandbox, &format!("{replay} -v")).has(1, &["(tokio-1."]);
     let schedule = sandbox.read(replay.rsplit(' ').next().expect("a path"));
     let choices = schedule.lines().filter(|line| line.starts_with("pick ") && *line != "pick 0").count();
     assert!((1..=3).contains(&choices), "{schedule}");

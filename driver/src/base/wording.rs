@@ -11,6 +11,14 @@ use cpp_demangle::{DemangleOptions, Symbol};
 use model::program::{Gap, Uncovered};
 use model::rust::LIBRARY_MARK;
 
+/// A source position in a dependency, without the folders of cargo's cache. Any other word stays.
+#[must_use]
+pub fn from_crate(word: &str) -> &str {
+    let in_registry = || Some(word.split_once("/registry/src/")?.1.split_once('/')?.1);
+    let short = in_registry().or_else(|| Some(word.split_once("/git/checkouts/")?.1));
+    short.filter(|short| word.starts_with('/') && short.contains(".rs:")).unwrap_or(word)
+}
+
 /// A count and its noun: `1 process`, `2 processes`.
 pub fn counted<N: Display + PartialEq + From<u8>>(count: N, noun: &str) -> String {
     let ending = match noun {

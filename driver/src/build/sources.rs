@@ -16,7 +16,7 @@ use model::pair::Rw;
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 
 use crate::base::event::{Event, Observer};
-use crate::base::wording::readable;
+use crate::base::wording::{from_crate, readable};
 use crate::build::gated::Subject;
 use crate::build::units;
 use crate::project::linked::Linked;
@@ -144,7 +144,8 @@ impl<'a> Sources<'a> {
 
 impl Words for Sources<'_> {
     fn place(&self, site: SiteKey) -> Option<String> {
-        self.position(site).map(str::to_owned)
+        // A timeline cuts what is too long for its column.
+        self.position(site).map(|place| from_crate(place).to_owned())
     }
 
     fn name(&self, site: SiteKey) -> Option<String> {

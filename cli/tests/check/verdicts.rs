@@ -13,6 +13,11 @@ pub(crate) fn built(name: &str, flags: &[&str]) -> Sandbox {
 }
 
 #[test]
+fn a_string_that_is_being_built_has_no_text_to_misuse() {
+    built("growing_string.cpp", &["-O0"]).shell("atomfix check ./app --races").has(0, &["no failure found"]);
+}
+
+#[test]
 fn a_new_object_at_an_old_address_is_new() {
     built("overwritten.c", &[]).shell("./app; atomfix check ./app").has(0, &[COMPLETE]);
     built("promise_reused_address.cpp", &[]).shell("atomfix check ./app --max-schedules 300").has(0, &["no failure found"]);

@@ -4,6 +4,10 @@
 
 use model::external::handed::Object;
 
+/// The members of libstdc++'s string that do not look at its text. Its templates call them while it has no valid text or length.
+const OF_FIELDS: [&str; 8] =
+    ["_M_capacity", "_M_create", "_M_data", "_M_dispose", "_M_get_allocator", "_M_is_local", "_M_length", "_M_local_data"];
+
 /// What a name says of one argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Said {
@@ -39,7 +43,8 @@ fn of_object(mangled: &str, name: &str) -> Said {
     let only_reads = mangled.starts_with("_ZNK");
     // What is being made has no state to find yet, and what ends has none to keep.
     let is_end = method.starts_with('~') || method.split('<').next() == Some(simple(class));
-    Said { only_reads, object: Some(if is_end { Object::Memory } else { object(class) }) }
+    let is_of_fields = object(class) == Object::Text && OF_FIELDS.contains(&method);
+    Said { only_reads, object: Some(if is_end || is_of_fields { Object::Memory } else { object(class) }) }
 }
 
 /// What an object of this type is.
@@ -126,6 +131,7 @@ mod tests {
             ("_ZNKSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE7compareERKS4_", 2, "tt"),
             ("_ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEC1ERKS4_", 2, "Mt"),
             ("_ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEED1Ev", 1, "M"),
+            ("_ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE7_M_dataEPc", 2, "MM"),
             ("_ZNSolsEi", 2, "SM"),
             ("_ZNSolsEPFRSoS_E", 2, "S-"),
             ("_ZNSo9_M_insertIlEERSoT_", 2, "SM"),

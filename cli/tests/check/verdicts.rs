@@ -13,6 +13,15 @@ pub(crate) fn built(name: &str, flags: &[&str]) -> Sandbox {
 }
 
 #[test]
+fn a_failure_is_stored_with_the_scheduling_points_of_its_search() {
+    let script = "atomfix check ./app --until-failure --strategy pos || atomfix replay app.atomfix/schedules/*.schedule";
+    let sandbox = built("late_habit.c", &[]);
+    sandbox.shell(script).has(1, &["reproduced: the same failure"]);
+    // With a habit that only a later run has shown, its accesses would have other numbers.
+    assert!(!sandbox.read(&sandbox.schedules()[0]).contains("\nhabits "));
+}
+
+#[test]
 fn a_string_that_is_being_built_has_no_text_to_misuse() {
     built("growing_string.cpp", &["-O0"]).shell("atomfix check ./app --races").has(0, &["no failure found"]);
 }

@@ -11,6 +11,7 @@ use model::external;
 use model::external::handed::{Callee, Handed, Handing, handed, only_reads};
 use model::pair::Rw;
 
+use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::library::callees::Outsider;
 use crate::sys::text;
@@ -24,7 +25,8 @@ pub(crate) fn handed_by(engine: &Engine, handing: Handing, callee: u64) -> Hande
         return known.handed;
     }
     let ran = engine.suspend();
-    let found = if handing.callee == Callee::Unknown { named(text_at(callee)) } else { at(callee, None) };
+    // A failed look-up allocates its message. Only one execution makes it, and must have the addresses of the others.
+    let found = heap::apart(|| if handing.callee == Callee::Unknown { named(text_at(callee)) } else { at(callee, None) });
     let handed = found.handed;
     engine.libraries.outsiders.by_address.borrow_mut().insert(callee, found);
     engine.go_on(ran);

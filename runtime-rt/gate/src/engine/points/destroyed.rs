@@ -32,9 +32,10 @@ use crate::gate::objects::State;
 pub(crate) fn before_initializing(object: Range) {
     let Some(engine) = running().filter(|engine| !engine.model.borrow().is_last()) else { return };
     let first = Range { length: 1, ..object };
+    let may_learn = || engine.recorder.borrow().points.is_none() && !engine.points.habits.are_final.get();
     if engine.points.habits.has(Habit::InitializesLate) {
         lifetime::meet_out_of_sight(engine, object, Rw::Write);
-    } else if engine.recorder.borrow().points.is_none() && engine.shadow.borrow_mut().touch(engine.current(), first, Rw::Write) {
+    } else if may_learn() && engine.shadow.borrow_mut().touch(engine.current(), first, Rw::Write) {
         habits::show(engine, Habit::InitializesLate);
     }
 }

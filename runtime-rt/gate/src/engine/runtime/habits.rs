@@ -19,8 +19,8 @@ pub(crate) fn show(engine: &Engine, habit: Habit) {
 /// The program does this. Whether that was known; if not, the execution has to end.
 pub(crate) fn learn(engine: &Engine, habit: Habit) -> bool {
     let is_known = engine.points.habits.has(habit);
-    if !is_known {
-        engine.points.habits.0.set(engine.points.habits.0.get() | 1 << habit as u8);
+    if !is_known && !engine.points.habits.are_final.get() {
+        engine.points.habits.add(habit);
         engine.shadow.borrow_mut().share(&[habit.range()]);
         control::set(Word::Habits, engine.points.habits.all());
     }

@@ -76,6 +76,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     engine.points.tells_all.set(setup.reads_from);
     engine.model.borrow_mut().spurious = if setup.spurious { Spurious::Possible } else { Spurious::Never };
     engine.shadow.borrow_mut().share(&setup.shared);
+    engine.points.habits.are_final.set(false);
     engine.points.habits.know(&setup.shared);
     engine.points.habits.adopt(setup.habits);
     engine.search.asked.set(setup.habits);
@@ -103,6 +104,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
         report_rest(engine, &*strategy, limit);
     }
     if setup.sequel == Sequel::Simplify {
+        engine.points.habits.are_final.set(true);
         simplify(engine, limit.steps(), driver, &classes);
     }
     // What was remarked once is not remarked again.
@@ -238,6 +240,7 @@ fn explore_once(
         }
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
             if setup.replay.is_none() && engine.search.trace_file.get().is_none() && engine.shadow.borrow().has_grown() {
+                engine.points.habits.are_final.set(true);
                 refine(engine, *driver, classes);
             }
             return true;

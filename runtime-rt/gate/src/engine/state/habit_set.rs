@@ -44,7 +44,11 @@ const _: () = assert!(1 << Habit::Tasks as u8 == TASKS);
 
 /// The habits of a program.
 #[derive(Default)]
-pub(crate) struct Habits(pub(crate) Cell<u16>);
+pub(crate) struct Habits {
+    known: Cell<u16>,
+    /// Set while failing schedules are run again. They are stored with the habits that they were found with, so none may be added.
+    pub(crate) are_final: Cell<bool>,
+}
 
 impl Habits {
     /// Takes over what is known with the memory that is shared.
@@ -59,24 +63,28 @@ impl Habits {
             Habit::Random,
         ] {
             if shared.contains(&habit.range()) {
-                self.0.set(self.0.get() | 1 << habit as u8);
+                self.add(habit);
             }
         }
     }
 
+    pub(crate) fn add(&self, habit: Habit) {
+        self.known.set(self.known.get() | 1 << habit as u8);
+    }
+
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
-        self.0.set(self.0.get() | u16::try_from(habits & !UNTIL_WEAK & 0xffff).unwrap_or(0));
+        self.known.set(self.known.get() | u16::try_from(habits & !UNTIL_WEAK & 0xffff).unwrap_or(0));
     }
 
     /// All of them, as others are told.
     pub(crate) fn all(&self) -> u64 {
-        u64::from(self.0.get())
+        u64::from(self.known.get())
     }
 
     /// Whether it is one of the program's.
     #[inline]
     pub(crate) fn has(&self, habit: Habit) -> bool {
-        self.0.get() & (1 << habit as u8) != 0
+        self.known.get() & (1 << habit as u8) != 0
     }
 }

@@ -209,7 +209,8 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     let detected = [(short, if options.races { 2 } else { DETECTOR_PART }), (long, 2)].map(|(trials, part)| {
         let end = Instant::now() + time.mul_f64(weight(&trials) / all) / part;
         round(options, trials, end, record, |trial, share| {
-            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(share, left()) })
+            let shares = [share, (share * part).max(LEAST_SEARCH)];
+            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(shares, left()) })
         })
     });
     let (mut trials, long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);

@@ -233,26 +233,27 @@ impl<'a> Trial<'a> {
         if self.is_over { self.finish() } else { Ok(None) }
     }
 
-    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, and its
-    /// default schedule is searched for lock-order inversions.
-    pub(super) fn detect_races(&mut self, share: Duration, left: Duration) -> Judged {
+    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, up to
+    /// the `whole` of its time, and its default schedule is searched for lock-order inversions.
+    pub(super) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
         let suppressions = Suppressions::of(self.case)?;
-        if self.length.is_short() && self.first == First::Passed {
-            let (_, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), share.max(self.spent).min(left)))?;
+        if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
+            let (_, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
             self.inversions = inversions::of(&records, &suppressions, &self.sources());
         }
         self.seeks_races = self.options.races && suppressions.is_empty();
         if self.seeks_races {
             return Ok(None);
         }
-        let (listing, least) = if self.length.is_short() { (RACE_RUNS, self.spent * DETECTOR_COST) } else { (1, Duration::ZERO) };
+        let (listing, least) =
+            if self.length.is_short() { (RACE_RUNS, whole.min(self.spent * DETECTOR_COST)) } else { (1, Duration::ZERO) };
         let setup = races::detecting(&self.setup(0), Some(if self.options.races { RACE_RUNS.pow(3) } else { listing }));
         let time = share.max(least).min(left);
         let task = self.task(&setup, time);
         let mut explored =
             exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
         if self.learn(&explored) {
-            return self.detect_races(share, left.saturating_sub(explored.time));
+            return self.detect_races([share, whole], left.saturating_sub(explored.time));
         }
         self.races = races::of(&self.confirming(&setup, time), &mut explored, &suppressions, &self.sources())?;
         self.aims = Aims::of(&explored);

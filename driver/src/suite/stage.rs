@@ -224,7 +224,7 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         })
     };
     if is_divided {
-        let part = trials.len() as f64 / (trials.len() + long.len()) as f64;
+        let part = trials.len() as f64 / (trials.len() + long.len()).max(1) as f64;
         trials = search(trials, Instant::now() + left().mul_f64(part / 2.0), false);
     }
     // They come last, since an execution that is under way can overrun a share.

@@ -238,8 +238,13 @@ impl<'a> Trial<'a> {
     pub(super) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
         let suppressions = Suppressions::of(self.case)?;
         if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
-            let (_, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
+            let (traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
             self.inversions = inversions::of(&records, &suppressions, &self.sources());
+            if fails(&traced)
+                && let Some(outcome) = self.judge(traced, Origin::Search(self.first), whole)?
+            {
+                return Ok(Some(outcome));
+            }
         }
         self.seeks_races = self.options.races && suppressions.is_empty();
         if self.seeks_races {

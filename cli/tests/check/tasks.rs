@@ -10,7 +10,7 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let sandbox = unpacked(PACKAGE);
     let said = shell(&sandbox, "cargo atomfix test --timeout 600 --json out.json");
     let said = said.has(1, &["shop sequential: no threads", "shop other_executor: its async tasks are not explored"]);
-    let bugs = ["cycle", "order", "permits", "select", "yield"].map(|name| format!("shop bug_{name} failed"));
+    let bugs = ["cycle", "order", "permits", "select", "threads", "yield"].map(|name| format!("shop bug_{name} failed"));
     let others = ["shop ok_assumptions passed", "shop other_executor skipped", "shop sequential skipped"].map(String::from);
     assert_eq!(statuses(&sandbox), [&bugs[..], &others[..]].concat());
     assert!(!said.out.contains(", complete") && !said.out.contains("does not replay"), "{said:?}");
@@ -30,13 +30,16 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     has_line(&["critical step", ": task ", " at src/lib.rs:"]);
     has_line(&["not tokio's usual order, but one that it allows: task ", " yields at src/lib.rs:"]);
     has_line(&["not tokio's usual order", "runs before its turn"]);
-    has_line(&["5 distinct bugs"]);
+    has_line(&["6 distinct bugs"]);
     assert!(!said.out.contains("/registry/src/"), "{said:?}");
 
-    let replay = said.out.lines().filter_map(|line| line.strip_prefix("  to reproduce: ")).find(|line| line.contains("bug_yield"));
-    let replay = replay.expect("a command");
+    let replay_of = |test: &str| {
+        said.out.lines().filter_map(|line| line.strip_prefix("  to reproduce: ")).find(|line| line.contains(test)).expect("a command")
+    };
+    // Only threads take steps inside a dependency.
+    shell(&sandbox, &format!("{} -v", replay_of("bug_threads"))).has(1, &["(tokio-1."]);
+    let replay = replay_of("bug_yield");
     shell(&sandbox, replay).has(1, &["reproduced: the same failure", "sold twice", "^ task 1 runs"]);
-    shell(&sandbox, &format!("{replay} -v")).has(1, &["(tokio-1."]);
     let schedule = sandbox.read(replay.rsplit(' ').next().expect("a path"));
     let choices = schedule.lines().filter(|line| line.starts_with("pick ") && *line != "pick 0").count();
     assert!((1..=3).contains(&choices), "{schedule}");

@@ -71,6 +71,21 @@ fn races_are_listed_with_their_stacks_and_fail_only_on_request() {
 }
 
 #[test]
+fn a_late_race_has_both_stacks_and_is_suppressed_by_a_caller() {
+    let sandbox = built("late_race.c", &[]);
+    sandbox.shell("atomfix test ./app --timeout 20 --races --json out.json").has(1, &["data race on total"]);
+    let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+    for access in [0, 1].map(|side| &report["tests"][0]["races"][0]["accesses"][side]) {
+        let functions: Vec<&Value> = access["stack"].as_array().expect("frames").iter().map(|frame| &frame["function"]).collect();
+        assert_eq!(functions, ["add", "report", "work"]);
+    }
+    sandbox.shell("rm -r app.atomfix/tests; atomfix test ./app --timeout 8").has(0, &["in report at late_race.c:8"]);
+    sandbox.write("known", "race:^report$\n");
+    let said = sandbox.shell("TSAN_OPTIONS=suppressions=known atomfix test ./app --timeout 8").has(0, &["PASS"]);
+    assert!(!said.out.contains("data race"), "{}", said.out);
+}
+
+#[test]
 fn a_lock_order_inversion_is_listed_and_fails_nothing() {
     let sandbox = built("inverted.c", &[]);
     let texts = ["PASS", "t1 locks mutex M1", "in deposit at inverted.c:32", "in main at inverted.c:47", "; 1 lock-order inversion"];

@@ -121,6 +121,11 @@ impl<'a> Sources<'a> {
         self.site(site).filter(|site| !site.in_library).map(|site| site.function)
     }
 
+    /// The function of each site outside the standard library.
+    pub(crate) fn users_functions(&self) -> Vec<(SiteKey, FunctionId)> {
+        self.sites().by_key.iter().filter(|(_, site)| !site.in_library).map(|(&key, site)| (key, site.function)).collect()
+    }
+
     /// The variable or synchronization object that a site is about, where it has a name.
     pub(crate) fn variable(&self, site: SiteKey) -> Option<&str> {
         self.site(site)?.variable.as_deref()

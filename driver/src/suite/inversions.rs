@@ -81,7 +81,7 @@ pub(super) fn of(records: &[Record], suppressions: &Suppressions, sources: &Sour
     }
     let mut stacks = Stacks::default();
     let order = Order::of(records, |record| stacks.follow(record, sources).to_vec());
-    let frames = |hold: &Hold| Frame::stack(&hold.stack, hold.site, sources);
+    let frames = |hold: &Hold| Frame::stack(hold.stack.iter().rev().map(|frame| frame.site), hold.site, sources);
     let nested = |Edge { thread, holds: [held, own], .. }: &Edge| NestedLock { thread: thread.0, held: frames(held), stack: frames(own) };
     let mut found: Vec<Inversion> = Vec::new();
     for inversion in order.cycles().into_iter().map(|cycle| Inversion { locks: cycle.into_iter().map(nested).collect() }) {

@@ -1,25 +1,22 @@
 //! Runs a test under the race detector, and gives each race the stacks of its two accesses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use explorer::strategy::config::{Config, Name};
+use explorer::target::detail::Stack;
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{IDLE, LISTS_RACES, MOST_RECORDED, STOPS_AT_ONCE};
 use explorer::target::setup::{MostSteps, Setup};
-use explorer::target::watch::Explored;
+use explorer::target::watch::{Explored, Requested};
 use model::ids::{SiteKey, ThreadId};
+use model::race_stacks::StackRequest;
 use model::report::FailureKind;
-use model::trace::Record;
 use serde::{Deserialize, Serialize};
 
 use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
-use crate::check::verdict::stacks::{self, Stacks};
-
-/// So many executions are replayed for the stacks of their races.
-const MOST_TRACED: usize = 8;
 
 /// Two accesses to one place, one of them a write, that nothing orders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +36,7 @@ pub struct Access {
     pub thread: u32,
     /// What it does: `reads`, `writes`, `atomically reads` or `atomically writes`.
     pub operation: String,
-    /// The user's frames, innermost first. Never empty; only the access itself if it comes late in a long execution.
+    /// The user's frames, innermost first. Never empty; only the access itself if a second run has not shown the race in time.
     pub stack: Vec<Frame>,
 }
 
@@ -54,14 +51,17 @@ pub struct Frame {
 }
 
 impl Frame {
-    /// A traced stack, innermost first; or else the site alone.
-    pub(super) fn stack(traced: &[stacks::Frame], site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
-        let frame = |function: Option<_>, site: Option<SiteKey>| Self {
-            function: function.map(|function| sources.function_name(function)).unwrap_or_default(),
+    /// The frames at these sites, which come innermost first; or else that of `site` alone.
+    pub(super) fn stack(sites: impl Iterator<Item = SiteKey>, site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
+        let frame = |site: Option<SiteKey>| Self {
+            function: site
+                .and_then(|site| sources.users_function(site))
+                .map(|function| sources.function_name(function))
+                .unwrap_or_default(),
             location: site.and_then(|site| sources.position(site)).unwrap_or("?").to_owned(),
         };
-        let mut stack: Vec<Self> = traced.iter().rev().map(|own| frame(Some(own.function), Some(own.site))).collect();
-        stack.extend(stack.is_empty().then(|| frame(site.and_then(|site| sources.users_function(site)), site)));
+        let mut stack: Vec<Self> = sites.map(Some).map(frame).collect();
+        stack.extend(stack.is_empty().then(|| frame(site)));
         stack
     }
 
@@ -106,17 +106,13 @@ pub(super) fn of(
     suppressions: &Suppressions,
     sources: &Sources<'_>,
 ) -> Result<Vec<Race>, Failure> {
-    let (mut races, mut traces, mut kept) = (Vec::<Race>::new(), BTreeMap::new(), Vec::new());
+    let (mut races, mut kept, again) = (Vec::<Race>::new(), Vec::new(), with_stacks(task, explored, sources)?);
     for found in std::mem::take(&mut explored.found.failures) {
-        let Some(parties) = parties(&found) else {
+        let found_again = again.iter().find(|again| again.message == found.message).unwrap_or(&found);
+        let Some(race) = described(found_again, sources) else {
             kept.push(found);
             continue;
         };
-        if !traces.contains_key(&found.first) && traces.len() < MOST_TRACED && !(task.limits.stop)() {
-            let setup = exploration::replaying(found.steps.clone(), None, explored.habits);
-            traces.insert(found.first, exploration::trace(&Task { setup: &setup, ..*task })?.1);
-        }
-        let race = described(&parties, traces.get(&found.first).map_or(&[], Vec::as_slice), sources);
         if !race.is_covered_by(suppressions) {
             races.extend((!races.iter().any(|known| known.places() == race.places())).then_some(race));
             kept.push(found);
@@ -124,6 +120,33 @@ pub(super) fn of(
     }
     explored.found.failures = kept;
     Ok(races)
+}
+
+/// Finds the races of a search again, now with their stacks. Following calls is too slow to be done where there may be no race.
+fn with_stacks(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Result<Vec<FoundFailure>, Failure> {
+    let mut by_execution = BTreeMap::new();
+    let mut races = Vec::new();
+    for (found, sites) in explored.found.failures.iter().filter_map(|found| Some((found, sites(found)?))) {
+        by_execution.insert(found.first, found);
+        races.push(sites);
+    }
+    let Some(&last) = by_execution.keys().next_back() else { return Ok(Vec::new()) };
+    // Races that are only listed have just the beginnings of their schedules, so the same seed takes the place of a replay.
+    let setups = if task.setup.habits & LISTS_RACES == 0 {
+        by_execution.values().map(|found| exploration::replaying(found.steps.clone(), Some(found.kind), explored.habits)).collect()
+    } else {
+        vec![Setup { strategy: Config { executions: Some(last), ..task.setup.strategy }, ..task.setup.clone() }]
+    };
+    let (request, process) =
+        (StackRequest { races, functions: sources.users_functions() }, task.subject.process(task.gated, task.arguments));
+    let mut found = Vec::new();
+    for setup in setups.iter().take_while(|_| !(task.limits.stop)()) {
+        let ran = Requested::stacks(&process, setup, &request, task.limits).and_then(|started| started.wait(&mut |_| ()));
+        let (again, _) =
+            ran.map_err(|error| exploration::cannot_run(&task.subject.name(task.gated.build).display().to_string(), &error))?;
+        found.extend(again.found.failures);
+    }
+    Ok(found)
 }
 
 /// The sites of a failure that is a data race.
@@ -148,37 +171,13 @@ fn parties(found: &FoundFailure) -> Option<[Party; 2]> {
     Some([first?, second?])
 }
 
-fn described(parties: &[Party; 2], records: &[Record], sources: &Sources<'_>) -> Race {
-    let stacks = closest(parties, records, sources);
-    let access = |side: usize| {
-        let Party { thread, operation, site } = &parties[side];
-        Access { thread: thread.0, operation: operation.clone(), stack: Frame::stack(&stacks[side], Some(*site), sources) }
-    };
+fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
+    let parties = parties(found)?;
     let variable = parties.iter().filter(|party| !sources.is_in_library(party.site)).find_map(|party| sources.variable(party.site));
-    Race { variable: variable.map(str::to_owned), accesses: [0, 1].map(access) }
-}
-
-/// The stacks of the two accesses where they come closest on the same memory, and so are the least likely to be ordered.
-fn closest([first, second]: &[Party; 2], records: &[Record], sources: &Sources<'_>) -> [Vec<stacks::Frame>; 2] {
-    /// The first access is taken to be no longer than this.
-    const REACH: u64 = 4096;
-    let (mut stacks, mut earlier, mut best) = (Stacks::default(), BTreeMap::new(), (usize::MAX, [Vec::new(), Vec::new()]));
-    let threads = BTreeSet::from([first.thread, second.thread]);
-    for (at, record) in
-        records.iter().enumerate().filter(|(_, record)| record.origin().is_some_and(|(thread, _)| threads.contains(&thread)))
-    {
-        let stack = stacks.follow(record, sources);
-        let Record::Done(operation) = record else { continue };
-        let Some(range) = operation.range else { continue };
-        if (operation.thread, operation.site) == (first.thread, Some(first.site)) {
-            earlier.insert(range.address, (at, range, stack.to_vec()));
-        } else if (operation.thread, operation.site) == (second.thread, Some(second.site)) {
-            let near = earlier.range(range.address.saturating_sub(REACH)..range.address.saturating_add(range.length.into()));
-            let latest = near.map(|(_, other)| other).filter(|(_, other, _)| other.overlaps(range)).max_by_key(|(when, ..)| *when);
-            if let Some((when, _, other)) = latest.filter(|(when, ..)| at - when < best.0) {
-                best = (at - when, [other.clone(), stack.to_vec()]);
-            }
-        }
-    }
-    best.1
+    let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
+    let access = |Party { thread, operation, site }| {
+        let Stack(sites) = stacks.next().unwrap_or_default();
+        Access { thread: thread.0, operation, stack: Frame::stack(sites.into_iter(), Some(site), sources) }
+    };
+    Some(Race { variable: variable.map(str::to_owned), accesses: parties.map(access) })
 }

@@ -1,7 +1,10 @@
 //! The lines of a result that `atomfix` acts on: details, remarks and an exit status. `Found` holds them as text, so this is their one
 //! writer and reader. Checkpoints store that text: a line that is reworded here must still be read in its old form.
 
+use alloc::vec::Vec;
 use core::fmt;
+
+use model::ids::SiteKey;
 
 /// A line of `FoundFailure::details` that concerns memory orders. Its words name sites by their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +41,27 @@ impl fmt::Display for Detail<'_> {
             Self::TooWeak(what) => write!(f, "{TOO_WEAK}{what}"),
             Self::Missed { step, what } => write!(f, "{STEP}{step}: {what}"),
         }
+    }
+}
+
+/// A line of a data race's details in a run that was asked for stacks: where the frames of one access stand, innermost first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Stack(pub Vec<SiteKey>);
+
+const STACK: &str = "stack:";
+
+impl Stack {
+    /// `None` for any other line.
+    #[must_use]
+    pub fn read(line: &str) -> Option<Self> {
+        line.strip_prefix(STACK)?.split_whitespace().map(|site| site.parse().ok()).collect::<Option<_>>().map(Self)
+    }
+}
+
+impl fmt::Display for Stack {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(STACK)?;
+        self.0.iter().try_for_each(|site| write!(f, " {site}"))
     }
 }
 

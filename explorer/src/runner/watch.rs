@@ -164,6 +164,11 @@ impl Requested {
         Self::asking(program, setup, &overrides.encode(), limits)
     }
 
+    /// Starts a program whose data races get their stacks.
+    pub fn stacks(program: &Program, setup: &Setup, request: &model::race_stacks::StackRequest, limits: Limits) -> io::Result<Self> {
+        Self::asking(program, setup, &request.encode(), limits)
+    }
+
     fn asking(program: &Program, setup: &Setup, request: &[u8], limits: Limits) -> io::Result<Self> {
         let mut file = output_file()?;
         file.write_all(request)?;

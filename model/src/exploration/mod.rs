@@ -3,6 +3,7 @@
 pub mod event;
 pub mod locking;
 pub(crate) mod prediction;
+pub mod race_stacks;
 pub mod report;
 pub mod schedule;
 pub mod trace;

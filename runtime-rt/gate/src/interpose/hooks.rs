@@ -349,7 +349,8 @@ extern "C" fn scope_lock(lock: u64, address: u64, bits: u32, _: u64, frame: usiz
 
 export! {
     fn __atomfix_gate_enter(site: u64) {
-        if let Some(engine) = running().filter(|engine| engine.points.wants_each.get()) {
+        if let Some(engine) = running().filter(|engine| engine.points.wants_calls.get()) {
+            engine.note_call(SiteKey(site));
             engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);
             engine.search.guide.pass(engine.current(), SiteKey(site));
         }

@@ -21,7 +21,7 @@ pub(crate) fn end(engine: &Engine) {
 
 /// Whether something follows an execution from its first access on.
 fn is_watched(engine: &Engine) -> bool {
-    engine.points.wants_each.get() || engine.races.is_on.get()
+    engine.points.wants_each.get() || engine.races.clocks.borrow().is_some()
 }
 
 fn is_to_be_kept(engine: &Engine) -> bool {

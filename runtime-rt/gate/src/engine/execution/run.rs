@@ -24,10 +24,10 @@ use crate::engine::points::quick;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::{Engine, Stop, running};
 use crate::engine::state::fiber::{Fiber, Routine};
-use crate::engine::state::follower::Follower;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::{Recorded, ends_timer};
 use crate::engine::state::rounds::{Digest, is_sign};
+use crate::engine::state::tracing::follower::Follower;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::{stalls, timers};
@@ -90,7 +90,7 @@ fn begin(engine: &Engine) {
     engine.search.real_time.take();
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
-    engine.races.found.borrow_mut().clear();
+    engine.note_beginning();
     engine.follow(Follower::begin);
     engine.points.lifetimes.begin();
     engine.liveness.rounds.begin();
@@ -102,9 +102,6 @@ fn begin(engine: &Engine) {
     engine.search.guide.begin();
     engine.traps.refuges.borrow_mut().begin();
     engine.liveness.hangs.set(false);
-    if let Some(races) = engine.races.clocks.borrow_mut().as_mut() {
-        races.begin();
-    }
     engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
     engine.syscalls.names.borrow_mut().clear();
     engine.timers.borrow_mut().clear();
@@ -446,6 +443,7 @@ pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Optio
 }
 
 fn add_fiber(engine: &Engine, thread: ThreadId, lender: crate::engine::state::fiber::Lender, routine: Option<Routine>) {
+    engine.note_thread(thread);
     // SAFETY: a parked thread's free stack, or the initial thread's below our caller in `start`.
     let stack: StackPointer = unsafe { prepare(lender.stack, entry) };
     if let Some(fiber) = engine.execution.fibers.borrow_mut().get_mut(thread.index()) {

@@ -8,10 +8,12 @@ use model::event::Event;
 use model::ids::ThreadId;
 use model::memory::Overrides;
 use model::prediction::direction::{Adherence, Request};
+use model::race_stacks::StackRequest;
 use model::trace::Record;
 
 use super::instance::{Engine, installed};
-use crate::engine::state::follower::Follower;
+use crate::engine::state::tracing::follower::Follower;
+use crate::engine::state::tracing::race_stacks::RaceStacks;
 use crate::sys::call;
 
 impl Engine {
@@ -21,6 +23,10 @@ impl Engine {
         let read = call::read_at(given, &mut bytes, 0).ok();
         if let Some(overrides) = Overrides::decode(&bytes) {
             *self.memory.overrides.borrow_mut() = overrides;
+            return call::close(given);
+        }
+        if let Some(request) = StackRequest::decode(&bytes) {
+            *self.races.stacks.borrow_mut() = Some(RaceStacks::new(request));
             return call::close(given);
         }
         match read.and_then(|_| Request::decode(&bytes)) {

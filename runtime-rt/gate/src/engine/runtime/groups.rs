@@ -10,7 +10,6 @@ use model::ids::SiteKey;
 
 use crate::engine::state::fault::{Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
-use crate::engine::state::follower::Follower;
 use crate::engine::state::freed::Lifetimes;
 use crate::engine::state::guide::Guide;
 use crate::engine::state::habit_set::Habits;
@@ -25,6 +24,8 @@ use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
 use crate::engine::state::rounds::Rounds;
 use crate::engine::state::supplies::Supplies;
+use crate::engine::state::tracing::follower::Follower;
+use crate::engine::state::tracing::race_stacks::RaceStacks;
 
 /// How spinning and hanging threads are noticed.
 #[derive(Default)]
@@ -67,6 +68,8 @@ pub(crate) struct Points {
     pub(crate) tells_all: Cell<bool>,
     /// Whether anything wants to be told of each access of this execution.
     pub(crate) wants_each: Cell<bool>,
+    /// The same for each call.
+    pub(crate) wants_calls: Cell<bool>,
 }
 
 /// The kernel objects of an execution.
@@ -119,10 +122,12 @@ pub(crate) struct Execution {
 pub(crate) struct RaceDetection {
     /// Happens-before, if data races are looked for.
     pub(crate) clocks: RefCell<Option<Races>>,
-    /// Whether they are: asked at each access.
+    /// Whether they are, and the execution has created a thread: all that came before is ordered. Asked at each access.
     pub(crate) is_on: Cell<bool>,
     /// The data races of the current execution.
     pub(crate) found: RefCell<Vec<Race>>,
+    /// Their stacks, if those were asked for.
+    pub(crate) stacks: RefCell<Option<RaceStacks>>,
 }
 
 /// How the search is steered and traced.

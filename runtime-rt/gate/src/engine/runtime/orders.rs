@@ -3,13 +3,14 @@
 //! Nothing is told, at next to no cost, when races are not looked for.
 
 use explorer::memory::Link;
-use explorer::races::Party;
+use explorer::races::{Party, Race, Races};
 use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE};
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::instance::Engine;
+use crate::engine::state::tracing::race_stacks::RaceStacks;
 use crate::gate::memory::Last;
 
 impl Engine {
@@ -73,11 +74,40 @@ impl Engine {
     /// In a fiber: an access is about to happen.
     #[inline]
     pub(crate) fn note_access(&self, party: Party, range: Range) {
-        if self.races.is_on.get()
-            && let Some(race) = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.access(party, range))
-        {
-            self.races.found.borrow_mut().push(race);
+        if self.races.is_on.get() {
+            let race = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.access(party, range));
+            self.note_outcome(party, range, race);
         }
+    }
+
+    #[inline(always)]
+    fn note_outcome(&self, party: Party, range: Range, race: Option<Race>) {
+        if race.is_some() || self.points.wants_calls.get() {
+            self.races.found.borrow_mut().extend(race);
+            self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.access(party, range, race));
+        }
+    }
+
+    /// An execution begins.
+    pub(crate) fn note_beginning(&self) {
+        self.races.is_on.set(false);
+        self.races.found.borrow_mut().clear();
+        self.races.clocks.borrow_mut().iter_mut().for_each(Races::begin);
+        self.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::begin);
+        self.points.wants_calls.set(self.points.wants_each.get() || self.races.stacks.borrow().is_some());
+    }
+
+    /// A thread is created.
+    pub(crate) fn note_thread(&self, thread: ThreadId) {
+        if thread != ThreadId(0) {
+            self.races.is_on.set(self.races.clocks.borrow().is_some());
+        }
+        self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.start(thread));
+    }
+
+    /// In a fiber: it makes a call.
+    pub(crate) fn note_call(&self, site: SiteKey) {
+        self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.call(self.current(), site));
     }
 
     /// In a fiber: a plain access has taken the quick way.
@@ -96,8 +126,9 @@ impl Engine {
 
     /// In a fiber: a block is about to be given back.
     pub(crate) fn note_end(&self, party: Party, block: Range) {
-        if let Some(race) = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.gives_back(party, block)) {
-            self.races.found.borrow_mut().push(race);
+        if self.races.is_on.get() {
+            let race = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.gives_back(party, block));
+            self.note_outcome(party, block, race);
         }
     }
 

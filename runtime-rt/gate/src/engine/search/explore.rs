@@ -71,7 +71,6 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     let mut endings = Endings::default();
     let mut interleaved = BTreeSet::new();
     *engine.races.clocks.borrow_mut() = setup.races.then(Races::default);
-    engine.races.is_on.set(setup.races);
     engine.choose_memory_model(setup);
     engine.points.tells_all.set(setup.reads_from);
     engine.model.borrow_mut().spurious = if setup.spurious { Spurious::Possible } else { Spurious::Never };

@@ -1,7 +1,10 @@
 //! The data races of an execution. They do not end it: each is a class of failures, seen once an execution.
 
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
+use explorer::races::Race;
+use explorer::target::detail::Stack;
 use explorer::target::page::LISTS_RACES;
 use model::report::FailureKind;
 
@@ -31,7 +34,12 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
         let clocks = engine.races.clocks.borrow();
         let too_weak = || clocks.iter().filter(|_| known < EXPLAINED).flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
         let steps = || engine.recorder.borrow().first_taken(if are_listed(engine) { LISTED_STEPS } else { usize::MAX });
-        classes.add(&failed, || [too_weak(), engine.missed_stores()].concat(), steps);
+        classes.add(&failed, || [stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
         seen.push(failed);
     }
+}
+
+/// A line for each access, if stacks were asked for.
+fn stacks(engine: &Engine, race: &Race) -> Vec<String> {
+    engine.races.stacks.borrow().iter().flat_map(|stacks| stacks.of(race)).map(|sites| Stack(sites).to_string()).collect()
 }

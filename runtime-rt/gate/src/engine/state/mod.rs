@@ -1,12 +1,10 @@
 //! The data that the engine and its fibers hold. Nothing here knows `Engine`.
 
-pub(crate) mod call_stack;
 pub(crate) mod created_files;
 pub(crate) mod destroyed_objects;
 pub(crate) mod fault;
 pub(crate) mod fiber;
 pub(crate) mod file_calls;
-pub(crate) mod follower;
 pub(crate) mod freed;
 pub(crate) mod guide;
 pub(crate) mod habit_set;
@@ -24,4 +22,5 @@ pub(crate) mod spinning;
 pub(crate) mod supplies;
 pub(crate) mod thread_name;
 pub(crate) mod timer_table;
+pub(crate) mod tracing;
 pub(crate) mod unmodeled_use;

@@ -1,4 +1,4 @@
-//! A thread's call stack in a directed run: its hash, and the records of the activations that the trace does not have yet.
+//! A thread's call stack: its sites, its hash, and the records of the activations that the trace does not have yet.
 
 use alloc::vec::Vec;
 
@@ -62,6 +62,11 @@ impl TracedStack {
     /// The site that was visited last.
     pub(crate) fn site(&self) -> Option<SiteKey> {
         self.stack.frames().last().map(|top| top.site)
+    }
+
+    /// Where the frames stand, innermost first. Within code without frames, the innermost one is that whose call led there.
+    pub(crate) fn sites(&self, is_in_frame: bool) -> Vec<SiteKey> {
+        self.stack.frames().iter().rev().filter(|frame| is_in_frame || frame.is_calling).map(|frame| frame.site).collect()
     }
 
     pub(crate) fn hash(&self) -> u64 {

@@ -73,7 +73,7 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     // A replay that starts over reports them again.
     let timers: BTreeSet<Timer> = traced.found.remarks.iter().filter_map(timer).collect();
     let ended = ended(&records, &timers, sources);
-    let stall = longest(&timers, &ended, sources);
+    let stall = longest(&timers, &ended, explored.habits & TASKS != 0, sources);
     // An async runtime waits for the timers of all tasks, those of the test among them. And a thread that is told of a timeout may go
     // wrong all by itself.
     let is_tests = |stall: &Stall| explored.habits & TASKS != 0 || (stall.owner == Owner::Caller && is_callers_own(found, &ended));
@@ -144,7 +144,7 @@ fn passes_on(later: &[Record], thread: ThreadId) -> bool {
     notifies
 }
 
-fn longest(timers: &BTreeSet<Timer>, ended: &BTreeMap<u64, Ended>, sources: &Sources<'_>) -> Option<Stall> {
+fn longest(timers: &BTreeSet<Timer>, ended: &BTreeMap<u64, Ended>, has_tasks: bool, sources: &Sources<'_>) -> Option<Stall> {
     let stalls: BTreeSet<u64> = timers.iter().filter(|timer| timer.stall > 0).map(|timer| timer.step).collect();
     let frames = |stack: &[Frame]| -> Vec<owner::Frame> {
         let frame = |&Frame { function, site, .. }: &Frame| owner::Frame {
@@ -162,12 +162,23 @@ fn longest(timers: &BTreeSet<Timer>, ended: &BTreeMap<u64, Ended>, sources: &Sou
     let crossed = timers.iter().filter(|timer| timer.since < timer.step && stalls.range(timer.since + 1..=timer.step).next().is_some());
     // A timer of the test is the one that its reader has to judge.
     let (owner, timer) = crossed.map(|timer| (owner_of(timer), timer)).max_by_key(|&(owner, timer)| (owner, timer.stall))?;
-    let Ended { thread, kind, stack, .. } = ended.get(&timer.step)?;
-    let frame = stack.iter().rfind(|frame| !sources.is_from_library(frame.function)).or(stack.last());
-    let place = frame.and_then(|frame| sources.position(frame.site)).map(|place| format!(" at {place}")).unwrap_or_default();
-    let what = if *kind == TimerKind::Sleep { "sleep" } else { "timeout" };
     let length = Duration::from_nanos(timers.iter().map(|timer| timer.stall).fold(0, u64::saturating_add));
-    Some(Stall { length, timer: format!("{thread}'s {what}{place}"), owner })
+    Some(Stall { length, timer: named(ended.get(&timer.step)?, has_tasks, sources), owner })
+}
+
+/// A timer, at the innermost line that the user has written.
+fn named(Ended { thread, kind, stack, .. }: &Ended, has_tasks: bool, sources: &Sources<'_>) -> String {
+    let is_in_dependency = |frame: &Frame| {
+        let file = sources.position(frame.site).and_then(|place| place.split(':').next());
+        file.is_some_and(|file| model::rust::is_source(file) && !model::rust::is_in_workspace(file))
+    };
+    // The runtime waits for the earliest timer of any task, so its stack shows none of them.
+    if has_tasks && *kind == TimerKind::Timeout && stack.last().is_some_and(is_in_dependency) {
+        return "an async task's sleep or timeout".to_owned();
+    }
+    let frame = stack.iter().rfind(|frame| !sources.is_from_library(frame.function) && !is_in_dependency(frame)).or(stack.last());
+    let place = frame.and_then(|frame| sources.position(frame.site)).map(|place| format!(" at {place}")).unwrap_or_default();
+    format!("{thread}'s {}{place}", if *kind == TimerKind::Sleep { "sleep" } else { "timeout" })
 }
 
 impl std::fmt::Display for Stall {

@@ -77,6 +77,11 @@ impl Claims {
         self.claims.keys().map(|leaf| &leaf.name)
     }
 
+    /// The variables through which the data is reached, each with its mutex.
+    pub(super) fn guarded(&self) -> BTreeSet<[&Name; 2]> {
+        self.claims.values().flatten().map(|claim| [&claim.owner, &claim.mutex]).collect()
+    }
+
     /// An access that holds none of the mutexes which could cover its data.
     pub(super) fn uncovered(&self, compared: &Compared<'_>) -> Option<Refusal> {
         let after = &compared.after.version;

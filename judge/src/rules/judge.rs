@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::coverage::Claims;
-use super::{concurrency, declarations, foreign, order, owner, waits};
+use super::{concurrency, declarations, foreign, order, owner, templates, waits};
 use crate::code::Linked;
 use crate::compared::{Compared, Edit};
 use crate::flow::site::{Act, Frame};
@@ -16,6 +16,7 @@ pub struct Judge<'u> {
     compared: Compared<'u>,
     claims: Claims,
     unemitted: Option<BTreeSet<String>>,
+    in_template: Option<Refusal>,
 }
 
 impl<'u> Judge<'u> {
@@ -25,7 +26,8 @@ impl<'u> Judge<'u> {
     pub fn new(units: [&[Linked<'u>]; 2], is_project: &dyn Fn(&str) -> bool, edits: &[Edit<'_>], witness: &'u Witness) -> Self {
         let compared = Compared::new(units, is_project, edits, witness);
         let claims = Claims::of(&compared);
-        Self { unemitted: unemitted::templates(&compared, edits, claims.data()), claims, compared }
+        let in_template = templates::uncovered(&compared, edits, &claims.guarded());
+        Self { unemitted: unemitted::templates(&compared, edits, claims.data()), in_template, claims, compared }
     }
 
     /// Whether functions that the compiler left out may use the data or the mutex. They are judged once both builds are compiled with
@@ -46,7 +48,7 @@ impl<'u> Judge<'u> {
         rules
             .iter()
             .filter_map(|rule| rule(&self.compared))
-            .chain(self.claims.uncovered(&self.compared).or_else(|| waits::check(&self.compared)))
+            .chain(self.claims.uncovered(&self.compared).or_else(|| self.in_template.clone()).or_else(|| waits::check(&self.compared)))
             .collect()
     }
 

@@ -6,6 +6,7 @@ mod declarations;
 mod foreign;
 mod order;
 mod owner;
+mod templates;
 mod waits;
 
 mod judge;

@@ -21,6 +21,14 @@ fn coverage_reaches_members_of_a_template_that_nothing_calls() {
 }
 
 #[test]
+fn coverage_reaches_a_function_template_that_nothing_calls() {
+    let sandbox = built("atomfix c++ -g -pthread journal.cpp -o app");
+    let add = ("journal.cpp", "{ entries_ += 1;", "{ std::lock_guard<std::mutex> hold(mutex_); entries_ += 1;");
+    refuses(&sandbox, &[add], &["coverage: ", "at journal.cpp:9 (Journal::add_all)"]);
+    accepts(&sandbox, &[add, ("journal.cpp", "{ entries_ += range", "{ std::lock_guard<std::mutex> hold(mutex_); entries_ += range")]);
+}
+
+#[test]
 fn coverage_spares_the_initializer_of_a_global() {
     let sandbox = built("atomfix c++ -g -pthread table.cpp -o app");
     let guard = "  std::lock_guard<std::mutex> hold(mutex);\n";

@@ -7,6 +7,7 @@
 #include <numeric>
 #include <random>
 #include <string>
+#include <thread>
 #include <unordered_map>
 #include <vector>
 
@@ -46,6 +47,8 @@ static long measure_shapes(std::mt19937 &random) {
 }
 
 int main() {
+  // The race detector records nothing before the first thread is created.
+  std::thread([] {}).join();
   std::mt19937 random;
   long sum = 0;
   for (int round = 0; round < 20; round++) sum += count_words(random) + sort_and_index(random) + measure_shapes(random);

@@ -1,4 +1,5 @@
 /* One thread that fills and searches a hash table with chains, and runs a sieve. */
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +40,13 @@ static long count_primes(void) {
   return primes;
 }
 
+static void *idle(void *unused) { return unused; }
+
 int main(void) {
+  /* The race detector records nothing before the first thread is created. */
+  pthread_t other;
+  pthread_create(&other, NULL, idle, NULL);
+  pthread_join(other, NULL);
   long sum = 0;
   for (unsigned round = 0; round < 20; round++) sum += count_keys(round) + count_primes();
   printf("%ld\n", sum);

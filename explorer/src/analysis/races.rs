@@ -196,11 +196,12 @@ impl Races {
             let bytes = covered(range, granule);
             let past = self.memory.at(granule);
             let new = Past::new(party, time, bytes);
-            // Most memory is one thread's. An entry for the same bytes is then renewed in place, and nothing else changes.
+            // Most memory is one thread's. An entry for the same bytes is then renewed in place, and one of the same loop grows.
+            let is_same = |past: &Past| past.is_like(new) && (past.bytes == bytes || (past.site, past.time) == (new.site, time));
             if past.iter().all(|past| past.thread == new.thread)
-                && let Some(same) = past.iter_mut().find(|past| past.is_like(new) && past.bytes == bytes)
+                && let Some(same) = past.iter_mut().find(|past| is_same(past))
             {
-                *same = new;
+                *same = Past { bytes: same.bytes | bytes, ..new };
                 continue;
             }
             race = race.or_else(|| clash(past, bytes, party, clock));

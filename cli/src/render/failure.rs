@@ -4,7 +4,7 @@ use driver::check::{CheckedBuild, Critical, Interleaving, Step, Unprotected};
 use driver::wording::pasted;
 use explorer::target::found::ENDS;
 use explorer::target::watch::Ending;
-use model::report::{Build, Failure};
+use model::report::{Build, Failure, FailureKind};
 
 use super::Detail;
 use super::excerpt::excerpt;
@@ -26,7 +26,7 @@ pub(super) fn long(build: &CheckedBuild, index: usize, detail: Detail) -> String
 pub(super) fn explained(build: &CheckedBuild, index: usize, detail: Detail) -> String {
     let (failure, diagnosis) = (&build.result.failures[index], &build.diagnoses[index]);
     let pairs = diagnosis.interleavings.as_deref().unwrap_or_default();
-    let mut labels = vec![(diagnosis.location.as_str(), "fails here".to_owned())];
+    let mut labels = vec![(diagnosis.location.as_str(), place_label(failure.kind).to_owned())];
     for (number, step) in (1..).zip(pairs.iter().take(1).flat_map(|pair| [&pair.first, &pair.remote, &pair.second])) {
         labels.extend(step.position.as_deref().map(|position| (position, format!("({number}) {}", action(step)))));
     }
@@ -51,6 +51,11 @@ pub(super) fn explained(build: &CheckedBuild, index: usize, detail: Detail) -> S
     lines.extend(diagnosis.critical.as_ref().map(critical));
     let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
     heading(build, index) + &excerpt(&build.files, &labels) + &lines
+}
+
+/// What the place of a failure is. An exit status has none of its own.
+pub(super) fn place_label(kind: FailureKind) -> &'static str {
+    if kind == FailureKind::ExitStatus { "last access before the program ends" } else { "fails here" }
 }
 
 fn heading(CheckedBuild { result, explored, diagnoses, .. }: &CheckedBuild, index: usize) -> String {

@@ -25,7 +25,7 @@ pub(crate) fn show(replayed: &Replayed, detail: Detail) {
     }
     if let Verdict::Reproduced(failure) | Verdict::Different(failure) = &replayed.verdict {
         text += &format!("\nfailure: {}: {}\n  at {}\n", failure.kind, failure.message, failure.location);
-        text += &excerpt(&replayed.files, &[(&failure.location, "fails here".to_owned())]);
+        text += &excerpt(&replayed.files, &[(&failure.location, super::failure::place_label(failure.kind).to_owned())]);
         text.extend(failure.details.iter().map(|line| format!("  {line}\n")));
     }
     print!("{}", relative(&readable(&format!("{text}\n{}", abridged(&replayed.timeline, replayed.critical, detail.room(ROWS_SHOWN))))));

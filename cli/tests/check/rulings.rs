@@ -60,6 +60,24 @@ fn a_failure_that_discovers_its_shared_memory_replays() {
 }
 
 #[test]
+fn a_test_that_expects_time_to_pass_does_not_fail_and_its_bugs_are_still_found() {
+    let source = "#include <assert.h>\n#include <pthread.h>\n#include <time.h>\nstatic volatile int count;\n\
+                  static long now(void) { struct timespec t; clock_gettime(CLOCK_MONOTONIC, &t); return t.tv_sec * 1000000000 + t.tv_nsec; }\n\
+                  static void *add(void *unused) { count++; return unused; }\n\
+                  int main(int words, char **word) {\n  pthread_t thread;\n  long begin = now();\n  pthread_create(&thread, 0, add, 0);\n  \
+                  if (words > 1) add(word);\n  pthread_join(thread, 0);\n  assert(begin < now());\n  assert(count == words);\n}\n";
+    let sandbox = compiled(source);
+    expect(&sandbox, "", 0, &["TIMING", "only if no time passes between two readings of the clock"]);
+    expect(&sandbox, "racy", 1, &["FAIL", "count == words"]);
+}
+
+#[test]
+fn an_exit_status_is_not_blamed_on_the_last_access() {
+    let sandbox = compiled("static volatile int status = 1;\nint main(void) { return status; }\n");
+    sandbox.shell("atomfix check ./app").has(1, &["^ last access before the program ends"]);
+}
+
+#[test]
 fn races_are_listed_with_their_stacks_and_fail_only_on_request() {
     let sandbox = built("racy.c", &[]);
     let texts = ["PASS", "data race on hits", "in count at racy.c:15", "in work at racy.c:23", "in main at racy.c:42", "; 1 data race"];

@@ -147,6 +147,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let is_explained = is_replayed && depth == Depth::Cause;
         let stall = match (is_explained && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
             Some(Ok(Needs::Stall(Some(stall)))) => Some(format!("timing: in this schedule {stall}")),
+            Some(Ok(Needs::StillClock)) => Some("timing: in this schedule no time passes between two readings of the clock".to_owned()),
             _ => None,
         };
         let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);

@@ -34,7 +34,8 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
         (Ruling::Bug, Needs::Stall(Some(stall))) => format!("{what}, if {stall}, which belongs to the code under test"),
         (Ruling::Bug, _) => what,
         (Ruling::Timing, Needs::Stall(Some(stall))) => format!("only if {stall}: {what}"),
-        (Ruling::Timing, _) => format!("only if a sleep or a timeout ends early: {what}"),
+        (Ruling::Timing, Needs::StillClock) => format!("only if no time passes between two readings of the clock: {what}"),
+        (Ruling::Timing, _) => format!("only if a thread stalls for 10 ms or more: {what}"),
         (Ruling::InStep, _) => format!("only if threads keep in step for ever: {what}"),
         (Ruling::Doubtful(doubt), _) => format!("{}: {what}", doubted(doubt)),
     }

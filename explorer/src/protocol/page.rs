@@ -413,6 +413,8 @@ pub const HUNG: u64 = 1 << 43;
 pub const ENDED_AT_LONG: u64 = 1 << 44;
 /// A further bit: a thread has slept or waited with a timeout while another one lived.
 pub const TIMERS: u64 = 1 << 45;
+/// A further bit: the program read one instant twice, on the machine whose steps take no time.
+pub const STILL_CLOCK: u64 = 1 << 46;
 
 #[cfg(test)]
 mod tests {

@@ -6,6 +6,7 @@
 //! | only timers of the code under test, and is a crash, a misuse or a permanent hang | a bug |
 //! | a timer that the code under test runs for its caller, and is a memory error, a misuse or a relock | a bug |
 //! | a longer stall across a sleep or a timeout of the test | a matter of timing |
+//! | a clock that stands still over steps | a matter of timing |
 
 use std::time::Duration;
 
@@ -61,6 +62,8 @@ pub(crate) enum Needs {
     Little,
     /// A longer one; `None` if no single timer accounts for it.
     Stall(Option<Stall>),
+    /// Steps that take no time at all.
+    StillClock,
     /// There was no time to find out.
     Unknown,
 }
@@ -147,11 +150,11 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
             (Escape::Yes, _) => return Ruling::InStep,
             (Escape::Unknown, _) => return Ruling::Doubtful(Doubt::MayBeLeft),
             (Escape::No, Needs::Unknown) => return Ruling::Doubtful(Doubt::MayBeTiming),
-            (Escape::No, Needs::Stall(_)) if *replay == Replay::Differs => return Ruling::Doubtful(Doubt::NotRepeated),
+            (Escape::No, Needs::Stall(_) | Needs::StillClock) if *replay == Replay::Differs => return Ruling::Doubtful(Doubt::NotRepeated),
             (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::CodeUnderTest && is_fatal(*kind) => {}
             // A test that is told of a timeout which it does not expect may crash or hang by itself.
             (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::Caller && is_seen => {}
-            (Escape::No, Needs::Stall(_)) => return Ruling::Timing,
+            (Escape::No, Needs::Stall(_) | Needs::StillClock) => return Ruling::Timing,
             (Escape::No, Needs::Little) => {}
         }
     }

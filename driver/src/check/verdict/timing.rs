@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use explorer::target::detail::{Remark, Timer};
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, TASKS, TIMELY, TIMERS};
+use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, STILL_CLOCK, TASKS, TIMELY, TIMERS};
 use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
+use model::report::FailureKind;
 use model::trace::Record;
 
 use super::judge::{Needs, Replay, Stall};
@@ -58,7 +59,11 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
         return Ok(if explored.notes & (TIMERS | Note::LateTime.bit()) == 0 { Needs::Little } else { Needs::Stall(None) });
     }
     if !is_timed(explored, found) {
-        return Ok(Needs::Little);
+        // Its steps took no time. A result that is computed from the clock counts only if it comes again where they take some.
+        let is_result =
+            matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus | FailureKind::OutputMismatch | FailureKind::Signal);
+        let is_still = is_result && explored.notes & STILL_CLOCK != 0 && replay(task, explored, found, IDLE)? == Replay::Differs;
+        return Ok(if is_still { Needs::StillClock } else { Needs::Little });
     }
     for machine in [BUSY, IDLE] {
         match replay(task, explored, found, machine)? {

@@ -4,7 +4,7 @@
 //! threads go round until it has, and by reading the processor's clock. Work itself takes none.
 //! Not handled: clocks of other processes, which say what this one's does; sleeping by a clock of work, which is by the world's.
 
-use explorer::target::page::{CLOCK_READS, Note};
+use explorer::target::page::{CLOCK_READS, Note, STILL_CLOCK};
 use model::ids::ThreadId;
 
 use crate::engine::host::control;
@@ -88,6 +88,9 @@ fn pass_while_polled(engine: &Engine) {
     let mut model = engine.model.borrow_mut();
     let (instant, reads) = engine.unseen.clock_reads.get();
     let reads = if instant == model.now().0 { reads + 1 } else { 1 };
+    if reads > 1 && !model.is_timely() {
+        control::note_bit(STILL_CLOCK);
+    }
     if reads > if model.is_alone() { MANY_ALONE } else { MANY } {
         if !model.is_last() {
             control::note(Note::LateTime);

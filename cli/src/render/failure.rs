@@ -53,9 +53,9 @@ pub(super) fn explained(build: &CheckedBuild, index: usize, detail: Detail) -> S
     heading(build, index) + &excerpt(&build.files, &labels) + &lines
 }
 
-/// What the place of a failure is. An exit status has none of its own.
+/// What the place of a failure is. That of an exit status is the call of `exit`, or the last access before `main` returns.
 pub(super) fn place_label(kind: FailureKind) -> &'static str {
-    if kind == FailureKind::ExitStatus { "last access before the program ends" } else { "fails here" }
+    if kind == FailureKind::ExitStatus { "last known place before the program ends" } else { "fails here" }
 }
 
 fn heading(CheckedBuild { result, explored, diagnoses, .. }: &CheckedBuild, index: usize) -> String {

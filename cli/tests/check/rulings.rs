@@ -74,7 +74,7 @@ fn a_test_that_expects_time_to_pass_does_not_fail_and_its_bugs_are_still_found()
 #[test]
 fn an_exit_status_is_not_blamed_on_the_last_access() {
     let sandbox = compiled("static volatile int status = 1;\nint main(void) { return status; }\n");
-    sandbox.shell("atomfix check ./app").has(1, &["^ last access before the program ends"]);
+    sandbox.shell("atomfix check ./app").has(1, &["^ last known place before the program ends"]);
 }
 
 #[test]

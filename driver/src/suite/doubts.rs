@@ -11,6 +11,7 @@ use explorer::target::watch::Explored;
 use model::prediction::direction::LONG_STEPS;
 use model::report::FailureKind;
 
+use super::searches::Length;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
@@ -112,17 +113,27 @@ pub(super) fn gather(
 }
 
 fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Baseline, Failure> {
-    let only_fails = |name, executions| {
-        let counts = exploration::run(&Task { setup: &sampling(task.setup, name, executions), ..*task })?.counts;
-        Ok::<_, Failure>(counts.failed > 0 && counts.failed == counts.schedules)
-    };
+    let sample = |name, executions| exploration::run(&Task { setup: &sampling(task.setup, name, executions), ..*task });
+    let only_fails = |run: &Explored| run.counts.failed > 0 && run.counts.failed == run.counts.schedules;
+    let default = || sample(Name::Pairs, 1);
     Ok(match first {
         // A failing run may clear away what made it fail.
-        First::Passed if only_fails(Name::Pairs, 1)? && only_fails(Name::Pairs, 1)? => Baseline::Spoiled,
-        // The first run may only have been cut short. Nearly every random schedule of a stress test can fail for a real bug.
-        First::DidNotPass if plain::would_show(found) && only_fails(Name::Pairs, 1)? && only_fails(Name::Pos, SAMPLES)? => {
-            Baseline::AllFail
+        First::Passed if only_fails(&default()?) && only_fails(&default()?) => Baseline::Spoiled,
+        // The first run may only have been cut short. Every random schedule of a stress test can fail for a real bug.
+        First::DidNotPass if plain::would_show(found) => {
+            let whole = default()?;
+            let all_fail = only_fails(&whole) && !passes_without_preemption(task, &whole)? && only_fails(&sample(Name::Pos, SAMPLES)?);
+            if all_fail { Baseline::AllFail } else { Baseline::Passes }
         }
         _ => Baseline::Passes,
     })
+}
+
+/// Whether the test passes if each thread runs until it waits. No sampler tries that in a long test: they all go on as a random walk.
+fn passes_without_preemption(task: &Task<'_>, fair: &Explored) -> Result<bool, Failure> {
+    // This schedule may starve a thread for ever.
+    let steps = MostSteps::Number(Length::Takes(fair.steps, fair.time).limit());
+    let setup = Setup { steps, replay: Some(Vec::new()), ..sampling(task.setup, Name::DepthFirst, 1) };
+    let run = exploration::run(&Task { setup: &setup, ..*task })?;
+    Ok(run.counts.schedules > exploration::cut(&run) && run.found.failures.is_empty())
 }

@@ -48,7 +48,7 @@ impl Length {
         matches!(self, Self::Short | Self::Ordinary)
     }
 
-    fn limit(self) -> u64 {
+    pub(super) fn limit(self) -> u64 {
         match self {
             Self::Short | Self::Ordinary => MOST_STEPS,
             Self::Takes(steps, _) => MOST_STEPS.max(steps.saturating_mul(ENDLESS)),

@@ -5,11 +5,11 @@
 mod options;
 
 mod discovery;
-mod doubts;
 mod fixtures;
 mod searches;
 mod suppressions;
 
+mod doubts;
 mod races;
 
 mod aims;

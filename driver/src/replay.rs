@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::C11;
+use explorer::target::page::{C11, SHOWS_OUTPUT};
 use explorer::target::process::Program as Process;
 use explorer::target::setup::{Debug, Setup};
 use explorer::target::watch::{Explored, Limits};
@@ -153,7 +153,7 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
     let setup = setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?;
     let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
     let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, observer };
-    let explored = exploration::run(&task)?;
+    let explored = exploration::run(&Task { setup: &Setup { habits: setup.habits | SHOWS_OUTPUT, ..setup.clone() }, ..task })?;
     if let (Age::OfAnotherBuild, Some(divergence)) = (age, &explored.found.divergence) {
         let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));
         return Err(stale(options, &program, &where_to));

@@ -29,6 +29,40 @@ fn a_test_that_crashes_at_a_timeout_of_its_own_request_shows_no_bug() {
     expect(&sandbox, "frees", 0, &["TIMING", "use-after-free"]);
 }
 
+/// A sandbox in which `app` tests a static library.
+fn alarms(flags: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.write("alarms.c", include_str!("../verdicts/alarms.c"));
+    sandbox.write("test.c", include_str!("../verdicts/alarms_test.c"));
+    let library = format!("atomfix cc -g {flags} -c alarms.c && ar rc libalarms.a alarms.o");
+    sandbox.shell(&format!("{library} && atomfix cc -g -pthread test.c libalarms.a -o app")).has(0, &[]);
+    sandbox
+}
+
+#[test]
+fn a_sleep_of_the_test_hides_no_bug_of_a_library() {
+    let (buggy, fixed) = (alarms(""), alarms("-DFIXED"));
+    expect(&buggy, "closes", 1, &["t1 of the library misses a signal and waits at alarms.c:24"]);
+    expect(&buggy, "cancels", 1, &["use-after-free at alarms.c:19", "which belongs to the code under test"]);
+    buggy.shell("for file in app.atomfix/tests/*/*.schedule; do atomfix replay $file | grep '^reproduced'; done").has(0, &[]);
+    expect(&fixed, "closes", 0, &["PASS"]);
+    expect(&fixed, "cancels", 0, &["TIMING", "assert at test.c:36"]);
+}
+
+#[test]
+fn what_a_test_does_after_it_has_noticed_a_timeout_shows_no_bug() {
+    expect(&alarms("-DFIXED"), "ignores", 0, &["TIMING"]);
+}
+
+#[test]
+fn a_replay_shows_the_output_that_a_report_leaves_out() {
+    let sandbox = compiled("#include <stdio.h>\nint main(void) { for (int n = 0; n < 30; n++) printf(\"line %d.\\n\", n); return 1; }\n");
+    let said = sandbox.shell("atomfix check ./app").has(1, &["earlier output is left out", "output: line 20."]);
+    assert!(!said.out.contains("line 19."), "{}", said.out);
+    let said = sandbox.atomfix(&["replay", &sandbox.schedules()[0]]).has(1, &["output: line 0.", "output: line 29."]);
+    assert!(!said.out.contains("left out"), "{}", said.out);
+}
+
 #[test]
 fn time_passes_for_a_thread_that_polls_the_clock() {
     let sandbox = built("timers.c", &[]);
@@ -101,6 +135,32 @@ fn a_late_race_has_both_stacks_and_is_suppressed_by_a_caller() {
     sandbox.write("known", "race:^report$\n");
     let said = sandbox.shell("TSAN_OPTIONS=suppressions=known atomfix test ./app --timeout 8").has(0, &["PASS"]);
     assert!(!said.out.contains("data race"), "{}", said.out);
+}
+
+#[test]
+fn the_stacks_of_a_race_follow_calls_into_other_files_and_through_pointers() {
+    let sandbox = Sandbox::new();
+    sandbox.write("count.c", "int total;\nvoid prepare(void) { getpid(); }\nvoid add(void) { total++; }\n");
+    let main = "#include <pthread.h>\nvoid prepare(void), add(void);\nstatic void step(void) { prepare(); add(); }\n\
+                static void (*volatile next)(void) = step;\nstatic void *work(void *unused) { next(); return unused; }\n\
+                int main(void) { pthread_t t[2]; for (int n = 0; n < 4; n++) n < 2 ? pthread_create(t + n, 0, work, 0) : pthread_join(t[n - 2], 0); }\n";
+    sandbox.write("main.c", main);
+    sandbox.shell("atomfix cc -g -include unistd.h -pthread main.c count.c -o app && atomfix test ./app --json out.json").has(0, &[]);
+    let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+    for access in [0, 1].map(|side| &report["tests"][0]["races"][0]["accesses"][side]) {
+        let functions: Vec<&Value> = access["stack"].as_array().expect("frames").iter().map(|frame| &frame["function"]).collect();
+        assert_eq!(functions, ["add", "step", "work"]);
+    }
+}
+
+#[test]
+fn a_race_that_only_rare_schedules_show_is_listed() {
+    // The second write needs the threads to take six steps in turn.
+    let source = "#include <pthread.h>\nstatic _Atomic int progress;\nstatic volatile int rare;\n\
+                  static void *work(void *unused) { for (int n = 0; n < 8; n++) progress++; rare = 1; return unused; }\n\
+                  int main(void) {\n  pthread_t thread;\n  pthread_create(&thread, 0, work, 0);\n  int exact = 0;\n  \
+                  for (int n = 1; n <= 3; n++) exact += progress == n;\n  if (exact == 3) rare = 2;\n  pthread_join(thread, 0);\n}\n";
+    expect(&compiled(source), "", 0, &["PASS", "data race on rare"]);
 }
 
 #[test]

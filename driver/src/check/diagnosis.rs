@@ -146,7 +146,10 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let is_replayed = n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !(task.limits.stop)();
         let is_explained = is_replayed && depth == Depth::Cause;
         let stall = match (is_explained && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
-            Some(Ok(Needs::Stall(Some(stall)))) => Some(format!("timing: in this schedule {stall}")),
+            Some(Ok(Needs::Stall(Some(stall)))) => {
+                let missed = stall.missed_signal.as_ref().map(|missed| format!("; {missed}")).unwrap_or_default();
+                Some(format!("timing: in this schedule {stall}{missed}"))
+            }
             Some(Ok(Needs::StillClock)) => Some("timing: in this schedule no time passes between two readings of the clock".to_owned()),
             _ => None,
         };

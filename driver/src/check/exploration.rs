@@ -9,9 +9,9 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OTHER_TASKS, OUT_OF_SIGHT, TASKS, UNFOLLOWED};
+use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, IDLE, NOTES, OTHER_TASKS, OUT_OF_SIGHT, TASKS, UNFOLLOWED};
 use explorer::target::setup::{Driver, MostSteps, Sequel, Setup};
-use explorer::target::watch::{self, Ending, Explored};
+use explorer::target::watch::{self, Ending, Explored, Limits};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
 use model::plan::{Action, Operation};
@@ -92,6 +92,8 @@ pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure>
     match &explored.ending {
         Ending::Ended => Ok(explored),
         Ending::Died(_) | Ending::Stuck if !explored.found.failures.is_empty() || explored.timed_out => Ok(explored),
+        // A later execution of a program that crashes may overwrite the engine's memory.
+        Ending::Broken(_) if fails(&explored) => Ok(explored),
         Ending::NeverBegan(_) | Ending::Died(_) | Ending::Broken(_) if let Some(bytes) = getrlimit(Resource::As).current => {
             let what = format!("{name}: exploration failed under an address space limit of {} MiB (`ulimit -v`)", bytes >> 20);
             Err(Failure::usage(what, "lift it with `ulimit -v unlimited`: `check` reserves up to terabytes, but touches little of them"))
@@ -112,6 +114,17 @@ pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure>
         Ending::Unable(Unable { why, help }) => Err(Failure::usage(format!("{name}: {why}"), help)),
         Ending::Broken(message) => Err(Failure::internal(format!("{name}: the engine failed: {message}"))),
     }
+}
+
+/// Whether the test passes if each thread runs until it waits. No sampler tries that in a long test: they all go on as a random walk.
+pub(crate) fn passes_without_preemption(task: &Task<'_>, fair: &Explored) -> Result<bool, Failure> {
+    // This schedule may starve a thread for ever.
+    const LEAST_STEPS: u64 = 400_000;
+    let steps = LEAST_STEPS.max((fair.steps / fair.counts.schedules.max(1)).saturating_mul(20));
+    let unpreempted = replaying(Vec::new(), None, task.setup.habits | IDLE);
+    let setup = Setup { steps: MostSteps::Number(steps), threads: fair.threads, ..unpreempted };
+    let run = run(&Task { setup: &setup, ..*task })?;
+    Ok(run.counts.schedules > cut(&run) && run.found.failures.is_empty())
 }
 
 /// What came of an exploration.
@@ -157,7 +170,12 @@ pub(crate) fn conclude(task: &Task<'_>, explored: &Explored, sources: &Sources<'
 pub(super) fn conclude_as(task: &Task<'_>, strategy: String, explored: &Explored, sources: &Sources<'_>) -> Result<Concluded, Failure> {
     const PLAIN_RUN: Duration = Duration::from_secs(1);
     let mut concluded = conclude_in(&schedules(task)?, task, strategy, explored, sources);
-    if task.gated.build == Build::Original && plain::always_fails(task, explored) && plain::runs(task, PLAIN_RUN) == Plain::Pass {
+    let brief = Task { limits: Limits { whole: Some(PLAIN_RUN), ..task.limits }, ..*task };
+    if task.gated.build == Build::Original
+        && plain::always_fails(task, explored)
+        && plain::runs(task, PLAIN_RUN) == Plain::Pass
+        && !passes_without_preemption(&brief, explored).unwrap_or(false)
+    {
         concluded.result.notes.insert(0, plain::SUSPECT.to_owned());
     }
     Ok(concluded)

@@ -21,7 +21,7 @@ const RUNS: u64 = 64;
 pub(super) struct Aims {
     races: Vec<[SiteKey; 2]>,
     /// How long one execution took under the detector.
-    execution: Duration,
+    pub(super) execution: Duration,
 }
 
 impl Aims {

@@ -11,7 +11,6 @@ use explorer::target::watch::Explored;
 use model::prediction::direction::LONG_STEPS;
 use model::report::FailureKind;
 
-use super::searches::Length;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
@@ -122,18 +121,10 @@ fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Basel
         // The first run may only have been cut short. Every random schedule of a stress test can fail for a real bug.
         First::DidNotPass if plain::would_show(found) => {
             let whole = default()?;
-            let all_fail = only_fails(&whole) && !passes_without_preemption(task, &whole)? && only_fails(&sample(Name::Pos, SAMPLES)?);
+            let all_fail =
+                only_fails(&whole) && !exploration::passes_without_preemption(task, &whole)? && only_fails(&sample(Name::Pos, SAMPLES)?);
             if all_fail { Baseline::AllFail } else { Baseline::Passes }
         }
         _ => Baseline::Passes,
     })
-}
-
-/// Whether the test passes if each thread runs until it waits. No sampler tries that in a long test: they all go on as a random walk.
-fn passes_without_preemption(task: &Task<'_>, fair: &Explored) -> Result<bool, Failure> {
-    // This schedule may starve a thread for ever.
-    let steps = MostSteps::Number(Length::Takes(fair.steps, fair.time).limit());
-    let setup = Setup { steps, replay: Some(Vec::new()), ..sampling(task.setup, Name::DepthFirst, 1) };
-    let run = exploration::run(&Task { setup: &setup, ..*task })?;
-    Ok(run.counts.schedules > exploration::cut(&run) && run.found.failures.is_empty())
 }

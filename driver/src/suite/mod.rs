@@ -6,7 +6,9 @@ mod options;
 
 mod discovery;
 mod fixtures;
+mod program;
 mod searches;
+mod stored;
 mod suppressions;
 
 mod doubts;
@@ -14,6 +16,7 @@ mod races;
 
 mod aims;
 mod inversions;
+mod stalls;
 
 mod outcome;
 

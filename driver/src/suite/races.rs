@@ -99,6 +99,11 @@ pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
     }
 }
 
+/// Whether a failure is one of these races.
+pub(super) fn is_among(found: &FoundFailure, known: &[Race], sources: &Sources<'_>) -> bool {
+    described(found, sources).is_some_and(|race| known.iter().any(|known| known.places() == race.places()))
+}
+
 /// The distinct races among the failures of a search. Those that are suppressed are taken out of it.
 pub(super) fn of(
     task: &Task<'_>,

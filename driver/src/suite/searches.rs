@@ -48,7 +48,7 @@ impl Length {
         matches!(self, Self::Short | Self::Ordinary)
     }
 
-    pub(super) fn limit(self) -> u64 {
+    fn limit(self) -> u64 {
         match self {
             Self::Short | Self::Ordinary => MOST_STEPS,
             Self::Takes(steps, _) => MOST_STEPS.max(steps.saturating_mul(ENDLESS)),
@@ -150,4 +150,20 @@ fn sample(task: &Task<'_>, name: Name, length: Length) -> Result<Explored, Failu
 fn run(task: &Task<'_>, name: Name, steps: MostSteps) -> Result<Explored, Failure> {
     let setup = Setup { strategy: Config { name, ..task.setup.strategy }, steps, ..task.setup.clone() };
     exploration::run(&Task { setup: &setup, ..*task })
+}
+
+/// Whether some execution came to its end.
+pub(super) fn has_ended(explored: &Explored) -> bool {
+    explored.counts.schedules > exploration::cut(explored)
+}
+
+/// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.
+pub(super) fn joined(mut earlier: Explored, mut later: Explored) -> Explored {
+    if (earlier.habits ^ later.habits) & BUSY == 0 {
+        return followed_by(&earlier, later);
+    }
+    let (kept, other) = if earlier.has_hung() && !later.has_hung() { (&earlier, &mut later) } else { (&later, &mut earlier) };
+    other.found.failures.clear();
+    other.habits = kept.habits;
+    followed_by(&earlier, later)
 }

@@ -18,8 +18,9 @@ use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::portable::Portable;
+use super::program::Program;
 use super::reports;
-use super::trial::{Program, Trial, Trials};
+use super::trial::{Trial, Trials};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::build::gated::Subject;
@@ -218,7 +219,7 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         round(options, trials, end, record, |trial, share| {
             trial.advance(|trial| match share.max(LEAST_SEARCH) {
                 _ if left().is_zero() => Ok(None),
-                time if is_last => trial.search(time, is_divided.into()),
+                time if is_last => trial.search_last(time, is_divided.into()),
                 time => trial.search_first(time),
             })
         })

@@ -1,57 +1,47 @@
 //! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, the race detector, and then searches.
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::detail::Exited;
-use explorer::target::found::FoundFailure;
-use explorer::target::page::{BUSY, LATE_WAKE_UPS, Note, REUSES_THREADS, TASKS, TIMELY, TIMERS};
+use explorer::target::page::{LATE_WAKE_UPS, Note, REUSES_THREADS, TASKS, TIMELY, TIMERS};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
-use model::ids::fnv1a;
 use model::report::{Estimate, FailureKind};
 
 use super::aims::Aims;
-use super::discovery::{Case, SKIP_STATUS};
+use super::discovery::Case;
 use super::doubts::{self, First, Origin};
 use super::inversions::{self, Inversion};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
+use super::program::Program;
 use super::races::{self, Race};
-use super::searches::{self, Length};
+use super::searches::{self, Length, has_ended, joined};
 use super::suppressions::Suppressions;
 use super::wording;
-use crate::base::error::Failure;
+use super::{stalls, stored};
+use crate::base::error::{Cause, Failure};
 use crate::base::wording::{readable, unknown_runtime};
-use crate::build::gated::{Gated, Subject};
-use crate::build::sources::{LastRead, Sources};
+use crate::build::sources::Sources;
 use crate::check::diagnosis::Depth;
 use crate::check::exploration::{self, Task, fails, is_failure};
-use crate::check::sequence::followed_by;
-use crate::check::verdict::{Policy, Ruling, is_seen, rule};
+use crate::check::verdict::{Needs, Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
-use crate::replay;
 
 /// The schedules that run under the race detector before a search, if races are only listed.
 const RACE_RUNS: u64 = 16;
+/// Those that follow the search, within this part of its time.
+const LATER_RACE_RUNS: u64 = 512;
+const LATER_RACE_PART: u32 = 5;
 /// A run under the detector takes up to so many times as long as a test's first run.
 const DETECTOR_COST: u32 = 4;
 /// A run that confirms or explains a failure gets this time even when none is left.
 const LEAST_RUN: Duration = Duration::from_secs(1);
 /// The least claim to more time: an estimate that nothing new will appear is no proof.
 const LEAST_WEIGHT: f64 = 0.05;
-
-/// A test program, built with the gate.
-pub(super) struct Program {
-    pub(super) subject: Subject,
-    pub(super) gated: Gated,
-    /// The same for all programs of a suite.
-    pub(super) last_read: Arc<LastRead>,
-}
 
 pub(super) struct Trial<'a> {
     options: &'a Options,
@@ -61,6 +51,8 @@ pub(super) struct Trial<'a> {
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
     first: First,
+    /// Why the engine did not survive that run, which rules out a pass.
+    lost: Option<String>,
     /// How many threads its first run had. Searches prepare as many, and need not start over for more.
     threads: u64,
     pub(super) length: Length,
@@ -68,16 +60,22 @@ pub(super) struct Trial<'a> {
     searched: Option<Portable<Explored>>,
     /// Its runs under the race detector, if one came to its end. They count if no search has time for that.
     detected: Option<Portable<Explored>>,
+    /// How long one of those took.
+    execution: Option<Duration>,
     /// The chance that a further schedule is of a new class.
     pub(super) weight: f64,
     /// A failure that needs a long stall, with its line. All searches after it are on a busy machine.
     timing: Option<(Portable<CheckedBuild>, String)>,
+    /// Whether that failure may hide one at a timer of the code under test, and no search has looked for that yet.
+    may_hide: bool,
     /// The habits that all its runs ask for.
     habits: u64,
     /// Whether a run has slept, timed out or polled a clock beside another thread.
     is_timed: bool,
     /// Whether more time would add no schedules.
     is_over: bool,
+    /// Whether all its schedules are fewer than the detector has run.
+    is_small: bool,
     races: Vec<Race>,
     inversions: Vec<Inversion>,
     /// Those that no search was aimed at yet.
@@ -101,15 +99,19 @@ impl<'a> Trial<'a> {
             spent: Duration::ZERO,
             end: None,
             first: First::DidNotPass,
+            lost: None,
             threads: 0,
             length: Length::Short,
             searched: None,
             detected: None,
+            execution: None,
             weight: 1.0,
             timing: None,
+            may_hide: false,
             habits: LATE_WAKE_UPS,
             is_timed: false,
             is_over: false,
+            is_small: false,
             races: Vec::new(),
             inversions: Vec::new(),
             aims: Aims::default(),
@@ -129,7 +131,7 @@ impl<'a> Trial<'a> {
     /// Replays the schedules that failed before, and runs the default schedule.
     pub(super) fn probe(&mut self, time: Duration) -> Judged {
         for path in std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path()) {
-            if let Some(replayed) = self.replay_stored(&path, time)?
+            if let Some(replayed) = stored::failure(&self.task(&self.setup(0), time), &path, self.options)?
                 && let Some(outcome) = self.judge(replayed, Origin::Stored, time)?
             {
                 return Ok(Some(outcome));
@@ -138,7 +140,14 @@ impl<'a> Trial<'a> {
         let setup = doubts::first_run(&self.setup(0));
         let task = self.task(&setup, time);
         // A long computation is ended in good order, so that its threads are counted.
-        let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
+        let run = match exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task }) {
+            // If the program has overwritten the engine's memory, other schedules may show the race behind that.
+            Err(failure) if failure.cause == Cause::Internal => {
+                (self.lost, self.length) = (Some(failure.what), Length::Unknown);
+                return Ok(None);
+            }
+            run => run?,
+        };
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
         self.threads = run.threads;
@@ -149,11 +158,11 @@ impl<'a> Trial<'a> {
         self.learn(&run);
         let has = |note: Note| run.notes & note.bit() != 0;
         let (status, why) = match first {
-            Some(found) if self.skips_itself(found) => (Status::Skipped, "it skips itself".to_owned()),
+            Some(found) if self.case.is_skipped_by(found) => (Status::Skipped, "it skips itself".to_owned()),
             _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
             Some(found) if is_failure(found) => {
-                let what = self.sources().resolve(&told(found));
+                let what = self.sources().resolve(&wording::told(found));
                 (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
             }
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
@@ -180,7 +189,10 @@ impl<'a> Trial<'a> {
     /// take much time to judge, and so wait until every test has been searched.
     pub(super) fn search_first(&mut self, time: Duration) -> Judged {
         if !self.is_timed {
-            return self.search(time, 0);
+            return match self.search(time, 0)? {
+                None if self.is_over => self.detect_and_finish(time / LATER_RACE_PART, 1),
+                judged => Ok(judged),
+            };
         }
         let begin = Instant::now();
         if let Some(outcome) = self.aim_at_races(time)? {
@@ -196,8 +208,32 @@ impl<'a> Trial<'a> {
         Ok(outcome)
     }
 
+    /// The last search. Some races show only in rare schedules, so the detector gets the end of this time if some of its runs fit.
+    pub(super) fn search_last(&mut self, time: Duration, round: u64) -> Judged {
+        let (begin, part) = (Instant::now(), time / LATER_RACE_PART);
+        let part = if self.execution.is_some_and(|one| one * 2 < part) { part } else { Duration::ZERO };
+        if let Some(outcome) = self.search(time.saturating_sub(part), round)? {
+            return Ok(Some(outcome));
+        }
+        self.detect_and_finish(time.saturating_sub(begin.elapsed()).max(part / 2), round + 1)
+    }
+
+    /// The detector's second turn, unless the first had more schedules than the test has. Then the verdict, if the search is over.
+    fn detect_and_finish(&mut self, time: Duration, round: u64) -> Judged {
+        let begin = Instant::now();
+        if self.execution.is_some_and(|one| one < time) && !self.is_small && !(self.options.stop)() {
+            if let Some(outcome) = self.detect(LATER_RACE_RUNS, time / 4 * 3, round)? {
+                return Ok(Some(outcome));
+            }
+            if let Some(outcome) = self.aim_at_races(time.saturating_sub(begin.elapsed()))? {
+                return Ok(Some(outcome));
+            }
+        }
+        if self.is_over { self.finish() } else { Ok(None) }
+    }
+
     /// Searches for so long.
-    pub(super) fn search(&mut self, time: Duration, round: u64) -> Judged {
+    fn search(&mut self, time: Duration, round: u64) -> Judged {
         let begin = Instant::now();
         let left = || time.saturating_sub(begin.elapsed());
         if let Some(outcome) = self.aim_at_races(time)? {
@@ -218,6 +254,9 @@ impl<'a> Trial<'a> {
                 return Ok(Some(outcome));
             }
         }
+        if let Some(outcome) = self.search_stalls((left() / 2).max(time / 10), round)? {
+            return Ok(Some(outcome));
+        }
         if (needs_busy || self.timing.is_some()) && !(self.options.stop)() {
             let (setup, was_over) = (memory::in_model(self.setup(round), self.options.memory_model), self.is_over || self.timing.is_some());
             // The search before may have taken all the time, if it was the first to meet a timer.
@@ -230,7 +269,7 @@ impl<'a> Trial<'a> {
             }
             self.is_over &= was_over;
         }
-        if self.is_over { self.finish() } else { Ok(None) }
+        Ok(None)
     }
 
     /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, up to
@@ -252,21 +291,33 @@ impl<'a> Trial<'a> {
         }
         let (listing, least) =
             if self.length.is_short() { (RACE_RUNS, whole.min(self.spent * DETECTOR_COST)) } else { (1, Duration::ZERO) };
-        let setup = races::detecting(&self.setup(0), Some(if self.options.races { RACE_RUNS.pow(3) } else { listing }));
-        let time = share.max(least).min(left);
+        let (begin, habits) = (Instant::now(), self.habits);
+        match self.detect(if self.options.races { RACE_RUNS.pow(3) } else { listing }, share.max(least).min(left), 0)? {
+            None if habits != self.habits => self.detect_races([share, whole], left.saturating_sub(begin.elapsed())),
+            judged => Ok(judged),
+        }
+    }
+
+    /// Adds the races of at most so many random schedules.
+    fn detect(&mut self, runs: u64, time: Duration, round: u64) -> Judged {
+        let setup = races::detecting(&self.setup(round), Some(runs));
         let task = self.task(&setup, time);
         let mut explored =
             exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
         if self.learn(&explored) {
-            return self.detect_races([share, whole], left.saturating_sub(explored.time));
+            return Ok(None);
         }
-        self.races = races::of(&self.confirming(&setup, time), &mut explored, &suppressions, &self.sources())?;
+        let sources = self.sources();
+        explored.found.failures.retain(|found| !races::is_among(found, &self.races, &sources));
+        self.races.extend(races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::of(self.case)?, &sources)?);
         self.aims = Aims::of(&explored);
         explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
         if fails(&explored) {
             return self.judge(explored, Origin::Search(self.first), time);
         }
-        self.detected = has_ended(&explored).then(|| explored.into());
+        if has_ended(&explored) {
+            (self.execution, self.detected) = (Some(self.aims.execution), Some(explored.into()));
+        }
         Ok(None)
     }
 
@@ -275,6 +326,24 @@ impl<'a> Trial<'a> {
         let (aims, setup) = (std::mem::take(&mut self.aims), self.setup(0));
         let failed = aims.search(&self.task(&setup, time / 3))?;
         failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
+    }
+
+    /// Once, after a failure that a timer excuses. Only a bug comes of it.
+    fn search_stalls(&mut self, time: Duration, round: u64) -> Judged {
+        if !std::mem::take(&mut self.may_hide) || (self.options.stop)() {
+            return Ok(None);
+        }
+        let setup = self.setup(round);
+        for explored in stalls::search(&self.task(&setup, time))? {
+            if self.end.is_some_and(|end| end < Instant::now()) || (self.options.stop)() {
+                break;
+            }
+            if let Some((explored, evidence)) = stalls::confirmed(&self.confirming(&setup, time), explored, self.first, &self.sources())? {
+                let checked = self.describe(explored, Status::Failed)?;
+                return Ok(Some(self.outcome(Status::Failed, wording::failure(Ruling::Bug, &evidence, &checked), Some(checked))));
+            }
+        }
+        Ok(None)
     }
 
     /// Judges a search that has failed, and keeps one that has not.
@@ -288,6 +357,7 @@ impl<'a> Trial<'a> {
             return self.judge(explored, Origin::Search(self.first), time);
         }
         self.is_over = !explored.timed_out;
+        self.is_small |= explored.found.coverage.is_some_and(|covered| covered.is_complete()) && explored.counts.schedules < RACE_RUNS;
         if let Some(Estimate::Unseen(new)) = explored.estimate {
             self.weight = new.max(LEAST_WEIGHT);
         }
@@ -300,6 +370,9 @@ impl<'a> Trial<'a> {
 
     /// The verdict on a test in which no search has found a bug.
     pub(super) fn finish(&mut self) -> Judged {
+        if let Some(why) = self.lost.take() {
+            return Ok(Some(self.outcome(Status::Inconclusive, why, None)));
+        }
         let searched = self.searched.take().map(Portable::unpack);
         let has_hung = searched.as_ref().is_some_and(Explored::has_hung);
         if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
@@ -338,33 +411,12 @@ impl<'a> Trial<'a> {
         let checked = self.describe(explored, Status::of(ruling))?;
         let summary = wording::failure(ruling, &evidence, &checked);
         if ruling == Ruling::Timing {
+            self.may_hide = matches!(evidence.needs, Needs::Stall(Some(_))) && checked.explored.habits & TASKS == 0;
             (self.timing, self.searched) =
                 (Some((checked.into(), summary)), self.searched.take().map(Portable::unpack).filter(Explored::has_hung).map(Into::into));
             return Ok(None);
         }
         Ok(Some(self.outcome(Status::of(ruling), summary, Some(checked))))
-    }
-
-    /// The failure that a stored schedule still leads to. One that is damaged or no longer fits is passed over: the search follows anyway.
-    fn replay_stored(&self, path: &Path, time: Duration) -> Result<Option<Explored>, Failure> {
-        let Ok(schedule) = replay::read(path) else { return Ok(None) };
-        let failure = schedule.failure.as_ref().filter(|failure| failure.kind != FailureKind::StepLimit);
-        let failure = failure.filter(|failure| failure.kind != FailureKind::DataRace || self.options.races);
-        let (Some(failure), Ok(setup)) = (failure, replay::setup(&schedule, path)) else { return Ok(None) };
-        if setup.habits & explorer::target::page::C11 != 0 && self.options.memory_model == model::memory::MemoryModel::Sequential {
-            return Ok(None);
-        }
-        let mut replayed = exploration::run(&self.task(&setup, time))?;
-        replayed.found.failures.retain(is_failure);
-        for found in &mut replayed.found.failures {
-            (found.minimized, found.critical) = (setup.replay.clone(), failure.critical);
-        }
-        Ok((replayed.found.divergence.is_none() && !replayed.found.failures.is_empty()).then_some(replayed))
-    }
-
-    fn skips_itself(&self, found: &FoundFailure) -> bool {
-        let skips = |Exited(status)| [self.case.skip_status, SKIP_STATUS].contains(&status);
-        found.kind == FailureKind::ExitStatus && Exited::read(&found.message).is_some_and(skips)
     }
 
     /// Stores the schedules in the folder for this status, and finds their source positions.
@@ -391,14 +443,8 @@ impl<'a> Trial<'a> {
         concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth))
     }
 
-    /// Where its failing schedules are kept. Tests of one program differ in their names or their arguments.
     fn folder(&self) -> PathBuf {
-        const LONGEST: usize = 60;
-        let Case { name, arguments, .. } = self.case;
-        let plain: String = name.chars().take(LONGEST).map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' }).collect();
-        let words = arguments.iter().map(|argument| argument.as_encoded_bytes()).chain([name.as_bytes()]);
-        let hash = fnv1a(&words.collect::<Vec<_>>().join(&0)) >> 32;
-        self.case.cargo_folder.as_ref().unwrap_or(&self.program.subject.project.folder).join(format!("tests/{plain}-{hash:08x}"))
+        stored::folder(self.case, &self.program.subject.project.folder)
     }
 
     fn setup(&self, round: u64) -> Setup {
@@ -445,25 +491,4 @@ impl<'a> Trial<'a> {
             format!("its time ran out before {what}; raise --timeout")
         }
     }
-}
-
-/// Whether some execution came to its end.
-fn has_ended(explored: &Explored) -> bool {
-    explored.counts.schedules > exploration::cut(explored)
-}
-
-/// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.
-fn joined(mut earlier: Explored, mut later: Explored) -> Explored {
-    if (earlier.habits ^ later.habits) & BUSY == 0 {
-        return followed_by(&earlier, later);
-    }
-    let (kept, other) = if earlier.has_hung() && !later.has_hung() { (&earlier, &mut later) } else { (&later, &mut earlier) };
-    other.found.failures.clear();
-    other.habits = kept.habits;
-    followed_by(&earlier, later)
-}
-
-/// A failure's message with the last line of its details, which is the program's last output.
-fn told(found: &FoundFailure) -> String {
-    found.details.last().map_or_else(|| found.message.clone(), |last| format!("{}; {}", found.message, last.trim()))
 }

@@ -1,5 +1,6 @@
 //! The status of a test and its line, from the judge's rulings.
 
+use explorer::target::found::FoundFailure;
 use model::report::FailureKind;
 
 use super::outcome::Status;
@@ -31,6 +32,7 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
     match (ruling, &evidence.needs) {
         (Ruling::Bug, _) if evidence.plain == Plain::Fail => format!("{what}; plain runs fail too"),
         (Ruling::Bug, _) if evidence.replay == Replay::Differs => format!("{what}; its schedule does not replay"),
+        (Ruling::Bug, Needs::Stall(Some(stall))) if let Some(missed) = &stall.missed_signal => format!("{what}, if {stall}: {missed}"),
         (Ruling::Bug, Needs::Stall(Some(stall))) => format!("{what}, if {stall}, which belongs to the code under test"),
         (Ruling::Bug, _) => what,
         (Ruling::Timing, Needs::Stall(Some(stall))) => format!("only if {stall}: {what}"),
@@ -77,4 +79,9 @@ pub(super) fn search(
         _ => limit.unwrap_or(unfinished),
     };
     (Status::Inconclusive, summary)
+}
+
+/// A failure's message with the last line of its details, which is the program's last output.
+pub(super) fn told(found: &FoundFailure) -> String {
+    found.details.last().map_or_else(|| found.message.clone(), |last| format!("{}; {}", found.message, last.trim()))
 }

@@ -11,7 +11,7 @@
 //! parts, one after the other, waits after each until what it found was read and the next setup is there; and before the first if there is no setup.
 
 use model::cause::Cause;
-use model::ids::{Label, LockId};
+use model::ids::{Label, LockId, ThreadId};
 
 /// Bytes of the whole.
 pub const BYTES: usize = 512 << 20;
@@ -376,6 +376,9 @@ pub const TIMELY: u64 = 1 << 5;
 pub const IDLE: u64 = TIMELY | 1 << 6;
 /// The habits of a busy machine: [`IDLE`], but threads may be stalled, for less than 10 ms in all.
 pub const BUSY: u64 = IDLE | 1 << 15;
+/// The habits of a machine that is [`IDLE`] while the initial thread has a timer, and otherwise stalls threads for any time. They are a
+/// part of the bits of [`BUSY`].
+pub const STALLING: u64 = TIMELY | 1 << 15;
 /// A bit of `Setup::habits`: a long timed wait that has missed its signal, and keeps all other threads blocked, is a lost wake-up.
 pub const LATE_WAKE_UPS: u64 = 1 << 11;
 /// A bit of `Setup::habits`: a new thread takes the number of one that was joined, or was detached and has ended. Only for samplers.
@@ -390,6 +393,20 @@ pub const LISTS_TIMERS: u64 = 1 << 17;
 pub const STOPS_AT_ONCE: u64 = 1 << 18;
 /// Likewise: what a task does at each of its choices is reported as a `Remark::Task`.
 pub const LISTS_TASKS: u64 = 1 << 24;
+/// Likewise: a failure shows up to a megabyte of the program's output, and not only its last lines.
+pub const SHOWS_OUTPUT: u64 = 1 << 25;
+
+/// Bits of `Setup::habits` that are not reported back: at the first deadlock, this thread's wait on a condition ends spuriously.
+#[must_use]
+pub const fn waking(thread: ThreadId) -> u64 {
+    (thread.0 as u64 + 1) << 32
+}
+
+/// The reverse of [`waking`].
+#[must_use]
+pub fn woken(habits: u64) -> Option<ThreadId> {
+    u32::try_from(habits >> 32).ok()?.checked_sub(1).map(ThreadId)
+}
 
 /// An execution with more steps is not recorded, so its failure has an empty schedule.
 pub const MOST_RECORDED: u64 = 2_000_000;

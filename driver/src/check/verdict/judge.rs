@@ -5,6 +5,7 @@
 //! | no timer, or stalls of less than 10 ms in all | a bug |
 //! | only timers of the code under test, and is a crash, a misuse or a permanent hang | a bug |
 //! | a timer that the code under test runs for its caller, and is a memory error, a misuse or a relock | a bug |
+//! | any stall, and is a hang in which a library's own thread has missed its signal | a bug |
 //! | a longer stall across a sleep or a timeout of the test | a matter of timing |
 //! | a clock that stands still over steps | a matter of timing |
 
@@ -76,6 +77,8 @@ pub(crate) struct Stall {
     pub(crate) timer: String,
     /// The code under test owns it only if it owns all timers that run during any stall.
     pub(super) owner: Owner,
+    /// The thread of a library that has missed its signal in this schedule, in words.
+    pub(crate) missed_signal: Option<String>,
 }
 
 /// Whether random schedules leave a livelock.
@@ -151,6 +154,8 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
             (Escape::Unknown, _) => return Ruling::Doubtful(Doubt::MayBeLeft),
             (Escape::No, Needs::Unknown) => return Ruling::Doubtful(Doubt::MayBeTiming),
             (Escape::No, Needs::Stall(_) | Needs::StillClock) if *replay == Replay::Differs => return Ruling::Doubtful(Doubt::NotRepeated),
+            // No sleep of a test, however long, makes up for that.
+            (Escape::No, Needs::Stall(Some(stall))) if stall.missed_signal.is_some() => {}
             (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::CodeUnderTest && is_fatal(*kind) => {}
             // A test that is told of a timeout which it does not expect may crash or hang by itself.
             (Escape::No, Needs::Stall(Some(stall))) if stall.owner == Owner::Caller && is_seen => {}
@@ -177,7 +182,7 @@ pub(crate) fn is_seen(kind: FailureKind) -> bool {
 }
 
 /// Whether it is a crash, a misuse or a permanent hang, as opposed to a result that the test did not expect.
-fn is_fatal(kind: FailureKind) -> bool {
+pub(crate) fn is_fatal(kind: FailureKind) -> bool {
     use FailureKind::{Assert, DataRace, ExitStatus, OutputMismatch, StepLimit};
     !matches!(kind, Assert | DataRace | ExitStatus | OutputMismatch | StepLimit)
 }
@@ -200,7 +205,11 @@ mod tests {
     }
 
     fn stalled(kind: FailureKind, owner: Owner) -> Evidence {
-        Evidence { needs: Needs::Stall(Some(Stall { length: Duration::from_secs(1), timer: String::new(), owner })), ..of(kind) }
+        Evidence { needs: Needs::Stall(Some(stall(owner))), ..of(kind) }
+    }
+
+    fn stall(owner: Owner) -> Stall {
+        Stall { length: Duration::from_secs(1), timer: String::new(), owner, missed_signal: None }
     }
 
     #[track_caller]
@@ -220,6 +229,12 @@ mod tests {
             check(&stalled(kind, Owner::Caller), ruling);
         }
         assert_eq!(rule(&stalled(Assert, Owner::Test), Policy::CountsTiming), Ruling::Bug);
+    }
+
+    #[test]
+    fn no_sleep_of_the_test_excuses_a_missed_signal() {
+        let needs = Needs::Stall(Some(Stall { missed_signal: Some(String::new()), ..stall(Owner::Test) }));
+        check(&Evidence { needs, ..of(DeadlockCondition) }, Ruling::Bug);
     }
 
     #[test]

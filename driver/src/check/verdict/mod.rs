@@ -1,9 +1,15 @@
 //! The one judge of `check`, `test` and `fix`, and the runs that gather its evidence. `judge` and `owner` are pure.
 
-mod judge;
 mod owner;
+
+mod judge;
 pub(crate) mod stacks;
+
+mod missed_signal;
+mod noticed;
+mod timers;
+
 pub(crate) mod timing;
 
 pub use judge::Verdict;
-pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule};
+pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, is_fatal, is_seen, rule};

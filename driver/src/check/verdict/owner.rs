@@ -30,10 +30,15 @@ pub(super) struct Frame {
     pub(super) is_from_library: bool,
 }
 
-/// Stacks are outermost first. That of the initial thread's creation is empty.
+/// Whether a thread other than the initial one runs only code of libraries. Stacks are outermost first, and that of the initial thread's
+/// creation is empty.
+pub(super) fn is_library_thread(stack: &[Frame], creation: &[Frame]) -> bool {
+    !creation.is_empty() && !stack.is_empty() && stack.iter().all(|frame| frame.is_from_library)
+}
+
 pub(super) fn owner(kind: TimerKind, stack: &[Frame], creation: &[Frame]) -> Owner {
     let Some(creator) = creation.last().filter(|_| !stack.is_empty()) else { return Owner::Test };
-    if stack.iter().all(|frame| frame.is_from_library) {
+    if is_library_thread(stack, creation) {
         return Owner::CodeUnderTest;
     }
     // The code may be in a header or beside its test. A framework calls the test through a pointer, and the test calls that code by name.

@@ -6,14 +6,17 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
+use explorer::target::detail::Exited;
+use explorer::target::found::FoundFailure;
 use explorer::target::surroundings::Surroundings;
+use model::report::FailureKind;
 
 use crate::base::child;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 
 /// The exit status by which a test skips itself in Automake and Meson.
-pub(crate) const SKIP_STATUS: i32 = 77;
+const SKIP_STATUS: i32 = 77;
 /// How long a build system or a test program may take to list its tests.
 pub(crate) const LISTING: Duration = Duration::from_secs(60);
 
@@ -44,6 +47,12 @@ pub(crate) struct Fixtures {
 }
 
 impl Case {
+    /// Whether it says by this end that it has skipped itself.
+    pub(crate) fn is_skipped_by(&self, found: &FoundFailure) -> bool {
+        let skips = |Exited(status)| [self.skip_status, SKIP_STATUS].contains(&status);
+        found.kind == FailureKind::ExitStatus && Exited::read(&found.message).is_some_and(skips)
+    }
+
     /// The test that runs a command in a folder.
     pub(super) fn new(name: String, folder: &Path, command: Vec<String>) -> Self {
         let (mut words, mut surroundings) = (command.into_iter(), Surroundings::default());

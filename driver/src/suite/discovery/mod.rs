@@ -8,7 +8,6 @@ mod meson;
 mod neighbors;
 mod systems;
 
-pub(super) use case::SKIP_STATUS;
 pub(crate) use case::{Case, LISTING};
 pub(super) use frameworks::Framework;
 pub(crate) use neighbors::neighbors;

@@ -237,6 +237,17 @@ impl Model {
         self.threads[thread.index()].woken = true;
     }
 
+    /// Ends a thread's wait on a condition without a signal; whether it was in one.
+    pub(crate) fn wake_spuriously(&mut self, thread: ThreadId) -> bool {
+        let waits =
+            |event: &Event| event.kind == EventKind::Waiting && matches!(self.threads[thread.index()].request.ask, Ask::Waiting { .. });
+        let Some(condition) = self.pending.get(thread.index()).and_then(|event| event.filter(waits)?.object) else { return false };
+        self.objects.condition(condition).leave(thread);
+        self.wake(thread);
+        self.changed = true;
+        true
+    }
+
     /// A signal orders memory as a futex does, also if it is sent without the mutex.
     fn wake_from(&mut self, condition: ObjectId, thread: ThreadId) {
         self.link(thread, Link::Acquire(self.objects.get(condition).range.address));

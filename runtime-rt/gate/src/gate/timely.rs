@@ -3,7 +3,7 @@
 //! By default they may end at any step, as on a machine that stalls a thread for any length of time. A test that fails only then relies
 //! on timing. On a *busy* machine a timer may still end before another thread's step, as long as these stalls add up to little.
 
-use explorer::target::page::{BUSY, IDLE, TIMELY};
+use explorer::target::page::{BUSY, IDLE, STALLING, TIMELY};
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 
@@ -26,6 +26,8 @@ pub(crate) enum Pace {
     Timely,
     /// They end on time, or when stalls of this length in all have passed.
     Real { slack: Nanoseconds },
+    /// They end on time while the initial thread has one, and otherwise at any step.
+    Stalling,
 }
 
 impl Pace {
@@ -33,6 +35,7 @@ impl Pace {
         match habits & BUSY {
             BUSY => Self::Real { slack: SLACK },
             IDLE => Self::Real { slack: Nanoseconds(0) },
+            STALLING => Self::Stalling,
             TIMELY => Self::Timely,
             _ => Self::Free,
         }
@@ -95,7 +98,11 @@ impl Model {
 
     /// Lets a step's time pass. Returns the enabled threads that may take it, and when the first of them can.
     pub(crate) fn timely_enabled(&mut self) -> (ThreadSet, Nanoseconds) {
-        let (step, slack) = if let Pace::Real { slack } = self.pace { (100, slack.0) } else { (1000, 0) };
+        let (step, slack) = match self.pace {
+            Pace::Real { slack } => (100, slack.0),
+            Pace::Stalling => (100, if self.due(ThreadId(0)).is_some() || self.has_poller() { 0 } else { u64::MAX }),
+            Pace::Free | Pace::Timely => (1000, 0),
+        };
         self.advance(Nanoseconds(step));
         if self.first_due().is_none_or(|first| first > self.now()) {
             // A periodic wait that has used up its timeouts may be due first.

@@ -297,6 +297,9 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
             signals::end_full(engine, site);
         }
         engine.catch_up();
+        if engine.points.wants_calls.get() {
+            engine.note_call(site);
+        }
         engine.trace(engine.current(), || trace::Kind::Call, Some(site), None);
         if unseen != Unseen::Nothing as u32 {
             note_unseen(engine, unseen);

@@ -7,7 +7,7 @@ use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
 use explorer::target::detail::Exited;
-use explorer::target::page::{LISTS_TIMERS, Note, Word};
+use explorer::target::page::{LISTS_TIMERS, Note, Word, woken};
 use explorer::threads::MAX_THREADS;
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
@@ -88,6 +88,7 @@ fn begin(engine: &Engine) {
     engine.model.borrow_mut().pace = Pace::of(engine.points.habits.all());
     engine.model.borrow_mut().vacant = engine.points.habits.has(Habit::ReusesThreads).then(Default::default);
     engine.search.real_time.take();
+    engine.search.to_wake.set(woken(engine.search.asked.get()));
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
     engine.note_beginning();
@@ -342,6 +343,9 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
         return Ok(());
     }
     if engine.model.borrow_mut().wake_held() {
+        return Ok(());
+    }
+    if engine.search.to_wake.take().is_some_and(|thread| engine.model.borrow_mut().wake_spuriously(thread)) {
         return Ok(());
     }
     let model = engine.model.borrow();

@@ -10,6 +10,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::expectations::{self, Expectation};
 use explorer::target::found::FoundFailure;
+use explorer::target::page::SHOWS_OUTPUT;
 use model::ids::fnv1a;
 use model::report::FailureKind;
 
@@ -23,6 +24,8 @@ use crate::sys::{call, stream};
 /// Lines of it that a failure shows.
 const SHOWN: usize = 10;
 const SHOWN_BYTES: usize = 2048;
+/// How much of it is searched for failed expectations, and shown on request.
+const SEARCHED_BYTES: usize = 1 << 20;
 
 /// Keeps the file, whatever the program does to its descriptors. What the program prints goes there, so it need not ask.
 pub(crate) fn keep() {
@@ -71,7 +74,6 @@ impl Endings {
 
 /// The failed expectations of a test framework that are behind an exit status.
 fn expectations(engine: &Engine, failed: &Failed) -> Vec<Failed> {
-    const SEARCHED_BYTES: usize = 1 << 20;
     if failed.kind != FailureKind::ExitStatus {
         return Vec::new();
     }
@@ -99,7 +101,14 @@ pub(crate) fn shows(engine: &Engine, failed: &Failed, class: &FoundFailure) -> b
 
 /// The last lines.
 fn tail(engine: &Engine) -> Vec<String> {
-    let text = String::from_utf8_lossy(&engine.libraries.printed.end_of(SHOWN_BYTES)).into_owned();
+    let (most, bytes, cut) = if engine.search.asked.get() & SHOWS_OUTPUT == 0 {
+        (SHOWN, SHOWN_BYTES, "earlier output is left out; the replay shows it")
+    } else {
+        (usize::MAX, SEARCHED_BYTES, "output before the last megabyte is left out")
+    };
+    let end = engine.libraries.printed.end_of(bytes + 1);
+    let text = String::from_utf8_lossy(&end[end.len().saturating_sub(bytes)..]);
     let lines: Vec<&str> = text.lines().collect();
-    lines[lines.len().saturating_sub(SHOWN)..].iter().map(|line| alloc::format!("output: {line}")).collect()
+    let cut = (lines.len() > most || end.len() > bytes).then(|| String::from(cut));
+    cut.into_iter().chain(lines[lines.len().saturating_sub(most)..].iter().map(|line| alloc::format!("output: {line}"))).collect()
 }

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
 use explorer::races::{Race, Races};
-use model::ids::SiteKey;
+use model::ids::{SiteKey, ThreadId};
 
 use crate::engine::state::fault::{Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
@@ -139,6 +139,8 @@ pub(crate) struct Search {
     pub(crate) asked: Cell<u64>,
     /// Under `page::LISTS_TIMERS`: the time on a real machine, and by thread the time and the number of its last step.
     pub(crate) real_time: RefCell<(u64, Vec<(u64, u64)>)>,
+    /// The thread of `page::waking`, until it has been woken.
+    pub(crate) to_wake: Cell<Option<ThreadId>>,
     /// What guides the search, if anything.
     pub(crate) guide: Guide,
     /// Where the trace of the last execution goes, if anywhere.

@@ -67,7 +67,9 @@ extern "C" fn on_signal(signal: i32, info: *mut libc::siginfo_t, context: *mut c
         return;
     }
     if !ran {
-        control::broken(&alloc::format!("signal {signal} inside the engine, at address {address:#x}"));
+        control::broken(&alloc::format!(
+            "signal {signal} inside the engine, at address {address:#x}; a stray write of the program can cause that"
+        ));
     }
     if handlers::is_deferred(signal) && engine.is_at_rest() {
         engine.leave_for_good(Stop::NeedFork("the program handles a fault itself"));

@@ -1,0 +1,31 @@
+//! Whether a test has noticed a timeout of the code under test. What it does then, it has perhaps never done before, and may do wrong.
+
+use std::collections::BTreeSet;
+
+use explorer::target::page::{BUSY, IDLE};
+use explorer::target::setup::{MostSteps, Setup};
+use model::ids::{SiteKey, ThreadId};
+use model::trace::Record;
+
+use crate::base::error::Failure;
+use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+
+/// The schedule without preemption may never end.
+const MOST_STEPS: u64 = 400_000;
+
+/// Whether code outside the libraries makes a call in `later` that it never makes on an idle machine. The threads in `apart` do not count.
+pub(super) fn by_test(replay: &Task<'_>, later: &[Record], apart: &BTreeSet<ThreadId>, sources: &Sources<'_>) -> Result<bool, Failure> {
+    let mut unusual = calls(later.iter().filter(|record| record.origin().is_some_and(|(thread, _)| !apart.contains(&thread))));
+    unusual.retain(|&site| sources.users_function(site).is_some_and(|function| !sources.is_from_library(function)));
+    if unusual.is_empty() {
+        return Ok(false);
+    }
+    let idle = exploration::replaying(Vec::new(), None, replay.setup.habits & !BUSY | IDLE);
+    let (_, usual) = exploration::trace(&Task { setup: &Setup { steps: MostSteps::Number(MOST_STEPS), ..idle }, ..*replay })?;
+    Ok(!unusual.is_subset(&calls(usual.iter())))
+}
+
+fn calls<'r>(records: impl Iterator<Item = &'r Record>) -> BTreeSet<SiteKey> {
+    records.filter_map(|record| if let Record::Call(_, site) = *record { Some(site) } else { None }).collect()
+}

@@ -1,0 +1,14 @@
+//! A test program, and what all runs of it share.
+
+use std::sync::Arc;
+
+use crate::build::gated::{Gated, Subject};
+use crate::build::sources::LastRead;
+
+/// A test program, built with the gate.
+pub(super) struct Program {
+    pub(super) subject: Subject,
+    pub(super) gated: Gated,
+    /// The same for all programs of a suite.
+    pub(super) last_read: Arc<LastRead>,
+}

@@ -1,0 +1,71 @@
+//! Looks for crashes and hangs that need a long stall, but none across a timer of the test.
+//!
+//! The first search stalls threads anywhere, and ends at a failure that a sleep of the test excuses. This one keeps the timers of the
+//! test's main thread on time, and goes on after a failure.
+
+use explorer::strategy::config::{Config, Name};
+use explorer::target::found::FoundFailure;
+use explorer::target::page::{STALLING, STOPS_AT_ONCE};
+use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::watch::Explored;
+
+use super::doubts::{self, First, Origin};
+use super::searches::MOST_STEPS;
+use crate::base::error::Failure;
+use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+use crate::check::verdict::{Evidence, Policy, Ruling, is_fatal, is_seen, rule};
+
+const RUNS: u64 = 2_000;
+/// Judging one takes several replays.
+const MOST_JUDGED: usize = 4;
+
+/// The search, once for each of its crashes and hangs, with only that failure.
+pub(super) fn search(task: &Task<'_>) -> Result<Vec<Explored>, Failure> {
+    let setup = Setup {
+        strategy: Config { name: Name::Pos, executions: Some(RUNS), ..task.setup.strategy },
+        steps: MostSteps::Number(MOST_STEPS),
+        habits: task.setup.habits | STALLING | STOPS_AT_ONCE,
+        end: End::Strategy,
+        sequel: Sequel::Nothing,
+        ..task.setup.clone()
+    };
+    let mut explored = exploration::run(&Task { setup: &setup, ..*task })?;
+    let mut fatal = std::mem::take(&mut explored.found.failures);
+    fatal.retain(|found| is_fatal(found.kind));
+    fatal.sort_by_key(|found| !is_seen(found.kind));
+    let with = |found: FoundFailure| {
+        let mut one = explored.clone();
+        one.found.failures.push(found);
+        one
+    };
+    Ok(fatal.into_iter().take(MOST_JUDGED).map(with).collect())
+}
+
+/// One of those with its evidence, if it is a bug. Its schedule is made simple, unless a timer of the test would then excuse it.
+pub(super) fn confirmed(
+    task: &Task<'_>,
+    found: Explored,
+    first: First,
+    sources: &Sources<'_>,
+) -> Result<Option<(Explored, Evidence)>, Failure> {
+    let as_bug = |explored: Explored| -> Result<_, Failure> {
+        let evidence = doubts::gather(task, &explored, Origin::Search(first), Policy::ExcusesTiming, sources)?;
+        Ok((rule(&evidence, Policy::ExcusesTiming) == Ruling::Bug).then_some((explored, evidence)))
+    };
+    let mut simple = found.clone();
+    let Some(bug) = as_bug(found)? else { return Ok(None) };
+    simplify(task, &mut simple)?;
+    Ok(as_bug(simple)?.or(Some(bug)))
+}
+
+fn simplify(task: &Task<'_>, explored: &mut Explored) -> Result<(), Failure> {
+    for found in &mut explored.found.failures {
+        let setup = Setup { sequel: Sequel::Simplify, ..exploration::replaying(found.steps.clone(), Some(found.kind), explored.habits) };
+        let again = exploration::run(&Task { setup: &setup, ..*task })?;
+        if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && again.site == found.site) {
+            (found.minimized, found.critical, found.comes_out) = (again.minimized, again.critical, again.comes_out);
+        }
+    }
+    Ok(())
+}

@@ -38,6 +38,8 @@ pub(super) const SUITES: [Suite; 11] = [
             "use-after-free at src/core/list.c:147",
             "use-after-free at src/platform/posix/posix_thread.c:93",
             "use-after-free at src/sp/protocol/reqrep0/req.c:620",
+            "use-after-free at src/sp/protocol/reqrep0/req.c:623",
+            "misses a signal and waits at src/core/aio.c:616",
             "misuse at src/platform/posix/posix_thread.c:84",
         ],
     },

@@ -34,7 +34,8 @@ fn alarms(flags: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.write("alarms.c", include_str!("../verdicts/alarms.c"));
     sandbox.write("test.c", include_str!("../verdicts/alarms_test.c"));
-    let library = format!("atomfix cc -g {flags} -c alarms.c && ar rc libalarms.a alarms.o");
+    // Build systems name a source file by its whole path.
+    let library = format!("atomfix cc -g {flags} -c $PWD/alarms.c && ar rc libalarms.a alarms.o");
     sandbox.shell(&format!("{library} && atomfix cc -g -pthread test.c libalarms.a -o app")).has(0, &[]);
     sandbox
 }

@@ -1,8 +1,8 @@
 //! Where sites stand in the source and what they access, found out only when something is to be shown.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use capture::Unit;
@@ -27,6 +27,7 @@ pub(crate) struct Sources<'a> {
     observer: Observer<'a>,
     sites: Arc<OnceLock<Sites>>,
     orders: OnceCell<Vec<OrderSite>>,
+    library_modules: OnceCell<BTreeSet<String>>,
 }
 
 /// What was read of the program that was last asked about. The tests of one program follow each other, and a suite may have more
@@ -56,7 +57,7 @@ struct Site {
 impl<'a> Sources<'a> {
     /// Nothing is read yet.
     pub(crate) fn of(subject: &'a Subject, observer: Observer<'a>) -> Self {
-        Self { subject, observer, sites: Arc::default(), orders: OnceCell::new() }
+        Self { subject, observer, sites: Arc::default(), orders: OnceCell::new(), library_modules: OnceCell::new() }
     }
 
     /// The same, without reading again what `last` has.
@@ -88,11 +89,10 @@ impl<'a> Sources<'a> {
 
     /// Whether a function was linked from a static or shared library.
     pub(crate) fn is_from_library(&self, function: FunctionId) -> bool {
-        let is_own = |unit: &Unit| unit.module == self.sites().functions[function.index()].1;
-        let has = |linked: &Linked| {
-            if linked.is_library() { linked.capture.units.iter().any(is_own) } else { linked.capture.archived().any(is_own) }
-        };
-        self.subject.linked.iter().any(has)
+        let functions = &self.sites().functions;
+        let modules =
+            self.library_modules.get_or_init(|| library_modules(&self.subject.linked, functions.iter().map(|(_, module)| module)));
+        modules.contains(&functions[function.index()].1)
     }
 
     /// The function that a named function calls by name at this site.
@@ -160,6 +160,20 @@ impl Words for Sources<'_> {
     fn verb(&self, site: SiteKey, kind: KindCode) -> Option<String> {
         Some(self.verb(Some(site), kind))
     }
+}
+
+/// Those of these modules whose file names only libraries have. A unit does not know the folder of its source.
+fn library_modules<'m>(linked: &[Linked], modules: impl Iterator<Item = &'m String>) -> BTreeSet<String> {
+    let (mut of_libraries, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for linked in linked {
+        let archived: BTreeSet<*const Unit> = linked.capture.archived().map(std::ptr::from_ref).collect();
+        for unit in &linked.capture.units {
+            let names = if linked.is_library() || archived.contains(&std::ptr::from_ref(unit)) { &mut of_libraries } else { &mut others };
+            names.insert(Path::new(&unit.module).file_name());
+        }
+    }
+    of_libraries.retain(|name| !others.contains(name));
+    modules.filter(|module| of_libraries.contains(&Path::new(module).file_name())).cloned().collect()
 }
 
 fn sites(subject: &Subject, observer: Observer<'_>) -> Sites {

@@ -23,7 +23,8 @@ const MOST_JUDGED: usize = 4;
 /// The search, once for each of its crashes and hangs, with only that failure.
 pub(super) fn search(task: &Task<'_>) -> Result<Vec<Explored>, Failure> {
     let setup = Setup {
-        strategy: Config { name: Name::Pos, executions: Some(RUNS), ..task.setup.strategy },
+        // A stall keeps one thread back over many steps of the others, which is what a low priority does.
+        strategy: Config { name: Name::Pct { depth: 2 }, executions: Some(RUNS), ..task.setup.strategy },
         steps: MostSteps::Number(MOST_STEPS),
         habits: task.setup.habits | STALLING | STOPS_AT_ONCE,
         end: End::Strategy,

@@ -3,11 +3,11 @@
 use explorer::target::page::waking;
 use explorer::target::setup::Setup;
 use model::event::EventKind;
-use model::ids::ThreadId;
+use model::ids::{SiteKey, ThreadId};
 use model::trace::{Operation, Record};
 
 use super::owner::is_library_thread;
-use super::stacks::{Frame, Stacks, described};
+use super::stacks::{Stacks, described};
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
@@ -17,13 +17,11 @@ const MOST_TRIED: usize = 8;
 
 /// That thread, in words. `replay` leads to the hang, and `records` are its trace.
 pub(super) fn of(replay: &Task<'_>, records: &[Record], sources: &Sources<'_>) -> Result<Option<String>, Failure> {
-    for (thread, stack) in suspects(records, sources).into_iter().take(MOST_TRIED) {
+    for (thread, site) in suspects(records, sources).into_iter().take(MOST_TRIED) {
         let setup = Setup { habits: replay.setup.habits | waking(thread), ..replay.setup.clone() };
         let woken = exploration::run(&Task { setup: &setup, ..*replay })?;
         if woken.counts.schedules > exploration::cut(&woken) && woken.found.failures.is_empty() && woken.found.divergence.is_none() {
-            // The innermost frames are often a wrapper that all waits share.
-            let places: Vec<&str> = stack.iter().rev().filter_map(|frame| sources.position(frame.site)).take(3).collect();
-            let place = if places.is_empty() { String::new() } else { format!(" at {}", places.join(", called from ")) };
+            let place = site.and_then(|site| sources.position(site)).map(|place| format!(" at {place}")).unwrap_or_default();
             return Ok(Some(format!("{thread} of the library misses a signal and waits{place}")));
         }
     }
@@ -31,14 +29,16 @@ pub(super) fn of(replay: &Task<'_>, records: &[Record], sources: &Sources<'_>) -
 }
 
 /// The threads of libraries that wait on a condition in the end, which another thread has signaled. The latest signal comes first.
-fn suspects(records: &[Record], sources: &Sources<'_>) -> Vec<(ThreadId, Vec<Frame>)> {
-    let (mut stacks, mut signals, mut waiters) = (Stacks::default(), Vec::new(), Vec::new());
+/// Each has the outermost site that no other waiter shares, since threads often start and wait in the same wrappers.
+fn suspects(records: &[Record], sources: &Sources<'_>) -> Vec<(ThreadId, Option<SiteKey>)> {
+    let (mut stacks, mut signals, mut waiters, mut sites) = (Stacks::default(), Vec::new(), Vec::new(), Vec::new());
     for record in records {
         let stack = stacks.follow(record, sources);
         match *record {
             Record::Done(signal) if matches!(signal.kind.kind(), EventKind::Signal | EventKind::Broadcast) => signals.push(signal),
             Record::Pending(Operation { thread, kind, range, .. }) if kind == EventKind::Waiting.code() => {
                 let stack = stack.to_vec();
+                sites.extend(stack.iter().map(|frame| frame.site));
                 let age = signals.iter().rev().position(|signal| signal.range == range && signal.thread != thread);
                 if is_library_thread(&described(&stack, sources), &described(stacks.creation(thread), sources)) {
                     waiters.extend(age.map(|age| (age, (thread, stack))));
@@ -48,5 +48,6 @@ fn suspects(records: &[Record], sources: &Sources<'_>) -> Vec<(ThreadId, Vec<Fra
         }
     }
     waiters.sort_by_key(|&(age, _)| age);
-    waiters.into_iter().map(|(_, waiter)| waiter).collect()
+    let is_own = |own: &SiteKey| sites.iter().filter(|&site| site == own).count() == 1;
+    waiters.into_iter().map(|(_, (thread, stack))| (thread, stack.iter().map(|frame| frame.site).find(is_own))).collect()
 }

@@ -12,13 +12,13 @@ pub(super) struct Suite {
     pub(super) target: &'static str,
     /// Its `--timeout`.
     pub(super) seconds: u32,
-    /// The summaries of failures that are real bugs, or their beginnings (docs/measurements.md).
+    /// The summaries of failures that are real bugs, or parts of them (docs/measurements.md).
     examined: &'static [&'static str],
 }
 
 impl Suite {
     pub(super) fn is_examined(&self, summary: &str) -> bool {
-        self.examined.iter().any(|part| summary.starts_with(part))
+        self.examined.iter().any(|part| summary.contains(part))
     }
 }
 

@@ -95,6 +95,20 @@ fn a_failure_that_discovers_its_shared_memory_replays() {
 }
 
 #[test]
+fn a_failure_replays_whatever_uninitialized_memory_a_library_is_handed() {
+    // The variable stands for what the engine leaves on the stack, which differs between a search and a replay.
+    let source = "#include <cassert>\n#include <cstdlib>\n#include <cstring>\n#include <string>\n#include <thread>\nvolatile int count;\n\
+                  int main() {\n  char words[] = \"a b\", *rest = getenv(\"LEFT\");\n  strtok_r(words, \" \", &rest);\n  \
+                  alignas(std::string) char room[sizeof(std::string)];\n  memset(room, rest[0] && getenv(\"LEFT\") ? 255 : 0, sizeof room);\n  \
+                  new (room) std::string(\"more than fits into the string itself\");\n  \
+                  std::thread other([] { count = count + 1; });\n  count = count + 1;\n  other.join();\n  assert(count == 2);\n}\n";
+    let sandbox = Sandbox::new();
+    sandbox.write("app.cpp", source);
+    sandbox.shell("atomfix c++ -g -O0 -pthread app.cpp -o app && atomfix check ./app --until-failure").has(1, &["count == 2"]);
+    sandbox.shell(&format!("LEFT=over atomfix replay {}", sandbox.schedules()[0])).has(1, &["reproduced"]);
+}
+
+#[test]
 fn a_test_that_expects_time_to_pass_does_not_fail_and_its_bugs_are_still_found() {
     let source = "#include <assert.h>\n#include <pthread.h>\n#include <time.h>\nstatic volatile int count;\n\
                   static long now(void) { struct timespec t; clock_gettime(CLOCK_MONOTONIC, &t); return t.tv_sec * 1000000000 + t.tv_nsec; }\n\

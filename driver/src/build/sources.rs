@@ -139,8 +139,11 @@ impl<'a> Sources<'a> {
 
     /// A text with every site in it replaced by its position.
     pub(crate) fn resolve(&self, text: &str) -> String {
-        let word = |word: &str| match word.parse::<SiteKey>() {
-            Ok(site) => self.position(site).map(str::to_owned).or_else(|| self.fence(site)).unwrap_or_else(|| "?".to_owned()),
+        let word = |word: &str| match word.trim_end_matches(',').parse::<SiteKey>() {
+            Ok(site) => {
+                let place = self.position(site).map(str::to_owned).or_else(|| self.fence(site)).unwrap_or_else(|| "?".to_owned());
+                if word.ends_with(',') { place + "," } else { place }
+            }
             Err(_) => word.to_owned(),
         };
         text.split(' ').map(word).collect::<Vec<_>>().join(" ")

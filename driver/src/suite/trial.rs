@@ -215,7 +215,7 @@ impl<'a> Trial<'a> {
         if let Some(outcome) = self.search(time.saturating_sub(part), round)? {
             return Ok(Some(outcome));
         }
-        self.detect_and_finish(time.saturating_sub(begin.elapsed()).max(part / 2), round + 1)
+        self.detect_and_finish(time.saturating_sub(begin.elapsed()), round + 1)
     }
 
     /// The detector's second turn, unless the first had more schedules than the test has. Then the verdict, if the search is over.

@@ -22,8 +22,10 @@ use super::reading::{GUARDED, MOST, SOME, read, rest};
 use super::streams::{self, standard, state_of};
 use super::{environment, static_results, variables};
 use crate::engine::host::control;
-use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
+use crate::engine::runtime::{habits, heap};
+use crate::engine::state::fiber::Fiber;
+use crate::engine::state::habit_set::Habit;
 use crate::engine::state::library::known_streams::Standard;
 use crate::sys::text;
 
@@ -77,10 +79,13 @@ pub(crate) fn each_access(engine: &Engine, address: u64, handing: Handing, calle
         }
         Object::Arguments | Object::ArgumentsWide => each_told(formats::of_list((callee, width(handing.object)), rw, address), access),
         Object::TextBehind | Object::Behind => {
+            let is_fixed = has_fixed_numbers(engine);
             let found = read(address).filter(|found| *found != 0 && !text::is_constant(*found));
             if let Some(found) = found {
                 let bytes = if handing.object == Object::TextBehind { formats::text(found, MOST) } else { rest(found) };
                 access(Touch { guarded: true, ..Touch::of(found, bytes, rw) });
+            } else if is_fixed {
+                engine.with_current(Fiber::skip_number);
             }
         }
         _ => each_access_by(engine, address, handing, callee, access),
@@ -130,7 +135,7 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
             }
         }
         Object::Text => {
-            if let Some(text) = text_of(address, rw) {
+            if let Some(text) = text_of(engine, address, rw) {
                 access(text);
             }
             access(object());
@@ -162,11 +167,23 @@ fn each_told(told: Vec<formats::Told>, access: impl FnMut(Touch)) {
 }
 
 /// The access to a string's text, where that is not in the string itself.
-fn text_of(string: u64, rw: Rw) -> Option<Touch> {
-    let (text, length) = read(string).zip(read(string + 8))?;
-    let is_elsewhere = text != string + 16 && heap::owns(text) && length < u64::from(MOST);
-    let length = u32::try_from(length).unwrap_or(0) + 1;
-    is_elsewhere.then(|| Touch::of(text, length, rw))
+fn text_of(engine: &Engine, string: u64, rw: Rw) -> Option<Touch> {
+    let (text, length) = read(string).zip(read(string + 8)).filter(|&(text, _)| text != string + 16 && heap::owns(text))?;
+    let length = u32::try_from(length).ok().filter(|&length| length < MOST);
+    if !has_fixed_numbers(engine) {
+        return length.map(|length| Touch::of(text, length + 1, rw));
+    }
+    // A string that is being made has its text, but not yet a length.
+    let block = heap::rest_of_block(text).map(|rest| rest.length);
+    Some(Touch::of(text, length.map(|length| length + 1).into_iter().chain(block).min().unwrap_or(1), rw))
+}
+
+/// Whether the numbers of accesses must not depend on uninitialized memory. The engine leaves other values on a stack in a replay.
+fn has_fixed_numbers(engine: &Engine) -> bool {
+    if !engine.search.is_replay.get() {
+        habits::learn(engine, Habit::FixedNumbers);
+    }
+    engine.points.habits.has(Habit::FixedNumbers)
 }
 
 /// The accesses to a list's entries, and to what they name.

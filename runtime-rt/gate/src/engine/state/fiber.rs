@@ -147,6 +147,11 @@ impl Fiber {
         self.skipped.set(counted);
     }
 
+    /// Leaves out the number of an access that other executions may have.
+    pub(crate) fn skip_number(&self) {
+        self.skipped.set(self.skipped.get() + 1);
+    }
+
     /// Of the running fiber: the number of its last access.
     #[inline]
     pub(crate) fn ordinal(&self) -> u64 {

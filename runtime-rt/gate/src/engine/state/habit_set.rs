@@ -25,6 +25,8 @@ pub(crate) enum Habit {
     Tasks = 13,
     /// It draws random numbers from the kernel: their seed is a choice in the first step.
     Random = 14,
+    /// It hands out pointers to pointers, whose number of accesses does not depend on uninitialized memory. In older schedules it does.
+    FixedNumbers = 26,
     /// Not learned but asked for: `page::LATE_WAKE_UPS`.
     LateWakeUps = 11,
     /// Likewise: `page::REUSES_THREADS`.
@@ -45,7 +47,7 @@ const _: () = assert!(1 << Habit::Tasks as u8 == TASKS);
 /// The habits of a program.
 #[derive(Default)]
 pub(crate) struct Habits {
-    known: Cell<u16>,
+    known: Cell<u32>,
     /// Set while failing schedules are run again. They are stored with the habits that they were found with, so none may be added.
     pub(crate) are_final: Cell<bool>,
 }
@@ -61,6 +63,7 @@ impl Habits {
             Habit::InitializesLate,
             Habit::Tasks,
             Habit::Random,
+            Habit::FixedNumbers,
         ] {
             if shared.contains(&habit.range()) {
                 self.add(habit);
@@ -74,7 +77,8 @@ impl Habits {
 
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
-        self.known.set(self.known.get() | u16::try_from(habits & !UNTIL_WEAK & 0xffff).unwrap_or(0));
+        const REPORTED: u64 = (0xffff & !UNTIL_WEAK) | 1 << Habit::FixedNumbers as u8;
+        self.known.set(self.known.get() | u32::try_from(habits & REPORTED).unwrap_or(0));
     }
 
     /// All of them, as others are told.

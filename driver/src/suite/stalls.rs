@@ -7,7 +7,7 @@ use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{STALLING, STOPS_AT_ONCE};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
-use explorer::target::watch::Explored;
+use explorer::target::watch::{Explored, Limits};
 
 use super::doubts::{self, First, Origin};
 use super::searches::MOST_STEPS;
@@ -16,15 +16,29 @@ use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 use crate::check::verdict::{Evidence, Policy, Ruling, is_fatal, is_seen, rule};
 
-const RUNS: u64 = 2_000;
+/// The schedules of each sampler.
+const RUNS: u64 = 1_000;
 /// Judging one takes several replays.
 const MOST_JUDGED: usize = 4;
 
-/// The search, once for each of its crashes and hangs, with only that failure.
+/// The samplers, with how many quarters of the time each gets. A low priority keeps a thread back over many steps of the others, as a
+/// stall does. Random ones hit a narrow window in a short test more often.
+const SAMPLERS: [(Name, u32); 2] = [(Name::Pct { depth: 2 }, 3), (Name::Pos, 1)];
+
+/// Each search once for each of its crashes and hangs, with only that failure.
 pub(super) fn search(task: &Task<'_>) -> Result<Vec<Explored>, Failure> {
+    let mut all = Vec::new();
+    for (name, quarters) in SAMPLERS {
+        let limits = Limits { whole: task.limits.whole.map(|whole| whole / 4 * quarters), ..task.limits };
+        all.extend(sample(&Task { limits, ..*task }, name)?);
+    }
+    all.truncate(MOST_JUDGED);
+    Ok(all)
+}
+
+fn sample(task: &Task<'_>, name: Name) -> Result<Vec<Explored>, Failure> {
     let setup = Setup {
-        // A stall keeps one thread back over many steps of the others, which is what a low priority does.
-        strategy: Config { name: Name::Pct { depth: 2 }, executions: Some(RUNS), ..task.setup.strategy },
+        strategy: Config { name, executions: Some(RUNS), ..task.setup.strategy },
         steps: MostSteps::Number(MOST_STEPS),
         habits: task.setup.habits | STALLING | STOPS_AT_ONCE,
         end: End::Strategy,
@@ -40,7 +54,7 @@ pub(super) fn search(task: &Task<'_>) -> Result<Vec<Explored>, Failure> {
         one.found.failures.push(found);
         one
     };
-    Ok(fatal.into_iter().take(MOST_JUDGED).map(with).collect())
+    Ok(fatal.into_iter().map(with).collect())
 }
 
 /// One of those with its evidence, if it is a bug. Its schedule is made simple, unless a timer of the test would then excuse it.

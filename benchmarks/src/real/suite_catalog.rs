@@ -12,13 +12,13 @@ pub(super) struct Suite {
     pub(super) target: &'static str,
     /// Its `--timeout`.
     pub(super) seconds: u32,
-    /// The summaries of failures that are real bugs, or parts of them (docs/measurements.md).
+    /// The summaries of failures that are real bugs, or their beginnings (docs/measurements.md).
     examined: &'static [&'static str],
 }
 
 impl Suite {
     pub(super) fn is_examined(&self, summary: &str) -> bool {
-        self.examined.iter().any(|part| summary.contains(part))
+        self.examined.iter().any(|part| summary.starts_with(part))
     }
 }
 
@@ -39,7 +39,7 @@ pub(super) const SUITES: [Suite; 11] = [
             "use-after-free at src/platform/posix/posix_thread.c:93",
             "use-after-free at src/sp/protocol/reqrep0/req.c:620",
             "use-after-free at src/sp/protocol/reqrep0/req.c:623",
-            "misses a signal and waits at src/core/aio.c:616",
+            "lost-wake-up at src/platform/posix/posix_thread.c:121:12, if a thread stalls for 90 ms across t0's sleep at src/core/aio_test.c:242",
             "misuse at src/platform/posix/posix_thread.c:84",
         ],
     },

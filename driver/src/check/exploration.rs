@@ -9,7 +9,9 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, IDLE, NOTES, OTHER_TASKS, OUT_OF_SIGHT, TASKS, UNFOLLOWED};
+use explorer::target::page::{
+    BLOCK_EVENTS, BUSY, EarlyEnd, HIDDEN, IDLE, NOTES, OTHER_TASKS, OUT_OF_SIGHT, STOPS_AT_ONCE, TASKS, UNFOLLOWED,
+};
 use explorer::target::setup::{Driver, MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored, Limits};
 use explorer::violation::{Pairs, Violation, violations};
@@ -116,15 +118,30 @@ pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure>
     }
 }
 
-/// Whether the test passes if each thread runs until it waits. No sampler tries that in a long test: they all go on as a random walk.
+/// The most steps of an execution that the portfolio measures.
+pub(crate) const MOST_STEPS: u64 = 400_000;
+
+/// The steps after which an execution counts as endless, if a fair one has ended after these.
+pub(crate) fn endless_after(steps: u64) -> u64 {
+    const TIMES: u64 = 20;
+    MOST_STEPS.max(steps.saturating_mul(TIMES))
+}
+
+/// The setup in which each thread runs until it waits, on an idle machine. That may starve a thread for ever.
+pub(crate) fn without_preemption(habits: u64, steps: u64) -> Setup {
+    Setup { steps: MostSteps::Number(steps), ..replaying(Vec::new(), None, habits & !BUSY | IDLE) }
+}
+
+/// Whether the test passes in that schedule. No sampler tries it in a long test: they all go on as a random walk.
 pub(crate) fn passes_without_preemption(task: &Task<'_>, fair: &Explored) -> Result<bool, Failure> {
-    // This schedule may starve a thread for ever.
-    const LEAST_STEPS: u64 = 400_000;
-    let steps = LEAST_STEPS.max((fair.steps / fair.counts.schedules.max(1)).saturating_mul(20));
-    let unpreempted = replaying(Vec::new(), None, task.setup.habits | IDLE);
-    let setup = Setup { steps: MostSteps::Number(steps), threads: fair.threads, ..unpreempted };
-    let run = run(&Task { setup: &setup, ..*task })?;
-    Ok(run.counts.schedules > cut(&run) && run.found.failures.is_empty())
+    let setup = without_preemption(task.setup.habits | STOPS_AT_ONCE, endless_after(fair.steps / fair.counts.schedules.max(1)));
+    let run = run(&Task { setup: &Setup { threads: fair.threads, ..setup }, ..*task })?;
+    Ok(has_ended(&run) && run.found.failures.is_empty())
+}
+
+/// Whether some execution came to its end.
+pub(crate) fn has_ended(explored: &Explored) -> bool {
+    explored.counts.schedules > cut(explored)
 }
 
 /// What came of an exploration.

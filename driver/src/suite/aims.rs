@@ -10,9 +10,8 @@ use explorer::target::watch::{Explored, Limits};
 use model::ids::SiteKey;
 
 use super::races;
-use super::searches::MOST_STEPS;
 use crate::base::error::Failure;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration::{self, MOST_STEPS, Task};
 
 /// The schedules for each race.
 const RUNS: u64 = 64;

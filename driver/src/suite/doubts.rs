@@ -58,9 +58,19 @@ fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
 /// Tries random continuations of a livelock, if the search had no time left for them.
 pub(super) fn probe_livelock(task: &Task<'_>, explored: &mut Explored) -> Result<(), Failure> {
     let Some(found) = explored.found.failures.iter_mut().find(|found| escape(found) == Escape::Unknown) else { return Ok(()) };
-    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
+    simplify(task, found, explored.habits, |again| escape(again) != Escape::Unknown)
+}
+
+/// Makes a failure's schedule simple, as a search does when it ends. Nothing changes unless a failure of its kind comes again that `fits`.
+pub(super) fn simplify(
+    task: &Task<'_>,
+    found: &mut FoundFailure,
+    habits: u64,
+    fits: impl Fn(&FoundFailure) -> bool,
+) -> Result<(), Failure> {
+    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
     let again = exploration::run(&Task { setup: &Setup { sequel: Sequel::Simplify, ..setup }, ..*task })?;
-    if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && escape(again) != Escape::Unknown) {
+    if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && fits(again)) {
         (found.minimized, found.critical, found.comes_out) = (again.minimized, again.critical, again.comes_out);
     }
     Ok(())

@@ -14,17 +14,13 @@ use model::prediction::direction::LONG_STEPS;
 
 use crate::base::error::Failure;
 use crate::check::budget::{Budget, Stage};
-use crate::check::exploration::{self, Task, fails};
+use crate::check::exploration::{self, MOST_STEPS, Task, fails};
 use crate::check::memory;
 use crate::check::parts::Joined;
 use crate::check::sequence::followed_by;
 
-/// The portfolio is worth its start if there is time for so many executions,
+/// The portfolio is worth its start if there is time for so many executions, and they have no more steps than it measures.
 const MANY: u32 = 50;
-/// and they have no more steps than it measures.
-pub(super) const MOST_STEPS: u64 = 400_000;
-/// A fair sample counts as hung once it has more steps than that, and so many times those of one that ended.
-const ENDLESS: u64 = 20;
 /// The executions of each sampler on a busy machine.
 const SAMPLES: u64 = 5_000;
 
@@ -51,7 +47,7 @@ impl Length {
     fn limit(self) -> u64 {
         match self {
             Self::Short | Self::Ordinary => MOST_STEPS,
-            Self::Takes(steps, _) => MOST_STEPS.max(steps.saturating_mul(ENDLESS)),
+            Self::Takes(steps, _) => exploration::endless_after(steps),
             Self::Unknown | Self::Beyond(_) => u64::MAX,
         }
     }
@@ -150,11 +146,6 @@ fn sample(task: &Task<'_>, name: Name, length: Length) -> Result<Explored, Failu
 fn run(task: &Task<'_>, name: Name, steps: MostSteps) -> Result<Explored, Failure> {
     let setup = Setup { strategy: Config { name, ..task.setup.strategy }, steps, ..task.setup.clone() };
     exploration::run(&Task { setup: &setup, ..*task })
-}
-
-/// Whether some execution came to its end.
-pub(super) fn has_ended(explored: &Explored) -> bool {
-    explored.counts.schedules > exploration::cut(explored)
 }
 
 /// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.

@@ -10,10 +10,9 @@ use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
 
 use super::doubts::{self, First, Origin};
-use super::searches::MOST_STEPS;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration::{self, MOST_STEPS, Task};
 use crate::check::verdict::{Evidence, Policy, Ruling, is_fatal, is_seen, rule};
 
 /// The schedules of each sampler.
@@ -70,17 +69,9 @@ pub(super) fn confirmed(
     };
     let mut simple = found.clone();
     let Some(bug) = as_bug(found)? else { return Ok(None) };
-    simplify(task, &mut simple)?;
-    Ok(as_bug(simple)?.or(Some(bug)))
-}
-
-fn simplify(task: &Task<'_>, explored: &mut Explored) -> Result<(), Failure> {
-    for found in &mut explored.found.failures {
-        let setup = Setup { sequel: Sequel::Simplify, ..exploration::replaying(found.steps.clone(), Some(found.kind), explored.habits) };
-        let again = exploration::run(&Task { setup: &setup, ..*task })?;
-        if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && again.site == found.site) {
-            (found.minimized, found.critical, found.comes_out) = (again.minimized, again.critical, again.comes_out);
-        }
+    for found in &mut simple.found.failures {
+        let site = found.site;
+        doubts::simplify(task, found, simple.habits, |again| again.site == site)?;
     }
-    Ok(())
+    Ok(as_bug(simple)?.or(Some(bug)))
 }

@@ -19,7 +19,7 @@ use super::outcome::{Outcome, Status};
 use super::portable::Portable;
 use super::program::Program;
 use super::races::{self, Race};
-use super::searches::{self, Length, has_ended, joined};
+use super::searches::{self, Length, joined};
 use super::suppressions::Suppressions;
 use super::wording;
 use super::{stalls, stored};
@@ -27,7 +27,7 @@ use crate::base::error::{Cause, Failure};
 use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
 use crate::check::diagnosis::Depth;
-use crate::check::exploration::{self, Task, fails, is_failure};
+use crate::check::exploration::{self, Task, fails, has_ended, is_failure};
 use crate::check::verdict::{Needs, Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
 

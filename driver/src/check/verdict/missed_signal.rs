@@ -20,7 +20,7 @@ pub(super) fn of(replay: &Task<'_>, records: &[Record], sources: &Sources<'_>) -
     for (thread, site) in suspects(records, sources).into_iter().take(MOST_TRIED) {
         let setup = Setup { habits: replay.setup.habits | waking(thread), ..replay.setup.clone() };
         let woken = exploration::run(&Task { setup: &setup, ..*replay })?;
-        if woken.counts.schedules > exploration::cut(&woken) && woken.found.failures.is_empty() && woken.found.divergence.is_none() {
+        if exploration::has_ended(&woken) && woken.found.failures.is_empty() && woken.found.divergence.is_none() {
             let place = site.and_then(|site| sources.position(site)).map(|place| format!(" at {place}")).unwrap_or_default();
             return Ok(Some(format!("{thread} of the library misses a signal and waits{place}")));
         }

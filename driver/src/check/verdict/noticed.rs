@@ -2,17 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::page::{BUSY, IDLE};
-use explorer::target::setup::{MostSteps, Setup};
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Record;
 
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
-
-/// The schedule without preemption may never end.
-const MOST_STEPS: u64 = 400_000;
+use crate::check::exploration::{self, MOST_STEPS, Task};
 
 /// Whether code outside the libraries makes a call in `later` that it never makes on an idle machine. The threads in `apart` do not count.
 pub(super) fn by_test(replay: &Task<'_>, later: &[Record], apart: &BTreeSet<ThreadId>, sources: &Sources<'_>) -> Result<bool, Failure> {
@@ -21,8 +16,8 @@ pub(super) fn by_test(replay: &Task<'_>, later: &[Record], apart: &BTreeSet<Thre
     if unusual.is_empty() {
         return Ok(false);
     }
-    let idle = exploration::replaying(Vec::new(), None, replay.setup.habits & !BUSY | IDLE);
-    let (_, usual) = exploration::trace(&Task { setup: &Setup { steps: MostSteps::Number(MOST_STEPS), ..idle }, ..*replay })?;
+    let idle = exploration::without_preemption(replay.setup.habits, MOST_STEPS);
+    let (_, usual) = exploration::trace(&Task { setup: &idle, ..*replay })?;
     Ok(!unusual.is_subset(&calls(usual.iter())))
 }
 

@@ -85,10 +85,16 @@ pub(super) fn crossed(timers: &BTreeSet<Timer>) -> Vec<Timer> {
 }
 
 /// The stalls of a schedule in all, by the timer that excuses most.
-pub(super) fn longest(timers: &BTreeSet<Timer>, ended: &BTreeMap<u64, Ended>, has_tasks: bool, sources: &Sources<'_>) -> Option<Stall> {
+pub(super) fn longest(
+    timers: &BTreeSet<Timer>,
+    crossed: &[Timer],
+    ended: &BTreeMap<u64, Ended>,
+    has_tasks: bool,
+    sources: &Sources<'_>,
+) -> Option<Stall> {
     let owned = |timer: Timer| (ended.get(&timer.step).map_or(Owner::Test, |ended| ended.owner), timer);
     // A timer of the test is the one that its reader has to judge.
-    let (owner, timer) = crossed(timers).into_iter().map(owned).max_by_key(|&(owner, timer)| (owner, timer.stall))?;
+    let (owner, timer) = crossed.iter().copied().map(owned).max_by_key(|&(owner, timer)| (owner, timer.stall))?;
     let length = Duration::from_nanos(timers.iter().map(|timer| timer.stall).fold(0, u64::saturating_add));
     Some(Stall { length, timer: named(ended.get(&timer.step)?, has_tasks, sources), owner, missed_signal: None })
 }

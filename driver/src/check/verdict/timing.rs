@@ -82,7 +82,7 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     let timers: BTreeSet<Timer> = traced.found.remarks.iter().filter_map(timer).collect();
     let (ended, crossed) = (timers::ended(&records, &timers, sources), timers::crossed(&timers));
     let has_tasks = explored.habits & TASKS != 0;
-    let Some(mut stall) = timers::longest(&timers, &ended, has_tasks, sources) else {
+    let Some(mut stall) = timers::longest(&timers, &crossed, &ended, has_tasks, sources) else {
         let is_measured = is_stalling && crossed.is_empty() && traced.found.failures.iter().any(|again| again.kind == found.kind);
         return Ok(if is_measured { Needs::Little } else { Needs::Stall(None) });
     };

@@ -256,6 +256,39 @@ fn handlers_and_descriptors_are_undone_without_forking() {
 }
 
 #[test]
+fn a_crash_handler_gets_the_faults_of_the_program_and_none_of_the_engine() {
+    let sandbox = built("crash_handler.c", &["-w"]);
+    for driver in ["auto", "fork", "exec"] {
+        let run = |name: &str| sandbox.shell(&format!("atomfix check ./app --driver {driver} -- {name}"));
+        for name in ["handler", "once", "default"] {
+            run(name).has(0, &[]);
+        }
+        run("crashes").has(1, &["exit status 3", "crashed at 0x10"]);
+        run("once-crashes").has(1, &["exit status 3", "crashed at 0x10"]);
+        run("default-crashes").has(1, &["SIGSEGV"]);
+    }
+}
+
+#[test]
+fn a_wild_pointer_is_a_failure_of_the_program_whatever_it_is_used_for() {
+    let sandbox = built("wild.c", &["-w"]);
+    let uses =
+        "call call-data return start handler exit once create lock read-lock signal deadline post barrier atomic copy print stream free";
+    for name in uses.split(' ') {
+        // The second address is not canonical, so the kernel does not tell it.
+        for address in ["57d7d0", "deadbeefdeadbee0"] {
+            sandbox.shell(&format!("rm -rf app.atomfix/tests; atomfix test ./app --timeout 100 -- {name} {address}")).has(1, &["FAIL"]);
+        }
+    }
+}
+
+#[test]
+fn a_failure_is_shown_though_a_later_schedule_overwrites_the_engine() {
+    let sandbox = built("suite.c", &["-w"]);
+    sandbox.shell("atomfix check ./app --strategy dpor -- fails-or-strays").has(1, &["failure: assert", "the exploration ended early"]);
+}
+
+#[test]
 fn a_suite_that_judges_the_output_does_so_in_every_schedule() {
     let sandbox = compiled(
         r#"#include <pthread.h>

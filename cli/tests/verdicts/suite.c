@@ -28,13 +28,13 @@ static void *churn(void *unused) {
   return unused;
 }
 // Overwrites the start of each shared mapping: all of them are the engine's.
-static void *corrupt(void *unused) {
+static void *corrupt(void *bytes) {
   char line[512], mode[5], *starts[16];
   int found = 0;
   for (FILE *maps = fopen("/proc/self/maps", "r"); found < 16 && fgets(line, sizeof line, maps);)
     found += sscanf(line, "%p-%*p %4s", (void **)&starts[found], mode) == 2 && !strcmp(mode, "rw-s");
-  while (found--) memset(starts[found], 0xab, 4096);
-  return unused;
+  while (found--) memset(starts[found], 0xab, (size_t)bytes);
+  return 0;
 }
 int main(int argc, char **argv) {
   const char *is = argc > 1 ? argv[1] : argv[0];
@@ -46,7 +46,7 @@ int main(int argc, char **argv) {
     puts("no data");
     return 1;
   }
-  if (strstr(is, "corrupts")) return pthread_create(&t, 0, corrupt, 0) || pthread_join(t, 0);
+  if (strstr(is, "corrupts")) return pthread_create(&t, 0, corrupt, (void *)4096) || pthread_join(t, 0);
   int loses = strstr(is, "loses") != NULL, churns = strstr(is, "churns") != NULL;
   pthread_create(&t, 0, loses ? add : churns ? churn : strstr(is, "hangs") ? hang : finish, 0);
   if (loses) add(0);
@@ -62,4 +62,10 @@ int main(int argc, char **argv) {
   if (strstr(is, "consumes")) assert(!unlink("token"));
   if (strstr(is, "stumbles")) assert(!unlink("first") || unlink("second"));
   assert(!loses || count == 2);
+  if (strstr(is, "fails-or-strays")) {
+    done = 0;
+    pthread_create(&t, 0, finish, 0);
+    assert(done);
+    corrupt((void *)8);
+  }
 }

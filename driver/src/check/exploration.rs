@@ -95,7 +95,7 @@ pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure>
         Ending::Ended => Ok(explored),
         Ending::Died(_) | Ending::Stuck if !explored.found.failures.is_empty() || explored.timed_out => Ok(explored),
         // A later execution of a program that crashes may overwrite the engine's memory.
-        Ending::Broken(_) if fails(&explored) => Ok(explored),
+        Ending::Broken(_) | Ending::Unable(_) if fails(&explored) => Ok(explored),
         Ending::NeverBegan(_) | Ending::Died(_) | Ending::Broken(_) if let Some(bytes) = getrlimit(Resource::As).current => {
             let what = format!("{name}: exploration failed under an address space limit of {} MiB (`ulimit -v`)", bytes >> 20);
             Err(Failure::usage(what, "lift it with `ulimit -v unlimited`: `check` reserves up to terabytes, but touches little of them"))
@@ -353,12 +353,14 @@ fn notes(explored: &Explored, task: &Task<'_>, sources: &Sources<'_>) -> Vec<Str
         };
         notes.push(format!("stopped after {seconds} s{hint}"));
     }
-    if let (Ending::Died(status), false) = (&explored.ending, explored.timed_out) {
-        notes.push(format!("the exploration ended early: the program's process died with {status}"));
-    }
-    if explored.ending == Ending::Stuck {
-        notes.push("the exploration ended early: an execution hung and could not be stopped; use `--driver fork`".to_owned());
-    }
+    let cause = match &explored.ending {
+        Ending::Died(status) if !explored.timed_out => Some(format!("the program's process died with {status}")),
+        Ending::Stuck => Some("an execution hung and could not be stopped; use `--driver fork`".to_owned()),
+        Ending::Broken(message) => Some(format!("the engine failed: {message}")),
+        Ending::Unable(Unable { why, help }) => Some(format!("{why}; {help}")),
+        _ => None,
+    };
+    notes.extend(cause.map(|cause| format!("the exploration ended early: {cause}")));
     notes.extend(limits(explored));
     let unseen = not_covered(task.subject.uncovered().chain(&task.gated.unseen));
     if !unseen.is_empty() {

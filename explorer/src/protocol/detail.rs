@@ -4,7 +4,7 @@
 use alloc::vec::Vec;
 use core::fmt;
 
-use model::ids::SiteKey;
+use model::ids::{SiteKey, ThreadId};
 
 /// A line of `FoundFailure::details` that concerns memory orders. Its words name sites by their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +62,40 @@ impl fmt::Display for Stack {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(STACK)?;
         self.0.iter().try_for_each(|site| write!(f, " {site}"))
+    }
+}
+
+/// A line of a failure's details: who has ended the life of the memory or the object that is used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Disposal {
+    /// The thread that did.
+    pub by: ThreadId,
+    /// Whether it freed memory. Otherwise it destroyed a synchronization object.
+    pub frees: bool,
+    /// Where, if that is known.
+    pub site: Option<SiteKey>,
+}
+
+const FREED: &str = "freed it";
+const DESTROYED: &str = "destroyed it";
+
+impl Disposal {
+    /// `None` for any other line.
+    #[must_use]
+    pub fn read(line: &str) -> Option<Self> {
+        let (by, rest) = line.strip_prefix('t')?.split_once(' ')?;
+        let (what, site) = match rest.split_once(" at ") {
+            Some((what, site)) => (what, Some(site.parse().ok()?)),
+            None => (rest, None),
+        };
+        [FREED, DESTROYED].contains(&what).then_some(Self { by: ThreadId(by.parse().ok()?), frees: what == FREED, site })
+    }
+}
+
+impl fmt::Display for Disposal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.by, if self.frees { FREED } else { DESTROYED })?;
+        self.site.iter().try_for_each(|site| write!(f, " at {site}"))
     }
 }
 
@@ -210,6 +244,14 @@ mod tests {
             assert_eq!(Detail::read(&detail.to_string()), Some(detail));
         }
         assert_eq!(["t0 waits for the end of t1", "step limit: 3"].map(Detail::read), [None, None]);
+    }
+
+    #[test]
+    fn a_disposal_reads_back_and_another_line_about_a_thread_is_none() {
+        for line in ["t1 freed it", "t12 freed it at s00112233445566aa", "t0 destroyed it at s00112233445566aa"] {
+            assert_eq!(Disposal::read(line).unwrap().to_string(), line);
+        }
+        assert_eq!(["t0 waits for the end of t1", "t1 spins at s00112233445566aa", "it was freed before"].map(Disposal::read), [None; 3]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::detail::{Remark, Timer};
+use explorer::target::detail::{Disposal, Remark, Timer};
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, STALLING, STILL_CLOCK, TASKS, TIMELY, TIMERS};
 use explorer::target::setup::Setup;
@@ -115,7 +115,6 @@ fn is_noticed(replay: &Task<'_>, owner: Owner, crossed: &[&Ended], records: &[Re
 
 /// Whether the failing thread runs none of the timers, and has itself freed or destroyed what it uses.
 fn is_callers_own(found: &FoundFailure, ended: &BTreeMap<u64, Ended>) -> bool {
-    // The first detail of such a failure begins with the thread that did.
-    let ender = found.details.first().and_then(|detail| detail.split(' ').next()?.strip_prefix('t')?.parse().ok()).map(ThreadId);
+    let ender = found.details.iter().find_map(|line| Disposal::read(line)).map(|disposal| disposal.by);
     found.thread.is_some_and(|thread| ender == Some(thread) && ended.values().all(|timer| timer.thread != thread))
 }

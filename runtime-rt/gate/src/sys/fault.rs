@@ -14,6 +14,7 @@ const ROOM: usize = 1 << 14;
 const NEAR: usize = 1 << 16;
 
 const RSP: usize = libc::REG_RSP.cast_unsigned() as usize;
+const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
 
 fn registers<'a>(context: *mut c_void) -> &'a mut [i64] {
     // SAFETY: the kernel passes a valid `ucontext_t`, which is there as long as the handler runs.
@@ -29,6 +30,11 @@ pub(crate) fn is_of_stack(context: *mut c_void, address: usize) -> bool {
     address.abs_diff(stack(registers(context))) < NEAR
 }
 
+/// In a handler of a fault: whether the program has jumped to where no code is.
+pub(crate) fn is_of_fetch(context: *mut c_void, address: usize) -> bool {
+    registers(context)[RIP].cast_unsigned() == address as u64
+}
+
 /// In a handler of a fault: lets the fiber go on at `target`, if its stack is sound. Whether it was.
 pub(crate) fn land(context: *mut c_void, target: extern "C" fn() -> !) -> bool {
     let Some(place) = stack(registers(context)).checked_sub(RED_ZONE).map(|below| below & !15) else { return false };
@@ -42,7 +48,6 @@ pub(crate) fn land(context: *mut c_void, target: extern "C" fn() -> !) -> bool {
 
 /// In a handler of a fault: lets the fiber go on at `target`, on the stack that ends at this address.
 pub(crate) fn land_on(context: *mut c_void, end: usize, target: extern "C" fn() -> !) {
-    const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
     const FLAGS: usize = libc::REG_EFL.cast_unsigned() as usize;
     const DOWNWARDS: i64 = 1 << 10;
     let registers = registers(context);

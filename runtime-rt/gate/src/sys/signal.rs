@@ -57,6 +57,15 @@ pub(crate) fn returning() -> usize {
     way_back as extern "C" fn() as usize
 }
 
+/// Where a handler can jump, with its stack as it found it, to return without a system call that is dispatched to us.
+pub(crate) fn leaving() -> usize {
+    #[unsafe(naked)]
+    extern "C" fn leave() {
+        naked_asm!("add rsp, 8", "jmp {way_back}", way_back = sym way_back)
+    }
+    leave as extern "C" fn() as usize
+}
+
 /// Installs a handler, to be run on the alternate stack, with no signal blocked in it.
 pub(crate) fn install(signal: i32, handler: Handler) {
     const RESTORER: u64 = 0x0400_0000;

@@ -11,9 +11,9 @@
 //! Not handled: objects that were destroyed before `main`, and those of a dead frame over which just zeros and small numbers were written. A mutex
 //! that somebody holds is not destroyed, and the caller is told so.
 
-use alloc::format;
-use alloc::string::String;
+use alloc::string::ToString;
 
+use explorer::target::detail::Disposal;
 use model::event::{Event, EventKind, Range};
 use model::ids::SiteKey;
 use model::pair::Rw;
@@ -115,7 +115,5 @@ fn is_in_use(model: &Model, object: Range) -> bool {
 
 #[cold]
 fn fail(engine: &Engine, By { thread, site: place }: By, site: Option<SiteKey>, message: &str) -> ! {
-    let place = place.map_or_else(String::new, |place| format!(" at {place}"));
-    // The site stands for its source position, which `atomfix` knows.
-    lifetime::fail(engine, site, FailureKind::Misuse, message, Some(format!("{thread} destroyed it{place}")))
+    lifetime::fail(engine, site, FailureKind::Misuse, message, Some(Disposal { by: thread, frees: false, site: place }.to_string()))
 }

@@ -14,7 +14,7 @@ use super::lifetime;
 use crate::engine::host::control;
 use crate::engine::libraries::handed;
 use crate::engine::runtime::instance::Engine;
-use crate::sys::call::{system_call, word};
+use crate::sys::call::{Errno, system_call, word};
 
 /// What the kernel is told of a handler, in its form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,7 +24,8 @@ pub(crate) struct Action {
     pub(crate) handler: usize,
     /// `SA_…`.
     pub(crate) flags: usize,
-    restorer: usize,
+    /// Where the handler returns to.
+    pub(crate) restorer: usize,
     /// Signals that are blocked while it runs.
     pub(crate) mask: usize,
 }
@@ -53,10 +54,30 @@ const KERNELS: [c_int; 12] = [
     libc::SIGPIPE,
 ];
 
-/// By signal: the four words of an action.
-static ACTIONS: [[AtomicUsize; 4]; SIGNALS] = [const { [const { AtomicUsize::new(0) }; 4] }; SIGNALS];
+/// A place for an action.
+pub(crate) struct Kept([AtomicUsize; 4]);
 
-fn place(signal: c_int) -> Option<&'static [AtomicUsize; 4]> {
+impl Kept {
+    pub(crate) const fn new() -> Self {
+        Self([const { AtomicUsize::new(0) }; 4])
+    }
+
+    pub(crate) fn get(&self) -> Action {
+        let [handler, flags, restorer, mask] = self.0.each_ref().map(|word| word.load(Relaxed));
+        Action { handler, flags, restorer, mask }
+    }
+
+    pub(crate) fn set(&self, action: Action) {
+        for (word, value) in self.0.iter().zip([action.handler, action.flags, action.restorer, action.mask]) {
+            word.store(value, Relaxed);
+        }
+    }
+}
+
+/// By signal.
+static ACTIONS: [Kept; SIGNALS] = [const { Kept::new() }; SIGNALS];
+
+fn place(signal: c_int) -> Option<&'static Kept> {
     if KERNELS.contains(&signal) {
         return None;
     }
@@ -65,17 +86,20 @@ fn place(signal: c_int) -> Option<&'static [AtomicUsize; 4]> {
 
 /// What the program does about a signal; `None` when the kernel knows.
 pub(crate) fn action(signal: c_int) -> Option<Action> {
-    place(signal).map(load)
+    place(signal).map(Kept::get)
 }
 
-fn load([handler, flags, restorer, mask]: &[AtomicUsize; 4]) -> Action {
-    Action { handler: handler.load(Relaxed), flags: flags.load(Relaxed), restorer: restorer.load(Relaxed), mask: mask.load(Relaxed) }
+/// What the kernel does about a signal.
+pub(crate) fn of_kernel(signal: usize) -> Result<Action, Errno> {
+    let mut action = Action::default();
+    // SAFETY: the kernel only writes the action.
+    unsafe { system_call(libc::SYS_rt_sigaction, [signal, 0, (&raw mut action).expose_provenance(), 8, 0, 0]) }.map(|_| action)
 }
 
-fn store(place: &[AtomicUsize; 4], action: Action) {
-    for (word, value) in place.iter().zip([action.handler, action.flags, action.restorer, action.mask]) {
-        word.store(value, Relaxed);
-    }
+/// Sets that, to an action that the program has given or one that leads to it.
+pub(crate) fn tell_kernel(signal: usize, action: Action) {
+    // SAFETY: the kernel only reads the action.
+    let _ = unsafe { system_call(libc::SYS_rt_sigaction, [signal, (&raw const action).expose_provenance(), 0, 8, 0, 0]) };
 }
 
 /// Bits, by signal: those of the kernel's whose action is kept here and not yet told to it.
@@ -94,21 +118,17 @@ pub(crate) fn defer(signal: usize, new: usize, old: usize) -> Option<isize> {
         return None;
     }
     let place = &ACTIONS[signal - 1];
-    let mut before = load(place);
-    if !is_deferred(number) {
-        // SAFETY: the kernel only writes the action.
-        unsafe { system_call(libc::SYS_rt_sigaction, [signal, 0, (&raw mut before).expose_provenance(), 8, 0, 0]) }.ok()?;
-    }
+    let before = if is_deferred(number) { place.get() } else { of_kernel(signal).ok()? };
     exchange(before, new, old, |new| {
         control::note(Note::Signals);
-        store(place, new);
+        place.set(new);
         DEFERRED.fetch_or(1 << signal, Relaxed);
     });
     Some(0)
 }
 
 /// Reads the program's new action, if it gives one, and writes the old one where it asks for that.
-fn exchange(before: Action, new: usize, old: usize, set: impl FnOnce(Action)) {
+pub(crate) fn exchange(before: Action, new: usize, old: usize, set: impl FnOnce(Action)) {
     let new: *const Action = core::ptr::with_exposed_provenance(new);
     // SAFETY: the program passes a valid action, or null.
     if let Some(&new) = unsafe { new.as_ref() } {
@@ -123,16 +143,14 @@ fn exchange(before: Action, new: usize, old: usize, set: impl FnOnce(Action)) {
 
 /// Sets what is done about a signal.
 pub(crate) fn set_action(signal: c_int, action: Action) {
-    place(signal).into_iter().for_each(|place| store(place, action));
+    place(signal).into_iter().for_each(|place| place.set(action));
 }
 
 /// In a child that the program forked: tells the kernel.
 pub(crate) fn give_back() {
     for signal in (1..).take(SIGNALS) {
         if let Some(action) = action(signal).filter(|&action| action != Action::default()) {
-            let arguments = [word(signal), (&raw const action).expose_provenance(), 0, 8, 0, 0];
-            // SAFETY: an action as the program gave it, in the kernel's form.
-            let _ = unsafe { system_call(libc::SYS_rt_sigaction, arguments) };
+            tell_kernel(word(signal), action);
         }
     }
 }

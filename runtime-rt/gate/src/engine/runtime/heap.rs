@@ -26,6 +26,7 @@ use model::event::Range;
 use super::instance::{installed, running};
 use crate::engine::host::control;
 use crate::engine::state::habit_set::Habit;
+use crate::sys::guarded;
 use crate::sys::memory::{Sharing, map_at};
 
 /// Parts, one a thread; further threads share the last.
@@ -54,7 +55,7 @@ pub(crate) enum Standing {
     InUse,
     /// A block that was given back, and not handed out again.
     GivenBack,
-    /// No block, though it lies in the heap.
+    /// No block: it lies in the heap, or where no memory is.
     NoBlock,
     /// Not of this heap.
     Foreign,
@@ -247,7 +248,7 @@ impl Header {
 /// What is at an address that is said to be a block's.
 pub(crate) fn standing(block: *mut u8) -> Standing {
     let at = block.expose_provenance();
-    let Some(owner) = owner(at) else { return Standing::Foreign };
+    let Some(owner) = owner(at) else { return if is_wild(at) { Standing::NoBlock } else { Standing::Foreign } };
     if !is_handed_out(at, owner) {
         return Standing::NoBlock;
     }
@@ -257,6 +258,11 @@ pub(crate) fn standing(block: *mut u8) -> Standing {
         Header { state: GIVEN_BACK, .. } => Standing::GivenBack,
         _ => Standing::NoBlock,
     }
+}
+
+/// Whether no other allocator can have handed out this address either.
+fn is_wild(at: usize) -> bool {
+    at != 0 && running().is_some() && guarded::byte(at).is_none()
 }
 
 /// Whether an address lies in the heap.

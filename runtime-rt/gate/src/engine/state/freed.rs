@@ -1,11 +1,11 @@
 //! The heap blocks that an execution has freed (see `points::lifetime`).
 
 use alloc::collections::BTreeMap;
-use alloc::format;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
+use explorer::target::detail::Disposal;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
@@ -76,8 +76,7 @@ impl Lifetimes {
         let byte = Range { address, length: 1 };
         let given_back = self.given_back.borrow();
         match given_back.iter().rev().find(|one| one.block.overlaps(byte)) {
-            Some(GivenBack { by, site: Some(site), .. }) => format!("{by} freed it at {site}"),
-            Some(GivenBack { by, .. }) => format!("{by} freed it"),
+            Some(&GivenBack { by, site, .. }) => Disposal { by, frees: true, site }.to_string(),
             None => String::from("it was freed before"),
         }
     }

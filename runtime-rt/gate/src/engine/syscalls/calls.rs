@@ -14,7 +14,7 @@ use model::pair::Rw;
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{entropy, futexes, origins, seen, thread_names, undone};
+use super::{entropy, fault_actions, futexes, origins, seen, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -24,7 +24,7 @@ use crate::engine::time::{clocks, timers};
 use crate::engine::unmodeled::unseen;
 use crate::gate::ask::{Ask, Nanoseconds, Request, Until};
 use crate::gate::readiness::{Fed, Readiness};
-use crate::sys::call::{Errno, descriptor, process, system_call, word};
+use crate::sys::call::{Errno, descriptor, process, word};
 use crate::sys::ipc::{self, Kind};
 use crate::sys::poll::{self, Waiting, is_nonblocking, set_waiting};
 use crate::sys::trap::Saved;
@@ -72,7 +72,7 @@ impl Caller<'_> {
         undone::before(self.engine, number, &arguments);
         let file_call = FileCall::of(number, &arguments);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
-        let result = unsafe { system_call(number, arguments) };
+        let result = unsafe { fault_actions::pass(number, arguments) };
         unseen::after(self.engine, number, &arguments, result);
         if let Some(result) = result.ok().filter(|_| self.engine.restorer.is_protecting()) {
             undone::after(self.engine, number, &arguments, result);

@@ -4,6 +4,7 @@ pub(crate) mod answers;
 pub(crate) mod arguments;
 pub(crate) mod calls;
 pub(crate) mod entropy;
+pub(crate) mod fault_actions;
 pub(crate) mod futexes;
 mod origins;
 pub(crate) mod outside;

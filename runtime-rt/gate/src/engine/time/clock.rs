@@ -8,6 +8,7 @@ use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::thread::Hope;
 use crate::sys::call::{system_call, word};
+use crate::sys::guarded;
 
 const ENABLED: i32 = 1;
 const FAULTS: i32 = 2;
@@ -36,16 +37,10 @@ pub(crate) fn answer(engine: &Engine, context: *mut c_void) -> bool {
     const RDX: usize = libc::REG_RDX.cast_unsigned() as usize;
     // SAFETY: the kernel passes a valid `ucontext_t`.
     let registers = unsafe { &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs };
-    let code: *const [u8; 3] = core::ptr::with_exposed_provenance(usize::try_from(registers[RIP]).unwrap_or(0));
-    if code.is_null() {
-        return false;
-    }
-    // SAFETY: an instruction that faulted, and was fetched; only a page that begins behind it could be missing.
-    let first = unsafe { code.cast::<[u8; 2]>().read() };
-    let length = match first {
-        [0x0f, 0x31] => 2,
-        // SAFETY: as above: these two bytes begin instructions of three.
-        [0x0f, 0x01] if unsafe { code.read() }[2] == 0xf9 => 3,
+    let code = |at: usize| guarded::byte(usize::try_from(registers[RIP]).ok()?.checked_add(at)?);
+    let length = match [0, 1, 2].map(code) {
+        [Some(0x0f), Some(0x31), _] => 2,
+        [Some(0x0f), Some(0x01), Some(0xf9)] => 3,
         _ => return false,
     };
     engine.hope(Hope::Time);

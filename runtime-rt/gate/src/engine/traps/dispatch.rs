@@ -14,7 +14,7 @@ use crate::engine::points::handlers;
 use crate::engine::runtime::instance::{self, Engine, Stop};
 use crate::engine::state::restorer::Restorer;
 use crate::engine::syscalls::calls::own_signal;
-use crate::engine::syscalls::{answers, seen, thread_names, undone};
+use crate::engine::syscalls::{answers, fault_actions, seen, thread_names, undone};
 use crate::engine::time::clock;
 use crate::engine::unmodeled::unseen;
 use crate::sys::call::{Errno, system_call, word};
@@ -243,7 +243,7 @@ fn fork(engine: &Engine, number: libc::c_long, arguments: [usize; 6]) -> isize {
 
 fn pass(number: libc::c_long, arguments: [usize; 6]) -> isize {
     // SAFETY: the program's own call, as it made it.
-    match unsafe { system_call(number, arguments) } {
+    match unsafe { fault_actions::pass(number, arguments) } {
         Ok(value) => value.cast_signed(),
         Err(Errno(error)) => -(error as isize),
     }

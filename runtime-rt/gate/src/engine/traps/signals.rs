@@ -58,11 +58,12 @@ extern "C" fn on_signal(signal: i32, info: *mut libc::siginfo_t, context: *mut c
         return;
     }
     let ran = engine.suspend();
-    if signal == libc::SIGSEGV && engine.restorer.touch(address) {
+    let may_be_trap = signal == libc::SIGSEGV && !fault::is_of_fetch(context, address);
+    if may_be_trap && engine.restorer.touch(address) {
         engine.go_on(ran);
         return;
     }
-    if signal == libc::SIGSEGV && ran && clock::answer(engine, context) {
+    if may_be_trap && ran && clock::answer(engine, context) {
         engine.go_on(ran);
         return;
     }

@@ -23,6 +23,7 @@ mod outcome;
 mod portable;
 mod wording;
 
+mod detection;
 mod pool;
 
 mod trial;

@@ -10,20 +10,17 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
-use super::aims::Aims;
+use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
-use super::inversions::{self, Inversion};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
 use super::program::Program;
-use super::races::{self, Race};
 use super::searches::{self, Length, joined};
 use super::suppressions::Suppressions;
-use super::wording;
-use super::{stalls, stored};
-use crate::base::error::{Cause, Failure};
+use super::{inversions, races, stalls, stored, wording};
+use crate::base::error::Failure;
 use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
 use crate::check::diagnosis::Depth;
@@ -51,17 +48,12 @@ pub(super) struct Trial<'a> {
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
     first: First,
-    /// Why the engine did not survive that run, which rules out a pass.
-    lost: Option<String>,
     /// How many threads its first run had. Searches prepare as many, and need not start over for more.
     threads: u64,
     pub(super) length: Length,
     /// Its searches so far, none of which failed.
     searched: Option<Portable<Explored>>,
-    /// Its runs under the race detector, if one came to its end. They count if no search has time for that.
-    detected: Option<Portable<Explored>>,
-    /// How long one of those took.
-    execution: Option<Duration>,
+    detection: Detection,
     /// The chance that a further schedule is of a new class.
     pub(super) weight: f64,
     /// A failure that needs a long stall, with its line. All searches after it are on a busy machine.
@@ -76,10 +68,6 @@ pub(super) struct Trial<'a> {
     is_over: bool,
     /// Whether all its schedules are fewer than the detector has run.
     is_small: bool,
-    races: Vec<Race>,
-    inversions: Vec<Inversion>,
-    /// Those that no search was aimed at yet.
-    aims: Aims,
     /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
     seeks_races: bool,
 }
@@ -99,12 +87,10 @@ impl<'a> Trial<'a> {
             spent: Duration::ZERO,
             end: None,
             first: First::DidNotPass,
-            lost: None,
             threads: 0,
             length: Length::Short,
             searched: None,
-            detected: None,
-            execution: None,
+            detection: Detection::default(),
             weight: 1.0,
             timing: None,
             may_hide: false,
@@ -112,9 +98,6 @@ impl<'a> Trial<'a> {
             is_timed: false,
             is_over: false,
             is_small: false,
-            races: Vec::new(),
-            inversions: Vec::new(),
-            aims: Aims::default(),
             seeks_races: false,
         }
     }
@@ -140,14 +123,7 @@ impl<'a> Trial<'a> {
         let setup = doubts::first_run(&self.setup(0));
         let task = self.task(&setup, time);
         // A long computation is ended in good order, so that its threads are counted.
-        let run = match exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task }) {
-            // If the program has overwritten the engine's memory, other schedules may show the race behind that.
-            Err(failure) if failure.cause == Cause::Internal => {
-                (self.lost, self.length) = (Some(failure.what), Length::Unknown);
-                return Ok(None);
-            }
-            run => run?,
-        };
+        let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
         self.threads = run.threads;
@@ -211,7 +187,7 @@ impl<'a> Trial<'a> {
     /// The last search. Some races show only in rare schedules, so the detector gets the end of this time if some of its runs fit.
     pub(super) fn search_last(&mut self, time: Duration, round: u64) -> Judged {
         let (begin, part) = (Instant::now(), time / LATER_RACE_PART);
-        let part = if self.execution.is_some_and(|one| one * 2 < part) { part } else { Duration::ZERO };
+        let part = if self.detection.fits(part / 2) { part } else { Duration::ZERO };
         if let Some(outcome) = self.search(time.saturating_sub(part), round)? {
             return Ok(Some(outcome));
         }
@@ -221,7 +197,7 @@ impl<'a> Trial<'a> {
     /// The detector's second turn, unless the first had more schedules than the test has. Then the verdict, if the search is over.
     fn detect_and_finish(&mut self, time: Duration, round: u64) -> Judged {
         let begin = Instant::now();
-        if self.execution.is_some_and(|one| one < time) && !self.is_small && !(self.options.stop)() {
+        if self.detection.fits(time) && !self.is_small && !(self.options.stop)() {
             if let Some(outcome) = self.detect(LATER_RACE_RUNS, time / 4 * 3, round)? {
                 return Ok(Some(outcome));
             }
@@ -275,17 +251,17 @@ impl<'a> Trial<'a> {
     /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, up to
     /// the `whole` of its time, and its default schedule is searched for lock-order inversions.
     pub(super) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
-        let suppressions = Suppressions::of(self.case)?;
+        self.detection.suppressions = Suppressions::of(self.case)?;
         if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
             let (traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
-            self.inversions = inversions::of(&records, &suppressions, &self.sources());
+            self.detection.inversions = inversions::of(&records, &self.detection.suppressions, &self.sources());
             if fails(&traced)
                 && let Some(outcome) = self.judge(traced, Origin::Search(self.first), whole)?
             {
                 return Ok(Some(outcome));
             }
         }
-        self.seeks_races = self.options.races && suppressions.is_empty();
+        self.seeks_races = self.options.races && self.detection.suppressions.is_empty();
         if self.seeks_races {
             return Ok(None);
         }
@@ -307,23 +283,18 @@ impl<'a> Trial<'a> {
         if self.learn(&explored) {
             return Ok(None);
         }
-        let sources = self.sources();
-        explored.found.failures.retain(|found| !races::is_among(found, &self.races, &sources));
-        self.races.extend(races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::of(self.case)?, &sources)?);
-        self.aims = Aims::of(&explored);
+        self.detection.add(&self.confirming(&setup, time), &mut explored, &self.sources())?;
         explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
         if fails(&explored) {
             return self.judge(explored, Origin::Search(self.first), time);
         }
-        if has_ended(&explored) {
-            (self.execution, self.detected) = (Some(self.aims.execution), Some(explored.into()));
-        }
+        self.detection.keep(explored);
         Ok(None)
     }
 
     /// Once, within a part of this time.
     fn aim_at_races(&mut self, time: Duration) -> Judged {
-        let (aims, setup) = (std::mem::take(&mut self.aims), self.setup(0));
+        let (aims, setup) = (std::mem::take(&mut self.detection.aims), self.setup(0));
         let failed = aims.search(&self.task(&setup, time / 3))?;
         failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
     }
@@ -351,7 +322,7 @@ impl<'a> Trial<'a> {
         if fails(&explored) {
             if self.seeks_races {
                 let (setup, sources) = (self.setup(0), self.sources());
-                self.races = races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?;
+                self.detection.races = races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?;
             }
             self.is_over = false;
             return self.judge(explored, Origin::Search(self.first), time);
@@ -370,9 +341,6 @@ impl<'a> Trial<'a> {
 
     /// The verdict on a test in which no search has found a bug.
     pub(super) fn finish(&mut self) -> Judged {
-        if let Some(why) = self.lost.take() {
-            return Ok(Some(self.outcome(Status::Inconclusive, why, None)));
-        }
         let searched = self.searched.take().map(Portable::unpack);
         let has_hung = searched.as_ref().is_some_and(Explored::has_hung);
         if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
@@ -380,7 +348,7 @@ impl<'a> Trial<'a> {
         }
         let searched = match searched {
             Some(searched) if has_hung || has_ended(&searched) => Some(searched),
-            searched => self.detected.take().map(Portable::unpack).or(searched),
+            searched => self.detection.ended.take().map(Portable::unpack).or(searched),
         };
         let Some(searched) = searched else {
             return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
@@ -454,14 +422,20 @@ impl<'a> Trial<'a> {
         Setup { end: End::FirstFailure, races: self.seeks_races, threads: self.threads, habits: self.habits, ..Setup::exploring(strategy) }
     }
 
-    fn task<'t>(&'t self, setup: &'t Setup, time: Duration) -> Task<'t> {
+    fn task<'t>(&self, setup: &'t Setup, time: Duration) -> Task<'t>
+    where
+        'a: 't,
+    {
         let Program { subject, gated, .. } = self.program;
         let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
         Task { subject, gated, arguments: &self.case.arguments, setup, limits, observer: &|_| () }
     }
 
     /// A task for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
-    fn confirming<'t>(&'t self, setup: &'t Setup, search: Duration) -> Task<'t> {
+    fn confirming<'t>(&self, setup: &'t Setup, search: Duration) -> Task<'t>
+    where
+        'a: 't,
+    {
         let left = self.end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
         let task = self.task(setup, search.max(self.options.step_timeout).min(left / 2).max(LEAST_RUN));
         Task { limits: Limits { step: task.limits.step.min(search.min(left / 2).max(LEAST_RUN)), ..task.limits }, ..task }
@@ -478,8 +452,8 @@ impl<'a> Trial<'a> {
             summary: readable(summary.as_ref()),
             time: self.spent,
             checked,
-            races: self.races.clone(),
-            inversions: self.inversions.clone(),
+            races: self.detection.races.clone(),
+            inversions: self.detection.inversions.clone(),
             case: self.case.clone(),
         }
     }

@@ -135,20 +135,32 @@ impl Search {
         if self.fix && !options.is_job() {
             fix(&tested)?;
         }
-        let is_explored = |outcome: &Outcome| matches!(outcome.status, Status::Passed | Status::Timing);
-        let is_settled = |outcome: &Outcome| match outcome.status {
+        Ok(match self.why_incomplete(&tested.outcomes) {
+            _ if !tested.bugs.is_empty() => Exit::Found,
+            _ if interruption::requested() => Exit::Interrupted,
+            Some(why) => {
+                eprintln!("{}", render::test::plain(&format!("atomfix: exit code 4: {why}")));
+                Exit::Incomplete
+            }
+            None => Exit::Clean,
+        }
+        .into())
+    }
+
+    fn why_incomplete(&self, outcomes: &[Outcome]) -> Option<String> {
+        let has_hung = |outcome: &&Outcome| outcome.checked.as_ref().is_some_and(|checked| checked.explored.has_hung());
+        let is_settled = |outcome: &&Outcome| match outcome.status {
             Status::Passed => outcome.checked.as_ref().is_some_and(|checked| checked.result.complete),
             status => status == Status::Skipped,
         };
-        let has_hung = |outcome: &Outcome| outcome.checked.as_ref().is_some_and(|checked| checked.explored.has_hung());
-        Ok(match () {
-            () if !tested.bugs.is_empty() => Exit::Found,
-            () if interruption::requested() => Exit::Interrupted,
-            () if !tested.outcomes.iter().any(is_explored) || tested.outcomes.iter().any(has_hung) => Exit::Incomplete,
-            () if self.require_complete && !tested.outcomes.iter().all(is_settled) => Exit::Incomplete,
-            () => Exit::Clean,
+        if let Some(hung) = outcomes.iter().find(has_hung) {
+            return Some(format!("an execution of {} hung, or needs a higher --timeout", hung.name));
         }
-        .into())
+        if !outcomes.iter().any(|outcome| matches!(outcome.status, Status::Passed | Status::Timing)) {
+            return Some("no test was explored".to_owned());
+        }
+        let open = outcomes.iter().find(|outcome| self.require_complete && !is_settled(outcome))?;
+        Some(format!("--require-complete is given, and {} has not passed a complete search", open.name))
     }
 }
 

@@ -116,6 +116,24 @@ fn the_model_is_doubted_if_only_plain_runs_pass() {
     // Virtual time begins in 2023.
     compiled(&source("time(0) < 1710000000")).shell("atomfix check ./app").has(1, &[DOUBT]);
     assert!(!compiled(&source("1")).shell("atomfix check ./app").has(1, &[]).out.contains(DOUBT));
+    // Every random schedule loses a tick, but the one without preemption does not, and plain runs are much like it.
+    let ticks = r"#include <assert.h>
+#include <pthread.h>
+static _Atomic int ticks;
+static void *tick(void *unused) {
+  for (int i = 0; i < 200; i++) ticks = ticks + 1;
+  return unused;
+}
+int main(void) {
+  pthread_t thread;
+  pthread_create(&thread, 0, tick, 0);
+  tick(0);
+  pthread_join(thread, 0);
+  assert(ticks == 400);
+}
+";
+    let said = compiled(ticks).shell("atomfix check ./app --strategy random --max-schedules 20").has(1, &["in 20 of 20 schedules"]);
+    assert!(!said.out.contains(DOUBT), "{}", said.out);
 }
 
 #[test]

@@ -67,7 +67,11 @@ pub(super) fn search(
     let summary = match (checked.verdict(), length) {
         (Verdict::Complete, _) => return (Status::Passed, format!("{schedules}, complete")),
         (Verdict::Incomplete, _) => {
-            let weak = if ended < FEW && !(is_over && length.is_short()) { "; weak, so raise --timeout" } else { "" };
+            let weak = match ended < FEW {
+                true if is_over && length.is_short() => "; more time would add none, but -v says what is not covered",
+                true => "; weak, so raise --timeout",
+                false => "",
+            };
             let cut = if cut > 0 { format!("; {cut} more hit a limit") } else { String::new() };
             return (Status::Passed, format!("{schedules}{cut}{weak}"));
         }

@@ -152,7 +152,7 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
     let gated = subject.gated(schedule.variant, observer)?;
     let setup = setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?;
     let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
-    let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, observer };
+    let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, end: None, observer };
     let explored = exploration::run(&Task { setup: &Setup { habits: setup.habits | SHOWS_OUTPUT, ..setup.clone() }, ..task })?;
     if let (Age::OfAnotherBuild, Some(divergence)) = (age, &explored.found.divergence) {
         let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));

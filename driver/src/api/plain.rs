@@ -66,7 +66,7 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
     let limits = Limits { whole: Some(MOST_TIME), step: options.suite.step_timeout, stop: || false };
     for (name, executions) in SEARCHES {
         let setup = setup(name, executions, &options.suite);
-        let task = Task { subject: &subject, gated: &gated, arguments: &[], setup: &setup, limits, observer: &|_| () };
+        let task = Task { subject: &subject, gated: &gated, arguments: &[], setup: &setup, limits, end: None, observer: &|_| () };
         let checked = surroundings(api, scratch.path()).enter(|| {
             let (explored, sources) = (exploration::run(&task)?, Sources::of(&subject, &|_| ()));
             if !exploration::fails(&explored) {

@@ -143,7 +143,8 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
     let diagnosis = |(n, found): (usize, &FoundFailure)| {
         let whole = task.limits.whole.map(|whole| whole.saturating_sub(begin.elapsed()));
         let task = &Task { limits: Limits { whole, ..task.limits }, ..*task };
-        let is_replayed = n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !(task.limits.stop)();
+        let is_replayed =
+            n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !task.left().is_zero() && !(task.limits.stop)();
         let is_explained = is_replayed && depth == Depth::Cause;
         let stall = match (is_explained && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
             Some(Ok(Needs::Stall(Some(stall)))) => {

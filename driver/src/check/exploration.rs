@@ -37,10 +37,11 @@ use crate::project::linked::Linked;
 
 /// Runs the engine.
 pub(crate) fn run(task: &Task<'_>) -> Result<Explored, Failure> {
+    let Some(limits) = task.limits_now() else { return Ok(Explored::too_late(task.setup)) };
     let name = task.subject.name(task.gated.build).display().to_string();
     let process = task.subject.process(task.gated, task.arguments);
     let mut show = |progress| (task.observer)(Event::Exploring { program: &name, progress });
-    let mut explored = watch::run(&process, task.setup, task.limits, &mut show).map_err(|error| cannot_run(&name, &error))?;
+    let mut explored = watch::run(&process, task.setup, limits, &mut show).map_err(|error| cannot_run(&name, &error))?;
     Seeded::mark(task.setup, &mut explored);
     judge(&name, explored)
 }
@@ -55,9 +56,10 @@ pub(crate) fn guided(task: &Task<'_>, guidance: &Guidance) -> Result<Explored, F
 
 /// Runs the engine, and returns the full trace of the last execution too.
 pub(crate) fn trace(task: &Task<'_>) -> Result<(Explored, Vec<Record>), Failure> {
+    let Some(limits) = task.limits_now() else { return Ok((Explored::too_late(task.setup), Vec::new())) };
     let name = task.subject.name(task.gated.build).display().to_string();
     let process = task.subject.process(task.gated, task.arguments);
-    let (explored, trace) = watch::records(&process, task.setup, task.limits).map_err(|error| cannot_run(&name, &error))?;
+    let (explored, trace) = watch::records(&process, task.setup, limits).map_err(|error| cannot_run(&name, &error))?;
     Ok((judge(&name, explored)?, trace))
 }
 

@@ -60,7 +60,7 @@ fn run(task: &Task<'_>, limit: Duration) -> Plain {
     let status = || {
         let mut command = Command::new(std::path::absolute(name).ok()?);
         surroundings.apply(command.arg0(name).args(task.arguments).stdin(stdin::for_run().ok()?));
-        child::run(&mut command, limit, task.limits.stop).ok()?.status
+        child::run(&mut command, limit.min(task.left()), task.limits.stop).ok()?.status
     };
     // Only the gate judges a test by its output.
     match status().filter(|_| !is_set(ENV_MUST_PRINT)) {

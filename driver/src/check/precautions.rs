@@ -30,7 +30,7 @@ pub(super) fn note(options: &Options, subject: &Subject, effort: u64, observer: 
     let setup = Setup { end: End::FirstFailure, steps, spurious: options.spurious, ..Setup::exploring(strategy) };
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
     let gated = subject.gated(Build::Hardened, observer)?;
-    let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, observer };
+    let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, end: None, observer };
     Ok(prediction::portfolio(&task)?.explored.found.failures.iter().find(|found| is_failure(found)).map(|found| {
         let place = location(found, &Sources::of(subject, observer));
         format!("only precautions keep out {} at {place}, and they pause under load; `atomfix fix` makes that a repair", found.kind)

@@ -151,7 +151,7 @@ fn explore(
     };
     let setup = memory::in_model(setup, model);
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
-    let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, observer };
+    let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, end: None, observer };
     // Better to hear of a folder that cannot be written before an hour of exploration.
     exploration::schedules(&task)?;
     let begin = Instant::now();
@@ -173,8 +173,8 @@ fn explore(
     if let Some(Shard { index, of }) = options.shard.filter(|shard| shard.of > 1) {
         concluded.result.notes.push(format!("shard {index} of {of}: `atomfix check PROGRAM --merge FILE...` says what all of them cover"));
     }
-    let whole = options.timeout.map(|time| with_overtime(time).saturating_sub(begin.elapsed()));
-    Ok(described(&Task { limits: Limits { whole, ..limits }, ..task }, concluded, explored, sources))
+    let end = options.timeout.and_then(|time| begin.checked_add(with_overtime(time)));
+    Ok(described(&Task { limits: Limits { whole: None, ..limits }, end, ..task }, concluded, explored, sources))
 }
 
 /// A finished search of the portfolio; or, if it hit the limit on threads and found nothing, samples in which only live threads count.
@@ -231,7 +231,7 @@ fn join(options: &Options, subject: &Subject, build: Build, sources: &Sources<'_
     }
     let parts = Parts { workers: Workers(options.jobs.unwrap_or(1)), shard: WHOLE, checkpoint: None };
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
-    let task = Task { subject, gated: &gated, arguments: &program_arguments, setup: &explores.setup, limits, observer };
+    let task = Task { subject, gated: &gated, arguments: &program_arguments, setup: &explores.setup, limits, end: None, observer };
     let explored = parts::finish(&task, campaign, &parts)?.explored;
     let mut concluded = exploration::conclude(&task, &explored, sources)?;
     concluded.result.notes.extend(anew.map(str::to_owned));

@@ -67,7 +67,7 @@ impl<'a> Trial<'a> {
 
     pub(super) fn task<'t>(&'t self, setup: &'t Setup) -> Task<'t> {
         let Conditions { arguments, limits, observer, .. } = self.conditions;
-        Task { subject: &self.subject, gated: &self.gated, arguments, setup, limits, observer }
+        Task { subject: &self.subject, gated: &self.gated, arguments, setup, limits, end: None, observer }
     }
 
     /// Runs a search within a bound.

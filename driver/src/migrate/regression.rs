@@ -83,7 +83,7 @@ pub fn emit_test(options: &Options, interrupt: &Interrupt, observer: Observer<'_
     let workshop = Workshop::open(&subject, Runs { arguments: &arguments, limit: options.step_timeout, interrupt, observer })?;
     let (gated, setup) = (subject.gated(Build::Original, observer)?, replay::setup(&schedule, &options.schedule)?);
     let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
-    let task = Task { subject: &subject, gated: &gated, arguments: &arguments, setup: &setup, limits, observer };
+    let task = Task { subject: &subject, gated: &gated, arguments: &arguments, setup: &setup, limits, end: None, observer };
     let (explored, execution) = traced(&task)?;
     let trace = execution.events();
 

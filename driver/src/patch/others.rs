@@ -144,5 +144,5 @@ fn search(
     let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(schedules), seed: conditions.budget.seed() };
     let setup = Setup { habits: TIMELY, sequel: Sequel::Nothing, end: End::FirstFailure, ..Setup::exploring(strategy) };
     let limits = Limits { whole: Some(time), step: time, ..conditions.limits };
-    exploration::run(&Task { subject, gated, arguments: &case.arguments, setup: &setup, limits, observer: &|_| () })
+    exploration::run(&Task { subject, gated, arguments: &case.arguments, setup: &setup, limits, end: None, observer: &|_| () })
 }

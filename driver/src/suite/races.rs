@@ -145,8 +145,8 @@ fn with_stacks(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> R
     let (request, process) =
         (StackRequest { races, functions: sources.users_functions() }, task.subject.process(task.gated, task.arguments));
     let mut found = Vec::new();
-    for setup in setups.iter().take_while(|_| !(task.limits.stop)()) {
-        let ran = Requested::stacks(&process, setup, &request, task.limits).and_then(|started| started.wait(&mut |_| ()));
+    for (setup, limits) in setups.iter().take_while(|_| !(task.limits.stop)()).map_while(|setup| Some((setup, task.limits_now()?))) {
+        let ran = Requested::stacks(&process, setup, &request, limits).and_then(|started| started.wait(&mut |_| ()));
         let (again, _) =
             ran.map_err(|error| exploration::cannot_run(&task.subject.name(task.gated.build).display().to_string(), &error))?;
         found.extend(again.found.failures);

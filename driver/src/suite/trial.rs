@@ -35,7 +35,7 @@ const LATER_RACE_RUNS: u64 = 512;
 const LATER_RACE_PART: u32 = 5;
 /// A run under the detector takes up to so many times as long as a test's first run.
 const DETECTOR_COST: u32 = 4;
-/// A run that confirms or explains a failure gets this time even when none is left.
+/// A run that confirms or explains a failure gets this time even when little is left.
 const LEAST_RUN: Duration = Duration::from_secs(1);
 /// The least claim to more time: an estimate that nothing new will appear is no proof.
 const LEAST_WEIGHT: f64 = 0.05;
@@ -428,7 +428,7 @@ impl<'a> Trial<'a> {
     {
         let Program { subject, gated, .. } = self.program;
         let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
-        Task { subject, gated, arguments: &self.case.arguments, setup, limits, observer: &|_| () }
+        Task { subject, gated, arguments: &self.case.arguments, setup, limits, end: self.end, observer: &|_| () }
     }
 
     /// A task for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
@@ -436,9 +436,10 @@ impl<'a> Trial<'a> {
     where
         'a: 't,
     {
-        let left = self.end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
-        let task = self.task(setup, search.max(self.options.step_timeout).min(left / 2).max(LEAST_RUN));
-        Task { limits: Limits { step: task.limits.step.min(search.min(left / 2).max(LEAST_RUN)), ..task.limits }, ..task }
+        let task = self.task(setup, search);
+        let within = |time: Duration| time.min(task.left() / 2).max(LEAST_RUN);
+        let (whole, step) = (Some(within(search.max(task.limits.step))), task.limits.step.min(within(search)));
+        Task { limits: Limits { whole, step, ..task.limits }, ..task }
     }
 
     fn sources(&self) -> Sources<'a> {

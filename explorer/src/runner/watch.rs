@@ -83,6 +83,28 @@ pub struct Explored {
 }
 
 impl Explored {
+    /// That of a run whose time was over before it began.
+    #[must_use]
+    pub fn too_late(setup: &Setup) -> Self {
+        Self {
+            ending: Ending::Ended,
+            counts: Counts::default(),
+            steps: 0,
+            executions: 0,
+            restarts: 0,
+            threads: setup.threads,
+            notes: 0,
+            habits: setup.habits,
+            revocations: 0,
+            early_ends: Vec::new(),
+            estimate: None,
+            time: Duration::ZERO,
+            earlier: 0,
+            timed_out: true,
+            found: Found::default(),
+        }
+    }
+
     /// Whether a search for the first failure is over. An execution with a data race goes on, and does not count as failed.
     #[must_use]
     pub fn has_failed(&self) -> bool {

@@ -64,8 +64,12 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
         // Its steps took no time. A result that is computed from the clock counts only if it comes again where they take some.
         let is_result =
             matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus | FailureKind::OutputMismatch | FailureKind::Signal);
-        let is_still = is_result && explored.notes & STILL_CLOCK != 0 && replay(task, explored, found, IDLE)? == Replay::Differs;
-        return Ok(if is_still { Needs::StillClock } else { Needs::Little });
+        let again = if is_result && explored.notes & STILL_CLOCK != 0 { replay(task, explored, found, IDLE)? } else { Replay::Fails };
+        return Ok(match again {
+            Replay::Fails => Needs::Little,
+            Replay::Differs => Needs::StillClock,
+            Replay::Unknown => Needs::Unknown,
+        });
     }
     // A schedule of the stalling machine takes other steps on these.
     for machine in [BUSY, IDLE].into_iter().filter(|_| !is_stalling) {
@@ -77,6 +81,9 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     }
     let setup = exploration::replaying(steps(found).to_vec(), Some(found.kind), explored.habits | LISTS_TIMERS);
     let (traced, records) = exploration::trace(&Task { setup: &setup, ..*task })?;
+    if traced.timed_out && traced.counts.schedules == 0 {
+        return Ok(Needs::Unknown);
+    }
     let timer = |remark: &String| if let Remark::Timer(timer) = Remark::read(remark)? { Some(timer) } else { None };
     // A replay that starts over reports them again.
     let timers: BTreeSet<Timer> = traced.found.remarks.iter().filter_map(timer).collect();
@@ -99,7 +106,8 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     if matches!(found.kind, FailureKind::DeadlockCondition | FailureKind::LostWakeUp) {
         stall.missed_signal = missed_signal::of(replay, &records, sources)?;
     }
-    Ok(Needs::Stall(Some(stall)))
+    // Runs that were left out must not excuse a failure.
+    Ok(if task.left().is_zero() && stall.missed_signal.is_none() { Needs::Unknown } else { Needs::Stall(Some(stall)) })
 }
 
 /// Whether the test takes another path after one of these timers of the code under test.

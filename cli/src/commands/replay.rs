@@ -58,7 +58,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
 }
 
 pub(super) fn exit(replayed: &Replayed) -> Result<Exit, Failure> {
-    let nondeterministic = |what| Failure::usage(what, "it depends on something besides the schedule: time, input, addresses");
+    let nondeterministic =
+        |what| Failure::usage(what, "it depends on something besides the schedule: time, input, addresses, the process ID");
     match replayed.verdict {
         Verdict::Reproduced(_) | Verdict::Different(_) => Ok(Exit::Found),
         Verdict::Passed | Verdict::Fixed => Ok(Exit::Clean),

@@ -263,10 +263,19 @@ fn a_crash_handler_gets_the_faults_of_the_program_and_none_of_the_engine() {
         for name in ["handler", "once", "default"] {
             run(name).has(0, &[]);
         }
-        run("crashes").has(1, &["exit status 3", "crashed at 0x10"]);
-        run("once-crashes").has(1, &["exit status 3", "crashed at 0x10"]);
+        for name in ["crashes", "once-crashes"] {
+            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:52", "exit status 3", "crashed at 0x10"]);
+        }
+        run("jumps").has(1, &["failure: exit-status: the program ended with exit status 5"]);
         run("default-crashes").has(1, &["SIGSEGV"]);
     }
+}
+
+#[test]
+fn a_failure_is_confirmed_though_its_schedule_depends_on_the_process_id() {
+    let sandbox = built("process_id.c", &[]);
+    expect(&sandbox, "", 1, &["FAIL", "count == 2"]);
+    sandbox.shell("for n in 1 2 3; do atomfix replay app.atomfix/tests/*/*.schedule | grep '^reproduced'; done").has(0, &[]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 // A test with a crash handler, in which the engine has faults of its own: at the processor's clock, and at memory that was unmapped.
 #include <assert.h>
 #include <pthread.h>
+#include <setjmp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,8 +12,11 @@
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int *page;
+static sigjmp_buf back;
+static volatile int jumps;
 
 static void on_crash(int signal, siginfo_t *info, void *context) {
+  if (jumps) siglongjmp(back, 1);
   fprintf(stderr, "crashed at %p\n", info->si_addr);
   _exit(3);
 }
@@ -40,5 +44,10 @@ int main(int argc, char **words) {
   pthread_mutex_unlock(&mutex);
   assert(__builtin_ia32_rdtsc() && __builtin_ia32_rdtsc());
   pthread_join(thread, 0);
+  if (IS("jumps")) {
+    if (sigsetjmp(back, 1)) return 5;
+    jumps = 1;
+    *(volatile int *)8 = 0;
+  }
   if (IS("crashes")) *(volatile int *)16 = 0;
 }

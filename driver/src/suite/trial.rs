@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::{LATE_WAKE_UPS, Note, REUSES_THREADS, TASKS, TIMELY, TIMERS};
+use explorer::target::page::{FIXED_PROCESS_ID, LATE_WAKE_UPS, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
@@ -25,7 +25,7 @@ use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
 use crate::check::diagnosis::Depth;
 use crate::check::exploration::{self, Task, fails, has_ended, is_failure};
-use crate::check::verdict::{Needs, Policy, Ruling, is_seen, rule};
+use crate::check::verdict::{Doubt, Needs, Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
 
 /// The schedules that run under the race detector before a search, if races are only listed.
@@ -60,6 +60,8 @@ pub(super) struct Trial<'a> {
     timing: Option<(Portable<CheckedBuild>, String)>,
     /// Whether that failure may hide one at a timer of the code under test, and no search has looked for that yet.
     may_hide: bool,
+    /// A failure that did not come again, with its line. All searches after it have a fixed process ID.
+    unrepeated: Option<(Portable<CheckedBuild>, String)>,
     /// The habits that all its runs ask for.
     habits: u64,
     /// Whether a run has slept, timed out or polled a clock beside another thread.
@@ -93,6 +95,7 @@ impl<'a> Trial<'a> {
             detection: Detection::default(),
             weight: 1.0,
             timing: None,
+            unrepeated: None,
             may_hide: false,
             habits: LATE_WAKE_UPS,
             is_timed: false,
@@ -346,6 +349,9 @@ impl<'a> Trial<'a> {
         if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
             return Ok(Some(self.outcome(Status::Timing, summary, Some(timing.unpack()))));
         }
+        if let Some((checked, summary)) = self.unrepeated.take().filter(|_| !has_hung) {
+            return Ok(Some(self.outcome(Status::Inconclusive, summary, Some(checked.unpack()))));
+        }
         let searched = match searched {
             Some(searched) if has_hung || has_ended(&searched) => Some(searched),
             searched => self.detection.ended.take().map(Portable::unpack).or(searched),
@@ -368,7 +374,7 @@ impl<'a> Trial<'a> {
         Ok(Some(self.outcome(status, summary, checked)))
     }
 
-    /// The verdict on a failure; `None` if it needs a long stall, so that the search goes on.
+    /// The verdict on a failure; `None` if it needs a long stall, or may depend on the process ID, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
         let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
         let setup = self.setup(0);
@@ -382,6 +388,11 @@ impl<'a> Trial<'a> {
             self.may_hide = matches!(evidence.needs, Needs::Stall(Some(_))) && checked.explored.habits & TASKS == 0;
             (self.timing, self.searched) =
                 (Some((checked.into(), summary)), self.searched.take().map(Portable::unpack).filter(Explored::has_hung).map(Into::into));
+            return Ok(None);
+        }
+        let may_need_id = checked.explored.notes & READS_PROCESS_ID != 0 && checked.explored.habits & FIXED_PROCESS_ID == 0;
+        if ruling == Ruling::Doubtful(Doubt::NotRepeated) && may_need_id {
+            (self.habits, self.unrepeated) = (self.habits | FIXED_PROCESS_ID, Some((checked.into(), summary)));
             return Ok(None);
         }
         Ok(Some(self.outcome(Status::of(ruling), summary, Some(checked))))

@@ -1,6 +1,7 @@
 //! The lines of a result that `atomfix` acts on: details, remarks and an exit status. `Found` holds them as text, so this is their one
 //! writer and reader. Checkpoints store that text: a line that is reworded here must still be read in its old form.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -219,6 +220,12 @@ pub struct Exited(pub i32);
 const EXITED: &str = "the program ended with exit status ";
 
 impl Exited {
+    /// The status that a failure has ended with. That of a crash handler is the first detail of the crash.
+    #[must_use]
+    pub fn of(message: &str, details: &[String]) -> Option<Self> {
+        Self::read(message).or_else(|| Self::read(details.first()?))
+    }
+
     /// `None` for any other message.
     #[must_use]
     pub fn read(message: &str) -> Option<Self> {

@@ -396,6 +396,9 @@ pub const LISTS_TASKS: u64 = 1 << 24;
 /// Likewise: a failure shows up to a megabyte of the program's output, and not only its last lines.
 pub const SHOWS_OUTPUT: u64 = 1 << 25;
 
+/// A bit of `Setup::habits`: the program is told the same process ID in every run.
+pub const FIXED_PROCESS_ID: u64 = 1 << 27;
+
 /// Bits of `Setup::habits` that are not reported back: at the first deadlock, this thread's wait on a condition ends spuriously.
 #[must_use]
 pub const fn waking(thread: ThreadId) -> u64 {
@@ -432,6 +435,8 @@ pub const ENDED_AT_LONG: u64 = 1 << 44;
 pub const TIMERS: u64 = 1 << 45;
 /// A further bit: the program read one instant twice, on the machine whose steps take no time.
 pub const STILL_CLOCK: u64 = 1 << 46;
+/// A further bit: the program has asked for the ID of its process or of a thread.
+pub const READS_PROCESS_ID: u64 = 1 << 47;
 
 #[cfg(test)]
 mod tests {

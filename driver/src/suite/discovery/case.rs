@@ -9,7 +9,6 @@ use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
 use explorer::target::surroundings::Surroundings;
-use model::report::FailureKind;
 
 use crate::base::child;
 use crate::base::error::Failure;
@@ -50,7 +49,7 @@ impl Case {
     /// Whether it says by this end that it has skipped itself.
     pub(crate) fn is_skipped_by(&self, found: &FoundFailure) -> bool {
         let skips = |Exited(status)| [self.skip_status, SKIP_STATUS].contains(&status);
-        found.kind == FailureKind::ExitStatus && Exited::read(&found.message).is_some_and(skips)
+        Exited::of(&found.message, &found.details).is_some_and(skips)
     }
 
     /// The test that runs a command in a folder.

@@ -30,6 +30,27 @@ pub(crate) fn is_of_stack(context: *mut c_void, address: usize) -> bool {
     address.abs_diff(stack(registers(context))) < NEAR
 }
 
+/// The frame that the kernel has made for a handler.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Frame {
+    /// Where it has the address of the instruction that faulted, and that address.
+    place: usize,
+    instruction: u64,
+}
+
+impl Frame {
+    pub(crate) fn of(context: *mut c_void) -> Self {
+        let instruction = &registers(context)[RIP];
+        Self { place: core::ptr::from_ref(instruction).expose_provenance(), instruction: instruction.cast_unsigned() }
+    }
+
+    /// Whether the caller runs in that handler. One that has jumped out of it is above the frame, or has overwritten it.
+    pub(crate) fn is_live(self) -> bool {
+        let here = 0_u8;
+        (&raw const here).addr() < self.place && guarded::word(self.place) == Some(self.instruction)
+    }
+}
+
 /// In a handler of a fault: whether the program has jumped to where no code is.
 pub(crate) fn is_of_fetch(context: *mut c_void, address: usize) -> bool {
     registers(context)[RIP].cast_unsigned() == address as u64

@@ -3,6 +3,7 @@
 use alloc::string::ToString;
 
 use explorer::strategy::Strategy;
+use explorer::target::detail::Exited;
 use explorer::target::detail::Remark;
 use explorer::target::page::{Note, Word};
 use explorer::target::setup::Driver;
@@ -132,13 +133,18 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
 /// How an execution has ended for a suite that judges the test's output.
 fn judge_output(engine: &Engine, ended: Ended) -> Ended {
     let expected = engine.libraries.expected.borrow();
-    match &ended {
-        Ended::Passed => {}
-        Ended::Failed(failed) if failed.kind == FailureKind::ExitStatus && expected.ignores_status() => {}
+    let is_crash = match &ended {
+        Ended::Passed => false,
+        Ended::Failed(failed) if expected.ignores_status() && Exited::of(&failed.message, &failed.details).is_some() => {
+            failed.kind == FailureKind::Signal
+        }
         _ => return ended,
+    };
+    match expected.fault(|| engine.libraries.printed.end_of(usize::MAX)) {
+        None => Ended::Passed,
+        Some(_) if is_crash => ended,
+        Some(why) => Ended::Failed(Failed::new(FailureKind::OutputMismatch, None, None, why)),
     }
-    let fault = expected.fault(|| engine.libraries.printed.end_of(usize::MAX));
-    fault.map_or(Ended::Passed, |why| Ended::Failed(Failed::new(FailureKind::OutputMismatch, None, None, why)))
 }
 
 /// The program does what the restore driver cannot undo: goes on with the other one.

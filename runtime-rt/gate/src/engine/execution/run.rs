@@ -1,12 +1,10 @@
 //! One execution: the strategy says who goes on, the model performs the event, the fiber runs on to its next one.
 
 use alloc::boxed::Box;
-use alloc::string::ToString;
 use core::ffi::c_void;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
-use explorer::target::detail::Exited;
 use explorer::target::page::{LISTS_TIMERS, Note, Word, woken};
 use explorer::threads::MAX_THREADS;
 use model::event::{Event, EventKind};
@@ -19,7 +17,7 @@ use super::{prefix, repeat, reuse};
 use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early, panic};
 use crate::engine::liveness::{endless, several, stuck_tasks};
-use crate::engine::points::endings::{end_process, end_thread};
+use crate::engine::points::endings::{by_status, end_process, end_thread};
 use crate::engine::points::quick;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::{Engine, Stop, running};
@@ -102,6 +100,7 @@ fn begin(engine: &Engine) {
     engine.libraries.streams.begin();
     engine.search.guide.begin();
     engine.traps.refuges.borrow_mut().begin();
+    engine.traps.caught.set(None);
     engine.liveness.hangs.set(false);
     engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
     engine.syscalls.names.borrow_mut().clear();
@@ -388,11 +387,7 @@ fn ended(engine: &Engine, thread: ThreadId, stop: Stop) -> Box<Ended> {
         Stop::Point | Stop::Prefix => control::broken("a point is no end"),
         Stop::Exited(0) => Ended::Passed,
         Stop::Exited(panic::STATUS) if let Some(failed) = panic::failure() => Ended::Failed(failed),
-        Stop::Exited(status) => {
-            let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
-            let message = Exited(status & 0xff).to_string();
-            Ended::Failed(Failed::new(FailureKind::ExitStatus, Some(thread), site, &message))
-        }
+        Stop::Exited(status) => Ended::Failed(by_status(engine, thread, status)),
         Stop::Failed(failed) => Ended::Failed(failed),
         Stop::NeedLenders => Ended::NeedLenders,
         Stop::Learnt => Ended::Learnt,

@@ -1,12 +1,17 @@
 //! How threads and the process end: by themselves, by `exit` and its like, and by failures. Each is a step, and none of these comes back.
 
+use alloc::string::ToString;
+use alloc::vec;
 use core::ffi::c_void;
 
-use model::ids::SiteKey;
+use explorer::target::detail::Exited;
+use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
+use model::report::FailureKind;
 
-use crate::engine::host::failure::Failed;
+use crate::engine::host::failure::{Failed, message};
 use crate::engine::runtime::instance::{Engine, Stop};
+use crate::engine::state::fault::Caught;
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::Ask;
 
@@ -53,6 +58,7 @@ pub(crate) fn end_process_at_once(engine: &Engine, status: i32) -> ! {
 fn begin_to_end(engine: &Engine) {
     let begun = engine.model.borrow().is_exiting();
     if !begun {
+        engine.traps.caught.update(|caught| caught.filter(|caught| caught.thread != engine.current() || caught.frame.is_live()));
         engine.point(Ask::ExitProcess);
     }
 }
@@ -63,6 +69,16 @@ pub(crate) fn fail(engine: &Engine, failed: impl FnOnce(Option<SiteKey>) -> Fail
     let site = engine.with_current(|fiber| fiber.last_site.get());
     engine.point_at(site, Ask::Fail);
     engine.leave_for_good(Stop::Failed(failed(site)))
+}
+
+/// The failure of an execution that a thread has ended with a status other than 0. A crash handler does that for a crash.
+pub(crate) fn by_status(engine: &Engine, thread: ThreadId, status: i32) -> Failed {
+    let exited = Exited(status & 0xff).to_string();
+    if let Some(Caught { site, signal, address, .. }) = engine.traps.caught.get().filter(|caught| caught.thread == thread) {
+        return Failed { details: vec![exited], ..Failed::new(FailureKind::Signal, Some(thread), site, &message(signal, Some(address))) };
+    }
+    let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
+    Failed::new(FailureKind::ExitStatus, Some(thread), site, &exited)
 }
 
 /// Runs the destructors of the thread's variables, the newest first.

@@ -8,7 +8,7 @@ use core::cell::{Cell, RefCell};
 use explorer::races::{Race, Races};
 use model::ids::{SiteKey, ThreadId};
 
-use crate::engine::state::fault::{Fault, Refuges};
+use crate::engine::state::fault::{Caught, Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::freed::Lifetimes;
 use crate::engine::state::guide::Guide;
@@ -94,6 +94,8 @@ pub(crate) struct Syscalls {
 pub(crate) struct Traps {
     /// What the fiber that runs next dies of.
     pub(crate) fault: Cell<Fault>,
+    /// The last fault of this execution that the program may still be handling.
+    pub(crate) caught: Cell<Option<Caught>>,
     /// Spare stacks for fibers that overflow their own.
     pub(crate) refuges: RefCell<Refuges>,
     /// Assembly that was named in the result.

@@ -3,6 +3,10 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
+use model::ids::{SiteKey, ThreadId};
+
+use crate::sys::fault::Frame;
+
 /// What a fiber dies of.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Fault {
@@ -11,6 +15,17 @@ pub(crate) enum Fault {
     /// Its stack has no room left.
     #[default]
     Stack,
+}
+
+/// A fault that went to a handler of the program.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Caught {
+    pub(crate) thread: ThreadId,
+    pub(crate) site: Option<SiteKey>,
+    pub(crate) signal: i32,
+    pub(crate) address: usize,
+    /// What the handler runs on.
+    pub(crate) frame: Frame,
 }
 
 /// Stacks for fibers whose own has no room left: what is left for them to do is to end.

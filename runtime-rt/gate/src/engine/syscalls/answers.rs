@@ -3,14 +3,14 @@
 //!
 //! Not handled: the processor's own time stamps and random numbers.
 
-use super::{entropy, thread_names};
+use super::{entropy, process_id, thread_names};
 use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::time::clocks::{self, parts};
 use crate::engine::time::timers;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::EPOCH;
-use crate::sys::call::{process, word};
+use crate::sys::call::word;
 
 /// What the call returns, if it is one of these.
 pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<isize> {
@@ -71,7 +71,8 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
             isize::try_from((clocks::now(engine).0 - EPOCH.0) / TICK).ok()
         }
         libc::SYS_prctl => thread_names::answer(engine, first, second),
-        libc::SYS_gettid => isize::try_from(process() + engine.current().index()).ok(),
+        libc::SYS_getpid => isize::try_from(process_id::read(engine)).ok(),
+        libc::SYS_gettid => isize::try_from(process_id::read(engine) + engine.current().index()).ok(),
         _ => None,
     }
 }

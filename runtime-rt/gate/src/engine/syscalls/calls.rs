@@ -14,7 +14,7 @@ use model::pair::Rw;
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{entropy, fault_actions, futexes, origins, seen, thread_names, undone};
+use super::{entropy, fault_actions, futexes, origins, process_id, seen, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -35,7 +35,7 @@ const EPOLL: u64 = 0xffff_fe00_0000_0000;
 /// What the landing calls: makes the call that the fiber wanted.
 pub(crate) extern "C" fn on_fiber(saved: &mut Saved) {
     let Some(engine) = running() else { control::broken("a system call of no fiber has landed") };
-    let result = perform(engine, saved.number(), saved.arguments());
+    let result = perform(engine, saved.number(), process_id::real(engine, saved.number(), saved.arguments()));
     saved.answer(match result {
         Ok(value) => value.cast_signed(),
         Err(Errno(error)) => -(error as isize),

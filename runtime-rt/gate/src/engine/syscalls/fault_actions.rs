@@ -8,9 +8,11 @@ use core::ffi::{c_int, c_void};
 
 use crate::engine::points::handlers::{self, Action, IGNORE, Kept};
 use crate::engine::runtime::instance::installed;
+use crate::engine::state::fault::Caught;
 use crate::engine::time::clock;
 use crate::sys::call::{Errno, system_call, word};
-use crate::sys::{fault, guarded, signal};
+use crate::sys::fault::{self, Frame};
+use crate::sys::{guarded, signal};
 
 /// The signals, and what the program has last set for each.
 static FAULTS: [(c_int, Kept); 2] = [(libc::SIGSEGV, Kept::new()), (libc::SIGBUS, Kept::new())];
@@ -71,7 +73,8 @@ extern "C" fn next(signal: c_int, info: &libc::siginfo_t, context: *mut c_void) 
     let engine = installed();
     let ran = engine.is_some_and(|engine| engine.suspend());
     // SAFETY: both signals have an address.
-    let may_be_clock = ran && signal == libc::SIGSEGV && !fault::is_of_fetch(context, unsafe { info.si_addr() }.addr());
+    let address = unsafe { info.si_addr() }.addr();
+    let may_be_clock = ran && signal == libc::SIGSEGV && !fault::is_of_fetch(context, address);
     let is_own = guarded::recover(context) || may_be_clock && engine.is_some_and(|engine| clock::answer(engine, context));
     if is_own {
         // With `SA_RESETHAND`, the kernel has forgotten it.
@@ -79,6 +82,9 @@ extern "C" fn next(signal: c_int, info: &libc::siginfo_t, context: *mut c_void) 
     } else if action.handler <= IGNORE {
         // The fault comes again, and ends the process.
         handlers::tell_kernel(word(signal), action);
+    } else if let Some(engine) = engine.filter(|engine| ran && engine.is_at_rest()) {
+        let site = engine.with_current(|fiber| fiber.last_site.get());
+        engine.traps.caught.set(Some(Caught { thread: engine.current(), site, signal, address, frame: Frame::of(context) }));
     }
     engine.into_iter().for_each(|engine| engine.go_on(ran));
     if is_own || action.handler <= IGNORE { signal::leaving() } else { action.handler }

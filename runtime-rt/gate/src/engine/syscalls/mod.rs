@@ -8,6 +8,7 @@ pub(crate) mod fault_actions;
 pub(crate) mod futexes;
 mod origins;
 pub(crate) mod outside;
+pub(crate) mod process_id;
 pub(crate) mod seen;
 mod shapes;
 pub(crate) mod thread_names;

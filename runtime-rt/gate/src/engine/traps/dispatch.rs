@@ -14,7 +14,7 @@ use crate::engine::points::handlers;
 use crate::engine::runtime::instance::{self, Engine, Stop};
 use crate::engine::state::restorer::Restorer;
 use crate::engine::syscalls::calls::own_signal;
-use crate::engine::syscalls::{answers, fault_actions, seen, thread_names, undone};
+use crate::engine::syscalls::{answers, fault_actions, process_id, seen, thread_names, undone};
 use crate::engine::time::clock;
 use crate::engine::unmodeled::unseen;
 use crate::sys::call::{Errno, system_call, word};
@@ -52,6 +52,7 @@ pub(crate) enum Verdict {
 
 /// Decides on the system call that the program wanted, or ends the execution.
 pub(crate) fn handle(engine: &Engine, number: libc::c_long, arguments: [usize; 6]) -> Verdict {
+    let arguments = process_id::real(engine, number, arguments);
     if let libc::SYS_exit_group = number {
         if trap::is_possible() {
             return Verdict::ByFiber;
@@ -181,7 +182,10 @@ fn shares_memory(number: libc::c_long, arguments: &[usize; 6]) -> bool {
 /// Calls that do not simply return.
 fn irregular(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<Verdict> {
     match number {
-        libc::SYS_rt_sigreturn => Some(Verdict::Return),
+        libc::SYS_rt_sigreturn => {
+            engine.traps.caught.set(None);
+            Some(Verdict::Return)
+        }
         libc::SYS_execve | libc::SYS_execveat => {
             control::note(Note::Forks);
             engine.leave_for_good(Stop::Exited(0))
@@ -292,7 +296,7 @@ fn traceless(number: libc::c_long, arguments: &[usize; 6]) -> Option<Written> {
         libc::SYS_fstat => at(1, size_of::<libc::stat>()),
         libc::SYS_newfstatat => at(2, size_of::<libc::stat>()),
         libc::SYS_ioctl if arguments[1] == 0x5401 => at(2, 64),
-        libc::SYS_getpid | libc::SYS_getppid | libc::SYS_getpgrp | libc::SYS_getpgid | libc::SYS_getsid => Some(None),
+        libc::SYS_getppid | libc::SYS_getpgrp | libc::SYS_getpgid | libc::SYS_getsid => Some(None),
         libc::SYS_getuid | libc::SYS_geteuid | libc::SYS_getgid | libc::SYS_getegid => Some(None),
         libc::SYS_getpriority | libc::SYS_sched_getscheduler | libc::SYS_membarrier => Some(None),
         libc::SYS_sched_get_priority_max | libc::SYS_sched_get_priority_min => Some(None),

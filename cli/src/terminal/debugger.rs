@@ -10,8 +10,8 @@ use driver::replay::Replayed;
 use explorer::target::process::debug;
 use explorer::target::surroundings::Surroundings;
 
-/// Goes up from our own function to the frame of the program.
-const SELECT: &str = "python exec(\"f = gdb.selected_frame()\\nwhile f.older() and (not f.find_sal().symtab or any(part in f.find_sal().symtab.fullname() for part in ('runtime-rt/', '/rustc/', '/library/'))): f = f.older()\\nf.select()\")";
+/// Goes up from our own function to the frame of the program, if that still runs.
+const SELECT: &str = "python exec(\"f = gdb.selected_inferior().pid and gdb.selected_frame()\\nwhile f and f.older() and (not f.find_sal().symtab or any(part in f.find_sal().symtab.fullname() for part in ('runtime-rt/', '/rustc/', '/library/'))): f = f.older()\\nf.select() if f else print('atomfix: the program left the schedule under gdb; replay it without --gdb')\")";
 const SAY: &str = "printf \"\\nstopped after step %lu of the schedule, where t%u goes on:\\n\", $rsi, $rdi";
 
 /// Runs gdb until its user leaves it.

@@ -264,8 +264,9 @@ fn a_crash_handler_gets_the_faults_of_the_program_and_none_of_the_engine() {
             run(name).has(0, &[]);
         }
         for name in ["crashes", "once-crashes"] {
-            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:52", "exit status 3", "crashed at 0x10"]);
+            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:54", "exit status 3", "crashed at 0x10"]);
         }
+        run("once-raises-crashes").has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:54"]);
         run("jumps").has(1, &["failure: exit-status: the program ended with exit status 5"]);
         run("default-crashes").has(1, &["SIGSEGV"]);
     }
@@ -276,6 +277,11 @@ fn a_failure_is_confirmed_though_its_schedule_depends_on_the_process_id() {
     let sandbox = built("process_id.c", &[]);
     expect(&sandbox, "", 1, &["FAIL", "count == 2"]);
     sandbox.shell("for n in 1 2 3; do atomfix replay app.atomfix/tests/*/*.schedule | grep '^reproduced'; done").has(0, &[]);
+}
+
+#[test]
+fn a_race_is_found_though_no_fair_schedule_gets_that_far() {
+    built("backlog.c", &[]).shell("atomfix test ./app --timeout 10").has(0, &["data race on is_open"]);
 }
 
 #[test]

@@ -13,11 +13,12 @@
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int *page;
 static sigjmp_buf back;
-static volatile int jumps;
+static volatile int jumps, raises;
 
 static void on_crash(int signal, siginfo_t *info, void *context) {
   if (jumps) siglongjmp(back, 1);
   fprintf(stderr, "crashed at %p\n", info->si_addr);
+  if (raises) raise(signal);
   _exit(3);
 }
 
@@ -30,6 +31,7 @@ static void *count(void *unused) {
 
 int main(int argc, char **words) {
   struct sigaction action = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO | (IS("once") ? SA_RESETHAND : 0)}, before;
+  raises = IS("raises");
   sigfillset(&action.sa_mask);
   sigaction(SIGSEGV, &action, 0);
   if (IS("default")) assert(!sigaction(SIGSEGV, &(struct sigaction){0}, &before) && before.sa_sigaction == on_crash);

@@ -36,7 +36,9 @@ impl Detection {
     }
 
     /// Keeps the runs that were last added, none of which has failed.
-    pub(super) fn keep(&mut self, explored: Explored) {
+    pub(super) fn keep(&mut self, mut explored: Explored) {
+        // A depth-first search takes an execution that was stopped for one that has ended.
+        explored.found.coverage.take_if(|covered| explored.timed_out && covered.is_complete());
         if has_ended(&explored) {
             (self.execution, self.ended) = (Some(self.aims.execution), Some(explored.into()));
         }

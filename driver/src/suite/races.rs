@@ -99,6 +99,13 @@ pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
     }
 }
 
+/// The same for the schedule without preemption and those that differ from it last. They may end where no fair one does, as when producers outrun a consumer for ever.
+pub(super) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
+    let fair = detecting(search, Some(executions));
+    let strategy = Config { name: Name::DepthFirst, ..fair.strategy };
+    Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !IDLE, ..fair }
+}
+
 /// Whether a failure is one of these races.
 pub(super) fn is_among(found: &FoundFailure, known: &[Race], sources: &Sources<'_>) -> bool {
     described(found, sources).is_some_and(|race| known.iter().any(|known| known.places() == race.places()))

@@ -201,7 +201,7 @@ impl<'a> Trial<'a> {
     fn detect_and_finish(&mut self, time: Duration, round: u64) -> Judged {
         let begin = Instant::now();
         if self.detection.fits(time) && !self.is_small && !(self.options.stop)() {
-            if let Some(outcome) = self.detect(LATER_RACE_RUNS, time / 4 * 3, round)? {
+            if let Some(outcome) = self.detect(&races::detecting(&self.setup(round), Some(LATER_RACE_RUNS)), time / 4 * 3)? {
                 return Ok(Some(outcome));
             }
             if let Some(outcome) = self.aim_at_races(time.saturating_sub(begin.elapsed()))? {
@@ -271,22 +271,26 @@ impl<'a> Trial<'a> {
         let (listing, least) =
             if self.length.is_short() { (RACE_RUNS, whole.min(self.spent * DETECTOR_COST)) } else { (1, Duration::ZERO) };
         let (begin, habits) = (Instant::now(), self.habits);
-        match self.detect(if self.options.races { RACE_RUNS.pow(3) } else { listing }, share.max(least).min(left), 0)? {
-            None if habits != self.habits => self.detect_races([share, whole], left.saturating_sub(begin.elapsed())),
+        let setup = races::detecting(&self.setup(0), Some(if self.options.races { RACE_RUNS.pow(3) } else { listing }));
+        let left = || left.saturating_sub(begin.elapsed());
+        match self.detect(&setup, share.max(least).min(left()))? {
+            None if habits != self.habits => self.detect_races([share, whole], left()),
+            None if self.detection.ended.is_none() && habits & REUSES_THREADS == 0 => {
+                self.detect(&races::detecting_unfairly(&self.setup(0), RACE_RUNS), (share / 4).min(left()))
+            }
             judged => Ok(judged),
         }
     }
 
-    /// Adds the races of at most so many random schedules.
-    fn detect(&mut self, runs: u64, time: Duration, round: u64) -> Judged {
-        let setup = races::detecting(&self.setup(round), Some(runs));
-        let task = self.task(&setup, time);
+    /// Adds the races of a setup's schedules.
+    fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
+        let task = self.task(setup, time);
         let mut explored =
             exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
         if self.learn(&explored) {
             return Ok(None);
         }
-        self.detection.add(&self.confirming(&setup, time), &mut explored, &self.sources())?;
+        self.detection.add(&self.confirming(setup, time), &mut explored, &self.sources())?;
         explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
         if fails(&explored) {
             return self.judge(explored, Origin::Search(self.first), time);

@@ -74,11 +74,21 @@ pub(crate) fn fail(engine: &Engine, failed: impl FnOnce(Option<SiteKey>) -> Fail
 /// The failure of an execution that a thread has ended with a status other than 0. A crash handler does that for a crash.
 pub(crate) fn by_status(engine: &Engine, thread: ThreadId, status: i32) -> Failed {
     let exited = Exited(status & 0xff).to_string();
-    if let Some(Caught { site, signal, address, .. }) = engine.traps.caught.get().filter(|caught| caught.thread == thread) {
-        return Failed { details: vec![exited], ..Failed::new(FailureKind::Signal, Some(thread), site, &message(signal, Some(address))) };
+    if let Some(caught) = engine.traps.caught.get().filter(|caught| caught.thread == thread) {
+        return Failed { details: vec![exited], ..crash(caught) };
     }
     let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
     Failed::new(FailureKind::ExitStatus, Some(thread), site, &exited)
+}
+
+/// In a fiber: the process ends by a signal that it has sent itself. A crash handler sends the one that it has caught.
+pub(crate) fn by_signal(engine: &Engine, signal: i32) -> ! {
+    let (thread, caught) = (Some(engine.current()), engine.traps.caught.get().filter(|caught| caught.signal == signal));
+    fail(engine, |site| caught.map_or_else(|| Failed::new(FailureKind::Signal, thread, site, &message(signal, None)), crash))
+}
+
+fn crash(Caught { thread, site, signal, address, .. }: Caught) -> Failed {
+    Failed::new(FailureKind::Signal, Some(thread), site, &message(signal, Some(address)))
 }
 
 /// Runs the destructors of the thread's variables, the newest first.

@@ -11,12 +11,10 @@ use core::ffi::{c_int, c_void};
 use explorer::target::page::Note;
 use model::ids::ThreadId;
 use model::pair::Rw;
-use model::report::FailureKind;
 
 use super::endings;
 use super::handlers::{self, Action, DEFAULT, IGNORE};
 use crate::engine::host::control;
-use crate::engine::host::failure::{self, Failed};
 use crate::engine::host::real::real;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
@@ -232,10 +230,7 @@ fn deliver(engine: &Engine, signal: c_int) -> Handled {
     match action.handler {
         IGNORE => return Handled::No,
         DEFAULT if HARMLESS.contains(&signal) => return Handled::No,
-        DEFAULT => {
-            let thread = Some(engine.current());
-            endings::fail(engine, |site| Failed::new(FailureKind::Signal, thread, site, &failure::message(signal, None)));
-        }
+        DEFAULT => endings::by_signal(engine, signal),
         _ => {}
     }
     let me = engine.current().index();

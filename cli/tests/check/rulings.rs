@@ -264,9 +264,11 @@ fn a_crash_handler_gets_the_faults_of_the_program_and_none_of_the_engine() {
             run(name).has(0, &[]);
         }
         for name in ["crashes", "once-crashes"] {
-            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:54", "exit status 3", "crashed at 0x10"]);
+            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:56", "exit status 3", "crashed at 0x10"]);
         }
-        run("once-raises-crashes").has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:54"]);
+        for name in ["once-raises-crashes", "repeats-crashes"] {
+            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:56"]);
+        }
         run("jumps").has(1, &["failure: exit-status: the program ended with exit status 5"]);
         run("default-crashes").has(1, &["SIGSEGV"]);
     }

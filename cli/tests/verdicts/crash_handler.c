@@ -13,10 +13,12 @@
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int *page;
 static sigjmp_buf back;
-static volatile int jumps, raises;
+static volatile int jumps, raises, repeats;
 
 static void on_crash(int signal, siginfo_t *info, void *context) {
   if (jumps) siglongjmp(back, 1);
+  __builtin_ia32_rdtsc();
+  if (repeats) *(volatile int *)24 = 0;
   fprintf(stderr, "crashed at %p\n", info->si_addr);
   if (raises) raise(signal);
   _exit(3);
@@ -31,7 +33,7 @@ static void *count(void *unused) {
 
 int main(int argc, char **words) {
   struct sigaction action = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO | (IS("once") ? SA_RESETHAND : 0)}, before;
-  raises = IS("raises");
+  raises = IS("raises"), repeats = IS("repeats");
   sigfillset(&action.sa_mask);
   sigaction(SIGSEGV, &action, 0);
   if (IS("default")) assert(!sigaction(SIGSEGV, &(struct sigaction){0}, &before) && before.sa_sigaction == on_crash);
@@ -47,8 +49,8 @@ int main(int argc, char **words) {
   assert(__builtin_ia32_rdtsc() && __builtin_ia32_rdtsc());
   pthread_join(thread, 0);
   if (IS("jumps")) {
-    if (sigsetjmp(back, 1)) return 5;
-    jumps = 1;
+    if (sigsetjmp(back, 1) && jumps > 2) return 5;
+    jumps++;
     *(volatile int *)8 = 0;
   }
   if (IS("crashes")) *(volatile int *)16 = 0;

@@ -213,7 +213,16 @@ impl<'a> Trial<'a> {
 
     /// Searches for so long.
     fn search(&mut self, time: Duration, round: u64) -> Judged {
-        let begin = Instant::now();
+        let (begin, habits) = (Instant::now(), self.habits);
+        match self.search_once(time, round)? {
+            None if self.habits != habits => self.search(time.saturating_sub(begin.elapsed()), round),
+            judged => Ok(judged),
+        }
+    }
+
+    /// The same, but it ends when it has learnt a habit that its runs need.
+    fn search_once(&mut self, time: Duration, round: u64) -> Judged {
+        let (begin, habits) = (Instant::now(), self.habits);
         let left = || time.saturating_sub(begin.elapsed());
         if let Some(outcome) = self.aim_at_races(time)? {
             return Ok(Some(outcome));
@@ -226,11 +235,12 @@ impl<'a> Trial<'a> {
             let explored = searches::search(&self.task(&setup, share), self.options.memory_model, &mut length)?;
             self.length = length;
             if self.learn(&explored) {
-                return self.search(left(), round);
+                return Ok(None);
             }
             needs_busy = self.is_timed && (explored.timed_out || explored.counts.cut > 0 || explored.notes & Note::LateTime.bit() != 0);
-            if let Some(outcome) = self.take(explored, time)? {
-                return Ok(Some(outcome));
+            let outcome = self.take(explored, time)?;
+            if outcome.is_some() || self.habits != habits {
+                return Ok(outcome);
             }
         }
         if let Some(outcome) = self.search_stalls((left() / 2).max(time / 10), round)? {
@@ -241,7 +251,7 @@ impl<'a> Trial<'a> {
             // The search before may have taken all the time, if it was the first to meet a timer.
             let explored = searches::search_busy(&self.task(&setup, left().max(time / 10)), self.length)?;
             if self.learn(&explored) {
-                return self.search(left(), round);
+                return Ok(None);
             }
             if let Some(outcome) = self.take(explored, time)? {
                 return Ok(Some(outcome));

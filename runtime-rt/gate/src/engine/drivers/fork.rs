@@ -93,6 +93,9 @@ fn died(engine: &Engine, status: i32) -> Failed {
         if signal == libc::SIGKILL && control::get(Word::Killed) == control::get(Word::Executions) {
             return crate::engine::traps::signals::hung(thread, site);
         }
+        if let Some(caught) = engine.traps.caught.get().filter(|caught| caught.signal == signal) {
+            return crate::engine::points::endings::crash(caught);
+        }
         return Failed::new(FailureKind::Signal, thread, site, &crate::engine::host::failure::message(signal, None));
     }
     let message = Exited(libc::WEXITSTATUS(status)).to_string();

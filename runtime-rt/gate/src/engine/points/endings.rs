@@ -87,7 +87,8 @@ pub(crate) fn by_signal(engine: &Engine, signal: i32) -> ! {
     fail(engine, |site| caught.map_or_else(|| Failed::new(FailureKind::Signal, thread, site, &message(signal, None)), crash))
 }
 
-fn crash(Caught { thread, site, signal, address, .. }: Caught) -> Failed {
+/// The failure that a fault is, if its handler does not go on.
+pub(crate) fn crash(Caught { thread, site, signal, address, .. }: Caught) -> Failed {
     Failed::new(FailureKind::Signal, Some(thread), site, &message(signal, Some(address)))
 }
 

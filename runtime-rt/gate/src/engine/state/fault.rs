@@ -24,6 +24,8 @@ pub(crate) struct Caught {
     pub(crate) site: Option<SiteKey>,
     pub(crate) signal: i32,
     pub(crate) address: usize,
+    /// Whether the thread has that signal blocked since.
+    pub(crate) is_blocked: bool,
     /// What the handler runs on.
     pub(crate) frame: Frame,
 }

@@ -3,7 +3,7 @@
 //!
 //! Not handled: the processor's own time stamps and random numbers.
 
-use super::{entropy, process_id, thread_names};
+use super::{entropy, fault_actions, process_id, thread_names};
 use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::time::clocks::{self, parts};
@@ -120,6 +120,9 @@ fn mask(engine: &Engine, how: usize, set: usize, before: usize) -> isize {
             _ => return -(libc::EINVAL as isize),
         };
         engine.model.borrow_mut().threads[me].blocked = new;
+        if how != BLOCK {
+            fault_actions::unblock(engine, if how == UNBLOCK { given } else { !given });
+        }
     }
     0
 }

@@ -6,8 +6,8 @@
 use core::arch::naked_asm;
 use core::ffi::{c_int, c_void};
 
-use crate::engine::points::handlers::{self, Action, IGNORE, Kept};
-use crate::engine::runtime::instance::installed;
+use crate::engine::points::handlers::{self, Action, DEFAULT, IGNORE, Kept};
+use crate::engine::runtime::instance::{Engine, installed};
 use crate::engine::state::fault::Caught;
 use crate::engine::time::clock;
 use crate::sys::call::{Errno, system_call, word};
@@ -17,8 +17,7 @@ use crate::sys::{guarded, signal};
 /// The signals, and what the program has last set for each.
 static FAULTS: [(c_int, Kept); 2] = [(libc::SIGSEGV, Kept::new()), (libc::SIGBUS, Kept::new())];
 
-/// The engine's own, which no handler may block.
-const NEEDED: usize = 1 << (libc::SIGSYS - 1) | 1 << (libc::SIGXCPU - 1);
+const RESETHAND: usize = libc::SA_RESETHAND.cast_unsigned() as usize;
 
 fn kept(signal: usize) -> Option<&'static Kept> {
     FAULTS.iter().find(|(fault, _)| word(*fault) == signal).map(|(_, kept)| kept)
@@ -42,8 +41,10 @@ pub(crate) unsafe fn pass(number: libc::c_long, arguments: [usize; 6]) -> Result
     Ok(0)
 }
 
+/// The engine has faults and system calls in a handler too, so the kernel must neither block a signal there nor forget the action.
 fn filtered(action: Action) -> Action {
-    Action { handler: filter_address(), flags: action.flags | word(libc::SA_SIGINFO), mask: action.mask & !NEEDED, ..action }
+    let flags = action.flags & !RESETHAND | word(libc::SA_SIGINFO | libc::SA_NODEFER);
+    Action { handler: filter_address(), flags, mask: 0, ..action }
 }
 
 fn filter_address() -> usize {
@@ -69,23 +70,45 @@ extern "C" fn filter() {
 
 /// The program's handler, or a function that returns from the signal.
 extern "C" fn next(signal: c_int, info: &libc::siginfo_t, context: *mut c_void) -> usize {
-    let action = kept(word(signal)).map(Kept::get).unwrap_or_default();
-    let engine = installed();
-    let ran = engine.is_some_and(|engine| engine.suspend());
     // SAFETY: both signals have an address.
     let address = unsafe { info.si_addr() }.addr();
-    let may_be_clock = ran && signal == libc::SIGSEGV && !fault::is_of_fetch(context, address);
-    let is_own = guarded::recover(context) || may_be_clock && engine.is_some_and(|engine| clock::answer(engine, context));
-    if is_own {
-        // With `SA_RESETHAND`, the kernel has forgotten it.
-        handlers::tell_kernel(word(signal), filtered(action));
-    } else if action.handler <= IGNORE {
-        // The fault comes again, and ends the process.
-        handlers::tell_kernel(word(signal), action);
-    } else if let Some(engine) = engine.filter(|engine| ran && engine.is_at_rest()) {
-        let site = engine.with_current(|fiber| fiber.last_site.get());
-        engine.traps.caught.set(Some(Caught { thread: engine.current(), site, signal, address, frame: Frame::of(context) }));
+    let ran = installed().is_some_and(Engine::suspend);
+    let running = installed().filter(|_| ran);
+    let may_be_clock = signal == libc::SIGSEGV && !fault::is_of_fetch(context, address);
+    let is_own = guarded::recover(context) || may_be_clock && running.is_some_and(|engine| clock::answer(engine, context));
+    let handler = if is_own { None } else { hand_over(running, signal, address, Frame::of(context)) };
+    installed().into_iter().for_each(|engine| engine.go_on(ran));
+    handler.unwrap_or_else(signal::leaving)
+}
+
+/// The handler that gets a fault of the program. Without one the fault comes again, and ends the process.
+fn hand_over(engine: Option<&Engine>, signal: c_int, address: usize, frame: Frame) -> Option<usize> {
+    let kept = kept(word(signal))?;
+    let action = kept.get();
+    if action.handler <= IGNORE || engine.is_some_and(|engine| is_blocked(engine, signal)) {
+        handlers::tell_kernel(word(signal), Action::default());
+        return None;
     }
-    engine.into_iter().for_each(|engine| engine.go_on(ran));
-    if is_own || action.handler <= IGNORE { signal::leaving() } else { action.handler }
+    if action.flags & RESETHAND != 0 {
+        kept.set(Action { handler: DEFAULT, ..action });
+    }
+    if let Some(engine) = engine.filter(|engine| engine.is_at_rest()) {
+        let site = engine.with_current(|fiber| fiber.last_site.get());
+        let is_blocked = action.flags & word(libc::SA_NODEFER) == 0;
+        engine.traps.caught.set(Some(Caught { thread: engine.current(), site, signal, address, is_blocked, frame }));
+    }
+    Some(action.handler)
+}
+
+/// Whether a handler has blocked this signal in the thread.
+fn is_blocked(engine: &Engine, signal: c_int) -> bool {
+    engine.traps.caught.get().is_some_and(|caught| (caught.thread, caught.signal) == (engine.current(), signal) && caught.is_blocked)
+}
+
+/// The thread has unblocked these signals, as `siglongjmp` does.
+pub(crate) fn unblock(engine: &Engine, signals: u64) {
+    let is_meant = |caught: &Caught| caught.thread == engine.current() && signals >> (caught.signal - 1) & 1 != 0;
+    if let Some(caught) = engine.traps.caught.get().filter(is_meant) {
+        engine.traps.caught.set(Some(Caught { is_blocked: false, ..caught }));
+    }
 }

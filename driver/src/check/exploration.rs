@@ -86,6 +86,7 @@ pub(crate) fn replaying(steps: Vec<TakenStep>, failure: Option<FailureKind>, hab
         spurious,
         habits,
         sequel: Sequel::Nothing,
+        threads: steps.iter().map(|step| u64::from(step.thread.0) + 1).max().unwrap_or(0),
         replay: Some(steps),
         ..Setup::exploring(strategy)
     }

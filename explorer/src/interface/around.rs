@@ -106,6 +106,10 @@ impl<'a, S: DerefMut<Target = dyn Strategy + 'a>, C: Change> Strategy for Around
         self.inner.released(thread, lock, left);
     }
 
+    fn needs_supplies(&self) -> bool {
+        self.inner.needs_supplies()
+    }
+
     fn supplied(&mut self, thread: ThreadId, supply: Supply) {
         self.inner.supplied(thread, supply);
     }

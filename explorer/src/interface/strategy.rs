@@ -201,6 +201,11 @@ pub trait Strategy {
     /// that is not there now. Comes after `executed`; numbers stand for the same only within an execution.
     fn supplied(&mut self, _thread: ThreadId, _supply: Supply) {}
 
+    /// Whether this execution needs `supplied`. An engine has to ask the kernel about every descriptor for it, twice for each system call.
+    fn needs_supplies(&self) -> bool {
+        false
+    }
+
     /// The execution is over.
     fn end(&mut self, ending: &Ending<'_>);
 

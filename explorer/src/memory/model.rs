@@ -117,6 +117,12 @@ impl Memory {
         self.choices = Choices::None;
     }
 
+    /// Whether clocks are kept. Only choices need them: a race detector has its own, and wants just the links.
+    #[inline]
+    fn keeps_clocks(&self) -> bool {
+        self.choices != Choices::None
+    }
+
     /// What the last operation or step did that a race detector does not know from its event.
     #[must_use]
     pub fn links(&self) -> &[Link] {
@@ -229,11 +235,18 @@ impl Memory {
     #[inline]
     fn access(&mut self, thread: ThreadId, atomic: &Atomic, location: usize, rank: usize) -> Option<usize> {
         let behind = self.history.locations[location].order[rank];
-        let ((how, order), before) = (atomic.behind(self.history.stores[behind].value), self.order.of(thread).now.clone());
+        let (how, order) = atomic.behind(self.history.stores[behind].value);
+        let before = self.keeps_clocks().then(|| self.order.of(thread).now.clone());
         let reads = atomic.action != Action::Store;
         if reads {
             self.read(thread, behind, atomic.site, order);
         }
+        let mut insert = |history: &mut History, store: Store| {
+            let new = history.insert(location, rank, store);
+            self.links.push(Link::Store(atomic.site, order, history.id(new), reads.then(|| history.id(behind))));
+            new
+        };
+        let Some(before) = before else { return (how == Use::Write).then(|| insert(&mut self.history, Store::default())) };
         let own = self.order.of(thread);
         let written = (how == Use::Write).then(|| {
             let (by, event, message) = (Some((thread, atomic.site)), self.log.next(), own.message(order).clone());
@@ -248,9 +261,7 @@ impl Memory {
                 store.message.join(&self.history.stores[behind].message);
             }
             store.seen.lower(thread, own.now.get(thread));
-            let new = self.history.insert(location, rank, store);
-            self.links.push(Link::Store(atomic.site, order, self.history.id(new), reads.then(|| self.history.id(behind))));
-            new
+            insert(&mut self.history, store)
         });
         let access =
             Access { location, store: written.unwrap_or(behind), role: if written.is_some() { Role::Writes } else { Role::Reads } };
@@ -263,9 +274,11 @@ impl Memory {
     #[inline]
     fn read(&mut self, thread: ThreadId, index: usize, site: SiteKey, order: Order) {
         self.links.push(Link::Load(site, order, self.history.id(index)));
-        let (own, store) = (self.order.of(thread), &mut self.history.stores[index]);
-        own.load(&store.message, order);
-        store.seen.lower(thread, own.now.get(thread));
+        if self.keeps_clocks() {
+            let (own, store) = (self.order.of(thread), &mut self.history.stores[index]);
+            own.load(&store.message, order);
+            store.seen.lower(thread, own.now.get(thread));
+        }
     }
 
     #[inline]
@@ -295,7 +308,9 @@ impl Memory {
     #[inline]
     pub fn step(&mut self, thread: ThreadId, event: &Event) {
         self.links.clear();
-        self.past.step(thread, event);
+        if self.keeps_clocks() {
+            self.past.step(thread, event);
+        }
         match (event.kind.access(), event.range) {
             (Some((rw, atomic)), Some(range)) => {
                 if atomic {
@@ -305,6 +320,7 @@ impl Memory {
                     self.history.overwrite(range);
                 }
             }
+            _ if !self.keeps_clocks() => return,
             _ if event.is_call() || matches!(event.kind, EventKind::FutexWait | EventKind::FutexWake) => self.system_call(thread, event),
             _ => {}
         }
@@ -335,6 +351,9 @@ impl Memory {
 
     /// Without a step, a thread acquires or releases an object.
     pub fn link(&mut self, thread: ThreadId, link: Link) {
+        if !self.keeps_clocks() {
+            return;
+        }
         if let Link::Acquire(address) | Link::Release(address) = link {
             self.past.other(thread, address, Use::Write);
         }

@@ -206,6 +206,10 @@ impl Strategy for Portfolio {
         self.members[self.current].strategy.executed(step);
     }
 
+    fn needs_supplies(&self) -> bool {
+        self.members[self.current].strategy.needs_supplies()
+    }
+
     fn supplied(&mut self, thread: ThreadId, supply: Supply) {
         self.members[self.current].strategy.supplied(thread, supply);
     }

@@ -113,6 +113,10 @@ impl Strategy for Iterative {
         self.pass.executed(step);
     }
 
+    fn needs_supplies(&self) -> bool {
+        self.pass.needs_supplies()
+    }
+
     fn supplied(&mut self, thread: ThreadId, supply: Supply) {
         self.pass.supplied(thread, supply);
     }

@@ -370,6 +370,10 @@ impl Strategy for Dpor {
         }
     }
 
+    fn needs_supplies(&self) -> bool {
+        true
+    }
+
     fn supplied(&mut self, thread: ThreadId, supply: Supply) {
         if self.history.len() == self.path.at() {
             match supply {

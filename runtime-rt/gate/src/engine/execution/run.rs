@@ -199,8 +199,9 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     }
     engine.liveness.overwritten.set(None);
     // A call that times out takes nothing, unless from a timer that is due.
-    let is_call = event.is_call() && (result != libc::ETIMEDOUT || !engine.timers.borrow().descriptors.is_empty());
-    if is_call {
+    let may_take =
+        event.is_call() && strategy.needs_supplies() && (result != libc::ETIMEDOUT || !engine.timers.borrow().descriptors.is_empty());
+    if may_take {
         engine.syscalls.supplies.call_begins();
     }
     let stop = if matches!(event.kind, EventKind::Exit) { Stop::Point } else { engine.resume(thread, result) };
@@ -208,7 +209,7 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     if engine.with_current(|fiber| fiber.has_written.get()) {
         engine.liveness.rounds.disturb();
     }
-    if is_call {
+    if may_take {
         engine.syscalls.supplies.call_ended();
     }
     let before = engine.liveness.overwritten.take();

@@ -15,6 +15,7 @@ mod changes;
 mod cluster;
 mod compare;
 mod coroutines;
+mod detector;
 mod ends;
 mod enforce;
 mod environment;

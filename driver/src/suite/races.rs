@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use explorer::strategy::config::{Config, Name};
-use explorer::target::detail::Stack;
+use explorer::target::detail::{ON_DESCRIPTOR, Stack};
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{IDLE, LISTS_RACES, MOST_RECORDED, STOPS_AT_ONCE};
 use explorer::target::setup::{MostSteps, Setup};
@@ -186,6 +186,7 @@ fn parties(found: &FoundFailure) -> Option<[Party; 2]> {
 fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
     let parties = parties(found)?;
     let variable = parties.iter().filter(|party| !sources.is_in_library(party.site)).find_map(|party| sources.variable(party.site));
+    let variable = if found.details.iter().any(|line| line == ON_DESCRIPTOR) { Some("a file descriptor") } else { variable };
     let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
     let access = |Party { thread, operation, site }| {
         let Stack(sites) = stacks.next().unwrap_or_default();

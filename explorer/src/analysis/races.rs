@@ -3,15 +3,15 @@
 //!
 //! Orders come from creation and joins; from whatever releases and acquires one object: locks of all kinds (injected ones too),
 //! conditions, semaphores, barriers, `once`, futexes; and from atomic operations and fences, by their memory orders. An atomic access
-//! whose order is not told counts as acquiring and releasing, and readers of a lock order each other: a race that only hides behind these is
-//! not reported here, but in another schedule. What is reported is a race in the sense of C++20.
+//! whose order is not told counts as acquiring and releasing. The readers of a lock do not order each other.
+//! What is reported is a race in the sense of C++20.
 //!
 //! Memory that is allocated anew has no past.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
-use model::event::{Event, Range};
+use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
@@ -62,6 +62,10 @@ pub struct Races {
     benign: Vec<Range>,
     /// The threads whose accesses are ignored, once for each annotation that has begun that.
     ignored: Vec<ThreadId>,
+    /// The read locks that threads hold, by address.
+    readers: Vec<(ThreadId, u64)>,
+    /// The locks that a reader has unlocked.
+    read_locks: BTreeSet<u64>,
     /// The thread of an atomic write whose step was performed, and whose access is yet to be noted.
     releasing: Option<ThreadId>,
 }
@@ -106,8 +110,26 @@ impl Races {
 
     /// A step was performed.
     pub fn perform(&mut self, thread: ThreadId, event: &Event) {
-        links(event).into_iter().flatten().for_each(|link| self.add(thread, link));
+        self.links_of(thread, event).into_iter().flatten().for_each(|link| self.add(thread, link));
         self.releasing = event.kind.access().is_some_and(|(rw, atomic)| atomic && rw.writes()).then_some(thread);
+    }
+
+    /// The links of a step. A reader releases the second byte of its lock, which only writers acquire.
+    fn links_of(&mut self, thread: ThreadId, event: &Event) -> [Option<Link>; 2] {
+        let Some(Range { address: lock, .. }) = event.range else { return links(event) };
+        match event.kind {
+            EventKind::ReadLock | EventKind::TryReadLock => self.readers.push((thread, lock)),
+            EventKind::Unlock if let Some(at) = self.readers.iter().position(|&held| held == (thread, lock)) => {
+                self.readers.swap_remove(at);
+                self.read_locks.insert(lock);
+                return [Some(Link::Release(lock + 1)), None];
+            }
+            EventKind::Lock | EventKind::TryLock | EventKind::TimedLock if self.read_locks.contains(&lock) => {
+                return [lock, lock + 1].map(|side| Some(Link::Acquire(side)));
+            }
+            _ => {}
+        }
+        links(event)
     }
 
     /// The memory model has performed an operation with these links.
@@ -167,6 +189,7 @@ impl Races {
             past.clear();
             None::<()>
         });
+        self.clocks.forget(range);
         self.benign.retain(|benign| !benign.overlaps(range));
     }
 
@@ -238,12 +261,10 @@ fn covered(range: Range, granule: u64) -> u8 {
 
 #[cfg(test)]
 mod tests {
-    use model::event::EventKind;
-
     use super::*;
 
     /// `1w` thread 1 writes x, `2r` reads it, `1a` updates it atomically; `1+m` takes m, `1-m` releases it; `0c1` creates, `0j1` joins;
-    /// `1f` gives a block back that x lies in.
+    /// `1f` gives a block back that x lies in; `1?m` takes m for reading, and `1!m` allocates it anew.
     fn check(steps: &str, expected: bool) {
         let mut races = Races::default();
         let mut found = false;
@@ -263,6 +284,8 @@ mod tests {
                     found |= races.access(Party { thread, site: SiteKey(1), rw: Rw::Update, atomic: true }, x).is_some();
                 }
                 b'+' => races.perform(thread, &event(EventKind::Lock, Some(object(bytes[2])))),
+                b'?' => races.perform(thread, &event(EventKind::ReadLock, Some(object(bytes[2])))),
+                b'!' => races.renew(object(bytes[2])),
                 b'-' => races.perform(thread, &event(EventKind::Unlock, Some(object(bytes[2])))),
                 b'f' => {
                     let party = Party { thread, site: SiteKey(1), rw: Rw::Write, atomic: false };
@@ -296,5 +319,16 @@ mod tests {
         check("0c1 0c2 1a 2a 2f", false);
         check("0c1 0c2 1a 1w 2a 2f", true);
         check("0c1 1w 0j1 0f", false);
+    }
+
+    #[test]
+    fn a_reader_is_ordered_with_writers_only() {
+        check("0c1 0c2 1?m 1w 1-m 2?m 2r 2-m", true);
+        check("0c1 0c2 1?m 1r 1-m 2+m 2w 2-m 1?m 1r 1-m", false);
+    }
+
+    #[test]
+    fn a_new_lock_inherits_no_order_from_an_old_one_at_its_address() {
+        check("0c1 0c2 1w 1+m 1-m 2!m 2+m 2-m 2w", true);
     }
 }

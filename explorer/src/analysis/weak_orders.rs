@@ -5,6 +5,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
+use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::memory::{Operation, Order};
 
@@ -35,6 +36,10 @@ pub(super) struct Clocks {
 impl Clocks {
     pub(super) fn now(&mut self, thread: ThreadId) -> &Clock {
         &self.order.of(thread).now
+    }
+
+    pub(super) fn forget(&mut self, memory: Range) {
+        self.order.forget(memory);
     }
 
     pub(super) fn follow(&mut self, thread: ThreadId, link: Link) {

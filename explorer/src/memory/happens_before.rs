@@ -5,7 +5,7 @@
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use model::event::{Comparison, Event, EventKind};
+use model::event::{Comparison, Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::memory::Order;
 use model::pair::Rw;
@@ -107,6 +107,11 @@ impl HappensBefore {
     pub(crate) fn clear(&mut self) {
         self.threads.clear();
         self.objects.clear();
+    }
+
+    /// The objects in this memory are gone, so a new one there acquires nothing from them.
+    pub(crate) fn forget(&mut self, Range { address, length }: Range) {
+        self.objects.extract_if(address..address.saturating_add(length.into()), |_, _| true).for_each(drop);
     }
 
     #[inline]

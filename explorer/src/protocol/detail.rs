@@ -45,6 +45,9 @@ impl fmt::Display for Detail<'_> {
     }
 }
 
+/// A line of a data race's details, if it is not on memory.
+pub const ON_DESCRIPTOR: &str = "the race is on a file descriptor: closing it counts as a write, and any other use as a read";
+
 /// A line of a data race's details in a run that was asked for stacks: where the frames of one access stand, innermost first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Stack(pub Vec<SiteKey>);

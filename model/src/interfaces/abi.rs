@@ -187,6 +187,9 @@ pub const KIND_BENIGN: u32 = 1 << 12;
 pub const KIND_IGNORE: u32 = 1 << 13;
 /// The `kind` of an empty range that ends one [`KIND_IGNORE`].
 pub const KIND_HEED: u32 = 1 << 14;
+/// The bit of `kind` that marks the store of a virtual table pointer, which is no data race if it changes nothing. An empty range of this
+/// `kind` comes right before it, and has the new pointer as its address.
+pub const KIND_VTABLE: u32 = 1 << 15;
 /// Assembly that reads and writes, in one step, memory that no operand names.
 pub const ASSEMBLY_MEMORY: u32 = 0;
 /// Assembly that draws random numbers.

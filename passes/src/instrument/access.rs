@@ -122,7 +122,10 @@ impl<'m> Context<'_, 'm> {
             Hooks::Gate => &abi::GATE_ACCESS,
         };
         self.builder.before(touch.instruction);
-        let kind = self.declared.u32(kind(touch.rw, touch.atomic) | self.marks | if orders { by_operation::KIND_ORDERS } else { 0 });
+        let table =
+            if self.hooks == Hooks::Gate { annotations::announce_table(touch.instruction, site, self.builder, self.declared) } else { 0 };
+        let kind =
+            self.declared.u32(kind(touch.rw, touch.atomic) | self.marks | table | if orders { by_operation::KIND_ORDERS } else { 0 });
         let arguments = [touch.address, self.declared.u32(touch.size), kind, self.declared.u64(site.0)];
         let token = self.builder.call(self.declared.hook(hook), &arguments);
         if let (Hooks::Record | Hooks::RecordInline, Some(after)) = (self.hooks, after) {

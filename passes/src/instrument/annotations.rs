@@ -7,7 +7,7 @@ use model::pair::Rw;
 
 use super::hooks::Declared;
 use crate::extract::CallPoint;
-use crate::llvm::{Builder, Function};
+use crate::llvm::{Builder, Function, Instruction, Opcode, Value};
 
 const ACQUIRE: u32 = Rw::Read as u32 | abi::KIND_ATOMIC;
 const RELEASE: u32 = Rw::Write as u32 | abi::KIND_ATOMIC;
@@ -17,13 +17,28 @@ pub(super) fn marks(function: Function<'_>) -> u32 {
     if function.has("disable_sanitizer_instrumentation") || function.has_string("no_sanitize_thread") { abi::KIND_UNCHECKED } else { 0 }
 }
 
+/// If an access stores a virtual table pointer, announces that pointer. Returns the bits of `kind` that the access gets for it.
+///
+/// A destructor stores its own table again before its body can wait for the threads that still make virtual calls.
+pub(super) fn announce_table<'m>(access: Instruction<'m>, site: SiteKey, builder: &Builder<'m>, declared: Declared<'m>) -> u32 {
+    // Without optimization clang does not mark such a store. The prefix is the C++ ABI's for virtual tables.
+    let is_table = |value: &Value<'m>| {
+        access.is_vtable_pointer()
+            || (value.constant_opcode().is_some() && value.operand(0).is_some_and(|table| table.name().starts_with("_ZTV")))
+    };
+    let stored = Value::from(access).operand(0).filter(|value| access.opcode() == Opcode::LLVMStore && value.ty().is_plain_pointer());
+    let Some(table) = stored.filter(is_table) else { return 0 };
+    builder.call(declared.hook(&abi::GATE_RANGE), &[table, declared.u64(0), declared.u32(abi::KIND_VTABLE), declared.u64(site.0)]);
+    abi::KIND_VTABLE
+}
+
 /// The `kind` of an annotation, and its arguments that are an address and a length. The dynamic ones take a file and a line first.
 pub(super) fn meaning(callee: &str) -> Option<(u32, Option<u8>, Option<u8>)> {
     Some(match callee {
         "__tsan_acquire" => (ACQUIRE, Some(0), None),
         "__tsan_release" => (RELEASE, Some(0), None),
-        "AnnotateHappensAfter" => (ACQUIRE, Some(2), None),
-        "AnnotateHappensBefore" => (RELEASE, Some(2), None),
+        "AnnotateHappensAfter" | "AnnotateRWLockAcquired" => (ACQUIRE, Some(2), None),
+        "AnnotateHappensBefore" | "AnnotateRWLockReleased" => (RELEASE, Some(2), None),
         "AnnotateBenignRace" => (abi::KIND_BENIGN, Some(2), None),
         "AnnotateBenignRaceSized" => (abi::KIND_BENIGN, Some(2), Some(3)),
         "AnnotateIgnoreReadsBegin" | "AnnotateIgnoreWritesBegin" => (abi::KIND_IGNORE, None, None),

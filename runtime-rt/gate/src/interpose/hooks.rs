@@ -5,7 +5,7 @@ mod sized;
 mod tasks;
 
 use explorer::races::Party;
-use model::abi::{KIND_ATOMIC, KIND_UNCHECKED, LENGTH_STRING, MODE_RESUMES};
+use model::abi::{KIND_ATOMIC, KIND_UNCHECKED, KIND_VTABLE, LENGTH_STRING, MODE_RESUMES};
 use model::cause::Cause;
 use model::event::{EventKind, Range};
 use model::external::Unseen;
@@ -42,7 +42,11 @@ fn access(engine: &Engine, range: Range, kind: u32, site: SiteKey, frame: usize)
     let rw = rw(kind);
     let atomic = kind & KIND_ATOMIC != 0;
     let party = Party { thread: engine.current(), site, rw, atomic };
-    let checks = if kind & KIND_UNCHECKED == 0 { Checks::All } else { Checks::None };
+    let checks = match kind & (KIND_UNCHECKED | KIND_VTABLE) {
+        KIND_VTABLE if engine.races.is_on.get() && word(range) == Some(engine.races.table.get()) => Checks::Lifetime,
+        0 | KIND_VTABLE => Checks::All,
+        _ => Checks::None,
+    };
     engine.with_current(|fiber| {
         point(engine, fiber, range, party, Place { site, always: atomic, checks }, frame, || engine.request_access(fiber, range, party))
     })
@@ -74,7 +78,7 @@ struct Place {
 enum Checks {
     /// Its function is exempt from sanitizers.
     None,
-    /// Use after free. It is not known to be made, so it is no data race.
+    /// Use after free. It is not known to be made, or changes nothing, so it is no data race.
     Lifetime,
     All,
 }

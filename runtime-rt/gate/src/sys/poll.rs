@@ -66,13 +66,22 @@ pub(crate) fn any_ready(list: usize, count: usize) -> bool {
 
 /// The descriptors in the program's own list.
 pub(crate) fn descriptors(list: usize, count: usize) -> Vec<i32> {
+    listed(list, count, |_| true)
+}
+
+/// After `poll`: those of them that have something to read, or were hung up.
+pub(crate) fn answered(list: usize, count: usize) -> Vec<i32> {
+    listed(list, count, |one| one.revents & !libc::POLLOUT != 0)
+}
+
+fn listed(list: usize, count: usize, is_wanted: impl Fn(&libc::pollfd) -> bool) -> Vec<i32> {
     let list: *const libc::pollfd = core::ptr::with_exposed_provenance(list);
     if list.is_null() || count == 0 {
         return Vec::new();
     }
     // SAFETY: as in `any_ready`.
     let list = unsafe { core::slice::from_raw_parts(list, count.min(1 << 16)) };
-    list.iter().map(|one| one.fd).filter(|&descriptor| descriptor >= 0).collect()
+    list.iter().filter(|one| one.fd >= 0 && is_wanted(one)).map(|one| one.fd).collect()
 }
 
 fn poll(list: &mut [libc::pollfd]) -> bool {
@@ -173,6 +182,12 @@ pub(crate) fn time_limit(descriptor: i32, events: i16) -> Option<Nanoseconds> {
 /// The file's device and number.
 pub(crate) fn identity(descriptor: i32) -> Option<(u64, u64)> {
     status(descriptor).map(|status| (status.st_dev, status.st_ino))
+}
+
+/// Whether a descriptor is of `/dev/random` or `/dev/urandom`.
+pub(crate) fn is_random(descriptor: i32) -> bool {
+    let devices = [libc::makedev(1, 8), libc::makedev(1, 9)];
+    status(descriptor).is_some_and(|status| status.st_mode & libc::S_IFMT == libc::S_IFCHR && devices.contains(&status.st_rdev))
 }
 
 fn status(descriptor: i32) -> Option<libc::stat> {

@@ -42,7 +42,7 @@ pub(crate) fn before_initializing(object: Range) {
 
 /// In a fiber: an object is initialized.
 pub(crate) fn initialize(engine: &Engine, object: Range, state: State) {
-    engine.take_site();
+    engine.note_object(object, Rw::Write, engine.take_site());
     engine.model.borrow_mut().objects.replace(object, state);
     if engine.points.lifetimes.destroyed.any() {
         engine.points.lifetimes.destroyed.list.borrow_mut().remove(&object.address);
@@ -61,6 +61,8 @@ pub(crate) fn look(engine: &Engine, object: Range, site: Option<SiteKey>) {
 pub(crate) fn begin(engine: &Engine, object: Range) -> Option<SiteKey> {
     let site = engine.take_site();
     lifetime::note(engine, engine.current(), object);
+    // Before the step, which acquires the object.
+    engine.note_object(object, Rw::Write, site);
     engine.point_at(site, Ask::Access { range: object, rw: Rw::Write, atomic: true });
     lifetime::look(engine, object.address, site, "a synchronization object is destroyed");
     if let Some(by) = engine.points.lifetimes.destroyed.has(object) {

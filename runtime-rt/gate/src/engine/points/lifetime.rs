@@ -33,8 +33,11 @@ pub(crate) fn look(engine: &Engine, address: u64, site: Option<SiteKey>, what: &
 
 /// In a fiber: it is about to use a lock, condition, semaphore or barrier. Freeing or overwriting its memory is then a scheduling point.
 pub(crate) fn note_object(engine: &Engine, me: ThreadId) {
-    let objects = engine.model.borrow().threads[me.index()].request.ask.objects();
-    objects.into_iter().flatten().for_each(|object| note(engine, me, object));
+    let Request { ask, site } = engine.model.borrow().threads[me.index()].request;
+    for object in ask.objects().into_iter().flatten() {
+        note(engine, me, object);
+        engine.note_object(object, Rw::Read, site);
+    }
 }
 
 /// As `note_object`, of this one.

@@ -24,6 +24,7 @@ use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
 use crate::engine::state::rounds::Rounds;
 use crate::engine::state::supplies::Supplies;
+use crate::engine::state::tracing::channels::Channels;
 use crate::engine::state::tracing::follower::Follower;
 use crate::engine::state::tracing::race_stacks::RaceStacks;
 
@@ -128,7 +129,13 @@ pub(crate) struct RaceDetection {
     pub(crate) is_on: Cell<bool>,
     /// The data races of the current execution.
     pub(crate) found: RefCell<Vec<Race>>,
-    /// Their stacks, if those were asked for.
+    /// Those of them that are on a descriptor.
+    pub(crate) on_descriptors: RefCell<Vec<Race>>,
+    /// The virtual table pointer that is about to be stored.
+    pub(crate) table: Cell<u64>,
+    /// Where the execution's descriptors lead.
+    pub(crate) channels: RefCell<Channels>,
+    /// The stacks of races, if those were asked for.
     pub(crate) stacks: RefCell<Option<RaceStacks>>,
 }
 

@@ -4,7 +4,7 @@
 
 use explorer::memory::Link;
 use explorer::races::{Party, Race, Races};
-use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE};
+use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE, KIND_VTABLE};
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
@@ -26,7 +26,8 @@ impl Engine {
         self.trace(thread, || model::trace::Kind::Done(event.kind.code()), event.site, event.range);
         if self.memory.is_on.get() {
             let is_attempt = matches!(event.kind, EventKind::TryLock | EventKind::TryReadLock | EventKind::SemTryWait);
-            let has_failed = is_attempt && matches!(result, libc::EBUSY | libc::EAGAIN);
+            let has_failed = (is_attempt && matches!(result, libc::EBUSY | libc::EAGAIN))
+                || (matches!(event.kind, EventKind::ReadLock | EventKind::TryReadLock) && result == libc::EDEADLK);
             self.follow_step(thread, &Event { range: event.range.filter(|_| !has_failed), ..*event });
         }
     }
@@ -60,10 +61,11 @@ impl Engine {
     /// In a fiber: the program annotates memory or its own accesses for the race detector. Whether `kind` says so.
     #[inline]
     pub(crate) fn annotate(&self, kind: u32, address: u64, length: u64) -> bool {
-        let is_annotation = kind & (KIND_BENIGN | KIND_IGNORE | KIND_HEED) != 0;
+        let is_annotation = kind & (KIND_BENIGN | KIND_IGNORE | KIND_HEED | KIND_VTABLE) != 0;
         if is_annotation && let Some(races) = self.races.clocks.borrow_mut().as_mut() {
             match kind {
                 KIND_BENIGN => races.tolerate(Range { address, length: u32::try_from(length).unwrap_or(u32::MAX) }),
+                KIND_VTABLE => self.races.table.set(address),
                 KIND_IGNORE => races.ignore(self.current()),
                 _ => races.heed(self.current()),
             }
@@ -80,6 +82,26 @@ impl Engine {
         }
     }
 
+    /// In a fiber: the call at this site uses a synchronization object, which reads it atomically, or initializes or destroys it, which writes.
+    #[inline]
+    pub(crate) fn note_object(&self, object: Range, rw: Rw, site: Option<SiteKey>) {
+        if let Some(site) = site.filter(|_| self.races.is_on.get()) {
+            self.note_access(Party { thread: self.current(), site, rw, atomic: !rw.writes() }, Range { length: 1, ..object });
+        }
+    }
+
+    /// In a fiber: the call at this site has used a descriptor, which reads it, or closed it, which writes.
+    pub(crate) fn note_descriptor(&self, descriptor: i32, rw: Rw, site: SiteKey) {
+        let known = self.races.found.borrow().len();
+        self.note_access(Party { thread: self.current(), site, rw, atomic: false }, place_of(descriptor));
+        self.races.on_descriptors.borrow_mut().extend(&self.races.found.borrow()[known..]);
+    }
+
+    /// A descriptor has the number of an earlier one, but not its past.
+    pub(crate) fn note_new_descriptor(&self, descriptor: i32) {
+        self.note_allocation(place_of(descriptor));
+    }
+
     #[inline(always)]
     fn note_outcome(&self, party: Party, range: Range, race: Option<Race>) {
         if race.is_some() || self.points.wants_calls.get() {
@@ -92,6 +114,8 @@ impl Engine {
     pub(crate) fn note_beginning(&self) {
         self.races.is_on.set(false);
         self.races.found.borrow_mut().clear();
+        self.races.on_descriptors.borrow_mut().clear();
+        self.races.channels.take();
         self.races.clocks.borrow_mut().iter_mut().for_each(Races::begin);
         self.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::begin);
         self.points.wants_calls.set(self.points.wants_each.get() || self.races.stacks.borrow().is_some());
@@ -141,4 +165,9 @@ impl Engine {
             races.renew(range);
         }
     }
+}
+
+/// What stands for a descriptor: an address at which there is no memory.
+fn place_of(descriptor: i32) -> Range {
+    Range { address: 0xffff_fd00_0000_0000 + 8 * u64::from(descriptor.cast_unsigned()), length: 8 }
 }

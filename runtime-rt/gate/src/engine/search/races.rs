@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use explorer::races::Race;
-use explorer::target::detail::Stack;
+use explorer::target::detail::{ON_DESCRIPTOR, Stack};
 use explorer::target::page::LISTS_RACES;
 use model::report::FailureKind;
 
@@ -34,7 +34,8 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
         let clocks = engine.races.clocks.borrow();
         let too_weak = || clocks.iter().filter(|_| known < EXPLAINED).flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
         let steps = || engine.recorder.borrow().first_taken(if are_listed(engine) { LISTED_STEPS } else { usize::MAX });
-        classes.add(&failed, || [stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
+        let subject = || Vec::from_iter(engine.races.on_descriptors.borrow().contains(race).then(|| ON_DESCRIPTOR.to_string()));
+        classes.add(&failed, || [subject(), stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
         seen.push(failed);
     }
 }

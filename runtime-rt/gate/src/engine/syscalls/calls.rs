@@ -14,7 +14,7 @@ use model::pair::Rw;
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{entropy, fault_actions, futexes, origins, process_id, seen, thread_names, undone};
+use super::{entropy, fault_actions, futexes, handovers, origins, process_id, seen, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -46,6 +46,8 @@ pub(crate) extern "C" fn on_fiber(saved: &mut Saved) {
 struct Caller<'a> {
     engine: &'a Engine,
     site: Option<SiteKey>,
+    /// The same, but only if the program has just made a call there.
+    called: Option<SiteKey>,
     why: Cause,
 }
 
@@ -62,6 +64,13 @@ impl Caller<'_> {
     }
 
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
+        let result = self.unordered(number, arguments);
+        handovers::note(self.engine, number, &arguments, result, self.called);
+        result
+    }
+
+    /// As `kernel`, but what is written is not handed to another thread.
+    fn unordered(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         match number {
             libc::SYS_epoll_ctl => self.engine.note_order(EPOLL, Rw::Write),
             libc::SYS_epoll_wait | libc::SYS_epoll_pwait | libc::SYS_epoll_pwait2 => self.engine.note_order(EPOLL, Rw::Read),
@@ -166,12 +175,13 @@ pub(crate) fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 
         }
         _ => {}
     }
-    let site = engine.take_site().or_else(|| engine.with_current(|fiber| fiber.last_site.get()));
-    let caller = Caller { engine, site, why: cause(number) };
+    let called = engine.take_site();
+    let site = called.or_else(|| engine.with_current(|fiber| fiber.last_site.get()));
+    let caller = Caller { engine, site, called, why: cause(number) };
     if is_output(number, &arguments, &caller) {
-        return caller.kernel(number, arguments);
+        return caller.unordered(number, arguments);
     }
-    if number == libc::SYS_read && caller.asking(|| is_random(descriptor(arguments[0]))) {
+    if number == libc::SYS_read && caller.asking(|| poll::is_random(descriptor(arguments[0]))) {
         entropy::fill(engine, arguments[1], arguments[2]);
         return Ok(arguments[2]);
     }
@@ -249,11 +259,6 @@ fn pages(number: libc::c_long, arguments: &[usize; 6]) -> Option<Range> {
     }
     let length = u32::try_from(arguments[1]).unwrap_or(u32::MAX);
     (length > 0).then_some(Range { address: arguments[0] as u64, length })
-}
-
-/// Whether a descriptor gives random numbers.
-fn is_random(descriptor: i32) -> bool {
-    matches!(&poll::link(descriptor)[..], b"/dev/urandom" | b"/dev/random")
 }
 
 /// Whether the call prints: into our own file, in the order in which it happens; no thread of the program reads it.

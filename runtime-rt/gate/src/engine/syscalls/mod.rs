@@ -6,6 +6,7 @@ pub(crate) mod calls;
 pub(crate) mod entropy;
 pub(crate) mod fault_actions;
 pub(crate) mod futexes;
+mod handovers;
 mod origins;
 pub(crate) mod outside;
 pub(crate) mod process_id;

@@ -5,6 +5,7 @@
 
 use libc::c_long;
 
+use super::arguments::descriptor_pair;
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::sys::call::{descriptor, word};
 use crate::sys::{guarded, poll};
@@ -51,7 +52,8 @@ fn outputs(engine: &Engine, number: c_long, arguments: &[usize; 6]) -> Option<Ou
     }
 }
 
-fn duplicates(command: usize) -> bool {
+/// Whether a command of `fcntl` makes a descriptor.
+pub(super) fn duplicates(command: usize) -> bool {
     matches!(descriptor(command), libc::F_DUPFD | libc::F_DUPFD_CLOEXEC)
 }
 
@@ -75,14 +77,9 @@ pub(super) fn before(engine: &Engine, number: c_long, arguments: &[usize; 6]) {
 /// After a call that has succeeded with this result: keeps track of the execution's descriptors.
 pub(super) fn after(engine: &Engine, number: c_long, arguments: &[usize; 6], result: usize) {
     let mut own = engine.syscalls.leftovers.descriptors.borrow_mut();
-    let pair = |address: usize| {
-        let pair: *const [i32; 2] = core::ptr::with_exposed_provenance(address);
-        // SAFETY: the kernel has just written two descriptors there.
-        unsafe { pair.read_unaligned() }
-    };
     match number {
-        libc::SYS_pipe | libc::SYS_pipe2 => own.extend(pair(arguments[0])),
-        libc::SYS_socketpair => own.extend(pair(arguments[3])),
+        libc::SYS_pipe | libc::SYS_pipe2 => own.extend(descriptor_pair(arguments[0])),
+        libc::SYS_socketpair => own.extend(descriptor_pair(arguments[3])),
         libc::SYS_eventfd | libc::SYS_eventfd2 | libc::SYS_epoll_create | libc::SYS_epoll_create1 | libc::SYS_openat => {
             own.push(descriptor(result));
         }

@@ -1,68 +1,207 @@
-//! A list for each eight bytes of memory, found by its page. Lists keep their room from one execution to the next.
+//! The earlier accesses to each eight bytes of memory, found by their page. Pages and lists keep their room from one execution to the next.
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use smallvec::SmallVec;
+use model::ids::SiteKey;
+use model::pair::Rw;
 
-/// Granules in a page. Small, since a program that touches little of many pages pays for all of each.
-const PAGE: u64 = 64;
+/// Granules in a page. Few, since a program that touches little of many pages pays for all of each.
+const PAGE: usize = 64;
 /// Pages that are found without a search.
-const RECENT: usize = 1 << 14;
+const RECENT: usize = 1 << 15;
 
-/// Most memory has one read and one write, and those need no second cache line.
-pub(super) type List<T> = SmallVec<[T; 2]>;
-
-#[derive(Debug)]
-pub(super) struct Granules<T> {
-    /// The lists of one page after another.
-    lists: Vec<List<T>>,
-    /// By page in use: where its lists begin.
-    pages: BTreeMap<u64, usize>,
-    recent: Vec<Option<(u64, usize)>>,
+/// An earlier access.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Past {
+    pub(super) site: SiteKey,
+    /// Its thread's own time.
+    pub(super) time: u32,
+    pub(super) thread: u8,
+    pub(super) rw: Rw,
+    pub(super) atomic: bool,
+    /// Bits: which of the eight bytes. An entry without any is vacant.
+    pub(super) bytes: u8,
 }
 
-impl<T> Default for Granules<T> {
-    fn default() -> Self {
-        Self { lists: Vec::new(), pages: BTreeMap::new(), recent: Vec::new() }
-    }
-}
+impl Past {
+    const VACANT: Self = Self { site: SiteKey(0), time: 0, thread: 0, rw: Rw::Read, atomic: false, bytes: 0 };
 
-fn index(number: u64) -> usize {
-    usize::try_from(number).unwrap_or(0)
-}
-
-impl<T> Granules<T> {
-    pub(super) fn clear(&mut self) {
-        self.lists[..self.pages.len() * index(PAGE)].iter_mut().for_each(List::clear);
-        core::mem::take(&mut self.pages).into_keys().for_each(|page| self.recent[index(page) % RECENT] = None);
-    }
-
+    /// Whether the two conflict with the same accesses, on the same bytes.
     #[inline]
-    pub(super) fn at(&mut self, granule: u64) -> &mut List<T> {
-        let page = granule / PAGE;
-        let start = match self.recent.get(index(page) % RECENT) {
-            Some(&Some((known, start))) if known == page => start,
+    fn is_like(self, other: Self) -> bool {
+        self.atomic == other.atomic && self.rw.writes() == other.rw.writes()
+    }
+
+    /// Gives up the bytes of a like access that it happens before. Whatever would race with it there races with that one too.
+    #[inline]
+    pub(super) fn give_way_to(&mut self, later: Self) {
+        self.bytes &= if self.is_like(later) { !later.bytes } else { u8::MAX };
+    }
+}
+
+/// The accesses to one granule. Most have one read and one write, and those need no second cache line.
+#[derive(Clone, Copy, Debug)]
+enum Granule {
+    Few([Past; 2]),
+    /// An index of [`Granules::lists`].
+    Many(usize),
+}
+
+const UNTOUCHED: Granule = Granule::Few([Past::VACANT; 2]);
+const _: () = assert!(size_of::<Granule>() == 32);
+
+#[derive(Debug, Default)]
+pub(super) struct Granules {
+    /// As many as `slots` has are in use.
+    pages: Vec<Box<[Granule; PAGE]>>,
+    /// By the number of a page in use: its index.
+    slots: BTreeMap<u64, usize>,
+    /// Some of those, by [`recent`].
+    recent: Vec<(u64, usize)>,
+    lists: Vec<Vec<Past>>,
+    /// The lists that no granule has.
+    spare: Vec<usize>,
+}
+
+const NO_PAGE: (u64, usize) = (u64::MAX, 0);
+
+/// The number of a granule's page, and its place there.
+#[inline]
+fn split(granule: u64) -> (u64, usize) {
+    (granule / PAGE as u64, usize::try_from(granule).unwrap_or(0) % PAGE)
+}
+
+/// Neighbors stay neighbors. The heaps and stacks of threads lie a power of two apart, so the high bits count too.
+#[inline]
+fn recent(page: u64) -> usize {
+    let offset = (page / RECENT as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+    usize::try_from(page.wrapping_add(offset)).unwrap_or(0) % RECENT
+}
+
+impl Granules {
+    pub(super) fn clear(&mut self) {
+        core::mem::take(&mut self.slots).into_keys().for_each(|page| self.recent[recent(page)] = NO_PAGE);
+        self.spare = (0..self.lists.len()).rev().collect();
+    }
+
+    /// Adds an access if its granule is at hand, no other thread has touched it, and there is room. Otherwise `add` has to follow.
+    #[inline(always)]
+    pub(super) fn add_private(&mut self, granule: u64, new: Past) -> bool {
+        /// It takes a vacant entry, or lets one of the same loop grow.
+        #[inline(always)]
+        fn add(all: &mut [Past], new: Past) -> bool {
+            if all.iter().any(|past| past.bytes != 0 && past.thread != new.thread) {
+                return false;
+            }
+            let mut is_added = false;
+            for past in all {
+                past.give_way_to(new);
+                if !is_added && (past.bytes == 0 || (past.site == new.site && past.time == new.time && past.is_like(new))) {
+                    (*past, is_added) = (Past { bytes: past.bytes | new.bytes, ..new }, true);
+                }
+            }
+            is_added
+        }
+        let (page, at) = split(granule);
+        let Some(&(_, slot)) = self.recent.get(recent(page)).filter(|(known, _)| *known == page) else { return false };
+        match &mut self.pages[slot][at] {
+            Granule::Few(few) => add(few, new),
+            Granule::Many(list) => add(&mut self.lists[*list], new),
+        }
+    }
+
+    /// Adds an access behind the earlier ones, each of which is visited first.
+    #[inline]
+    pub(super) fn add(&mut self, granule: u64, new: Past, mut visit: impl FnMut(&mut Past)) {
+        let mut keep = |past: &mut Past| {
+            visit(past);
+            past.bytes != 0
+        };
+        let (page, at) = split(granule);
+        let slot = match self.recent.get(recent(page)) {
+            Some(&(known, slot)) if known == page => slot,
             _ => self.find(page),
         };
-        &mut self.lists[start + index(granule % PAGE)]
+        let granule = &mut self.pages[slot][at];
+        *granule = match *granule {
+            Granule::Few([mut one, mut other]) => match [keep(&mut one).then_some(one), keep(&mut other).then_some(other)] {
+                [None, None] => Granule::Few([new, Past::VACANT]),
+                [Some(kept), None] | [None, Some(kept)] => Granule::Few([kept, new]),
+                [Some(first), Some(second)] => {
+                    let list = self.spare.pop().unwrap_or(self.lists.len());
+                    self.lists.resize_with(self.lists.len().max(list + 1), Vec::new);
+                    self.lists[list].clear();
+                    self.lists[list].extend([first, second, new]);
+                    Granule::Many(list)
+                }
+            },
+            Granule::Many(list) => {
+                self.lists[list].retain_mut(keep);
+                return self.lists[list].push(new);
+            }
+        };
     }
 
     #[cold]
     fn find(&mut self, page: u64) -> usize {
-        let next = self.pages.len() * index(PAGE);
-        let start = *self.pages.entry(page).or_insert(next);
-        self.lists.resize_with(self.lists.len().max(start + index(PAGE)), List::new);
-        self.recent.resize(RECENT, None);
-        self.recent[index(page) % RECENT] = Some((page, start));
-        start
+        let next = self.slots.len();
+        let slot = *self.slots.entry(page).or_insert_with(|| {
+            match self.pages.get_mut(next) {
+                Some(old) => old.fill(UNTOUCHED),
+                None => self.pages.push(Box::new([UNTOUCHED; PAGE])),
+            }
+            next
+        });
+        self.recent.resize(RECENT, NO_PAGE);
+        self.recent[recent(page)] = (page, slot);
+        slot
     }
 
-    /// Visits the lists from `first` to `last` whose page is in use, until `visit` finds something.
-    pub(super) fn find_map<R>(&mut self, (first, last): (u64, u64), mut visit: impl FnMut(u64, &mut List<T>) -> Option<R>) -> Option<R> {
-        self.pages.range(first / PAGE..=last / PAGE).find_map(|(&page, &start)| {
-            let mut within = first.max(page * PAGE)..=last.min(page * PAGE + PAGE - 1);
-            within.find_map(|granule| visit(granule, &mut self.lists[start + index(granule % PAGE)]))
+    /// Forgets the accesses to the granules from the first to the last.
+    pub(super) fn forget(&mut self, span: (u64, u64)) {
+        in_use(&self.slots, span).for_each(|(granule, slot)| {
+            if let Granule::Many(list) = core::mem::replace(&mut self.pages[slot][split(granule).1], UNTOUCHED) {
+                self.spare.push(list);
+            }
+        });
+    }
+
+    /// The first access to those granules that `is_wanted` with its granule.
+    pub(super) fn first(&self, span: (u64, u64), is_wanted: impl Fn(u64, &Past) -> bool) -> Option<Past> {
+        in_use(&self.slots, span).find_map(|(granule, slot)| {
+            let all = match &self.pages[slot][split(granule).1] {
+                Granule::Few(few) => &few[..],
+                Granule::Many(list) => &self.lists[*list],
+            };
+            all.iter().find(|past| past.bytes != 0 && is_wanted(granule, past)).copied()
         })
+    }
+}
+
+/// The granules from `first` to `last` whose page is in use, each with the index of that page.
+fn in_use(slots: &BTreeMap<u64, usize>, (first, last): (u64, u64)) -> impl Iterator<Item = (u64, usize)> {
+    slots.range(split(first).0..=split(last).0).flat_map(move |(&page, &slot)| {
+        let start = page * PAGE as u64;
+        (first.max(start)..(last + 1).min(start + PAGE as u64)).map(move |granule| (granule, slot))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loop_over_the_bytes_of_a_granule_leaves_one_entry_for_each_however_often_it_runs() {
+        let mut granules = Granules::default();
+        for (time, byte) in (1..100).flat_map(|time| (0..8).map(move |byte| (time, byte))) {
+            let new = Past { time, bytes: 1 << byte, ..Past::VACANT };
+            if !granules.add_private(7, new) {
+                granules.add(7, new, |past| past.give_way_to(new));
+            }
+        }
+        assert!(granules.first((7, 7), |_, past| past.time < 99).is_none());
+        assert!((0..8).all(|byte| granules.first((7, 7), |_, past| past.bytes >> byte & 1 == 1).is_some()));
     }
 }

@@ -15,7 +15,7 @@ use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
-use super::granules::Granules;
+use super::granules::{Granules, Past};
 pub use super::weak_orders::TooWeak;
 use super::weak_orders::{Clocks, too_weak};
 use crate::base::threads::MAX_THREADS;
@@ -56,8 +56,8 @@ pub struct Races {
     found: Vec<(Race, u32, usize)>,
     /// The sites of those races. Each pair is reported once.
     sites: BTreeSet<(SiteKey, SiteKey)>,
-    /// By eight bytes of memory: the last accesses of each thread.
-    memory: Granules<Past>,
+    /// By eight bytes of memory: the accesses that no later one stands for.
+    memory: Granules,
     /// Memory whose races the program has declared benign.
     benign: Vec<Range>,
     /// The threads whose accesses are ignored, once for each annotation that has begun that.
@@ -68,19 +68,8 @@ pub struct Races {
     read_locks: BTreeSet<u64>,
     /// The thread of an atomic write whose step was performed, and whose access is yet to be noted.
     releasing: Option<ThreadId>,
-}
-
-/// An earlier access, in 16 bytes.
-#[derive(Clone, Copy, Debug)]
-struct Past {
-    site: SiteKey,
-    /// Its thread's own time.
-    time: u32,
-    thread: u8,
-    rw: Rw,
-    atomic: bool,
-    /// Bits: which of the eight bytes.
-    bytes: u8,
+    /// The thread of the last access with its time, unless a step has come since or any access is exempt.
+    running: Option<(ThreadId, u32)>,
 }
 
 const _: () = assert!(MAX_THREADS <= 1 << u8::BITS);
@@ -94,9 +83,16 @@ impl Past {
         Party { thread: ThreadId(self.thread.into()), site: self.site, rw: self.rw, atomic: self.atomic }
     }
 
-    /// Whether the later of the two races with all that the earlier does, on the same bytes.
-    fn is_like(self, other: Self) -> bool {
-        self.thread == other.thread && self.atomic == other.atomic && self.rw.writes() == other.rw.writes()
+    /// Whether it happens before what a thread with this clock does now.
+    #[inline]
+    fn precedes(self, thread: ThreadId, clock: &Clock) -> bool {
+        self.party().thread == thread || clock.get(self.party().thread) >= self.time
+    }
+
+    /// Whether it races with an access to these bytes, unless it precedes that.
+    #[inline]
+    fn conflicts(self, party: Party, bytes: u8) -> bool {
+        self.bytes & bytes != 0 && (self.rw.writes() || party.rw.writes()) && !(self.atomic && party.atomic)
     }
 }
 
@@ -144,6 +140,7 @@ impl Races {
     }
 
     fn add(&mut self, thread: ThreadId, link: Link) {
+        self.running = None;
         self.clocks.follow(thread, link);
         self.links.extend((self.links.len() < MOST_LINKS).then_some((thread, link)));
     }
@@ -164,11 +161,13 @@ impl Races {
 
     /// The program declares races on this memory benign, until it is allocated anew.
     pub fn tolerate(&mut self, range: Range) {
+        self.running = None;
         self.benign.extend((!self.benign.contains(&range)).then_some(range));
     }
 
     /// The thread's accesses are ignored until [`Races::heed`]. Such calls nest.
     pub fn ignore(&mut self, thread: ThreadId) {
+        self.running = None;
         self.ignored.push(thread);
     }
 
@@ -185,10 +184,7 @@ impl Races {
 
     /// Memory was allocated.
     pub fn renew(&mut self, range: Range) {
-        self.memory.find_map(granules(range), |_, past| {
-            past.clear();
-            None::<()>
-        });
+        self.memory.forget(granules(range));
         self.clocks.forget(range);
         self.benign.retain(|benign| !benign.overlaps(range));
     }
@@ -199,13 +195,29 @@ impl Races {
             return None;
         }
         let clock = self.clocks.now(party.thread);
-        let first = self.memory.find_map(granules(block), |granule, past| clash(past, covered(block, granule), party, clock))?;
+        let first = self.memory.first(granules(block), |granule, past| {
+            !past.precedes(party.thread, clock) && past.conflicts(party, covered(block, granule))
+        })?;
         self.race(first, party)
     }
 
     /// Notes an access, and says with which earlier one it races, unless their sites have raced before in this execution.
-    #[inline]
+    #[inline(always)]
     pub fn access(&mut self, party: Party, range: Range) -> Option<Race> {
+        let (offset, length) = (range.address % 8, u64::from(range.length));
+        // Most accesses are to a word that is one thread's.
+        if let Some((thread, time)) = self.running
+            && thread == party.thread
+            && offset + length <= 8
+            && self.memory.add_private(range.address / 8, Past::new(party, time, (((1_u32 << length) - 1) << offset).to_le_bytes()[0]))
+        {
+            return None;
+        }
+        self.access_in_full(party, range)
+    }
+
+    #[inline(never)]
+    fn access_in_full(&mut self, party: Party, range: Range) -> Option<Race> {
         // An atomic write happens before whatever acquires from it, though its thread's clock has moved on.
         let is_release = self.releasing.take() == Some(party.thread) && party.atomic;
         if self.is_exempt(party, range) {
@@ -213,38 +225,24 @@ impl Races {
         }
         let clock = self.clocks.now(party.thread);
         let time = clock.get(party.thread) - u32::from(is_release);
+        self.running = (self.ignored.is_empty() && self.benign.is_empty()).then(|| (party.thread, clock.get(party.thread)));
         let (first, last) = granules(range);
         let mut race = None;
         for granule in first..=last {
-            let bytes = covered(range, granule);
-            let past = self.memory.at(granule);
-            let new = Past::new(party, time, bytes);
-            // Most memory is one thread's. An entry for the same bytes is then renewed in place, and one of the same loop grows.
-            let is_same = |past: &Past| past.is_like(new) && (past.bytes == bytes || (past.site, past.time) == (new.site, time));
-            if past.iter().all(|past| past.thread == new.thread)
-                && let Some(same) = past.iter_mut().find(|past| is_same(past))
-            {
-                *same = Past { bytes: same.bytes | bytes, ..new };
+            let new = Past::new(party, time, covered(range, granule));
+            if self.memory.add_private(granule, new) {
                 continue;
             }
-            race = race.or_else(|| clash(past, bytes, party, clock));
-            past.retain(|past| !(past.is_like(new) && past.bytes & !bytes == 0));
-            past.push(new);
+            self.memory.add(granule, new, |past| {
+                if past.precedes(party.thread, clock) {
+                    past.give_way_to(new);
+                } else if past.conflicts(party, new.bytes) {
+                    race.get_or_insert(*past);
+                }
+            });
         }
         self.race(race?, party)
     }
-}
-
-/// The first earlier access to some of these bytes that no order puts before this one.
-fn clash(past: &[Past], bytes: u8, party: Party, clock: &Clock) -> Option<Past> {
-    let clashes = |past: &&Past| {
-        let conflict = past.rw.writes() || party.rw.writes();
-        let plain = !past.atomic || !party.atomic;
-        let thread = past.party().thread;
-        let ordered = thread == party.thread || clock.get(thread) >= past.time;
-        past.bytes & bytes != 0 && conflict && plain && !ordered
-    };
-    past.iter().find(clashes).copied()
 }
 
 fn granules(range: Range) -> (u64, u64) {
@@ -319,6 +317,15 @@ mod tests {
         check("0c1 0c2 1a 2a 2f", false);
         check("0c1 0c2 1a 1w 2a 2f", true);
         check("0c1 1w 0j1 0f", false);
+    }
+
+    #[test]
+    fn a_later_access_stands_only_for_those_that_it_follows() {
+        check("0c1 0c2 0c3 1r 2r 3r 0j2 0j3 0w", true);
+        check("0c1 0c2 0c3 1r 2r 3r 0j1 0j2 0j3 0w", false);
+        check("0c1 0c2 1w 2j1 2r 0r", true);
+        check("0c1 0c2 1w 2j1 2a 0r", true);
+        check("0c1 0c2 0c3 1r 2r 3r new 0w", false);
     }
 
     #[test]

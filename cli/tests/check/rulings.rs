@@ -245,7 +245,8 @@ fn a_stress_test_is_sampled_to_its_end_and_replayed_by_its_seed() {
 #[test]
 fn handlers_and_descriptors_are_undone_without_forking() {
     let sandbox = built("undone.c", &["-w"]);
-    for (name, driver) in [("pipe", "restore"), ("event", "restore"), ("file", "restore"), ("fault", "fork"), ("closed", "fork")] {
+    let restored = ["pipe", "event", "file", "asks", "policy"].map(|name| (name, "restore"));
+    for (name, driver) in restored.into_iter().chain(["fault", "closed", "batch"].map(|name| (name, "fork"))) {
         let [auto, forked] = ["auto", "fork"].map(|driver| check(&sandbox, &format!("--strategy dpor --driver {driver} -- {name}")));
         assert!(
             auto.failures.is_empty() && auto.notes.iter().any(|note| note.starts_with(&format!("driver {driver}"))),

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <unistd.h>
 static int ends[2];
 static _Atomic int turns;
@@ -29,6 +30,9 @@ int main(int argc, char **argv) {
   assert(set < 20 && ends[1] < 20);
   pthread_create(&t, 0, sends, 0);
   turns++;
+  if (IS("asks")) assert(!getrlimit(RLIMIT_STACK, (void *)(untouched + 4096)) && !access("undone.c", R_OK));
+  if (IS("policy")) assert(!pthread_setschedparam(pthread_self(), SCHED_OTHER, &(struct sched_param){0}));
+  if (IS("batch")) assert(!pthread_setschedparam(pthread_self(), SCHED_BATCH, &(struct sched_param){0}));
   if (IS("fault")) *(volatile int *)0 = 0;
   if (IS("closed")) close(ends[0]);
   else if (ends[0]) {

@@ -77,10 +77,13 @@ pub(crate) fn handle(engine: &Engine, number: libc::c_long, arguments: [usize; 6
     // While nothing in the kernel can be changed, nobody can see a change.
     let (is_seen_question, is_restored) = (is_question(number) && seen::is_seen(number, &arguments), engine.restorer.is_protecting());
     if let Some(written) = traceless(number, &arguments).filter(|_| is_restored || !is_seen_question) {
+        touch(&engine.restorer, written);
         if is_seen_question && !engine.model.borrow().is_last() {
+            if engine.syscalls.leftovers.has_undone.get() && trap::is_possible() {
+                return Verdict::ByFiber;
+            }
             note_either(engine, &engine.syscalls.leftovers.has_skipped_step);
         }
-        touch(&engine.restorer, written);
         return Verdict::Done(pass(number, arguments));
     }
     let modelled = matches!(
@@ -118,7 +121,7 @@ fn undo(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option
 }
 
 /// Sets one of two flags that must not both be set. Stored schedules of a program whose calls are undone may come from the fork driver,
-/// and have a step for each question.
+/// and have a step for each question. So each question after such a call gets one.
 fn note_either(engine: &Engine, flag: &Cell<bool>) {
     flag.set(true);
     let leftovers = &engine.syscalls.leftovers;
@@ -300,6 +303,7 @@ fn traceless(number: libc::c_long, arguments: &[usize; 6]) -> Option<Written> {
         libc::SYS_getuid | libc::SYS_geteuid | libc::SYS_getgid | libc::SYS_getegid => Some(None),
         libc::SYS_getpriority | libc::SYS_sched_getscheduler | libc::SYS_membarrier => Some(None),
         libc::SYS_sched_get_priority_max | libc::SYS_sched_get_priority_min => Some(None),
+        libc::SYS_sched_setscheduler if keeps_default_policy(arguments) => Some(None),
         libc::SYS_sched_getparam => at(1, size_of::<libc::sched_param>()),
         libc::SYS_access | libc::SYS_faccessat | libc::SYS_faccessat2 => Some(None),
         libc::SYS_getcwd => at(0, arguments[1]),
@@ -311,6 +315,11 @@ fn traceless(number: libc::c_long, arguments: &[usize; 6]) -> Option<Written> {
         libc::SYS_sysinfo => at(0, size_of::<libc::sysinfo>()),
         _ => None,
     }
+}
+
+/// Whether `sched_setscheduler` gives the default policy, which has only one priority, to a thread that has it.
+fn keeps_default_policy(arguments: &[usize; 6]) -> bool {
+    arguments[1] == word(libc::SCHED_OTHER) && pass(libc::SYS_sched_getscheduler, *arguments) == libc::SCHED_OTHER as isize
 }
 
 /// The reason that is shown.

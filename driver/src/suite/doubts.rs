@@ -130,7 +130,9 @@ fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Basel
         First::Passed if only_fails(&default()?) && only_fails(&default()?) => Baseline::Spoiled,
         // The first run may only have been cut short. Every random schedule of a stress test can fail for a real bug.
         First::DidNotPass if plain::would_show(found) => {
-            let whole = default()?;
+            // A long test may find more shared memory in each run. One that ends at a failure does not start over for that.
+            let whole =
+                exploration::run(&Task { setup: &Setup { end: End::FirstFailure, ..sampling(task.setup, Name::Pairs, 1) }, ..*task })?;
             let all_fail =
                 only_fails(&whole) && !exploration::passes_without_preemption(task, &whole)? && only_fails(&sample(Name::Pos, SAMPLES)?);
             if all_fail { Baseline::AllFail } else { Baseline::Passes }

@@ -2,6 +2,6 @@
 
 #[cfg(feature = "host")]
 pub use crate::parts::pool;
-pub use crate::protocol::{detail, found, page, setup};
+pub use crate::protocol::{detail, found, page, setup, warning};
 #[cfg(feature = "host")]
 pub use crate::runner::{process, surroundings, watch};

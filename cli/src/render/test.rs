@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use driver::suite::{Frame, Inversion, Outcome, Race, Status, Tested};
+use driver::suite::{Frame, Inversion, Outcome, Race, Status, Tested, Warning};
 use driver::wording::{counted, readable};
 
 use super::check::{say, show_rest, show_search};
@@ -28,13 +28,14 @@ const WORDS: [(Status, &str, &str); 5] = [
 /// One test's line.
 pub(crate) fn line(outcome: &Outcome) -> String {
     let label = WORDS.iter().find(|(status, ..)| *status == outcome.status).map_or("", |(_, label, _)| label);
-    let listed = listed(outcome.races.len(), outcome.inversions.len());
+    let listed = listed(outcome.races.len(), outcome.inversions.len(), outcome.warnings.len());
     plain(&format!("{label:>12} [{:7.2} s] {}: {}{listed}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
 }
 
 /// The end of a line that counts what is listed.
-fn listed(races: usize, inversions: usize) -> String {
-    let counts = [(races, "data race"), (inversions, "lock-order inversion")].into_iter().filter(|(count, _)| *count > 0);
+fn listed(races: usize, inversions: usize, warnings: usize) -> String {
+    let counts =
+        [(races, "data race"), (inversions, "lock-order inversion"), (warnings, "warning")].into_iter().filter(|(count, _)| *count > 0);
     counts.map(|(count, what)| format!("; {}", counted(count, what))).collect()
 }
 
@@ -63,7 +64,11 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
             (0..checked.result.failures.len()).for_each(|index| show_failure(outcome, index, detail));
         }
     }
-    let listed = listed(show_races(tested, detail), show_inversions(tested, detail));
+    let listed = listed(
+        show_distinct(tested, "data race", |outcome| &outcome.races, Race::places, show_race, detail),
+        show_distinct(tested, "lock-order inversion", |outcome| &outcome.inversions, Inversion::places, show_inversion, detail),
+        show_distinct(tested, "warning", |outcome| &outcome.warnings, |warning| (warning.kind, warning.places()), show_warning, detail),
+    );
     for bug in &tested.bugs {
         println!();
         show_failure(&tested.outcomes[bug.tests[0]], bug.failure, detail);
@@ -87,42 +92,49 @@ fn names(tested: &Tested, tests: &[usize], detail: Detail) -> String {
     names.join(", ") + &more
 }
 
-/// Prints each distinct race once, and returns their number.
-fn show_races(tested: &Tested, detail: Detail) -> usize {
-    let mut races: BTreeMap<[&str; 2], (&Race, Vec<usize>)> = BTreeMap::new();
+/// Prints each distinct item of the tests once, and returns their number. `what` is the name of one.
+fn show_distinct<'t, T: 't, K: Ord>(
+    tested: &'t Tested,
+    what: &str,
+    items: impl Fn(&'t Outcome) -> &'t [T],
+    key: impl Fn(&'t T) -> K,
+    show: fn(&T, Detail),
+    detail: Detail,
+) -> usize {
+    let mut distinct: BTreeMap<K, (&T, Vec<usize>)> = BTreeMap::new();
     for (test, outcome) in tested.outcomes.iter().enumerate() {
-        outcome.races.iter().for_each(|race| races.entry(race.places()).or_insert((race, Vec::new())).1.push(test));
+        items(outcome).iter().for_each(|item| distinct.entry(key(item)).or_insert((item, Vec::new())).1.push(test));
     }
-    for (race, tests) in races.values().take(detail.room(RACES_SHOWN)) {
-        println!("\n{}", plain(&format!("data race{}", race.variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default())));
-        for access in &race.accesses {
-            println!("  t{} {}", access.thread, access.operation);
-            show_stack(&access.stack, detail);
-        }
+    for (item, tests) in distinct.values().take(detail.room(RACES_SHOWN)) {
+        show(item, detail);
         println!("  seen in: {}", names(tested, tests, detail));
     }
-    show_rest(races.len().saturating_sub(detail.room(RACES_SHOWN)), "more data race");
-    races.len()
+    show_rest(distinct.len().saturating_sub(detail.room(RACES_SHOWN)), &format!("more {what}"));
+    distinct.len()
 }
 
-/// The same for lock-order inversions.
-fn show_inversions(tested: &Tested, detail: Detail) -> usize {
-    let mut inversions: BTreeMap<_, (&Inversion, Vec<usize>)> = BTreeMap::new();
-    for (test, outcome) in tested.outcomes.iter().enumerate() {
-        outcome.inversions.iter().for_each(|own| inversions.entry(own.places()).or_insert((own, Vec::new())).1.push(test));
+fn show_race(race: &Race, detail: Detail) {
+    println!("\n{}", plain(&format!("data race{}", race.variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default())));
+    for access in &race.accesses {
+        println!("  t{} {}", access.thread, access.operation);
+        show_stack(&access.stack, detail);
     }
-    for (inversion, tests) in inversions.values().take(detail.room(RACES_SHOWN)) {
-        println!("\nlock-order inversion (potential deadlock)");
-        for (n, lock) in inversion.locks.iter().enumerate() {
-            println!("  t{} locks mutex M{}", lock.thread, (n + 1) % inversion.locks.len());
-            show_stack(&lock.stack, detail);
-            println!("  while it holds M{n}, locked");
-            show_stack(&lock.held, detail);
-        }
-        println!("  seen in: {}", names(tested, tests, detail));
+}
+
+fn show_inversion(inversion: &Inversion, detail: Detail) {
+    println!("\nlock-order inversion (potential deadlock)");
+    for (n, lock) in inversion.locks.iter().enumerate() {
+        println!("  t{} locks mutex M{}", lock.thread, (n + 1) % inversion.locks.len());
+        show_stack(&lock.stack, detail);
+        println!("  while it holds M{n}, locked");
+        show_stack(&lock.held, detail);
     }
-    show_rest(inversions.len().saturating_sub(detail.room(RACES_SHOWN)), "more lock-order inversion");
-    inversions.len()
+}
+
+fn show_warning(warning: &Warning, detail: Detail) {
+    let [title, deed] = warning.kind.words();
+    println!("\nwarning: {title}\n  t{} {deed}", warning.thread);
+    show_stack(&warning.stack, detail);
 }
 
 fn show_stack(stack: &[Frame], detail: Detail) {

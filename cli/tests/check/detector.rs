@@ -13,18 +13,57 @@ fn lists_nothing(sandbox: &Sandbox, name: &str) {
 fn races_are_listed_exactly_where_nothing_orders_the_threads() {
     for level in ["-O0", "-O2"] {
         let sandbox = built("handovers.cpp", &["-w", level]);
-        for name in ["pipe", "copy", "event", "sockets", "poll", "end", "flock", "reopens", "writer", "joins-in-derived"] {
+        for name in ["pipe", "copy", "event", "sockets", "poll", "end", "flock", "annotated", "reopens", "writer", "joins-in-derived"] {
             lists_nothing(&sandbox, name);
         }
         for (name, text) in [
             ("other-pipe", "data race on data"),
             ("readers", "data race on data"),
             ("closes", "data race on a file descriptor"),
-            ("initializes", "in first at handovers.cpp:30"),
-            ("destroys", "in second at handovers.cpp:42"),
-            ("joins-in-base", "in Base::~Base at handovers.cpp:22"),
+            ("initializes", "in first at handovers.cpp:32"),
+            ("destroys", "in second at handovers.cpp:45"),
+            ("joins-in-base", "in Base::~Base at handovers.cpp:24"),
         ] {
             sandbox.shell(&format!("atomfix test ./app -- {name}")).has(0, &["PASS", "data race", text]);
         }
+    }
+}
+
+#[test]
+fn wrong_uses_of_mutexes_and_threads_are_listed_with_their_stacks() {
+    let sandbox = built("misused.c", &[]);
+    ["right", "checked", "alive", "detaches"].into_iter().for_each(|name| lists_nothing(&sandbox, name));
+    for (arguments, kind, frame) in [
+        ("-- foreign", "bad-unlock", "in work at misused.c:12"),
+        ("--races -- unlocked", "bad-unlock", "in main at misused.c:23"),
+        ("-- destroys", "destroys-locked", "in work at misused.c:14"),
+        ("-- leaks", "thread-leak", "in main at misused.c:25"),
+    ] {
+        sandbox.shell(&format!("atomfix test ./app --json out.json {arguments}")).has(0, &["PASS", "; 1 warning", frame]);
+        let report: serde_json::Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+        assert_eq!(report["tests"][0]["warnings"][0]["kind"], kind);
+    }
+    sandbox.write("known", "mutex:^work$\nthread:^start$\n");
+    for (name, end) in [("foreign", "0 distinct bugs\n"), ("leaks", "0 distinct bugs\n"), ("unlocked", "; 1 warning")] {
+        sandbox.shell(&format!("TSAN_OPTIONS=suppressions=known atomfix test ./app -- {name}")).has(0, &[end]);
+    }
+}
+
+#[test]
+fn the_detector_follows_a_long_test_to_its_end_and_its_schedules_replay() {
+    let sandbox = built("coarse.c", &[]);
+    for (arguments, text) in [("--races -- late", "in work at coarse.c:21"), ("-- loses", "assert at coarse.c:44")] {
+        sandbox
+            .shell(&format!("rm -rf app.atomfix/tests; atomfix test ./app --timeout 100 {arguments}"))
+            .has(1, &["data race on total", text]);
+        sandbox.shell("atomfix replay app.atomfix/tests/*/original-1-*.schedule").has(1, &["reproduced: the same failure"]);
+    }
+}
+
+#[test]
+fn a_thread_that_polls_in_a_long_test_sees_the_writes_that_are_no_steps() {
+    let sandbox = built("coarse.c", &[]);
+    for (name, text) in [("spins", "data race on flag"), ("counts", "data race on flag"), ("polls", "0 distinct bugs\n")] {
+        sandbox.shell(&format!("atomfix test ./app --timeout 8 -- {name}")).has(0, &["PASS", text]);
     }
 }

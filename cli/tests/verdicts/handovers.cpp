@@ -17,6 +17,8 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_rwlock_t shared = PTHREAD_RWLOCK_INITIALIZER;
 static pthread_t thread;
 int data;
+extern "C" void AnnotateRWLockAcquired(const char *, int, void *, long) {}
+extern "C" void AnnotateRWLockReleased(const char *, int, void *, long) {}
 struct Base {
   virtual void run() {}
   virtual ~Base() { if (IS("joins-in-base")) pthread_join(thread, 0); }
@@ -31,6 +33,7 @@ static void first() {
   else if (IS("destroys")) pthread_mutex_lock(&mutex), pthread_mutex_unlock(&mutex);
   else if (IS("readers") || IS("writer")) pthread_rwlock_rdlock(&shared), data++, pthread_rwlock_unlock(&shared);
   else if (IS("flock")) flock(ends[0], LOCK_EX), data++, flock(ends[0], LOCK_UN);
+  else if (IS("annotated")) data++, AnnotateRWLockReleased(0, 0, ends, 1);
   else if (IS("end") || IS("reopens")) data++, close(ends[1]);
   else data++, write(IS("copy") ? dup(ends[1]) : ends[1], "12345678", 8);
 }
@@ -43,6 +46,7 @@ static void second() {
   else if (IS("readers")) pthread_rwlock_rdlock(&shared), data++, pthread_rwlock_unlock(&shared);
   else if (IS("writer")) pthread_rwlock_wrlock(&shared), data++, pthread_rwlock_unlock(&shared);
   else if (IS("flock")) flock(ends[0], LOCK_EX), data++;
+  else if (IS("annotated")) AnnotateRWLockAcquired(0, 0, ends, 1), data++;
   else if (IS("closes")) close(ends[1]);
   else if (IS("reopens")) close(open("/dev/null", O_RDONLY));
   else if (IS("poll")) poll(&ready, 1, -1), data++;

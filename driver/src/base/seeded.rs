@@ -5,7 +5,7 @@ use std::fmt;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::STOPS_AT_ONCE;
+use explorer::target::page::{STOPS_AT_ONCE, WARNS};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
@@ -38,7 +38,7 @@ impl Seeded {
         };
         for found in explored.found.failures.iter_mut().filter(|_| habits & STOPS_AT_ONCE != 0).filter(is_long) {
             (found.steps, found.minimized, found.critical) = (Vec::new(), None, None);
-            let seeded = Self { name: *name, seed: *seed, executions: found.first, steps, threads: *threads, habits: *habits };
+            let seeded = Self { name: *name, seed: *seed, executions: found.first, steps, threads: *threads, habits: habits & !WARNS };
             explored.found.remarks.push(format!("{REMARK}{seeded}"));
         }
     }

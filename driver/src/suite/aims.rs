@@ -30,7 +30,7 @@ impl Aims {
             sites.sort_unstable();
             races.extend((!races.contains(&sites)).then_some(sites));
         }
-        Self { races, execution: detected.time / u32::try_from(detected.counts.executions().max(1)).unwrap_or(u32::MAX) }
+        Self { races, execution: detected.time / u32::try_from(detected.counts.schedules.max(1)).unwrap_or(u32::MAX) }
     }
 
     /// Divides the time of a task among the races. Returns the first search that fails.

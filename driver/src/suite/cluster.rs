@@ -15,6 +15,7 @@ use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::races::Race;
 use super::trial::{Trial, Trials};
+use super::warnings::Warning;
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::base::input;
@@ -37,6 +38,8 @@ struct Verdict {
     races: Vec<Race>,
     #[serde(default)]
     inversions: Vec<Inversion>,
+    #[serde(default)]
+    warnings: Vec<Warning>,
     /// False if its job was told to stop, so that another attempt may find more.
     is_final: bool,
 }
@@ -61,9 +64,9 @@ pub(super) fn work<'a>(
     trials.retain(|(_, trial)| if trial.case.is_serial { Some(1) } else { shards.next() } == Some(job.shard.index));
     trials.retain(|trial| !verdict(&job.folder, trial).is_some_and(|earlier| earlier.is_final));
     explore(trials, &mut |test, outcome| {
-        let Outcome { name, status, summary, time, checked, races, inversions, .. } = outcome.clone();
+        let Outcome { name, status, summary, time, checked, races, inversions, warnings, .. } = outcome.clone();
         let explored = checked.map(|checked| JobResult::of(&checked.explored));
-        let verdict = Verdict { name, status, summary, time, explored, races, inversions, is_final: !(options.stop)() };
+        let verdict = Verdict { name, status, summary, time, explored, races, inversions, warnings, is_final: !(options.stop)() };
         stored =
             stored.clone().and(input::write(&path(&job.folder, test), &serde_json::to_vec(&verdict).expect("a verdict has a JSON form")));
         record(test, outcome);
@@ -100,7 +103,17 @@ pub(super) fn submit(
         for trial in &mut trials {
             let (name, summary) = (trial.1.case.name.clone(), "its job did not come to it".to_owned());
             let (status, races, inversions) = (Status::Inconclusive, Vec::new(), Vec::new());
-            let lost = Verdict { name, status, summary, time: Duration::ZERO, explored: None, races, inversions, is_final: true };
+            let lost = Verdict {
+                name,
+                status,
+                summary,
+                time: Duration::ZERO,
+                explored: None,
+                races,
+                inversions,
+                warnings: Vec::new(),
+                is_final: true,
+            };
             adopt(trial, verdict(&folder, trial).unwrap_or(lost), record);
         }
     }
@@ -114,6 +127,6 @@ pub(super) fn submit(
 fn adopt((test, trial): &mut (usize, Trial<'_>), verdict: Verdict, record: Record<'_>) {
     let explored = verdict.explored.as_ref().map(JobResult::explored);
     if let Some(outcome) = trial.advance(|trial| trial.adopt(verdict.status, &verdict.summary, verdict.time, explored)) {
-        record(*test, Outcome { races: verdict.races, inversions: verdict.inversions, ..outcome });
+        record(*test, Outcome { races: verdict.races, inversions: verdict.inversions, warnings: verdict.warnings, ..outcome });
     }
 }

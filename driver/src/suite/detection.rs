@@ -8,7 +8,9 @@ use super::aims::Aims;
 use super::inversions::Inversion;
 use super::portable::Portable;
 use super::races::{self, Race};
+use super::searches::joined;
 use super::suppressions::Suppressions;
+use super::warnings::Warnings;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{Task, has_ended};
@@ -18,19 +20,21 @@ pub(super) struct Detection {
     pub(super) suppressions: Suppressions,
     pub(super) races: Vec<Race>,
     pub(super) inversions: Vec<Inversion>,
+    pub(super) warnings: Warnings,
     /// The races that no search was aimed at yet.
     pub(super) aims: Aims,
-    /// Its last runs, if one came to its end. They count if no search has time for that.
+    /// Its runs, if one came to its end. They count if no search has time for that.
     pub(super) ended: Option<Portable<Explored>>,
     /// How long one of those took.
     execution: Option<Duration>,
 }
 
 impl Detection {
-    /// Lists the new races of some runs, and takes the known and the suppressed ones out of their failures. `task` finds the stacks.
+    /// Lists the new races and warnings of some runs, and takes known and suppressed races out of their failures. `task` finds the stacks.
     pub(super) fn add(&mut self, task: &Task<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
         explored.found.failures.retain(|found| !races::is_among(found, &self.races, sources));
         self.races.extend(races::of(task, explored, &self.suppressions, sources)?);
+        self.warnings.add(task, explored, &self.suppressions, sources)?;
         self.aims = Aims::of(explored);
         Ok(())
     }
@@ -40,8 +44,16 @@ impl Detection {
         // A depth-first search takes an execution that was stopped for one that has ended.
         explored.found.coverage.take_if(|covered| explored.timed_out && covered.is_complete());
         if has_ended(&explored) {
+            if let Some(earlier) = self.ended.take() {
+                explored = joined(earlier.unpack(), explored);
+            }
             (self.execution, self.ended) = (Some(self.aims.execution), Some(explored.into()));
         }
+    }
+
+    /// How many runs are known to end within this time.
+    pub(super) fn runs_in(&self, time: Duration) -> u64 {
+        self.execution.and_then(|one| time.as_nanos().checked_div(one.as_nanos())).map_or(0, |runs| u64::try_from(runs).unwrap_or(u64::MAX))
     }
 
     /// Whether one run is known to end within this time.

@@ -17,6 +17,7 @@ mod races;
 mod aims;
 mod inversions;
 mod stalls;
+mod warnings;
 
 mod outcome;
 
@@ -41,3 +42,4 @@ pub use outcome::{Bug, Outcome, Status, Tested};
 pub use races::{Access, Frame, Race};
 pub use stage::test;
 pub(crate) use stage::test_cases;
+pub use warnings::{Warning, WarningKind};

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::discovery::Case;
 use super::inversions::Inversion;
 use super::races::Race;
+use super::warnings::Warning;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 use crate::check::CheckedBuild;
@@ -49,6 +50,8 @@ pub struct Outcome {
     pub races: Vec<Race>,
     /// The lock-order inversions of its default schedule, which never count as failures.
     pub inversions: Vec<Inversion>,
+    /// Its wrong uses of mutexes and threads that do not count as failures either.
+    pub warnings: Vec<Warning>,
     pub(super) case: Case,
 }
 

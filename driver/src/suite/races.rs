@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use explorer::strategy::config::{Config, Name};
 use explorer::target::detail::{ON_DESCRIPTOR, Stack};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{IDLE, LISTS_RACES, MOST_RECORDED, STOPS_AT_ONCE};
-use explorer::target::setup::{MostSteps, Setup};
+use explorer::target::page::{COARSE, IDLE, LISTS_RACES, MOST_RECORDED, ONLY_NAMES_RACES, STOPS_AT_ONCE, WARNS};
+use explorer::target::setup::{MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::ids::{SiteKey, ThreadId};
 use model::race_stacks::StackRequest;
@@ -87,14 +87,14 @@ impl Race {
     }
 }
 
-/// The setup that looks for races in some random schedules on an idle machine, from that of a test's searches.
+/// The setup that looks for races in some random schedules on an idle machine, from that of a test's searches. It stops at a race only if they do.
 pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
     Setup {
         strategy: Config { name: Name::Pos, executions, ..search.strategy },
         races: true,
         // The detector's memory grows with the steps.
         steps: MostSteps::Number(MOST_RECORDED),
-        habits: search.habits | IDLE | LISTS_RACES | STOPS_AT_ONCE,
+        habits: search.habits | IDLE | STOPS_AT_ONCE | WARNS | if search.races { 0 } else { LISTS_RACES },
         ..search.clone()
     }
 }
@@ -103,7 +103,7 @@ pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
 pub(super) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
     let fair = detecting(search, Some(executions));
     let strategy = Config { name: Name::DepthFirst, ..fair.strategy };
-    Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !IDLE, ..fair }
+    Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !(IDLE | COARSE), ..fair }
 }
 
 /// Whether a failure is one of these races.
@@ -147,18 +147,29 @@ fn with_stacks(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> R
     let setups = if task.setup.habits & LISTS_RACES == 0 {
         by_execution.values().map(|found| exploration::replaying(found.steps.clone(), Some(found.kind), explored.habits)).collect()
     } else {
-        vec![Setup { strategy: Config { executions: Some(last), ..task.setup.strategy }, ..task.setup.clone() }]
+        let setup = repeating(task.setup, last);
+        vec![Setup { habits: setup.habits & !WARNS, ..setup }]
     };
-    let (request, process) =
-        (StackRequest { races, functions: sources.users_functions() }, task.subject.process(task.gated, task.arguments));
     let mut found = Vec::new();
-    for (setup, limits) in setups.iter().take_while(|_| !(task.limits.stop)()).map_while(|setup| Some((setup, task.limits_now()?))) {
-        let ran = Requested::stacks(&process, setup, &request, limits).and_then(|started| started.wait(&mut |_| ()));
-        let (again, _) =
-            ran.map_err(|error| exploration::cannot_run(&task.subject.name(task.gated.build).display().to_string(), &error))?;
-        found.extend(again.found.failures);
+    for setup in &setups {
+        found.extend(run_for_stacks(task, setup, races.clone(), sources)?.found.failures);
     }
     Ok(found)
+}
+
+/// The setup that repeats so many of a sampler's executions, and spends no time on their failures.
+pub(super) fn repeating(setup: &Setup, executions: u64) -> Setup {
+    let strategy = Config { executions: Some(setup.strategy.executions.map_or(executions, |all| all.min(executions))), ..setup.strategy };
+    Setup { strategy, habits: setup.habits | ONLY_NAMES_RACES, sequel: Sequel::Nothing, ..setup.clone() }
+}
+
+/// Runs a setup with its calls followed, so that these races and all warnings get their stacks.
+pub(super) fn run_for_stacks(task: &Task<'_>, setup: &Setup, races: Vec<[SiteKey; 2]>, sources: &Sources<'_>) -> Result<Explored, Failure> {
+    let Some(limits) = task.limits_now().filter(|_| !(task.limits.stop)()) else { return Ok(Explored::too_late(setup)) };
+    let (request, process) =
+        (StackRequest { races, functions: sources.users_functions() }, task.subject.process(task.gated, task.arguments));
+    let ran = Requested::stacks(&process, setup, &request, limits).and_then(|started| started.wait(&mut |_| ()));
+    ran.map(|(again, _)| again).map_err(|error| exploration::cannot_run(&task.subject.name(task.gated.build).display().to_string(), &error))
 }
 
 /// The sites of a failure that is a data race.

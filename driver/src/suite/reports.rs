@@ -89,11 +89,11 @@ fn names<'a>(tested: &'a Tested, bug: &Bug) -> Vec<&'a str> {
 impl Results for Tested {
     fn as_json(&self) -> (f64, Value, Value) {
         let test = |outcome: &Outcome| {
-            let Outcome { name, status, summary, time, checked, races, inversions, .. } = outcome;
+            let Outcome { name, status, summary, time, checked, races, inversions, warnings, .. } = outcome;
             let result = checked.as_ref().map(|checked| &checked.result);
             json!({
                 "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": result,
-                "races": races, "inversions": inversions,
+                "races": races, "inversions": inversions, "warnings": warnings,
             })
         };
         let bug = |bug: &Bug| {

@@ -185,7 +185,17 @@ fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Resul
 
 fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
     let (name, summary) = (case.name.clone(), why.to_owned());
-    Outcome { name, status, summary, time: Duration::ZERO, checked: None, races: Vec::new(), inversions: Vec::new(), case: case.clone() }
+    Outcome {
+        name,
+        status,
+        summary,
+        time: Duration::ZERO,
+        checked: None,
+        races: Vec::new(),
+        inversions: Vec::new(),
+        warnings: Vec::new(),
+        case: case.clone(),
+    }
 }
 
 fn until(end: Instant) -> Duration {

@@ -1,6 +1,8 @@
-//! ThreadSanitizer's suppression file, which `TSAN_OPTIONS` names with `suppressions=FILE`. Its `race`, `race_top` and `deadlock` lines count.
+//! ThreadSanitizer's suppression file, which `TSAN_OPTIONS` names with `suppressions=FILE`. Its `signal` and `called_from_lib` lines are not used.
 
 use std::path::Path;
+
+use explorer::target::warning::Kind;
 
 use super::discovery::Case;
 use crate::base::error::Failure;
@@ -17,6 +19,10 @@ pub(super) struct Suppressions {
     top: Vec<String>,
     /// For any frame of a lock-order inversion.
     deadlocks: Vec<String>,
+    /// For any frame of a warning about a mutex.
+    mutexes: Vec<String>,
+    /// For any frame that has created a leaked thread.
+    threads: Vec<String>,
 }
 
 impl Suppressions {
@@ -33,11 +39,22 @@ impl Suppressions {
 
     fn parse(text: &str) -> Self {
         let of_type = |kind: &str| text.lines().filter_map(|line| line.trim().strip_prefix(kind)).map(str::to_owned).collect();
-        Self { anywhere: of_type("race:"), top: of_type("race_top:"), deadlocks: of_type("deadlock:") }
+        Self {
+            anywhere: of_type("race:"),
+            top: of_type("race_top:"),
+            deadlocks: of_type("deadlock:"),
+            mutexes: of_type("mutex:"),
+            threads: of_type("thread:"),
+        }
     }
 
     pub(super) fn cover_deadlock(&self, name: &str) -> bool {
         self.deadlocks.iter().any(|pattern| matches(pattern, name))
+    }
+
+    pub(super) fn cover_warning(&self, kind: Kind, name: &str) -> bool {
+        let patterns = if kind == Kind::ThreadLeak { &self.threads } else { &self.mutexes };
+        patterns.iter().any(|pattern| matches(pattern, name))
     }
 
     /// Whether it suppresses no race.

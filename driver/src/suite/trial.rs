@@ -1,15 +1,18 @@
 //! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, the race detector, and then searches.
 
+mod detector;
+
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::{FIXED_PROCESS_ID, LATE_WAKE_UPS, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS};
+use explorer::target::page::{FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
+use self::detector::{LATER_RACE_PART, RACE_RUNS};
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
@@ -19,7 +22,7 @@ use super::portable::Portable;
 use super::program::Program;
 use super::searches::{self, Length, joined};
 use super::suppressions::Suppressions;
-use super::{inversions, races, stalls, stored, wording};
+use super::{races, stalls, stored, wording};
 use crate::base::error::Failure;
 use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
@@ -28,13 +31,6 @@ use crate::check::exploration::{self, Task, fails, has_ended, is_failure};
 use crate::check::verdict::{Doubt, Needs, Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
 
-/// The schedules that run under the race detector before a search, if races are only listed.
-const RACE_RUNS: u64 = 16;
-/// Those that follow the search, within this part of its time.
-const LATER_RACE_RUNS: u64 = 512;
-const LATER_RACE_PART: u32 = 5;
-/// A run under the detector takes up to so many times as long as a test's first run.
-const DETECTOR_COST: u32 = 4;
 /// A run that confirms or explains a failure gets this time even when little is left.
 const LEAST_RUN: Duration = Duration::from_secs(1);
 /// The least claim to more time: an estimate that nothing new will appear is no proof.
@@ -48,7 +44,7 @@ pub(super) struct Trial<'a> {
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
     first: First,
-    /// How many threads its first run had. Searches prepare as many, and need not start over for more.
+    /// The most threads of any of its runs. Searches prepare as many, and need not start over for more.
     threads: u64,
     pub(super) length: Length,
     /// Its searches so far, none of which failed.
@@ -64,6 +60,8 @@ pub(super) struct Trial<'a> {
     unrepeated: Option<(Portable<CheckedBuild>, String)>,
     /// The habits that all its runs ask for.
     habits: u64,
+    /// Those that its runs have learned, and had to start over for.
+    learned: u64,
     /// Whether a run has slept, timed out or polled a clock beside another thread.
     is_timed: bool,
     /// Whether more time would add no schedules.
@@ -98,6 +96,7 @@ impl<'a> Trial<'a> {
             unrepeated: None,
             may_hide: false,
             habits: LATE_WAKE_UPS,
+            learned: 0,
             is_timed: false,
             is_over: false,
             is_small: false,
@@ -129,7 +128,6 @@ impl<'a> Trial<'a> {
         let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
-        self.threads = run.threads;
         if run.counts.schedules == 0 || first.is_some_and(|found| !is_failure(found)) {
             // It sits out the first round.
             (self.length, self.weight) = (Length::Unknown, 2.0);
@@ -157,6 +155,7 @@ impl<'a> Trial<'a> {
     /// Takes over what a run shows about later ones. Whether it has to be repeated for that.
     fn learn(&mut self, run: &Explored) -> bool {
         self.is_timed |= run.notes & (TIMERS | Note::LateTime.bit()) != 0;
+        (self.threads, self.learned) = (self.threads.max(run.threads), self.learned | run.habits & LEARNED);
         let needs_reuse = run.notes & Note::TooManyThreads.bit() != 0 && self.habits & REUSES_THREADS == 0 && !fails(run);
         if needs_reuse {
             (self.habits, self.length, self.threads) = (self.habits | REUSES_THREADS, Length::Unknown, 0);
@@ -188,27 +187,18 @@ impl<'a> Trial<'a> {
     }
 
     /// The last search. Some races show only in rare schedules, so the detector gets the end of this time if some of its runs fit.
+    /// In a long test they are the better schedules too. So they get half, or all if there is time for only a few.
     pub(super) fn search_last(&mut self, time: Duration, round: u64) -> Judged {
-        let (begin, part) = (Instant::now(), time / LATER_RACE_PART);
-        let part = if self.detection.fits(part / 2) { part } else { Duration::ZERO };
-        if let Some(outcome) = self.search(time.saturating_sub(part), round)? {
+        let (begin, part) = (Instant::now(), time / if self.length.is_short() { LATER_RACE_PART } else { 2 });
+        let searched = match self.detection.fits(part / 2) {
+            true => self.search(time.saturating_sub(part), round)?,
+            false if !self.length.is_short() && self.detection.fits(part) => self.aim_at_races(time)?,
+            false => self.search(time, round)?,
+        };
+        if let Some(outcome) = searched {
             return Ok(Some(outcome));
         }
         self.detect_and_finish(time.saturating_sub(begin.elapsed()), round + 1)
-    }
-
-    /// The detector's second turn, unless the first had more schedules than the test has. Then the verdict, if the search is over.
-    fn detect_and_finish(&mut self, time: Duration, round: u64) -> Judged {
-        let begin = Instant::now();
-        if self.detection.fits(time) && !self.is_small && !(self.options.stop)() {
-            if let Some(outcome) = self.detect(&races::detecting(&self.setup(round), Some(LATER_RACE_RUNS)), time / 4 * 3)? {
-                return Ok(Some(outcome));
-            }
-            if let Some(outcome) = self.aim_at_races(time.saturating_sub(begin.elapsed()))? {
-                return Ok(Some(outcome));
-            }
-        }
-        if self.is_over { self.finish() } else { Ok(None) }
     }
 
     /// Searches for so long.
@@ -259,61 +249,6 @@ impl<'a> Trial<'a> {
             self.is_over &= was_over;
         }
         Ok(None)
-    }
-
-    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, up to
-    /// the `whole` of its time, and its default schedule is searched for lock-order inversions.
-    pub(super) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
-        self.detection.suppressions = Suppressions::of(self.case)?;
-        if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
-            let (traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
-            self.detection.inversions = inversions::of(&records, &self.detection.suppressions, &self.sources());
-            if fails(&traced)
-                && let Some(outcome) = self.judge(traced, Origin::Search(self.first), whole)?
-            {
-                return Ok(Some(outcome));
-            }
-        }
-        self.seeks_races = self.options.races && self.detection.suppressions.is_empty();
-        if self.seeks_races {
-            return Ok(None);
-        }
-        let (listing, least) =
-            if self.length.is_short() { (RACE_RUNS, whole.min(self.spent * DETECTOR_COST)) } else { (1, Duration::ZERO) };
-        let (begin, habits) = (Instant::now(), self.habits);
-        let setup = races::detecting(&self.setup(0), Some(if self.options.races { RACE_RUNS.pow(3) } else { listing }));
-        let left = || left.saturating_sub(begin.elapsed());
-        match self.detect(&setup, share.max(least).min(left()))? {
-            None if habits != self.habits => self.detect_races([share, whole], left()),
-            None if self.detection.ended.is_none() && habits & REUSES_THREADS == 0 => {
-                self.detect(&races::detecting_unfairly(&self.setup(0), RACE_RUNS), (share / 4).min(left()))
-            }
-            judged => Ok(judged),
-        }
-    }
-
-    /// Adds the races of a setup's schedules.
-    fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
-        let task = self.task(setup, time);
-        let mut explored =
-            exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
-        if self.learn(&explored) {
-            return Ok(None);
-        }
-        self.detection.add(&self.confirming(setup, time), &mut explored, &self.sources())?;
-        explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
-        if fails(&explored) {
-            return self.judge(explored, Origin::Search(self.first), time);
-        }
-        self.detection.keep(explored);
-        Ok(None)
-    }
-
-    /// Once, within a part of this time.
-    fn aim_at_races(&mut self, time: Duration) -> Judged {
-        let (aims, setup) = (std::mem::take(&mut self.detection.aims), self.setup(0));
-        let failed = aims.search(&self.task(&setup, time / 3))?;
-        failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
     }
 
     /// Once, after a failure that a timer excuses. Only a bug comes of it.
@@ -480,6 +415,7 @@ impl<'a> Trial<'a> {
             checked,
             races: self.detection.races.clone(),
             inversions: self.detection.inversions.clone(),
+            warnings: self.detection.warnings.listed.clone(),
             case: self.case.clone(),
         }
     }

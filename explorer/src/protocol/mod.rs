@@ -1,7 +1,8 @@
 //! The shared memory between `atomfix` and the engine in the program under test: its layout (`page`), the request (`setup`)
-//! and the results (`found`, `detail`).
+//! and the results (`found`, `detail`, `warning`).
 
 pub mod detail;
 pub mod found;
 pub mod page;
 pub mod setup;
+pub mod warning;

@@ -391,6 +391,10 @@ pub const LISTS_RACES: u64 = 1 << 16;
 pub const LISTS_TIMERS: u64 = 1 << 17;
 /// Likewise: a request to stop abandons the execution that is under way. Only for samplers.
 pub const STOPS_AT_ONCE: u64 = 1 << 18;
+/// Likewise: a data race gets neither a schedule nor the memory orders that would exclude it.
+pub const ONLY_NAMES_RACES: u64 = 1 << 19;
+/// Likewise: each distinct `warning::Warning` is reported as a remark.
+pub const WARNS: u64 = 1 << 20;
 /// Likewise: what a task does at each of its choices is reported as a `Remark::Task`.
 pub const LISTS_TASKS: u64 = 1 << 24;
 /// Likewise: a failure shows up to a megabyte of the program's output, and not only its last lines.
@@ -398,6 +402,11 @@ pub const SHOWS_OUTPUT: u64 = 1 << 25;
 
 /// A bit of `Setup::habits`: the program is told the same process ID in every run.
 pub const FIXED_PROCESS_ID: u64 = 1 << 27;
+
+/// A bit of `Setup::habits`: a plain access is a step only at a site that has raced, and threads are paused at random. Only for samplers.
+pub const COARSE: u64 = 1 << 28;
+/// The bits of `Setup::habits` that make a run start over when it learns them, and that hold for every run of the program.
+pub const LEARNED: u64 = 0b1000_1111 | 1 << 14 | 1 << 26;
 
 /// Bits of `Setup::habits` that are not reported back: at the first deadlock, this thread's wait on a condition ends spuriously.
 #[must_use]

@@ -169,6 +169,13 @@ pub fn parked(threads: u64) -> u64 {
 }
 
 impl Setup {
+    /// Whether the race detector runs: to report races, or to choose the steps of a coarse schedule.
+    #[must_use]
+    pub fn needs_detector(&self) -> bool {
+        let has_its_steps = self.replay.is_some() && self.sequel == Sequel::Nothing;
+        self.races || (self.habits & super::page::COARSE != 0 && !has_its_steps)
+    }
+
     /// An exploration by this strategy, with nothing special about it.
     #[must_use]
     pub fn exploring(strategy: Config) -> Self {

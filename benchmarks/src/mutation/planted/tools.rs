@@ -27,7 +27,7 @@ const IN_TEST: &str = " in ";
 /// What a tool said of a mutant.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reports {
-    /// The source lines of data races and lock-order inversions. ThreadSanitizer's other reports count here too.
+    /// The source lines of data races, lock-order inversions and other warnings.
     pub(super) races: BTreeSet<String>,
     /// Tests that failed; with atomfix, the kind, the place and the test of each failure.
     pub(super) failures: BTreeSet<String>,
@@ -102,7 +102,8 @@ impl<'a> Builds<'a> {
         let lines = |race: &Value| [0, 1].map(|side| line(&race["accesses"][side]["stack"][0]["location"]));
         let races = list(&report["tests"]).iter().flat_map(|test| list(&test["races"])).collect::<Vec<_>>();
         let inversions = list(&report["tests"]).iter().flat_map(|test| list(&test["inversions"])).collect::<Vec<_>>();
-        let locks = inversions.iter().flat_map(|inversion| list(&inversion["locks"]));
+        let warnings = list(&report["tests"]).iter().flat_map(|test| list(&test["warnings"])).collect::<Vec<_>>();
+        let locks = inversions.iter().flat_map(|inversion| list(&inversion["locks"])).chain(warnings);
         let locks =
             locks.map(|lock| list(&lock["stack"]).iter().take(2).map(|frame| line(&frame["location"])).collect::<Vec<_>>().join(" "));
         let failure = |bug: &Value| {

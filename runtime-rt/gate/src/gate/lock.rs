@@ -59,6 +59,11 @@ impl LockKind {
         self != Self::Mutex(Relock::Deadlocks, Robustness::Stalled) && self != Self::Mutex(Relock::Deadlocks, Robustness::Robust)
     }
 
+    /// Whether an unlock by a thread that does not hold it returns an error. Otherwise that is undefined.
+    pub(crate) fn refuses_strangers(self) -> bool {
+        matches!(self, Self::Mutex(Relock::Counts | Relock::Fails, _) | Self::Mutex(_, Robustness::Robust))
+    }
+
     fn counts(self) -> bool {
         matches!(self, Self::Mutex(Relock::Counts, _))
     }
@@ -175,10 +180,8 @@ impl Lock {
             self.readers.swap_remove(at);
             return 0;
         }
-        let foreign = self.owner != Some(thread);
-        match self.kind {
-            LockKind::Mutex(Relock::Counts | Relock::Fails, _) | LockKind::Mutex(_, Robustness::Robust) if foreign => return libc::EPERM,
-            _ => {}
+        if self.owner != Some(thread) && self.kind.refuses_strangers() {
+            return libc::EPERM;
         }
         self.depth = self.depth.saturating_sub(1);
         if self.depth == 0 {

@@ -202,8 +202,9 @@ impl Model {
         result
     }
 
+    /// The thread has changed what others may be polling for.
     #[inline]
-    pub(super) fn note_change(&mut self, thread: ThreadId) {
+    pub(crate) fn note_change(&mut self, thread: ThreadId) {
         self.changes += 1;
         self.threads[thread.index()].own_changes += 1;
     }

@@ -146,7 +146,7 @@ pub(crate) struct Thread {
     /// Where it has read the clock, on a busy machine.
     pub(super) clock_reads: ClockReads,
     /// Whether nobody will wait for its end.
-    pub(super) is_detached: bool,
+    pub(crate) is_detached: bool,
     /// Whether it is about to end, as those see who do not wait for that.
     pub(crate) ending: bool,
     /// Whether another thread has waited for its end.

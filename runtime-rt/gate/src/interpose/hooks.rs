@@ -20,7 +20,7 @@ use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::liveness::circle;
 use crate::engine::points::atomics::{self, Step};
-use crate::engine::points::{interrupts, lifetime, quick};
+use crate::engine::points::{coarse, interrupts, lifetime, quick};
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::fiber::Fiber;
 use crate::engine::traps::signals;
@@ -102,7 +102,10 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     let ordinal = engine.count_access();
     engine.search.guide.pass(me, site);
     let shared = engine.shadow.borrow_mut().touch(me, range, rw);
-    let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or(shared || place.always) || interrupts::is_due(engine, me);
+    let is_ordered = shared && !place.always && place.checks == Checks::All && coarse::passes(engine, fiber, party, range);
+    let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or((shared && !is_ordered) || place.always)
+        || interrupts::is_due(engine, me)
+        || coarse::is_to_stop(engine);
     // Whether a write that others may see changes anything is looked at when it is done, and what stands on the thread's own stack when it
     // comes back; any other one counts as progress.
     let is_word = rw.writes() && range.length <= WORD;
@@ -154,7 +157,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if in_doubt {
         fiber.circle.borrow_mut().doubt(range, before);
     }
-    if place.checks == Checks::All {
+    if place.checks == Checks::All && (stops || !is_ordered) {
         engine.note_access(party, range);
     }
     stops

@@ -3,6 +3,7 @@
 use core::ffi::c_int;
 
 use explorer::target::page::Note;
+use explorer::target::warning;
 
 use super::{deadline, export, peek, storage};
 use crate::engine::host::control;
@@ -103,6 +104,7 @@ pub(super) fn destroy(engine: &Engine, mutex: *mut Mutex) -> c_int {
     let object = storage(mutex);
     let site = destroyed::begin(engine, object);
     if matches!(engine.model.borrow().objects.find(object), Some(State::Lock(lock)) if lock.owner.is_some()) {
+        engine.warn(warning::Kind::DestroysLocked, site);
         destroyed::keep(engine, object);
         return libc::EBUSY;
     }

@@ -137,6 +137,7 @@ pub(super) fn start(engine: &Engine, place: *mut libc::pthread_t, attributes: *c
     engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
     let Some(identity) = equip(engine, child, routine) else { engine.leave_for_good(Stop::NeedLenders) };
     store(place, identity);
+    engine.note_creation(child, site);
     if is_detached(attributes) {
         forget(engine, child);
     }

@@ -7,6 +7,7 @@ use explorer::target::detail::Exited;
 use explorer::target::detail::Remark;
 use explorer::target::page::{Note, Word};
 use explorer::target::setup::Driver;
+use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 
 use super::{exec, fork, restore};
@@ -17,6 +18,7 @@ use crate::engine::host::failure::Failed;
 use crate::engine::host::{arena, descriptors};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::created_files::Fate;
+use crate::engine::state::habit_set::Habit;
 use crate::engine::traps::dispatch;
 use crate::sys::maps::{Mapping, mappings};
 use crate::sys::switch::is_fast;
@@ -124,6 +126,9 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
         InUse::Debugged => run::execute(engine, strategy, limit),
     };
     let ended = judge_output(engine, ended);
+    if ended == Ended::Passed {
+        engine.warn_of_leaks();
+    }
     engine.syscalls.leftovers.remove();
     let is_replayed_failure = matches!(ended, Ended::Failed(_)) && engine.recorder.borrow().points.is_some();
     engine.syscalls.leftovers.files.end(if ended == Ended::Passed || is_replayed_failure { Fate::Stay } else { Fate::Go });
@@ -159,7 +164,9 @@ pub(crate) fn lend_more(engine: &Engine, driver: InUse) -> bool {
         end_restore(engine);
     }
     let before = engine.execution.lenders.borrow().len();
-    let more = lenders::ensure(&mut engine.execution.lenders.borrow_mut(), before * 2) > before;
+    // To start a long execution over costs more than any number of parked threads.
+    let wanted = if engine.points.habits.has(Habit::Coarse) { MAX_THREADS } else { 0 };
+    let more = lenders::ensure(&mut engine.execution.lenders.borrow_mut(), wanted.max(before * 2)) > before;
     if driver == InUse::Restore && begin_restore(engine).is_err() {
         control::broken("memory can no longer be protected");
     }

@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 
-use explorer::target::page::{LISTS_RACES, STOPS_AT_ONCE, TIMERS, Word};
+use explorer::target::page::{STOPS_AT_ONCE, TIMERS, Word};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 
@@ -12,7 +12,6 @@ use crate::engine::liveness::{endless, waits};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::Recorder;
-use crate::engine::state::tracing::race_stacks::RaceStacks;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 
@@ -25,9 +24,7 @@ pub(super) fn review(engine: &Engine, model: &Model, recorder: &mut Recorder, li
     if recorder.length() >= limit {
         return Err(Box::new(Ended::Cut(endless::step_limit(&recorder.steps, limit))));
     }
-    let asks = |habit: u64| engine.search.asked.get() & habit != 0;
-    let has_all_stacks = asks(LISTS_RACES) && engine.races.stacks.borrow().as_ref().is_some_and(RaceStacks::is_complete);
-    if has_all_stacks || (asks(STOPS_AT_ONCE) && control::get(Word::Stop) != 0) {
+    if engine.has_all_stacks() || (engine.search.asked.get() & STOPS_AT_ONCE != 0 && control::get(Word::Stop) != 0) {
         return Err(Box::new(Ended::Abandoned));
     }
     recorder.make_room();

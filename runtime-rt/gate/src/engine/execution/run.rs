@@ -18,7 +18,7 @@ use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early, panic};
 use crate::engine::liveness::{endless, several, stuck_tasks};
 use crate::engine::points::endings::{by_status, end_process, end_thread};
-use crate::engine::points::quick;
+use crate::engine::points::{coarse, quick};
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::{Engine, Stop, running};
 use crate::engine::state::fiber::{Fiber, Routine};
@@ -140,7 +140,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         free_somebody(engine, strategy)?;
     };
     let mut recorder = engine.recorder.borrow_mut();
-    if recorder.length() >= limit || recorder.length() % endless::REVIEW == endless::REVIEW - 1 {
+    if recorder.length() >= limit || recorder.length() % endless::REVIEW == endless::REVIEW - 1 || coarse::is_to_stop(engine) {
         review(engine, &model, &mut recorder, limit)?;
     }
     let at = recorder.steps.len();
@@ -196,6 +196,10 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     // Calls say so themselves: one that reads a timer has not given up when its time comes.
     if matches!(event.kind, EventKind::WaitTimeout { .. } | EventKind::LockTimeout { .. }) && !event.leaves_call() {
         control::note(Note::BoundedTimeouts);
+    }
+    // It publishes the writes of its critical section, which were no steps. Every other release counts as a change anyway.
+    if matches!(event.kind, EventKind::WaitRelease { .. }) && engine.points.habits.has(Habit::Coarse) {
+        engine.model.borrow_mut().note_change(thread);
     }
     engine.liveness.overwritten.set(None);
     // A call that times out takes nothing, unless from a timer that is due.

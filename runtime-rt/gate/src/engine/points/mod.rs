@@ -3,6 +3,7 @@
 //! These files call each other, because a request may fail or be interrupted, and both are requests in turn.
 
 pub(crate) mod atomics;
+pub(crate) mod coarse;
 pub(crate) mod destroyed;
 pub(crate) mod endings;
 pub(crate) mod exit_handlers;

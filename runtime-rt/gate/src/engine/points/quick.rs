@@ -32,6 +32,12 @@ pub(crate) fn is_in_spell(fiber: &Fiber) -> bool {
     fiber.accesses.get() % PERIOD < SPELL
 }
 
+/// The same, but not for its first spell.
+#[inline]
+pub(crate) fn is_in_later_spell(fiber: &Fiber) -> bool {
+    is_in_spell(fiber) && fiber.accesses.get() >= PERIOD
+}
+
 /// At an access outside a spell: opens the quick way up to the next spell, if nothing is against it.
 #[inline]
 pub(crate) fn open(engine: &Engine, fiber: &Fiber) {

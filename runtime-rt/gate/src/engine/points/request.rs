@@ -95,6 +95,9 @@ impl Engine {
     #[inline]
     fn ask_once(&self, me: ThreadId) -> i32 {
         stamps::verify(self, me);
+        if self.warns() {
+            self.warn_of_bad_unlock(me);
+        }
         let reply = self.ask(me);
         lifetime::look_at_object(self, me);
         stamps::renew(self, me);

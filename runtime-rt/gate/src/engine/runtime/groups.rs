@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
 use explorer::races::{Race, Races};
+use explorer::target::warning::{Kind, Warning};
 use model::ids::{SiteKey, ThreadId};
 
 use crate::engine::state::fault::{Caught, Fault, Refuges};
@@ -127,6 +128,10 @@ pub(crate) struct RaceDetection {
     pub(crate) clocks: RefCell<Option<Races>>,
     /// Whether they are, and the execution has created a thread: all that came before is ordered. Asked at each access.
     pub(crate) is_on: Cell<bool>,
+    /// Whether accesses that do not race are no steps (`points::coarse`).
+    pub(crate) is_coarse: Cell<bool>,
+    /// The sites that have raced in any execution.
+    pub(crate) sites: RefCell<BTreeSet<SiteKey>>,
     /// The data races of the current execution.
     pub(crate) found: RefCell<Vec<Race>>,
     /// Those of them that are on a descriptor.
@@ -135,6 +140,10 @@ pub(crate) struct RaceDetection {
     pub(crate) table: Cell<u64>,
     /// Where the execution's descriptors lead.
     pub(crate) channels: RefCell<Channels>,
+    /// By thread of the execution: the warning if it leaks.
+    pub(crate) creations: RefCell<BTreeMap<ThreadId, Warning>>,
+    /// The warnings that were given.
+    pub(crate) warned: RefCell<BTreeSet<(Kind, SiteKey)>>,
     /// The stacks of races, if those were asked for.
     pub(crate) stacks: RefCell<Option<RaceStacks>>,
 }

@@ -40,7 +40,7 @@ impl Engine {
             _ => Choices::All,
         };
         self.memory.is_c11.set(atomics.choices != Choices::None);
-        atomics.is_on = self.memory.is_c11.get() || setup.races;
+        atomics.is_on = self.memory.is_c11.get() || setup.needs_detector();
         self.memory.is_on.set(atomics.is_on);
         *self.memory.missed.borrow_mut() = (setup.replay.is_some() && setup.sequel == Sequel::Nothing).then(Default::default);
     }

@@ -10,3 +10,4 @@ pub(crate) mod memory;
 mod orders;
 mod rest;
 mod tracing;
+mod warnings;

@@ -4,12 +4,14 @@
 
 use explorer::memory::Link;
 use explorer::races::{Party, Race, Races};
+use explorer::target::page::{LISTS_RACES, WARNS};
 use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE, KIND_VTABLE};
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::instance::Engine;
+use crate::engine::state::habit_set::Habit;
 use crate::engine::state::tracing::race_stacks::RaceStacks;
 use crate::gate::memory::Last;
 
@@ -63,6 +65,8 @@ impl Engine {
     pub(crate) fn annotate(&self, kind: u32, address: u64, length: u64) -> bool {
         let is_annotation = kind & (KIND_BENIGN | KIND_IGNORE | KIND_HEED | KIND_VTABLE) != 0;
         if is_annotation && let Some(races) = self.races.clocks.borrow_mut().as_mut() {
+            // The detector will not say which of these accesses race.
+            self.races.is_coarse.update(|is_coarse| is_coarse && kind == KIND_VTABLE);
             match kind {
                 KIND_BENIGN => races.tolerate(Range { address, length: u32::try_from(length).unwrap_or(u32::MAX) }),
                 KIND_VTABLE => self.races.table.set(address),
@@ -77,9 +81,14 @@ impl Engine {
     #[inline]
     pub(crate) fn note_access(&self, party: Party, range: Range) {
         if self.races.is_on.get() {
-            let race = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.access(party, range));
-            self.note_outcome(party, range, race);
+            self.detect(party, range);
         }
+    }
+
+    #[inline(always)]
+    fn detect(&self, party: Party, range: Range) {
+        let race = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.access(party, range));
+        self.note_outcome(party, range, race);
     }
 
     /// In a fiber: the call at this site uses a synchronization object, which reads it atomically, or initializes or destroys it, which writes.
@@ -105,20 +114,34 @@ impl Engine {
     #[inline(always)]
     fn note_outcome(&self, party: Party, range: Range, race: Option<Race>) {
         if race.is_some() || self.points.wants_calls.get() {
-            self.races.found.borrow_mut().extend(race);
-            self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.access(party, range, race));
+            self.keep_outcome(party, range, race);
         }
+    }
+
+    #[inline(never)]
+    fn keep_outcome(&self, party: Party, range: Range, race: Option<Race>) {
+        self.races.found.borrow_mut().extend(race);
+        self.races.sites.borrow_mut().extend(race.iter().flat_map(|race| [race.first.site, race.second.site]));
+        self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.access(party, range, race));
     }
 
     /// An execution begins.
     pub(crate) fn note_beginning(&self) {
         self.races.is_on.set(false);
+        self.races.is_coarse.set(self.points.habits.has(Habit::Coarse) && self.recorder.borrow().points.is_none());
         self.races.found.borrow_mut().clear();
         self.races.on_descriptors.borrow_mut().clear();
         self.races.channels.take();
+        self.races.creations.take();
         self.races.clocks.borrow_mut().iter_mut().for_each(Races::begin);
         self.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::begin);
         self.points.wants_calls.set(self.points.wants_each.get() || self.races.stacks.borrow().is_some());
+    }
+
+    /// Whether a run that only repeats listed races for their stacks has them all.
+    pub(crate) fn has_all_stacks(&self) -> bool {
+        self.search.asked.get() & (LISTS_RACES | WARNS) == LISTS_RACES
+            && self.races.stacks.borrow().as_ref().is_some_and(RaceStacks::is_complete)
     }
 
     /// A thread is created.
@@ -145,7 +168,7 @@ impl Engine {
     /// Its arguments fit into registers, so that a hook can jump here and needs no frame.
     #[inline(never)]
     fn note_plain(&self, address: u64, length: u32, rw: Rw, site: SiteKey) {
-        self.note_access(Party { thread: self.current(), site, rw, atomic: false }, Range { address, length });
+        self.detect(Party { thread: self.current(), site, rw, atomic: false }, Range { address, length });
     }
 
     /// In a fiber: a block is about to be given back.

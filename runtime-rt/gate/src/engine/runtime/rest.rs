@@ -29,6 +29,9 @@ impl Engine {
             && is_free(&self.races.found)
             && is_free(&self.races.on_descriptors)
             && is_free(&self.races.channels)
+            && is_free(&self.races.sites)
+            && is_free(&self.races.creations)
+            && is_free(&self.races.warned)
             && is_free(&self.races.stacks)
             && self.points.lifetimes.is_at_rest();
         tables && state && self.with_current(|fiber| is_free(&fiber.circle) && is_free(&fiber.once) && is_free(&fiber.destructors))

@@ -10,12 +10,13 @@ use core::fmt::Write;
 use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::races::Races;
 use explorer::strategy::budget::Budget;
+use explorer::strategy::pauses::pausing;
 use explorer::strategy::random::RandomWalk;
 use explorer::strategy::reads_from::ReadsFrom;
 use explorer::strategy::replay::{Discipline, Replay, What};
 use explorer::strategy::{Ending, Outcome, Strategy};
 use explorer::target::found::{Interleaved, TakenStep, class_text, most_steps_text, range_text};
-use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_LONG, ENDED_AT_WEAK, Phase, UNTIL_WEAK, WEAK_ORDERS, Word};
+use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_LONG, ENDED_AT_WEAK, Phase, STOPS_AT_ONCE, UNTIL_WEAK, WEAK_ORDERS, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
@@ -70,7 +71,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     let mut classes = Classes::default();
     let mut endings = Endings::default();
     let mut interleaved = BTreeSet::new();
-    *engine.races.clocks.borrow_mut() = setup.races.then(Races::default);
+    *engine.races.clocks.borrow_mut() = setup.needs_detector().then(Races::default);
     engine.choose_memory_model(setup);
     engine.points.tells_all.set(setup.reads_from);
     engine.model.borrow_mut().spurious = if setup.spurious { Spurious::Possible } else { Spurious::Never };
@@ -154,6 +155,9 @@ fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
         None => match (&setup.part, setup.strategy.executions) {
             (Some(part), Some(executions)) => Box::new(Budget::new(part.build(), executions)),
             (Some(part), None) => part.build(),
+            (None, _) if engine.points.habits.has(Habit::Coarse) && !engine.search.guide.is_on() => {
+                pausing(setup.strategy.build(), setup.strategy.seed)
+            }
             (None, _) => engine.search.guide.strategy(&setup.strategy),
         },
     }
@@ -221,9 +225,11 @@ fn explore_once(
         {
             output::count(engine, classes, failed);
         }
-        // What an abandoned execution shows, others show too.
-        if outcome != Outcome::Abandoned || races::are_listed(engine) {
-            races::report(engine, classes);
+        // What an abandoned execution shows, others show too, unless the time is over.
+        if outcome != Outcome::Abandoned || setup.habits & STOPS_AT_ONCE != 0 {
+            if setup.races {
+                races::report(engine, classes);
+            }
             if !setup.kept.is_empty() {
                 interleaved.extend(broken(&engine.recorder.borrow().taken(), &setup.kept));
             }
@@ -238,7 +244,8 @@ fn explore_once(
             publish_estimate(strategy);
         }
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
-            if setup.replay.is_none() && engine.search.trace_file.get().is_none() && engine.shadow.borrow().has_grown() {
+            let may_lack_points = engine.shadow.borrow().has_grown() || engine.points.habits.has(Habit::Coarse);
+            if setup.replay.is_none() && engine.search.trace_file.get().is_none() && may_lack_points {
                 engine.points.habits.are_final.set(true);
                 refine(engine, *driver, classes);
             }
@@ -250,7 +257,7 @@ fn explore_once(
         {
             return true;
         }
-        if outcome == Outcome::Passed && leave_to_prediction(engine) {
+        if engine.has_all_stacks() || (outcome == Outcome::Passed && leave_to_prediction(engine)) {
             return true;
         }
         if setup.replay.is_none() && engine.shadow.borrow().has_grown() {

@@ -5,12 +5,13 @@ use alloc::vec::Vec;
 
 use explorer::races::Race;
 use explorer::target::detail::{ON_DESCRIPTOR, Stack};
-use explorer::target::page::LISTS_RACES;
+use explorer::target::page::{LISTS_RACES, ONLY_NAMES_RACES};
 use model::report::FailureKind;
 
 use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::runtime::memory::too_weak_line;
+use crate::engine::state::tracing::race_stacks::RaceStacks;
 
 /// Races that are only listed leave room for other classes, and keep so many steps of their schedules.
 const MOST_LISTED: usize = 50;
@@ -25,6 +26,11 @@ pub(super) fn are_listed(engine: &Engine) -> bool {
 
 pub(super) fn report(engine: &Engine, classes: &mut Classes) {
     let races = core::mem::take(&mut *engine.races.found.borrow_mut());
+    let (explained, most_steps) = match engine.search.asked.get() & (LISTS_RACES | ONLY_NAMES_RACES) {
+        0 => (EXPLAINED, usize::MAX),
+        LISTS_RACES => (EXPLAINED, LISTED_STEPS),
+        _ => (0, 0),
+    };
     let mut seen: Vec<Failed> = Vec::new();
     for race in &races {
         let (failed, known) = (Failed::race(race), classes.list.iter().filter(|class| class.kind == FailureKind::DataRace).count());
@@ -32,12 +38,13 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
             continue;
         }
         let clocks = engine.races.clocks.borrow();
-        let too_weak = || clocks.iter().filter(|_| known < EXPLAINED).flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
-        let steps = || engine.recorder.borrow().first_taken(if are_listed(engine) { LISTED_STEPS } else { usize::MAX });
+        let too_weak = || clocks.iter().filter(|_| known < explained).flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
+        let steps = || engine.recorder.borrow().first_taken(most_steps);
         let subject = || Vec::from_iter(engine.races.on_descriptors.borrow().contains(race).then(|| ON_DESCRIPTOR.to_string()));
         classes.add(&failed, || [subject(), stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
         seen.push(failed);
     }
+    engine.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::settle);
 }
 
 /// A line for each access, if stacks were asked for.

@@ -2,7 +2,7 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::{FIXED_PROCESS_ID, LATE_WAKE_UPS, REUSES_THREADS, TASKS, UNTIL_WEAK};
+use explorer::target::page::{COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, REUSES_THREADS, TASKS, UNTIL_WEAK};
 use model::event::Range;
 
 /// Something that few programs do.
@@ -33,6 +33,8 @@ pub(crate) enum Habit {
     ReusesThreads = 12,
     /// Likewise: `page::FIXED_PROCESS_ID`.
     FixedProcessId = 27,
+    /// Likewise: `page::COARSE`.
+    Coarse = 28,
 }
 
 impl Habit {
@@ -45,6 +47,7 @@ impl Habit {
 
 const _: () = assert!(1 << Habit::LateWakeUps as u8 == LATE_WAKE_UPS && 1 << Habit::ReusesThreads as u8 == REUSES_THREADS);
 const _: () = assert!(1 << Habit::Tasks as u8 == TASKS && 1 << Habit::FixedProcessId as u8 == FIXED_PROCESS_ID);
+const _: () = assert!(1 << Habit::Coarse as u8 == COARSE);
 
 /// The habits of a program.
 #[derive(Default)]
@@ -79,7 +82,7 @@ impl Habits {
 
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
-        const REPORTED: u64 = (0xffff & !UNTIL_WEAK) | 1 << Habit::FixedNumbers as u8 | FIXED_PROCESS_ID;
+        const REPORTED: u64 = (0xffff & !UNTIL_WEAK) | 1 << Habit::FixedNumbers as u8 | FIXED_PROCESS_ID | COARSE;
         self.known.set(self.known.get() | u32::try_from(habits & REPORTED).unwrap_or(0));
     }
 

@@ -55,6 +55,12 @@ impl RaceStacks {
         self.visit(thread, site).into_iter().for_each(TracedStack::call);
     }
 
+    /// The stack of a thread that is at this site, innermost first.
+    pub(crate) fn at(&mut self, thread: ThreadId, site: SiteKey) -> Vec<SiteKey> {
+        let is_in_frame = self.visit(thread, site).is_some();
+        self.threads.get(thread.index()).map(|stack| stack.sites(is_in_frame)).unwrap_or_default()
+    }
+
     /// An access is made, which is the second one of `race`, if any.
     pub(crate) fn access(&mut self, Party { thread, site, .. }: Party, range: Range, race: Option<Race>) {
         let is_in_frame = self.visit(thread, site).is_some();
@@ -75,9 +81,18 @@ impl RaceStacks {
         keys.map(|key| key.and_then(|key| self.stacks.get(&key)).cloned().unwrap_or_default())
     }
 
-    /// Whether this execution has shown every race that was asked for.
+    /// The races of this execution were reported, and are no longer asked for.
+    pub(crate) fn settle(&mut self) {
+        self.wanted = self.missing().collect();
+    }
+
+    /// Whether every race that was asked for has been shown.
     pub(crate) fn is_complete(&self) -> bool {
+        self.missing().next().is_none()
+    }
+
+    fn missing(&self) -> impl Iterator<Item = [SiteKey; 2]> {
         let has = |one, other| self.found.iter().any(|(race, _)| [race.first.site, race.second.site] == [one, other]);
-        self.wanted.iter().all(|&[one, other]| has(one, other) || has(other, one))
+        self.wanted.iter().copied().filter(move |&[one, other]| !has(one, other) && !has(other, one))
     }
 }

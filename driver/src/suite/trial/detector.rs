@@ -1,0 +1,102 @@
+//! A test's runs under the race detector, before and after its search, and the schedules that are aimed at its races.
+
+use std::time::{Duration, Instant};
+
+use explorer::target::page::{COARSE, ONLY_NAMES_RACES, REUSES_THREADS};
+use explorer::target::setup::Setup;
+use explorer::target::watch::Limits;
+use model::report::FailureKind;
+
+use super::{Judged, LEAST_RUN, Trial};
+use crate::check::exploration::{self, Task, fails, is_failure};
+use crate::suite::doubts::{self, First, Origin};
+use crate::suite::suppressions::Suppressions;
+use crate::suite::{inversions, races};
+
+/// The schedules that run under the race detector before a search.
+pub(super) const RACE_RUNS: u64 = 16;
+/// Those that follow the search, within this part of its time.
+const LATER_RACE_RUNS: u64 = 512;
+pub(super) const LATER_RACE_PART: u32 = 5;
+/// A run under the detector takes up to so many times as long as a test's first run.
+const DETECTOR_COST: u32 = 4;
+
+impl Trial<'_> {
+    /// Runs some schedules under the race detector, for its `share` of the time that is `left`. A short test gets enough for one, up to
+    /// the `whole` of its time, and its default schedule is searched for lock-order inversions.
+    pub(in crate::suite) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
+        self.detection.suppressions = Suppressions::of(self.case)?;
+        if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
+            let (traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
+            self.detection.inversions = inversions::of(&records, &self.detection.suppressions, &self.sources());
+            if fails(&traced)
+                && let Some(outcome) = self.judge(traced, Origin::Search(self.first), whole)?
+            {
+                return Ok(Some(outcome));
+            }
+        }
+        self.seeks_races = self.options.races && self.detection.suppressions.is_empty();
+        let (listing, least) =
+            if self.length.is_short() { (RACE_RUNS, whole.min(self.spent * DETECTOR_COST)) } else { (1, Duration::ZERO) };
+        let (begin, habits) = (Instant::now(), self.habits);
+        let setup =
+            races::detecting(&self.racing(0), Some(if self.options.races && !self.seeks_races { RACE_RUNS.pow(3) } else { listing }));
+        let left = || left.saturating_sub(begin.elapsed());
+        match self.detect(&setup, share.max(least).min(left()))? {
+            None if habits != self.habits => self.detect_races([share, whole], left()),
+            None if self.detection.ended.is_none() && habits & REUSES_THREADS == 0 => {
+                self.detect(&races::detecting_unfairly(&self.racing(0), RACE_RUNS), (share / 4).min(left()))
+            }
+            judged => Ok(judged),
+        }
+    }
+
+    /// Adds the races of a setup's schedules.
+    fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
+        let task = self.task(setup, time);
+        let mut explored =
+            exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
+        if self.learn(&explored) {
+            return Ok(None);
+        }
+        self.detection.add(&self.confirming(setup, time), &mut explored, &self.sources())?;
+        explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
+        if fails(&explored) {
+            return self.judge(explored, Origin::Search(self.first), time);
+        }
+        self.detection.keep(explored);
+        Ok(None)
+    }
+
+    /// Once, within a part of this time.
+    pub(super) fn aim_at_races(&mut self, time: Duration) -> Judged {
+        let (aims, setup) = (std::mem::take(&mut self.detection.aims), self.racing(0));
+        let failed = aims.search(&self.task(&setup, time / 3))?;
+        failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
+    }
+
+    /// The detector's second turn, unless the first had more schedules than the test has. Then the verdict, if the search is over.
+    pub(super) fn detect_and_finish(&mut self, time: Duration, round: u64) -> Judged {
+        let (begin, mut runs) = (Instant::now(), LATER_RACE_RUNS);
+        let left = || time.saturating_sub(begin.elapsed());
+        while runs > 0 && self.detection.fits(left()) && !self.is_small && !(self.options.stop)() {
+            // A race gets its stacks by a repetition of all runs before it, so long ones go in batches.
+            let (batch, limit) =
+                if self.length.is_short() { (runs, time / 4 * 3) } else { (self.detection.runs_in(time / 4).clamp(1, runs), left()) };
+            if let Some(outcome) = self.detect(&races::detecting(&self.racing(round + LATER_RACE_RUNS - runs), Some(batch)), limit)? {
+                return Ok(Some(outcome));
+            }
+            if let Some(outcome) = self.aim_at_races(left())? {
+                return Ok(Some(outcome));
+            }
+            runs -= batch;
+        }
+        if self.is_over { self.finish() } else { Ok(None) }
+    }
+
+    /// The setup that these runs start from. A long test gets coarse schedules.
+    fn racing(&self, round: u64) -> Setup {
+        let long = if self.length.is_short() { 0 } else { COARSE | self.learned };
+        Setup { habits: self.habits | long | if self.options.races { 0 } else { ONLY_NAMES_RACES }, ..self.setup(round) }
+    }
+}

@@ -1,0 +1,102 @@
+//! Wrong uses of mutexes and threads that fail no test, as the runs under the race detector show them.
+
+use explorer::target::warning::{self, Kind};
+use explorer::target::watch::Explored;
+use model::ids::SiteKey;
+use serde::{Deserialize, Serialize};
+
+use super::races::{self, Frame};
+use super::suppressions::Suppressions;
+use crate::base::error::Failure;
+use crate::build::sources::Sources;
+use crate::check::exploration::Task;
+
+/// A wrong call that the C library lets pass.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Warning {
+    /// What is wrong with it.
+    pub kind: WarningKind,
+    /// The number of the thread that made it.
+    pub thread: u32,
+    /// The user's frames, innermost first. Never empty.
+    pub stack: Vec<Frame>,
+}
+
+impl Warning {
+    /// What makes two warnings of a kind the same: the places of the call and of its caller, since many projects wrap such calls.
+    #[must_use]
+    pub fn places(&self) -> Vec<&str> {
+        self.stack.iter().take(2).map(|frame| frame.location.as_str()).collect()
+    }
+}
+
+/// What a [`Warning`] is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum WarningKind {
+    /// The call unlocks a mutex that its thread does not hold.
+    BadUnlock,
+    /// It destroys a locked mutex.
+    DestroysLocked,
+    /// It creates a thread that ends, and is never joined or detached.
+    ThreadLeak,
+}
+
+impl WarningKind {
+    /// Its title, and what the thread does.
+    #[must_use]
+    pub fn words(self) -> [&'static str; 2] {
+        match self {
+            Self::BadUnlock => ["bad unlock", "unlocks a mutex that it does not hold"],
+            Self::DestroysLocked => ["destruction of a locked mutex", "destroys it"],
+            Self::ThreadLeak => ["thread leak", "creates a thread that ends, and is never joined or detached"],
+        }
+    }
+}
+
+/// The warnings of one test.
+#[derive(Default)]
+pub(super) struct Warnings {
+    pub(super) listed: Vec<Warning>,
+    /// With those that are suppressed.
+    seen: Vec<(Kind, SiteKey)>,
+}
+
+impl Warnings {
+    /// Takes the warnings out of the remarks of some runs. `task` repeats those for the stacks of new ones.
+    pub(super) fn add(
+        &mut self,
+        task: &Task<'_>,
+        explored: &mut Explored,
+        suppressions: &Suppressions,
+        sources: &Sources<'_>,
+    ) -> Result<(), Failure> {
+        let key = |warning: &warning::Warning| (warning.kind, warning.site);
+        let mut new = take(explored);
+        new.retain(|warning| !self.seen.contains(&key(warning)));
+        let Some(last) = new.iter().map(|warning| warning.execution).max() else { return Ok(()) };
+        let again = take(&mut races::run_for_stacks(task, &races::repeating(task.setup, last), Vec::new(), sources)?);
+        for found in &new {
+            self.seen.push(key(found));
+            let warning::Warning { kind, thread, site, stack, .. } = again.iter().find(|again| key(again) == key(found)).unwrap_or(found);
+            let stack = Frame::stack(stack.0.iter().copied(), Some(*site), sources);
+            if !stack.iter().flat_map(|frame| [&frame.function, frame.file()]).any(|name| suppressions.cover_warning(*kind, name)) {
+                let kind = match kind {
+                    Kind::BadUnlock => WarningKind::BadUnlock,
+                    Kind::DestroysLocked => WarningKind::DestroysLocked,
+                    Kind::ThreadLeak => WarningKind::ThreadLeak,
+                };
+                self.listed.push(Warning { kind, thread: thread.0, stack });
+            }
+        }
+        Ok(())
+    }
+}
+
+fn take(explored: &mut Explored) -> Vec<warning::Warning> {
+    let mut warnings = Vec::new();
+    explored.found.remarks.retain(|remark| warning::Warning::read(remark).map(|warning| warnings.push(warning)).is_none());
+    warnings
+}

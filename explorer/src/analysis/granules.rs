@@ -55,6 +55,7 @@ const _: () = assert!(size_of::<Granule>() == 32);
 #[derive(Debug, Default)]
 pub(super) struct Granules {
     /// As many as `slots` has are in use.
+    #[expect(clippy::vec_box, reason = "growing would copy all pages, which are four times the program's memory")]
     pages: Vec<Box<[Granule; PAGE]>>,
     /// By the number of a page in use: its index.
     slots: BTreeMap<u64, usize>,

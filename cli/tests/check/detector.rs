@@ -50,6 +50,25 @@ fn wrong_uses_of_mutexes_and_threads_are_listed_with_their_stacks() {
 }
 
 #[test]
+fn a_suppressed_report_hides_no_other() {
+    let sandbox = built("suppressed.c", &[]);
+    sandbox.write("known", "race:^known$\nmutex:^known$\n");
+    // This stores a schedule, which must not fail once its race is suppressed.
+    sandbox.shell("atomfix test ./app --races -- nothing").has(1, &["in known at"]);
+    for (arguments, code, text) in [
+        ("-- nothing", 0, "1 passed; 0 distinct bugs\n"),
+        ("--races -- nothing", 0, "1 passed; 0 distinct bugs\n"),
+        ("-- adds", 0, "in other at suppressed.c:19"),
+        ("-- unlocks", 0, "in other at suppressed.c:21"),
+        ("--races -- adds", 1, "in other at suppressed.c:19"),
+        ("--races -- many", 1, "in other at suppressed.c:20"),
+    ] {
+        let said = sandbox.shell(&format!("TSAN_OPTIONS=suppressions=known atomfix test ./app {arguments}")).has(code, &[text]);
+        assert!(!said.out.contains("in known at"), "{}", said.out);
+    }
+}
+
+#[test]
 fn the_detector_follows_a_long_test_to_its_end_and_its_schedules_replay() {
     let sandbox = built("coarse.c", &[]);
     for (arguments, text) in [("--races -- late", "in work at coarse.c:21"), ("-- loses", "assert at coarse.c:44")] {

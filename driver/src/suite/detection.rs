@@ -32,8 +32,7 @@ pub(super) struct Detection {
 impl Detection {
     /// Lists the new races and warnings of some runs, and takes known and suppressed races out of their failures. `task` finds the stacks.
     pub(super) fn add(&mut self, task: &Task<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
-        explored.found.failures.retain(|found| !races::is_among(found, &self.races, sources));
-        self.races.extend(races::of(task, explored, &self.suppressions, sources)?);
+        races::add(&mut self.races, task, explored, &self.suppressions, sources)?;
         self.warnings.add(task, explored, &self.suppressions, sources)?;
         self.aims = Aims::of(explored);
         Ok(())

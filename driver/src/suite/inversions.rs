@@ -38,10 +38,10 @@ pub struct NestedLock {
 }
 
 impl Inversion {
-    /// What makes two inversions the same: the places of their locks and of those locks' callers, since many projects wrap their mutexes.
+    /// What makes two inversions the same: the places of their locks and of those locks' callers.
     #[must_use]
     pub fn places(&self) -> BTreeSet<Vec<&str>> {
-        self.locks.iter().map(|lock| lock.stack.iter().take(2).map(|frame| frame.location.as_str()).collect()).collect()
+        self.locks.iter().map(|lock| Frame::call_places(&lock.stack)).collect()
     }
 }
 

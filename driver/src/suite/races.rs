@@ -8,7 +8,7 @@ use explorer::target::found::FoundFailure;
 use explorer::target::page::{COARSE, IDLE, LISTS_RACES, MOST_RECORDED, ONLY_NAMES_RACES, STOPS_AT_ONCE, WARNS};
 use explorer::target::setup::{MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Requested};
-use model::ids::{SiteKey, ThreadId};
+use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::race_stacks::StackRequest;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,9 @@ use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
+
+/// The schedules that run under the race detector before a search.
+pub(super) const RACE_RUNS: u64 = 16;
 
 /// Two accesses to one place, one of them a write, that nothing orders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,8 +69,17 @@ impl Frame {
     }
 
     pub(super) fn file(&self) -> &str {
-        self.location.split(':').next().unwrap_or_default()
+        file_of(&self.location)
     }
+
+    /// The places of a call and of its caller. They tell calls apart, since many projects wrap their mutexes and threads.
+    pub(super) fn call_places(stack: &[Self]) -> Vec<&str> {
+        stack.iter().take(2).map(|frame| frame.location.as_str()).collect()
+    }
+}
+
+fn file_of(location: &str) -> &str {
+    location.split(':').next().unwrap_or_default()
 }
 
 impl Race {
@@ -106,36 +118,61 @@ pub(super) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
     Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !(IDLE | COARSE), ..fair }
 }
 
-/// Whether a failure is one of these races.
-pub(super) fn is_among(found: &FoundFailure, known: &[Race], sources: &Sources<'_>) -> bool {
-    described(found, sources).is_some_and(|race| known.iter().any(|known| known.places() == race.places()))
-}
-
-/// The distinct races among the failures of a search. Those that are suppressed are taken out of it.
-pub(super) fn of(
+/// Adds the new races among the failures of a search. Those that are known or suppressed are taken out of it.
+pub(super) fn add(
+    races: &mut Vec<Race>,
     task: &Task<'_>,
     explored: &mut Explored,
     suppressions: &Suppressions,
     sources: &Sources<'_>,
-) -> Result<Vec<Race>, Failure> {
-    let (mut races, mut kept, again) = (Vec::<Race>::new(), Vec::new(), with_stacks(task, explored, sources)?);
-    for found in std::mem::take(&mut explored.found.failures) {
-        let found_again = again.iter().find(|again| again.message == found.message).unwrap_or(&found);
-        let Some(race) = described(found_again, sources) else {
-            kept.push(found);
-            continue;
-        };
-        if !race.is_covered_by(suppressions) {
-            races.extend((!races.iter().any(|known| known.places() == race.places())).then_some(race));
-            kept.push(found);
+) -> Result<(), Failure> {
+    let all: Vec<[SiteKey; 2]> = explored.found.failures.iter().filter_map(sites).collect();
+    let mut sift = |explored: &mut Explored, suppressed: &[SiteKey]| {
+        let is_new = |race: &Race, known: &[Race]| known.iter().all(|known| known.places() != race.places());
+        explored.found.failures.retain(|found| described(found, sources).is_none_or(|race| is_new(&race, races)));
+        let (again, mut last_suppressed) = (with_stacks(task, explored, suppressed, sources)?, None);
+        for found in std::mem::take(&mut explored.found.failures) {
+            match described(again.iter().find(|again| again.message == found.message).unwrap_or(&found), sources) {
+                Some(race) if race.is_covered_by(suppressions) => last_suppressed = last_suppressed.max(Some(found.first)),
+                race => {
+                    races.extend(race.filter(|race| is_new(race, races)));
+                    explored.found.failures.push(found);
+                }
+            }
         }
-    }
-    explored.found.failures = kept;
-    Ok(races)
+        Ok::<_, Failure>(last_suppressed)
+    };
+    let Some(last) = sift(explored, &[])? else { return Ok(()) };
+    // The detector reports a pair of sites once, and only so many pairs. So a suppressed race may have taken the place of another.
+    let suppressed = suppressed_sites(suppressions, sources);
+    let setup = Setup { habits: task.setup.habits & !WARNS, ..repeating(task.setup, past_suppressed(last, explored)) };
+    let mut hidden = run_for_stacks(task, &setup, all, &suppressed, sources)?;
+    hidden.found.failures.retain(|found| described(found, sources).is_some_and(|race| !race.is_covered_by(suppressions)));
+    sift(&mut hidden, &suppressed)?;
+    hidden.found.failures.iter_mut().for_each(|found| found.details.retain(|line| Stack::read(line).is_none()));
+    explored.found.failures.extend(hidden.found.failures);
+    Ok(())
+}
+
+/// How many executions of a search are repeated for what its suppressed reports hide, the last of which is of this execution.
+pub(super) fn past_suppressed(last: u64, explored: &Explored) -> u64 {
+    last.max(explored.counts.schedules.min(RACE_RUNS))
+}
+
+/// The sites that suppress a race from any frame of its stacks.
+fn suppressed_sites(suppressions: &Suppressions, sources: &Sources<'_>) -> Vec<SiteKey> {
+    let mut verdicts = BTreeMap::new();
+    let mut is_covered = |site: SiteKey, function: FunctionId| {
+        let file = file_of(sources.position(site).unwrap_or_default());
+        *verdicts
+            .entry((function, file))
+            .or_insert_with(|| [&sources.function_name(function), file].iter().any(|name| suppressions.cover(name, 1)))
+    };
+    sources.users_functions().into_iter().filter_map(|(site, function)| is_covered(site, function).then_some(site)).collect()
 }
 
 /// Finds the races of a search again, now with their stacks. Following calls is too slow to be done where there may be no race.
-fn with_stacks(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> Result<Vec<FoundFailure>, Failure> {
+fn with_stacks(task: &Task<'_>, explored: &Explored, suppressed: &[SiteKey], sources: &Sources<'_>) -> Result<Vec<FoundFailure>, Failure> {
     let mut by_execution = BTreeMap::new();
     let mut races = Vec::new();
     for (found, sites) in explored.found.failures.iter().filter_map(|found| Some((found, sites(found)?))) {
@@ -152,7 +189,7 @@ fn with_stacks(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>) -> R
     };
     let mut found = Vec::new();
     for setup in &setups {
-        found.extend(run_for_stacks(task, setup, races.clone(), sources)?.found.failures);
+        found.extend(run_for_stacks(task, setup, races.clone(), suppressed, sources)?.found.failures);
     }
     Ok(found)
 }
@@ -164,10 +201,16 @@ pub(super) fn repeating(setup: &Setup, executions: u64) -> Setup {
 }
 
 /// Runs a setup with its calls followed, so that these races and all warnings get their stacks.
-pub(super) fn run_for_stacks(task: &Task<'_>, setup: &Setup, races: Vec<[SiteKey; 2]>, sources: &Sources<'_>) -> Result<Explored, Failure> {
+pub(super) fn run_for_stacks(
+    task: &Task<'_>,
+    setup: &Setup,
+    races: Vec<[SiteKey; 2]>,
+    suppressed: &[SiteKey],
+    sources: &Sources<'_>,
+) -> Result<Explored, Failure> {
     let Some(limits) = task.limits_now().filter(|_| !(task.limits.stop)()) else { return Ok(Explored::too_late(setup)) };
-    let (request, process) =
-        (StackRequest { races, functions: sources.users_functions() }, task.subject.process(task.gated, task.arguments));
+    let request = StackRequest { races, functions: sources.users_functions(), suppressed: suppressed.to_vec() };
+    let process = task.subject.process(task.gated, task.arguments);
     let ran = Requested::stacks(&process, setup, &request, limits).and_then(|started| started.wait(&mut |_| ()));
     ran.map(|(again, _)| again).map_err(|error| exploration::cannot_run(&task.subject.name(task.gated.build).display().to_string(), &error))
 }

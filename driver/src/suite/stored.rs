@@ -10,6 +10,7 @@ use model::report::FailureKind;
 
 use super::discovery::Case;
 use super::options::Options;
+use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::replay;
@@ -25,10 +26,12 @@ pub(super) fn folder(case: &Case, state: &Path) -> PathBuf {
 }
 
 /// The failure that a stored schedule still leads to. One that is damaged or no longer fits is passed over: the search follows anyway.
-pub(super) fn failure(task: &Task<'_>, path: &Path, options: &Options) -> Result<Option<Explored>, Failure> {
+/// So is that of a race if some are suppressed, since a replay ends at any race.
+pub(super) fn failure(task: &Task<'_>, path: &Path, options: &Options, case: &Case) -> Result<Option<Explored>, Failure> {
     let Ok(schedule) = replay::read(path) else { return Ok(None) };
+    let any_race_fails = options.races && Suppressions::of(case)?.is_empty();
     let failure = schedule.failure.as_ref().filter(|failure| failure.kind != FailureKind::StepLimit);
-    let failure = failure.filter(|failure| failure.kind != FailureKind::DataRace || options.races);
+    let failure = failure.filter(|failure| failure.kind != FailureKind::DataRace || any_race_fails);
     let (Some(failure), Ok(setup)) = (failure, replay::setup(&schedule, path)) else { return Ok(None) };
     if setup.habits & C11 != 0 && options.memory_model == MemoryModel::Sequential {
         return Ok(None);

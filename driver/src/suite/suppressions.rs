@@ -57,6 +57,11 @@ impl Suppressions {
         patterns.iter().any(|pattern| matches(pattern, name))
     }
 
+    /// Whether it may suppress a warning.
+    pub(super) fn has_warnings(&self) -> bool {
+        !self.mutexes.is_empty() || !self.threads.is_empty()
+    }
+
     /// Whether it suppresses no race.
     pub(super) fn is_empty(&self) -> bool {
         self.anywhere.is_empty() && self.top.is_empty()

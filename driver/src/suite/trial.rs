@@ -12,7 +12,7 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
-use self::detector::{LATER_RACE_PART, RACE_RUNS};
+use self::detector::LATER_RACE_PART;
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
@@ -20,9 +20,10 @@ use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
 use super::program::Program;
+use super::races::{self, RACE_RUNS};
 use super::searches::{self, Length, joined};
 use super::suppressions::Suppressions;
-use super::{races, stalls, stored, wording};
+use super::{stalls, stored, wording};
 use crate::base::error::Failure;
 use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
@@ -116,7 +117,7 @@ impl<'a> Trial<'a> {
     /// Replays the schedules that failed before, and runs the default schedule.
     pub(super) fn probe(&mut self, time: Duration) -> Judged {
         for path in std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path()) {
-            if let Some(replayed) = stored::failure(&self.task(&self.setup(0), time), &path, self.options)?
+            if let Some(replayed) = stored::failure(&self.task(&self.setup(0), time), &path, self.options, self.case)?
                 && let Some(outcome) = self.judge(replayed, Origin::Stored, time)?
             {
                 return Ok(Some(outcome));
@@ -274,7 +275,9 @@ impl<'a> Trial<'a> {
         if fails(&explored) {
             if self.seeks_races {
                 let (setup, sources) = (self.setup(0), self.sources());
-                self.detection.races = races::of(&self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?;
+                let mut found = Vec::new();
+                races::add(&mut found, &self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?;
+                self.detection.races = found;
             }
             self.is_over = false;
             return self.judge(explored, Origin::Search(self.first), time);

@@ -1,5 +1,7 @@
 //! Wrong uses of mutexes and threads that fail no test, as the runs under the race detector show them.
 
+use std::collections::BTreeSet;
+
 use explorer::target::warning::{self, Kind};
 use explorer::target::watch::Explored;
 use model::ids::SiteKey;
@@ -24,10 +26,10 @@ pub struct Warning {
 }
 
 impl Warning {
-    /// What makes two warnings of a kind the same: the places of the call and of its caller, since many projects wrap such calls.
+    /// What makes two warnings of a kind the same: the places of the call and of its caller.
     #[must_use]
     pub fn places(&self) -> Vec<&str> {
-        self.stack.iter().take(2).map(|frame| frame.location.as_str()).collect()
+        Frame::call_places(&self.stack)
     }
 }
 
@@ -60,8 +62,8 @@ impl WarningKind {
 #[derive(Default)]
 pub(super) struct Warnings {
     pub(super) listed: Vec<Warning>,
-    /// With those that are suppressed.
-    seen: Vec<(Kind, SiteKey)>,
+    /// The sites of those.
+    seen: BTreeSet<(Kind, SiteKey)>,
 }
 
 impl Warnings {
@@ -77,10 +79,10 @@ impl Warnings {
         let mut new = take(explored);
         new.retain(|warning| !self.seen.contains(&key(warning)));
         let Some(last) = new.iter().map(|warning| warning.execution).max() else { return Ok(()) };
-        let again = take(&mut races::run_for_stacks(task, &races::repeating(task.setup, last), Vec::new(), sources)?);
-        for found in &new {
-            self.seen.push(key(found));
-            let warning::Warning { kind, thread, site, stack, .. } = again.iter().find(|again| key(again) == key(found)).unwrap_or(found);
+        let executions = if suppressions.has_warnings() { races::past_suppressed(last, explored) } else { last };
+        let again = take(&mut races::run_for_stacks(task, &races::repeating(task.setup, executions), Vec::new(), &[], sources)?);
+        new.retain(|found| again.iter().all(|again| key(again) != key(found)));
+        for found @ warning::Warning { kind, thread, site, stack, .. } in again.iter().chain(&new) {
             let stack = Frame::stack(stack.0.iter().copied(), Some(*site), sources);
             if !stack.iter().flat_map(|frame| [&frame.function, frame.file()]).any(|name| suppressions.cover_warning(*kind, name)) {
                 let kind = match kind {
@@ -88,7 +90,11 @@ impl Warnings {
                     Kind::DestroysLocked => WarningKind::DestroysLocked,
                     Kind::ThreadLeak => WarningKind::ThreadLeak,
                 };
-                self.listed.push(Warning { kind, thread: thread.0, stack });
+                let warning = Warning { kind, thread: thread.0, stack };
+                self.seen.insert(key(found));
+                if self.listed.iter().all(|known| (known.kind, known.places()) != (kind, warning.places())) {
+                    self.listed.push(warning);
+                }
             }
         }
         Ok(())

@@ -159,6 +159,13 @@ impl Races {
         is_new.then_some(race)
     }
 
+    /// Takes back the last race, so that the next one of its sites is reported.
+    pub fn retract(&mut self) {
+        if let Some((race, ..)) = self.found.pop() {
+            self.sites.remove(&(race.first.site, race.second.site));
+        }
+    }
+
     /// The program declares races on this memory benign, until it is allocated anew.
     pub fn tolerate(&mut self, range: Range) {
         self.running = None;

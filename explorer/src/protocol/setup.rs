@@ -32,6 +32,7 @@ use model::pair::Atomicity;
 use super::found::{read_steps, write_steps};
 use crate::analysis::violation::Pairs;
 use crate::base::step::{TakenStep, range_text, read_range};
+use crate::base::threads::MAX_THREADS;
 use crate::select::config::{Config, Name};
 use crate::select::part::Part;
 use crate::systematic::iterative::Preemptions;
@@ -165,7 +166,7 @@ pub struct Setup {
 #[must_use]
 pub fn parked(threads: u64) -> u64 {
     const FIRST: u64 = 8;
-    threads.saturating_sub(1).next_power_of_two().max(FIRST)
+    threads.min(MAX_THREADS as u64).saturating_sub(1).next_power_of_two().max(FIRST)
 }
 
 impl Setup {
@@ -340,6 +341,11 @@ mod tests {
             };
             assert_eq!(Setup::from_text(&setup.to_text()), Some(setup));
         }
+    }
+
+    #[test]
+    fn no_schedule_parks_more_threads_than_an_execution_may_have() {
+        assert_eq!([0, 10, 1 << 32, u64::MAX].map(parked), [8, 16, MAX_THREADS as u64, MAX_THREADS as u64]);
     }
 
     #[test]

@@ -10,12 +10,11 @@ use model::report::FailureKind;
 use super::{Judged, LEAST_RUN, Trial};
 use crate::check::exploration::{self, Task, fails, is_failure};
 use crate::suite::doubts::{self, First, Origin};
+use crate::suite::inversions;
+use crate::suite::races::{self, RACE_RUNS};
 use crate::suite::suppressions::Suppressions;
-use crate::suite::{inversions, races};
 
-/// The schedules that run under the race detector before a search.
-pub(super) const RACE_RUNS: u64 = 16;
-/// Those that follow the search, within this part of its time.
+/// The schedules under the race detector that follow the search, within this part of its time.
 const LATER_RACE_RUNS: u64 = 512;
 pub(super) const LATER_RACE_PART: u32 = 5;
 /// A run under the detector takes up to so many times as long as a test's first run.

@@ -20,9 +20,9 @@ pub(crate) fn passes(engine: &Engine, fiber: &Fiber, party: Party, range: Range)
     if !engine.races.is_coarse.get() || quick::is_in_later_spell(fiber) || has_raced() {
         return false;
     }
-    let known = engine.races.found.borrow().len();
+    let known = engine.races.sites.borrow().len();
     engine.note_access(party, range);
-    engine.races.found.borrow().len() == known
+    engine.races.sites.borrow().len() == known
 }
 
 /// Whether the time of a coarse schedule is over. Its steps may lie far apart, and a process that is killed reports no race.

@@ -143,7 +143,7 @@ pub(crate) struct RaceDetection {
     /// By thread of the execution: the warning if it leaks.
     pub(crate) creations: RefCell<BTreeMap<ThreadId, Warning>>,
     /// The warnings that were given.
-    pub(crate) warned: RefCell<BTreeSet<(Kind, SiteKey)>>,
+    pub(crate) warned: RefCell<BTreeSet<(Kind, SiteKey, Vec<SiteKey>)>>,
     /// The stacks of races, if those were asked for.
     pub(crate) stacks: RefCell<Option<RaceStacks>>,
 }

@@ -120,9 +120,15 @@ impl Engine {
 
     #[inline(never)]
     fn keep_outcome(&self, party: Party, range: Range, race: Option<Race>) {
-        self.races.found.borrow_mut().extend(race);
-        self.races.sites.borrow_mut().extend(race.iter().flat_map(|race| [race.first.site, race.second.site]));
-        self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.access(party, range, race));
+        let mut stacks = self.races.stacks.borrow_mut();
+        stacks.iter_mut().for_each(|stacks| stacks.access(party, range, race));
+        let Some(race) = race else { return };
+        self.races.sites.borrow_mut().extend([race.first.site, race.second.site]);
+        if stacks.as_mut().is_some_and(|stacks| stacks.suppress(&race)) {
+            self.races.clocks.borrow_mut().iter_mut().for_each(Races::retract);
+        } else {
+            self.races.found.borrow_mut().push(race);
+        }
     }
 
     /// An execution begins.

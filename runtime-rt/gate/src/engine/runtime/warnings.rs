@@ -1,4 +1,4 @@
-//! Remarks on wrong uses of mutexes and threads that end no execution, if `page::WARNS` asks for them. Each is made once for its site.
+//! Remarks on wrong uses of mutexes and threads that end no execution, if `page::WARNS` asks for them. Each is made once for its site and stack.
 
 use alloc::string::ToString;
 
@@ -65,7 +65,7 @@ impl Engine {
 
     fn remark_once(&self, warning: &Warning) {
         let ran = self.suspend();
-        if self.races.warned.borrow_mut().insert((warning.kind, warning.site)) {
+        if self.races.warned.borrow_mut().insert((warning.kind, warning.site, warning.stack.0.clone())) {
             control::remark(&warning.to_string());
         }
         self.go_on(ran);

@@ -2,7 +2,7 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::{COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, REUSES_THREADS, TASKS, UNTIL_WEAK};
+use explorer::target::page::{COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, REUSES_THREADS, TASKS, UNTIL_WEAK};
 use model::event::Range;
 
 /// Something that few programs do.
@@ -49,6 +49,23 @@ const _: () = assert!(1 << Habit::LateWakeUps as u8 == LATE_WAKE_UPS && 1 << Hab
 const _: () = assert!(1 << Habit::Tasks as u8 == TASKS && 1 << Habit::FixedProcessId as u8 == FIXED_PROCESS_ID);
 const _: () = assert!(1 << Habit::Coarse as u8 == COARSE);
 
+const LEARNED_HABITS: [Habit; LEARNED.count_ones() as usize] = [
+    Habit::LooksForEnds,
+    Habit::Interrupts,
+    Habit::SignalsForAll,
+    Habit::AsksForNames,
+    Habit::InitializesLate,
+    Habit::Random,
+    Habit::FixedNumbers,
+];
+const _: () = {
+    let mut rest = LEARNED_HABITS.as_slice();
+    while let [habit, later @ ..] = rest {
+        assert!(LEARNED & 1 << *habit as u8 != 0);
+        rest = later;
+    }
+};
+
 /// The habits of a program.
 #[derive(Default)]
 pub(crate) struct Habits {
@@ -60,16 +77,7 @@ pub(crate) struct Habits {
 impl Habits {
     /// Takes over what is known with the memory that is shared.
     pub(crate) fn know(&self, shared: &[Range]) {
-        for habit in [
-            Habit::LooksForEnds,
-            Habit::Interrupts,
-            Habit::SignalsForAll,
-            Habit::AsksForNames,
-            Habit::InitializesLate,
-            Habit::Tasks,
-            Habit::Random,
-            Habit::FixedNumbers,
-        ] {
+        for habit in LEARNED_HABITS.into_iter().chain([Habit::Tasks]) {
             if shared.contains(&habit.range()) {
                 self.add(habit);
             }

@@ -16,6 +16,7 @@ use crate::gate::objects::AddressMap;
 pub(crate) struct RaceStacks {
     wanted: Vec<[SiteKey; 2]>,
     sites: BTreeSet<SiteKey>,
+    suppressed: BTreeSet<SiteKey>,
     /// The function of each site of the user's code.
     functions: AddressMap,
     threads: Vec<TracedStack>,
@@ -27,8 +28,9 @@ pub(crate) struct RaceStacks {
 }
 
 impl RaceStacks {
-    pub(crate) fn new(StackRequest { races, functions }: StackRequest) -> Self {
+    pub(crate) fn new(StackRequest { races, functions, suppressed }: StackRequest) -> Self {
         let mut own = Self { sites: races.iter().flatten().copied().collect(), wanted: races, ..Self::default() };
+        own.suppressed.extend(suppressed);
         functions.iter().for_each(|(site, function)| own.functions.insert(site.0, function.0));
         own
     }
@@ -79,6 +81,17 @@ impl RaceStacks {
     pub(crate) fn of(&self, race: &Race) -> [Vec<SiteKey>; 2] {
         let keys = self.found.iter().find(|(known, _)| known == race).map(|&(_, keys)| keys).unwrap_or_default();
         keys.map(|key| key.and_then(|key| self.stacks.get(&key)).cloned().unwrap_or_default())
+    }
+
+    /// Drops the race of the access that was just made if it is suppressed, and says so.
+    pub(crate) fn suppress(&mut self, race: &Race) -> bool {
+        if self.suppressed.is_empty() {
+            return false;
+        }
+        let ([first, _], second) = (self.of(race), self.at(race.second.thread, race.second.site));
+        let is_suppressed = [race.first.site].iter().chain(&first).chain(&second).any(|site| self.suppressed.contains(site));
+        self.found.pop_if(|(known, _)| is_suppressed && known == race);
+        is_suppressed
     }
 
     /// The races of this execution were reported, and are no longer asked for.

@@ -8,11 +8,13 @@ use std::time::{Duration, Instant};
 use explorer::target::setup::End;
 use model::hardening::{Class, Hardening};
 use model::ids::SiteKey;
+use model::observation::Observations;
 use model::repair::Pair;
 use model::report::Build;
 use profiler::run::Statuses;
 
 use super::budget::Budget;
+use super::coincidences;
 use super::forcing::{Forcing, is_complete};
 use super::parts::{Part, parts};
 use super::search::{Goal, Problem, Search};
@@ -80,7 +82,8 @@ pub fn experiment(
     subject.gated(Build::Original, observer)?;
     let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS + LONGEST_ROUND;
     let budget = &Budget::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
-    let done = explore(options, subject, Conditions { arguments: &options.arguments, limits: limits(share, stop), budget, observer });
+    let conditions = Conditions { arguments: &options.arguments, limits: limits(share, stop), budget, observer };
+    let done = explore(options, subject, &tally.observations, conditions);
     let done = done.map(|done| Experiments { timed_out: budget.has_timed_out(), ..done });
     // Exploration abandons executions midway, which leaves the files that the program writes incomplete. One plain run writes them again.
     let last = if stop() { Ok(()) } else { scratch().and_then(|folder| run_plain(options, Statuses::Judged, folder.path())).map(drop) };
@@ -88,7 +91,7 @@ pub fn experiment(
 }
 
 /// Explores the original for one round and forces each pair, and searches for repairs if it fails.
-fn explore(options: &Options, subject: Subject, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
+fn explore(options: &Options, subject: Subject, runs: &Observations, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
     let original = Trial::build(subject, Build::Original, conditions)?;
     original.calibrate()?;
     let searched = original.search(End::FirstFailure, conditions.budget.round())?;
@@ -110,9 +113,11 @@ fn explore(options: &Options, subject: Subject, conditions: Conditions<'_>) -> R
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
     done.sampled = (!best.is_exhausted()).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();
+    let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| repaired(part, &decision.plan)).collect();
     if !best.is_exhausted() {
-        let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| repaired(part, &decision.plan)).collect();
         done.unreached = search.forcing.unreached().iter().filter(|pair| !repaired.contains(*pair)).count();
+    } else if done.left.is_empty() {
+        parts.iter().try_for_each(|part| coincidences::forget(&part.project, runs, &repaired))?;
     }
     Ok(done)
 }

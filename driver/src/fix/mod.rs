@@ -5,6 +5,7 @@ mod options;
 mod host;
 
 pub(crate) mod budget;
+mod coincidences;
 
 mod weaken;
 

@@ -92,6 +92,14 @@ impl Project {
         self.store(&path, &stored::encode(all))?;
         Ok(all.passing().count())
     }
+
+    /// Changes the profile file, under the same lock.
+    pub(crate) fn change_profile(&self, change: impl FnOnce(&mut Observations)) -> Result<(), Failure> {
+        let (_locked, path) = (self.lock()?, self.profile_path());
+        let mut profile = read(&path)?;
+        change(&mut profile);
+        self.store(&path, &stored::encode(&profile))
+    }
 }
 
 /// The other projects whose profiles count for one: those that a user names, or else its build tree.

@@ -1,0 +1,61 @@
+//! A failing run interleaves many pairs, most of them by coincidence. Once a complete search has verified the repairs, it is known which.
+//!
+//! Those interleavings leave the profile, or its statistics could add a lock that the search has shown to be needless.
+
+use std::collections::BTreeSet;
+
+use model::ids::SiteKey;
+use model::observation::{Observations, Observed, Outcome, Victim};
+use model::operation::Effect;
+
+use crate::base::error::Failure;
+use crate::project::Project;
+
+/// `runs` are those of the test that was searched, and `repaired` the frontiers of the repairs.
+pub(super) fn forget(project: &Project, runs: &Observations, repaired: &BTreeSet<[SiteKey; 2]>) -> Result<(), Failure> {
+    if runs.runs.values().all(|run| run.outcome != Outcome::Failed) {
+        return Ok(());
+    }
+    project.change_profile(|profile| {
+        profile.runs.iter_mut().filter(|(id, _)| runs.runs.contains_key(id)).for_each(|(_, run)| forget_in(run, repaired));
+    })
+}
+
+/// A run that interleaved no repair has failed for a reason that the search does not know, and stays as it is.
+fn forget_in(run: &mut Observed, repaired: &BTreeSet<[SiteKey; 2]>) {
+    let is = |key: SiteKey, site: SiteKey| Effect::ALL.iter().any(|effect| effect.of(site) == key);
+    let is_repaired = |victim: &Victim| {
+        let [from, to] = match *victim {
+            Victim::Pair(pair) => [pair.head, pair.tail],
+            Victim::Call(call) => [call; 2],
+        };
+        repaired.iter().any(|&[head, tail]| is(from, head) && is(to, tail))
+    };
+    if run.outcome == Outcome::Failed && run.interleavings.keys().any(|(victim, _)| is_repaired(victim)) {
+        run.interleavings.retain(|(victim, _), _| is_repaired(victim));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::profile::PairKey;
+
+    use super::*;
+
+    #[test]
+    fn only_a_failing_run_that_a_repair_explains_loses_its_other_interleavings() {
+        let (head, remote) = (SiteKey(1), SiteKey(9));
+        let run = |outcome, tails: &[u64]| {
+            let victim = |tail| Victim::Pair(PairKey { head, tail, first: head, second: tail });
+            let interleavings = tails.iter().map(|&tail| ((victim(SiteKey(tail)), remote), 1)).collect();
+            Observed { outcome, interleavings, ..Observed::default() }
+        };
+        for (outcome, before, after) in
+            [(Outcome::Failed, [2, 3], &[2][..]), (Outcome::Failed, [3, 4], &[3, 4]), (Outcome::Perturbed, [2, 3], &[2, 3])]
+        {
+            let mut observed = run(outcome, &before);
+            forget_in(&mut observed, &[[head, SiteKey(2)]].into());
+            assert_eq!(observed, run(outcome, after));
+        }
+    }
+}

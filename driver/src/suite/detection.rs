@@ -23,10 +23,10 @@ pub(super) struct Detection {
     pub(super) warnings: Warnings,
     /// The races that no search was aimed at yet.
     pub(super) aims: Aims,
-    /// Its runs, if one came to its end. They count if no search has time for that.
+    /// Its runs, if one came to its end. They count in a long test, and if no search has time for that.
     pub(super) ended: Option<Portable<Explored>>,
     /// How long one of those took.
-    execution: Option<Duration>,
+    pub(super) execution: Option<Duration>,
 }
 
 impl Detection {

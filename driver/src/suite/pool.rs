@@ -13,6 +13,15 @@ pub(super) struct Job<T> {
     pub(super) is_serial: bool,
 }
 
+/// Divides half of these weights anew, by the time of one execution. Equal times give a slow test almost no schedules, and equal numbers
+/// of schedules let it take all the time.
+pub(super) fn favor_slow(jobs: Vec<(Duration, &mut f64)>) {
+    let (time, all): (Duration, f64) = (jobs.iter().map(|job| job.0).sum(), jobs.iter().map(|job| *job.1).sum());
+    for (own, weight) in jobs.into_iter().filter(|_| !time.is_zero()) {
+        *weight = weight.midpoint(all * own.div_duration_f64(time));
+    }
+}
+
 /// Calls `work` with each item and its share of the time that is left when it starts, so what one job does not use goes to the later ones.
 /// `done` gets the results on the calling thread.
 pub(super) fn run<T: Send, R: Send>(
@@ -45,4 +54,18 @@ pub(super) fn run<T: Send, R: Send>(
         }
         results.iter().for_each(done);
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_job_takes_at_most_half_of_the_weight_of_the_others() {
+        for (seconds, expected) in [([0, 1, 3], vec![1.0, 1.75, 3.25]), ([0; 3], vec![2.0; 3])] {
+            let mut weights = vec![2.0; 3];
+            favor_slow(seconds.map(Duration::from_secs).into_iter().zip(&mut weights).collect());
+            assert_eq!(weights, expected);
+        }
+    }
 }

@@ -224,7 +224,8 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
             trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(shares, left()) })
         })
     });
-    let (mut trials, long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);
+    let (mut trials, mut long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);
+    pool::favor_slow(long.iter_mut().map(|(_, trial)| (trial.execution(), &mut trial.weight)).collect());
     let mut search = |trials, end, is_last: bool| {
         round(options, trials, end, record, |trial, share| {
             trial.advance(|trial| match share.max(LEAST_SEARCH) {

@@ -304,9 +304,16 @@ impl<'a> Trial<'a> {
         if let Some((checked, summary)) = self.unrepeated.take().filter(|_| !has_hung) {
             return Ok(Some(self.outcome(Status::Inconclusive, summary, Some(checked.unpack()))));
         }
-        let searched = match searched {
-            Some(searched) if has_hung || has_ended(&searched) => Some(searched),
-            searched => self.detection.ended.take().map(Portable::unpack).or(searched),
+        let searched = match (searched, self.detection.ended.take().map(Portable::unpack)) {
+            (Some(searched), detected) if has_hung || has_ended(&searched) => {
+                // They may be most of a long test's schedules. One that hit a limit would not replay with their habits.
+                let counts = !self.length.is_short() && searched.found.failures.is_empty() && !self.is_over;
+                Some(match detected.filter(|_| counts) {
+                    Some(detected) => joined(detected, searched),
+                    None => searched,
+                })
+            }
+            (searched, detected) => detected.or(searched),
         };
         let Some(searched) = searched else {
             return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));

@@ -50,6 +50,11 @@ impl Trial<'_> {
         }
     }
 
+    /// The time of one of these runs, or what it has taken without coming to an end.
+    pub(in crate::suite) fn execution(&self) -> Duration {
+        self.detection.execution.unwrap_or(self.spent)
+    }
+
     /// Adds the races of a setup's schedules.
     fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
         let task = self.task(setup, time);

@@ -14,6 +14,15 @@ fn expect(sandbox: &Sandbox, name: &str, code: i32, texts: &[&str]) {
 }
 
 #[test]
+fn threads_run_while_an_exit_handler_waits_with_a_time_limit() {
+    let sandbox = built("late_wait.c", &[]);
+    for name in ["sleep", "poll", "semaphore", "join", "condition"] {
+        expect(&sandbox, name, 0, &["TIMING", "across t0's"]);
+    }
+    expect(&sandbox, "clock", 0, &["PASS"]);
+}
+
+#[test]
 fn a_short_stall_is_a_bug_and_a_long_one_names_its_timer() {
     let sandbox = built("timers.c", &[]);
     expect(&sandbox, "brief", 1, &["FAIL", "signal at"]);

@@ -87,7 +87,7 @@ pub(crate) struct Model {
     pub(crate) revoked: u64,
     /// Who is ending the process.
     pub(super) exiting: Option<ThreadId>,
-    /// Whether its exit handlers have polled for other threads. Until then these run only while it blocks.
+    /// Whether its exit handlers have polled for other threads. Until then these run only while it blocks, with or without a time limit.
     pub(super) is_exit_shared: bool,
     /// How many system calls were made that others may see.
     pub(super) calls: u64,

@@ -70,7 +70,8 @@ impl Model {
         }
         self.held_ends |= held && !self.ready.is_empty();
         if self.exiting.is_some() || self.alone.is_some() {
-            self.alone = self.exiting.filter(|&thread| !self.is_exit_shared && self.ready.contains(thread)).map(ThreadSet::one);
+            let runs = |thread| self.ready.contains(thread) && self.due(thread).is_none();
+            self.alone = self.exiting.filter(|&thread| !self.is_exit_shared && runs(thread)).map(ThreadSet::one);
         }
     }
 

@@ -79,7 +79,7 @@ impl Model {
     }
 
     /// When a thread's pending event is due, if that is the end of a sleep or a timeout.
-    fn due(&self, thread: ThreadId) -> Option<Nanoseconds> {
+    pub(super) fn due(&self, thread: ThreadId) -> Option<Nanoseconds> {
         let (entry, kind) = (&self.threads[thread.index()], self.pending[thread.index()]?.kind);
         match entry.request.ask {
             Ask::Sleep { span, .. } if !self.is_interrupted(thread) => Some(Nanoseconds(entry.asked_at.0.saturating_add(span.0))),

@@ -72,6 +72,10 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
     let mut objects = unpack(&relink.archives, &own, temporary.path())?;
     lead_calls(capture, &mut replaced, &mut extra, &mut objects, temporary.path())?;
     let runtime = Runtime::of(objects)?;
+    // A stand-in passes on the program's own call, which has to reach its wrapper.
+    if !runtime.has_stand_ins() {
+        calls::call_past_wrappers(&runtime.objects, &capture.record.arguments)?;
+    }
     let mut line = arguments(capture, replaced, &added(relink, &extra, &runtime));
     let versioned = match (capture.record.output, &relink.hardened) {
         (OutputKind::Shared, _) => BTreeSet::new(),

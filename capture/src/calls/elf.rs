@@ -126,6 +126,14 @@ impl Object {
         symbol
     }
 
+    /// Imports another symbol in the place of one, if it has that.
+    pub(super) fn rename_import(&mut self, old: &str, new: &str) {
+        let found = self.imports().find_map(|(symbol, name)| (name == old).then_some(symbol));
+        if let Some(symbol) = found {
+            self.symbols[symbol].st_name = self.hidden_import(new, elf::STB_GLOBAL).st_name;
+        }
+    }
+
     /// Takes a prefix off the names of the imports that have it.
     pub(super) fn shorten_imports(&mut self, prefix: &str) {
         let length = u32::try_from(prefix.len()).expect("a short prefix");

@@ -4,6 +4,7 @@
 //! works for objects without bitcode. `interpose` defines the few names that shared libraries must reach, and `prune` drops what is then unused
 //! of the runtime. `elf` edits the objects, and `link` does all of this for one link, whose inputs `survey` reads. `bypass` finds the calls on mutexes
 //! that get past the runtime all the same, and `padding` keeps the runtime's data from shifting the program's within cache lines.
+//! `wrappers` is for the other runtimes.
 
 mod bypass;
 mod elf;
@@ -13,6 +14,7 @@ mod padding;
 mod prune;
 mod redirect;
 mod survey;
+mod wrappers;
 
 pub(super) use bypass::bypasses;
 pub use bypass::{Bypass, Route};
@@ -21,3 +23,4 @@ pub use link::with_lock_runtime;
 pub(super) use padding::padding;
 pub(super) use redirect::STAND_IN;
 pub(super) use survey::SANITIZER;
+pub(super) use wrappers::call_past_wrappers;

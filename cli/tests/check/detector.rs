@@ -20,12 +20,17 @@ fn races_are_listed_exactly_where_nothing_orders_the_threads() {
             ("other-pipe", "data race on data"),
             ("readers", "data race on data"),
             ("closes", "data race on a file descriptor"),
-            ("initializes", "in first at handovers.cpp:32"),
-            ("destroys", "in second at handovers.cpp:45"),
-            ("joins-in-base", "in Base::~Base at handovers.cpp:24"),
+            ("closes-set", "data race on a file descriptor"),
+            ("closes-member", "data race on a file descriptor"),
+            ("closes-awaited", "data race on a file descriptor"),
+            ("initializes", "in first at handovers.cpp:35"),
+            ("destroys", "in second at handovers.cpp:51"),
+            ("joins-in-base", "in Base::~Base at handovers.cpp:27"),
         ] {
             sandbox.shell(&format!("atomfix test ./app -- {name}")).has(0, &["PASS", "data race", text]);
         }
+        let said = sandbox.shell("atomfix test ./app -- destructor").has(0, &["data race on data"]);
+        assert!(!said.out.contains("in main::"), "{}", said.out);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -12,7 +13,9 @@
 #define IS(text) !strcmp(name, text)
 static const char *name;
 static std::atomic<bool> is_done;
-static int ends[2], others[2];
+static int ends[2], others[2], events = epoll_create1(0);
+static epoll_event event;
+static pthread_key_t key;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_rwlock_t shared = PTHREAD_RWLOCK_INITIALIZER;
 static pthread_t thread;
@@ -34,6 +37,9 @@ static void first() {
   else if (IS("readers") || IS("writer")) pthread_rwlock_rdlock(&shared), data++, pthread_rwlock_unlock(&shared);
   else if (IS("flock")) flock(ends[0], LOCK_EX), data++, flock(ends[0], LOCK_UN);
   else if (IS("annotated")) data++, AnnotateRWLockReleased(0, 0, ends, 1);
+  else if (IS("closes-set") || IS("closes-member")) epoll_ctl(events, EPOLL_CTL_ADD, ends[1], &event);
+  else if (IS("closes-awaited")) epoll_wait(events, &event, 1, 0);
+  else if (IS("destructor")) pthread_key_create(&key, [](void *) { data++; }), pthread_setspecific(key, &key), is_done = true, pthread_exit(0);
   else if (IS("end") || IS("reopens")) data++, close(ends[1]);
   else data++, write(IS("copy") ? dup(ends[1]) : ends[1], "12345678", 8);
 }
@@ -47,7 +53,9 @@ static void second() {
   else if (IS("writer")) pthread_rwlock_wrlock(&shared), data++, pthread_rwlock_unlock(&shared);
   else if (IS("flock")) flock(ends[0], LOCK_EX), data++;
   else if (IS("annotated")) AnnotateRWLockAcquired(0, 0, ends, 1), data++;
-  else if (IS("closes")) close(ends[1]);
+  else if (IS("closes") || IS("closes-member")) close(ends[1]);
+  else if (IS("closes-set") || IS("closes-awaited")) close(events);
+  else if (IS("destructor")) data++;
   else if (IS("reopens")) close(open("/dev/null", O_RDONLY));
   else if (IS("poll")) poll(&ready, 1, -1), data++;
   else read(IS("other-pipe") ? others[0] : ends[0], bytes, 8), data++;

@@ -19,7 +19,7 @@ use crate::gate::ask::Ask;
 pub(crate) fn end_thread(engine: &Engine, result: *mut c_void) -> ! {
     engine.with_current(|fiber| fiber.result.set(result));
     run_destructors(engine);
-    crate::engine::points::keys::destroy_values();
+    crate::engine::points::keys::destroy_values(|| engine.note_empty_stack());
     let me = engine.current();
     let left = engine.model.borrow().objects.left_by(me);
     for lock in left {
@@ -44,6 +44,7 @@ pub(crate) fn end_process(engine: &Engine, status: i32) -> ! {
 
 /// In a fiber: the process ends with this status, after what `exit` runs.
 fn finish(engine: &Engine, status: i32) -> ! {
+    engine.note_empty_stack();
     crate::engine::points::exit_handlers::run_exit_handlers(engine, status);
     engine.leave_for_good(Stop::Exited(status))
 }
@@ -95,6 +96,7 @@ pub(crate) fn crash(Caught { thread, site, signal, address, .. }: Caught) -> Fai
 /// Runs the destructors of the thread's variables, the newest first.
 fn run_destructors(engine: &Engine) {
     while let Some(destructor) = engine.with_current(|fiber| fiber.destructors.borrow_mut().pop()) {
+        engine.note_empty_stack();
         (destructor.function)(destructor.object);
     }
 }

@@ -18,8 +18,8 @@ static DESTRUCTORS: [AtomicUsize; KEYS] = [const { AtomicUsize::new(0) }; KEYS];
 /// Keys from here on have no destructor.
 static END: AtomicUsize = AtomicUsize::new(0);
 
-/// In a fiber that ends: runs the destructors of its values.
-pub(crate) fn destroy_values() {
+/// In a fiber that ends: runs the destructors of its values, each after `before`.
+pub(crate) fn destroy_values(before: impl Fn()) {
     for _ in 0..ROUNDS {
         let mut any = false;
         for (key, destructor) in (0..).zip(&DESTRUCTORS).take(END.load(Relaxed)) {
@@ -37,6 +37,7 @@ pub(crate) fn destroy_values() {
             unsafe { libc::pthread_setspecific(key, core::ptr::null()) };
             // SAFETY: stored from this very type.
             let function = unsafe { core::mem::transmute::<usize, Function>(function) };
+            before();
             function(value);
         }
         if !any {

@@ -158,6 +158,11 @@ impl Engine {
         self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.start(thread));
     }
 
+    /// In a fiber: what runs next is called by none of the program's functions.
+    pub(crate) fn note_empty_stack(&self) {
+        self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.start(self.current()));
+    }
+
     /// In a fiber: it makes a call.
     pub(crate) fn note_call(&self, site: SiteKey) {
         self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.call(self.current(), site));

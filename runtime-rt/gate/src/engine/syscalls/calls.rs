@@ -10,11 +10,10 @@ use explorer::target::page::Note;
 use model::cause::Cause;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
-use model::pair::Rw;
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{entropy, fault_actions, futexes, handovers, origins, process_id, seen, thread_names, undone};
+use super::{entropy, fault_actions, futexes, handovers, origins, process_id, refusals, seen, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -28,9 +27,6 @@ use crate::sys::call::{Errno, descriptor, process, word};
 use crate::sys::ipc::{self, Kind};
 use crate::sys::poll::{self, Waiting, is_nonblocking, set_waiting};
 use crate::sys::trap::Saved;
-
-/// Stands for all `epoll` sets. An event carries a pointer from the thread that has registered it, so the wait comes after that call.
-const EPOLL: u64 = 0xffff_fe00_0000_0000;
 
 /// What the landing calls: makes the call that the fiber wanted.
 pub(crate) extern "C" fn on_fiber(saved: &mut Saved) {
@@ -71,11 +67,6 @@ impl Caller<'_> {
 
     /// As `kernel`, but what is written is not handed to another thread.
     fn unordered(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
-        match number {
-            libc::SYS_epoll_ctl => self.engine.note_order(EPOLL, Rw::Write),
-            libc::SYS_epoll_wait | libc::SYS_epoll_pwait | libc::SYS_epoll_pwait2 => self.engine.note_order(EPOLL, Rw::Read),
-            _ => {}
-        }
         self.engine.suspend();
         unseen::before(self.engine, number, &arguments);
         undone::before(self.engine, number, &arguments);
@@ -315,12 +306,12 @@ fn transfer(
     (pieces, flags): (Pieces, usize),
     late: Late,
 ) -> Result<usize, Errno> {
-    let returns_at_once = flags & word(libc::MSG_DONTWAIT) != 0 || caller.asking(|| is_nonblocking(descriptor));
-    if returns_at_once {
+    let awaited = Readiness::Descriptor { descriptor, events };
+    let returns_at_once = || is_nonblocking(descriptor) || refusals::is_refused(caller.engine, number, arguments, awaited);
+    if flags & word(libc::MSG_DONTWAIT) != 0 || caller.asking(returns_at_once) {
         caller.wait(Readiness::Always, Until::Forever);
         return caller.kernel(number, arguments);
     }
-    let awaited = Readiness::Descriptor { descriptor, events };
     let (mut done, mut ready) = (0, awaited);
     let so_far = |done, error| if done == 0 { Err(error) } else { Ok(done) };
     loop {
@@ -360,12 +351,13 @@ fn several(caller: &Caller<'_>, number: libc::c_long, mut arguments: [usize; 6],
         Some(Nanoseconds(0)) => Until::Deadline(Nanoseconds(0)),
         Some(span) => Until::Deadline(later(caller.engine, span)),
     };
-    let ready = if span == Some(Nanoseconds(0)) { Readiness::Always } else { ready };
     let mut zero = NEVER;
     arguments[at] = match limit {
         Limit::Milliseconds(_) => 0,
         Limit::Pointer(..) => zero.as_mut_ptr().expose_provenance(),
     };
+    let returns_at_once = span == Some(Nanoseconds(0)) || caller.asking(|| refusals::is_refused(caller.engine, number, arguments, ready));
+    let ready = if returns_at_once { Readiness::Always } else { ready };
     loop {
         match caller.wait(ready, until) {
             libc::ETIMEDOUT => control::note(Note::BoundedTimeouts),

@@ -13,11 +13,23 @@ use crate::engine::state::tracing::channels::Channel;
 use crate::sys::call::{Errno, descriptor};
 use crate::sys::poll;
 
+/// Stands for all `epoll` sets. An event carries a pointer from the thread that has registered it, so the wait comes after that call.
+const EPOLL: u64 = 0xffff_fe00_0000_0000;
+
 /// In a fiber, after a call. `site` is that of the program's call which made it, if that is known.
 pub(super) fn note(engine: &Engine, number: c_long, arguments: &[usize; 6], result: Result<usize, Errno>, site: Option<SiteKey>) {
-    if engine.races.clocks.borrow().is_none() {
-        return;
+    if engine.races.clocks.borrow().is_some() {
+        tell_detector(engine, number, arguments, result, site);
     }
+    // The memory model needs this order too.
+    if number == libc::SYS_epoll_ctl {
+        engine.note_order(EPOLL, Rw::Write);
+    } else if EPOLL_WAITS.contains(&number) {
+        engine.note_order(EPOLL, Rw::Read);
+    }
+}
+
+fn tell_detector(engine: &Engine, number: c_long, arguments: &[usize; 6], result: Result<usize, Errno>, site: Option<SiteKey>) {
     let (channels, first) = (&engine.races.channels, descriptor(arguments[0]));
     let order = |descriptor: i32, rw: Rw| engine.note_order(channels.borrow().of(descriptor).0, rw);
     let access = |descriptor: i32, rw: Rw| {
@@ -27,6 +39,7 @@ pub(super) fn note(engine: &Engine, number: c_long, arguments: &[usize; 6], resu
         site.into_iter().for_each(|site| engine.note_descriptor(descriptor, rw, site));
     };
     let copy = |to: usize| {
+        access(first, Rw::Read);
         let channel = channels.borrow().of(first);
         channels.borrow_mut().attach(descriptor(to), channel);
     };
@@ -41,6 +54,8 @@ pub(super) fn note(engine: &Engine, number: c_long, arguments: &[usize; 6], resu
                 order(first, Rw::Read);
             }
         }
+        _ if USES.contains(&number) || EPOLL_WAITS.contains(&number) => access(first, Rw::Read),
+        (libc::SYS_epoll_ctl, _) => [first, descriptor(arguments[2])].into_iter().for_each(|used| access(used, Rw::Read)),
         (libc::SYS_close, _) if first >= 0 => {
             access(first, Rw::Write);
             // The other end sees that, but a file has none.
@@ -79,7 +94,12 @@ fn synchronizes(number: c_long, arguments: &[usize; 6]) -> bool {
         || (number == libc::SYS_fcntl && matches!(descriptor(arguments[1]), libc::F_OFD_SETLK | libc::F_OFD_SETLKW))
 }
 
-/// The calls that send through their first argument.
+pub(super) const EPOLL_WAITS: &[c_long] = &[libc::SYS_epoll_wait, libc::SYS_epoll_pwait, libc::SYS_epoll_pwait2];
+
+/// The calls that use their first argument, and hand nothing over.
+const USES: &[c_long] = &[libc::SYS_bind, libc::SYS_listen];
+
+/// Those that send through it.
 const SENDS: &[c_long] = &[
     libc::SYS_write,
     libc::SYS_writev,

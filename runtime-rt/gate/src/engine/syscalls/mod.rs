@@ -10,6 +10,7 @@ mod handovers;
 mod origins;
 pub(crate) mod outside;
 pub(crate) mod process_id;
+mod refusals;
 pub(crate) mod seen;
 mod shapes;
 pub(crate) mod thread_names;

@@ -23,6 +23,26 @@ fn threads_run_while_an_exit_handler_waits_with_a_time_limit() {
 }
 
 #[test]
+fn a_call_that_the_kernel_refuses_does_not_wait() {
+    expect(&built("refused.c", &[]), "", 0, &["PASS"]);
+}
+
+#[test]
+fn the_wrappers_of_a_test_get_no_call_of_the_runtime() {
+    for flag in ["-Wl,--wrap=strlen", "-Wl,-wrap,strlen"] {
+        let sandbox = built("wrapped.c", &[flag]);
+        expect(&sandbox, "", 0, &["PASS"]);
+        sandbox.shell("atomfix profile ./app --runs 2").has(0, &["2 runs passed"]);
+    }
+}
+
+#[test]
+fn a_test_that_the_detector_has_not_seen_to_its_end_says_so() {
+    let sandbox = built("outlasts.c", &[]);
+    sandbox.shell("atomfix test ./app --timeout 10").has(0, &["TIMING", "; races were sought only in its beginning"]);
+}
+
+#[test]
 fn a_short_stall_is_a_bug_and_a_long_one_names_its_timer() {
     let sandbox = built("timers.c", &[]);
     expect(&sandbox, "brief", 1, &["FAIL", "signal at"]);

@@ -64,12 +64,12 @@ pub fn readable(text: &str) -> String {
     named.split_inclusive(' ').map(direct).collect()
 }
 
-/// A path without its steps into a folder and back.
+/// A path without its steps into a folder and back. Other text may stand before it, as in `flag@../a.c`.
 fn direct(path: &str) -> String {
     let mut kept: Vec<&str> = Vec::new();
     for part in path.split('/') {
         match kept.last() {
-            Some(&last) if part == ".." && !matches!(last, "" | "." | "..") => {
+            Some(&last) if part == ".." && !last.is_empty() && !last.ends_with('.') => {
                 kept.pop();
             }
             _ => kept.push(part),
@@ -224,6 +224,8 @@ mod tests {
             ("_ZN4PairIilE4makeEv", "Pair<int, long>::make"),
             ("_ZNSt6vectorI10LongEnoughSaIS0_EE9push_backEOS0_", "std::vector<…>::push_back"),
             ("_ZN1n4PoolIiE3runIiQsr3stdE8integralITL0__EEEvT_", "n::Pool<int>::run"),
+            ("flag@../../a/b.c (../../a/c/../b.c:3)", "flag@../../a/b.c (../../a/b.c:3)"),
+            ("/ci/job@2/../a(1)/../b.c", "/ci/b.c"),
             ("_ZlsRSo4Item", "operator<<"),
             (
                 "/usr/lib/gcc/12/../../../include/c++/12/deque:9 (_ZN1a1bEv) .. ../here/c.c:1",

@@ -25,7 +25,9 @@ pub(super) struct Detection {
     pub(super) aims: Aims,
     /// Its runs, if one came to its end. They count in a long test, and if no search has time for that.
     pub(super) ended: Option<Portable<Explored>>,
-    /// How long one of those took.
+    /// Whether it has run at all.
+    has_run: bool,
+    /// How long one run took.
     pub(super) execution: Option<Duration>,
 }
 
@@ -34,7 +36,7 @@ impl Detection {
     pub(super) fn add(&mut self, task: &Task<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
         races::add(&mut self.races, task, explored, &self.suppressions, sources)?;
         self.warnings.add(task, explored, &self.suppressions, sources)?;
-        self.aims = Aims::of(explored);
+        (self.aims, self.has_run) = (Aims::of(explored), true);
         Ok(())
     }
 
@@ -48,6 +50,11 @@ impl Detection {
             }
             (self.execution, self.ended) = (Some(self.aims.execution), Some(explored.into()));
         }
+    }
+
+    /// Whether it has run, but never to the end of the test.
+    pub(super) fn is_partial(&self) -> bool {
+        self.has_run && self.execution.is_none()
     }
 
     /// How many runs are known to end within this time.

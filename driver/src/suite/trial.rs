@@ -417,10 +417,11 @@ impl<'a> Trial<'a> {
     }
 
     fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
+        let is_partial = matches!(status, Status::Passed | Status::Timing) && self.detection.is_partial() && !self.seeks_races;
         Outcome {
             name: self.case.name.clone(),
             status,
-            summary: readable(summary.as_ref()),
+            summary: readable(summary.as_ref()) + if is_partial { "; races were sought only in its beginning" } else { "" },
             time: self.spent,
             checked,
             races: self.detection.races.clone(),

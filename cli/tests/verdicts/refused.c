@@ -18,6 +18,7 @@ static void *work(void *unused) {
   FAILS(write(ends[0], &byte, 1), EBADF);
   FAILS(recv(ends[0], &byte, 1, 0), ENOTSOCK);
   FAILS(accept(sockets[0], 0, 0), EINVAL);
+  FAILS(accept(socket(AF_INET, SOCK_DGRAM, 0), 0, 0), EOPNOTSUPP);
   FAILS(read(eventfd(0, 0), &byte, 1), EINVAL);
   FAILS(epoll_wait(-1, &event, 1, -1), EBADF);
   FAILS(epoll_wait(ends[0], &event, 1, -1), EINVAL);

@@ -3,11 +3,11 @@
 //! Only the kernel knows all reasons. So it gets the call without its buffer, which can move no data.
 
 use super::handovers::EPOLL_WAITS;
-use super::origins;
+use super::outside::{Origin, origin};
 use crate::engine::runtime::instance::Engine;
 use crate::gate::readiness::Readiness;
 use crate::sys::call::{Errno, system_call};
-use crate::sys::poll::{Waiting, set_waiting};
+use crate::sys::poll::{Waiting, set_waiting, socket_option};
 
 /// Whether a call on a blocking descriptor is one of these. A wait for events must have a time limit of zero.
 pub(super) fn is_refused(engine: &Engine, number: libc::c_long, mut arguments: [usize; 6], awaited: Readiness) -> bool {
@@ -16,12 +16,19 @@ pub(super) fn is_refused(engine: &Engine, number: libc::c_long, mut arguments: [
     if descriptor < 0 || (number == libc::SYS_read && is_empty) {
         return true;
     }
-    // An empty message needs no buffer, and what comes from outside may arrive just now.
-    let needs_no_buffer = number == libc::SYS_sendfile || (events == libc::POLLOUT && is_empty);
-    if needs_no_buffer || origins::is_outside(engine, awaited) || engine.model.borrow().polled.holds(awaited) {
+    if engine.model.borrow().polled.holds(awaited) {
         return false;
     }
     let has_limit = EPOLL_WAITS.contains(&number);
+    // What comes from outside may arrive just now, and the kernel would drop it. It keeps an event that it cannot deliver.
+    if !has_limit && origin(descriptor) != Origin::Inside {
+        let listens = socket_option(descriptor, libc::SO_ACCEPTCONN) == Some(1);
+        return listens != matches!(number, libc::SYS_accept | libc::SYS_accept4);
+    }
+    // These need no buffer to send something.
+    if number == libc::SYS_sendfile || (events == libc::POLLOUT && is_empty) {
+        return false;
+    }
     let let_wait = |waiting| (!has_limit).then(|| set_waiting(descriptor, waiting));
     arguments[1] = 0;
     let_wait(Waiting::Never);

@@ -25,3 +25,15 @@ fn a_hang_in_some_schedules_makes_a_suite_inconclusive_though_another_test_passe
     sandbox.shell("atomfix test . --step-timeout 1 --timeout 30 --json out.json").has(4, &["an execution took no step"]);
     assert_eq!(statuses(&sandbox), ["joins passed", "stalls inconclusive"]);
 }
+
+#[test]
+fn a_run_of_the_race_detector_that_hung_is_no_schedule_that_ended() {
+    let sandbox = compiled(
+        "#include <pthread.h>
+static void *work(void *unused) { for (volatile long n = 0;; n++) {} }
+int main(void) { pthread_t thread; pthread_create(&thread, 0, work, 0); pthread_join(thread, 0); }
+",
+    );
+    let said = sandbox.shell("atomfix test ./app --timeout 4").has(4, &["INCONCLUSIVE"]);
+    assert!(!said.out.contains("1 schedule ended"), "{}", said.out);
+}

@@ -58,17 +58,21 @@ impl Trial<'_> {
     /// Adds the races of a setup's schedules.
     fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
         let task = self.task(setup, time);
-        let mut explored =
-            exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })?;
+        let step = task.limits.step.min(time.max(LEAST_RUN));
+        let mut explored = exploration::run(&Task { limits: Limits { step, ..task.limits }, ..task })?;
         if self.learn(&explored) {
             return Ok(None);
         }
         self.detection.add(&self.confirming(setup, time), &mut explored, &self.sources())?;
+        explored.counts.cut = exploration::cut(&explored);
         explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
         if fails(&explored) {
             return self.judge(explored, Origin::Search(self.first), time);
         }
-        self.detection.keep(explored);
+        // Within a shorter limit than the user's, a slow execution looks hung.
+        if step == task.limits.step || !explored.has_hung() {
+            self.detection.keep(explored);
+        }
         Ok(None)
     }
 

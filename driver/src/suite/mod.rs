@@ -8,11 +8,11 @@ mod discovery;
 mod fixtures;
 mod program;
 mod searches;
-mod stored;
 mod suppressions;
 
 mod doubts;
 mod races;
+mod stored;
 
 mod aims;
 mod inversions;

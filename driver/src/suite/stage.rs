@@ -1,7 +1,7 @@
 //! A suite from start to end: find its tests, build their programs, run each once, and those with threads under the race detector. Then
 //! search them in two rounds.
 //!
-//! The first round gives every test the same share of half the time. The second divides the rest among those that are not finished, by the
+//! The first round gives every test the same share of at least half the time. The second divides the rest among those that are not finished, by the
 //! chance that a further schedule is a new one. A test with long executions takes both its shares in the second round.
 
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ use crate::project::captured::refuse_unwritable;
 const PROBE_PART: u32 = 4;
 /// The race detector's part of a short test's time, unless races fail the run. Otherwise it gets half.
 const DETECTOR_PART: u32 = 5;
-/// A search for less time would be over before its process has started.
+/// A run that gets less time may be over before its process has started.
 const LEAST_SEARCH: Duration = Duration::from_millis(200);
 /// A longer limit is as good as none, and may not fit the clock.
 const MOST_TIME: Duration = Duration::from_secs(1 << 32);
@@ -226,23 +226,35 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     });
     let (mut trials, mut long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);
     pool::favor_slow(long.iter_mut().map(|(_, trial)| (trial.execution(), &mut trial.weight)).collect());
-    let mut search = |trials, end, is_last: bool| {
-        round(options, trials, end, record, |trial, share| {
-            trial.advance(|trial| match share.max(LEAST_SEARCH) {
-                _ if left().is_zero() => Ok(None),
-                time if is_last => trial.search_last(time, is_divided.into()),
-                time => trial.search_first(time),
-            })
-        })
-    };
+    let for_short = left().mul_f64(trials.len() as f64 / (trials.len() + long.len()).max(1) as f64);
+    let turn_of_long = Instant::now() + for_short;
     if is_divided {
-        let part = trials.len() as f64 / (trials.len() + long.len()).max(1) as f64;
-        trials = search(trials, Instant::now() + left().mul_f64(part / 2.0), false);
+        let end = Instant::now() + first_round(for_short, trials.len(), options.jobs);
+        trials = round(options, trials, end, record, |trial, share| {
+            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) })
+        });
     }
     // They come last, since an execution that is under way can overrun a share.
     trials.extend(long);
-    let trials = search(trials, deadline, true);
+    let trials = round(options, trials, deadline, record, |trial, share| {
+        trial.advance(|trial| match is_divided && trial.length.is_short() {
+            _ if left().is_zero() => Ok(None),
+            true if until(turn_of_long).is_zero() => Ok(None),
+            true => trial.search_last(share.max(LEAST_SEARCH), 1),
+            false => trial.search_last(share.max(least_first(trial)), is_divided.into()),
+        })
+    });
     round(options, trials, deadline, record, |trial, _| trial.advance(Trial::finish));
+}
+
+/// The first round's part of the short tests' time. If that is scarce, one search for each test comes before a second for any.
+fn first_round(time: Duration, tests: usize, jobs: usize) -> Duration {
+    LEAST_SEARCH.mul_f64(tests as f64 / jobs.max(1) as f64).clamp(time / 2, time)
+}
+
+/// The least time for a test's first search. What it gets beyond its share is missing for the tests after it.
+fn least_first(trial: &Trial<'_>) -> Duration {
+    trial.first_run.min(LEAST_SEARCH)
 }
 
 /// Gives each test its share of the time up to `end`. Returns those that have no verdict yet.
@@ -270,4 +282,16 @@ fn round<'a>(
     );
     open.sort_by_key(|(index, _)| *index);
     open
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_short_tests_take_no_time_from_the_long_ones() {
+        for (tests, jobs, seconds) in [(3, 1, 5), (40, 1, 8), (80, 2, 8), (1000, 1, 10)] {
+            assert_eq!(first_round(Duration::from_secs(10), tests, jobs), Duration::from_secs(seconds));
+        }
+    }
 }

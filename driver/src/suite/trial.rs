@@ -45,6 +45,8 @@ pub(super) struct Trial<'a> {
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
     first: First,
+    /// How long that run took, with the start of its process.
+    pub(super) first_run: Duration,
     /// The most threads of any of its runs. Searches prepare as many, and need not start over for more.
     threads: u64,
     pub(super) length: Length,
@@ -88,6 +90,7 @@ impl<'a> Trial<'a> {
             spent: Duration::ZERO,
             end: None,
             first: First::DidNotPass,
+            first_run: Duration::ZERO,
             threads: 0,
             length: Length::Short,
             searched: None,
@@ -133,6 +136,7 @@ impl<'a> Trial<'a> {
             // It sits out the first round.
             (self.length, self.weight) = (Length::Unknown, 2.0);
         }
+        self.first_run = run.time;
         self.learn(&run);
         let has = |note: Note| run.notes & note.bit() != 0;
         let (status, why) = match first {

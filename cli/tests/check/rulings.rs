@@ -23,6 +23,16 @@ fn threads_run_while_an_exit_handler_waits_with_a_time_limit() {
 }
 
 #[test]
+fn an_alarm_fires_on_time_in_the_initial_thread() {
+    let sandbox = built("sigalrm.c", &[]);
+    for name in ["sleeps", "pauses", "polls", "computes", "watchdog"] {
+        sandbox.shell(&format!("atomfix check ./app --strategy random --max-schedules 300 -- {name}")).has(0, &["no failure found"]);
+    }
+    sandbox.shell("atomfix test ./app --timeout 10 -- computes").has(0, &["PASS"]);
+    expect(&sandbox, "loses", 1, &["FAIL", "assert at sigalrm.c:42"]);
+}
+
+#[test]
 fn a_call_that_the_kernel_refuses_does_not_wait() {
     expect(&built("refused.c", &[]), "", 0, &["PASS"]);
 }

@@ -44,7 +44,7 @@
 // case spin-after-join: 2
 // case alarm: 1 4
 // covers alarm: what is seen
-// note alarm: an alarm fires only when all threads are blocked
+// note alarm: no thread is stalled to let an alarm fire earlier
 // case ticks: 3
 // covers ticks: what is seen
 // case alarm-waited: 14

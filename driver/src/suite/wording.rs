@@ -1,7 +1,6 @@
 //! The status of a test and its line, from the judge's rulings.
 
 use explorer::target::found::FoundFailure;
-use explorer::target::page::Note;
 use model::report::FailureKind;
 
 use super::outcome::Status;
@@ -79,12 +78,7 @@ pub(super) fn search(
         (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => format!("an execution goes on and on; {schedules} ended"),
         (Verdict::Hung, _) if ended > 0 => format!("an execution took no step within its time limit; {schedules} ended"),
         (Verdict::NoResult, Length::Beyond(steps)) if cut > 0 => {
-            let has_alarm = checked.explored.notes & Note::Alarms.bit() != 0;
-            let unless = if has_alarm { ", unless it runs until its alarm, which fires only when all threads wait" } else { "" };
-            format!(
-                "an execution has over {steps} steps; no failure in the beginnings of {}; raise --timeout{unless}",
-                counted(cut, "schedule")
-            )
+            format!("an execution has over {steps} steps; no failure in the beginnings of {}; raise --timeout", counted(cut, "schedule"))
         }
         _ => limit.unwrap_or(unfinished),
     };

@@ -267,7 +267,7 @@ pub const NOTES: &[(Note, &str)] = &[
     ),
     (
         Note::Alarms,
-        "the program sets timers that send signals; an alarm fires only when all threads are blocked, and other timers never fire",
+        "the program sets timers that send signals; no thread is stalled to let an alarm fire earlier, and other timers never fire",
     ),
     (
         Note::MemoryTwice,

@@ -6,8 +6,8 @@ use core::ffi::c_void;
 use explorer::target::page::{Note, Phase, Word};
 
 use crate::engine::drivers::exec;
+use crate::engine::execution::fibers::unwound;
 use crate::engine::execution::lenders;
-use crate::engine::execution::run::unwound;
 use crate::engine::host::control;
 use crate::engine::host::descriptors::{PAGE, close_descriptors};
 use crate::engine::host::real::real;

@@ -81,6 +81,8 @@ pub(crate) struct Model {
     pub(super) unjoined: u32,
     /// Signals that the process was sent and no thread has taken, as a set of bits.
     pub(super) for_all: u64,
+    /// Those of them that the initial thread is to take, unless it blocks them or ends.
+    pub(super) for_initial: u64,
     /// How often time was made to pass because nobody could go on.
     leaps: u32,
     /// How many injected holds were taken from threads.
@@ -111,7 +113,7 @@ impl Model {
         self.changes = 0;
         self.living = 0;
         self.unjoined = 0;
-        self.for_all = 0;
+        (self.for_all, self.for_initial) = (0, 0);
         (self.exiting, self.is_exit_shared) = (None, false);
         self.calls = 0;
         self.open_to_outside = false;
@@ -140,7 +142,7 @@ impl Model {
             end: NOWHERE,
             called: NOWHERE,
             signals: 0,
-            for_all: self.for_all,
+            for_all: self.for_all & !self.for_initial,
             blocked: 0,
             cancelled: false,
             cancellation: Cancellation::Enabled,

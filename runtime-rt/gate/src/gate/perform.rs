@@ -162,6 +162,7 @@ impl Model {
                 self.holds.end_all(thread);
                 self.threads[thread.index()].life = Life::Ended;
                 self.pending[thread.index()] = None;
+                self.redirect_signals();
                 self.ready.remove(thread);
                 self.dependent.remove(thread);
                 self.living -= 1;

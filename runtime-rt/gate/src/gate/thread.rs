@@ -113,7 +113,7 @@ pub(crate) struct Thread {
     pub(crate) called: Range,
     /// Signals that it was sent and has not taken, as a set of bits: signal 1 is bit 0.
     pub(crate) signals: u64,
-    /// Signals that the process was sent and no thread has taken, likewise: the same for all threads.
+    /// Signals that the process was sent and that it may take, likewise.
     pub(super) for_all: u64,
     /// Signals that it blocks, likewise.
     pub(crate) blocked: u64,

@@ -73,13 +73,18 @@ impl Model {
         self.pace != Pace::Free
     }
 
+    /// Whether no thread is stalled for long, so that the clock shows what a real one would.
+    pub(crate) fn has_true_clock(&self) -> bool {
+        matches!(self.pace, Pace::Real { .. } | Pace::Timely)
+    }
+
     /// For how long a thread's timer was set, if its pending event is the end of one.
     pub(crate) fn span_of_timer(&self, thread: ThreadId) -> Option<Nanoseconds> {
         self.due(thread).map(|due| Nanoseconds(due.0.saturating_sub(self.threads[thread.index()].asked_at.0)))
     }
 
     /// When a thread's pending event is due, if that is the end of a sleep or a timeout.
-    pub(super) fn due(&self, thread: ThreadId) -> Option<Nanoseconds> {
+    pub(crate) fn due(&self, thread: ThreadId) -> Option<Nanoseconds> {
         let (entry, kind) = (&self.threads[thread.index()], self.pending[thread.index()]?.kind);
         match entry.request.ask {
             Ask::Sleep { span, .. } if !self.is_interrupted(thread) => Some(Nanoseconds(entry.asked_at.0.saturating_add(span.0))),

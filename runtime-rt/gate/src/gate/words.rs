@@ -57,9 +57,23 @@ impl Model {
         Some(signal)
     }
 
-    /// The process is sent a signal from outside of its threads.
+    /// The process is sent a signal from outside of its threads. Linux gives it to the initial thread if it can.
     pub(crate) fn send_to_all(&mut self, signal: i32) {
+        self.for_initial |= bit(signal);
         self.set_for_all(self.for_all | bit(signal));
+    }
+
+    /// Sets a thread's signal mask.
+    pub(crate) fn block_signals(&mut self, thread: ThreadId, signals: u64) {
+        self.threads[thread.index()].blocked = signals;
+        self.redirect_signals();
+    }
+
+    /// Offers other threads the signals that the initial one can no longer take.
+    pub(super) fn redirect_signals(&mut self) {
+        if self.for_initial != 0 {
+            self.set_for_all(self.for_all);
+        }
     }
 
     /// Whether a thread waits for this signal.
@@ -71,8 +85,9 @@ impl Model {
     /// Signals that the process was sent and nobody has taken. Who was about to see to one may find it gone.
     pub(super) fn set_for_all(&mut self, signals: u64) {
         self.for_all = signals;
-        for thread in &mut self.threads {
-            thread.for_all = signals;
+        self.for_initial &= if self.threads[0].life == Life::Alive { signals & !self.threads[0].blocked } else { 0 };
+        for (index, thread) in self.threads.iter_mut().enumerate() {
+            thread.for_all = if index == 0 { signals } else { signals & !self.for_initial };
         }
         for thread in (0..self.threads.len()).map(ThreadId::new) {
             if self.threads[thread.index()].life == Life::Alive && self.dependent.contains(thread) {

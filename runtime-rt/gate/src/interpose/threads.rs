@@ -13,8 +13,8 @@ use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::{deadline, export, storage, store};
+use crate::engine::execution::fibers::{equip, make_room};
 use crate::engine::execution::lenders::CREATE;
-use crate::engine::execution::run::{equip, make_room};
 use crate::engine::host::control;
 use crate::engine::host::real::real;
 use crate::engine::points::interrupts::{self, EXIT};

@@ -10,7 +10,7 @@ use core::sync::atomic::{AtomicU32, AtomicUsize};
 
 use explorer::target::setup::parked;
 
-use super::run::unwound;
+use super::fibers::unwound;
 use crate::engine::host::real::real;
 use crate::engine::runtime::heap;
 use crate::engine::state::fiber::{EXTRA, Lender};

@@ -1,5 +1,6 @@
 //! Runs one execution, on stacks and TLS blocks borrowed from parked threads.
 
+pub(crate) mod fibers;
 pub(crate) mod lenders;
 pub(crate) mod prefix;
 mod repeat;

@@ -1,40 +1,36 @@
 //! One execution: the strategy says who goes on, the model performs the event, the fiber runs on to its next one.
 
 use alloc::boxed::Box;
-use core::ffi::c_void;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
 use explorer::target::page::{LISTS_TIMERS, Note, Word, woken};
-use explorer::threads::MAX_THREADS;
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;
 use model::trace::Record;
 
+use super::fibers::add_fiber;
 use super::reviews::{at_rest, end_timer, review};
-use super::{prefix, repeat, reuse};
+use super::{prefix, repeat};
 use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early, panic};
 use crate::engine::liveness::{endless, several, stuck_tasks};
-use crate::engine::points::endings::{by_status, end_process, end_thread};
+use crate::engine::points::endings::by_status;
 use crate::engine::points::{coarse, quick};
 use crate::engine::runtime::habits;
-use crate::engine::runtime::instance::{Engine, Stop, running};
-use crate::engine::state::fiber::{Fiber, Routine};
+use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::{Recorded, ends_timer};
 use crate::engine::state::rounds::{Digest, is_sign};
 use crate::engine::state::tracing::follower::Follower;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
-use crate::engine::time::{stalls, timers};
-use crate::engine::traps::child;
+use crate::engine::time::{alarm, stalls, timers};
 use crate::gate::compare::word;
+use crate::gate::model::Model;
 use crate::gate::thread::Life;
 use crate::gate::timely::Pace;
-use crate::sys::switch::{StackPointer, prepare};
-use crate::sys::unwind;
 
 /// How an execution ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,8 +140,17 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         review(engine, &model, &mut recorder, limit)?;
     }
     let at = recorder.steps.len();
-    let timely = model.is_timely().then(|| model.timely_enabled());
-    let enabled = timely.as_ref().map_or_else(|| model.found_enabled(), |(enabled, _)| enabled);
+    let mut timely = model.is_timely().then(|| model.timely_enabled());
+    let mut earlier = None;
+    if alarm::is_counting(engine) {
+        earlier = Some(alarm::earlier(engine, &model, &timely.map_or(*model.found_enabled(), |(enabled, _)| enabled), current));
+        if earlier.take_if(|earlier| earlier.is_empty()).is_some() {
+            ring_alarm(engine, &mut model)?;
+            model.find_enabled();
+            timely = model.is_timely().then(|| model.timely_enabled());
+        }
+    }
+    let enabled = earlier.as_ref().or(timely.as_ref().map(|(enabled, _)| enabled)).unwrap_or_else(|| model.found_enabled());
     let point = Point { current, enabled, pending: &model.pending };
     let thread = match strategy.choose(&point) {
         Choice::Run(thread) if point.enabled.contains(thread) => thread,
@@ -259,6 +264,10 @@ fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId
         engine.liveness.rounds.disturb();
         return None;
     }
+    if round.is_fair && alarm::ends_wait(engine) {
+        engine.liveness.rounds.disturb();
+        return ring_alarm(engine, &mut engine.model.borrow_mut()).err();
+    }
     if several::go_round(engine, &round) {
         if engine.liveness.rounds.ignores_library() {
             return None;
@@ -336,12 +345,8 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
     if revoke_for_one(engine, strategy, &kept) {
         return Ok(());
     }
-    if timers::is_awaited(engine) {
-        if !(habits::learn(engine, Habit::Interrupts) & habits::learn(engine, Habit::SignalsForAll)) {
-            return Err(Box::new(Ended::Learnt));
-        }
-        timers::ring(engine);
-        return Ok(());
+    if alarm::ends_wait(engine) {
+        return ring_alarm(engine, &mut engine.model.borrow_mut());
     }
     if engine.model.borrow_mut().release_held_event() {
         return Ok(());
@@ -367,6 +372,16 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
         return Ok(());
     }
     Err(Box::new(Ended::Failed(stuck_tasks::with_tasks(failed, &engine.model.borrow(), &mut engine.tasks.borrow_mut()))))
+}
+
+/// Fires the alarm, unless the search has to restart with scheduling points for signals.
+#[cold]
+fn ring_alarm(engine: &Engine, model: &mut Model) -> Result<(), Box<Ended>> {
+    if !(habits::learn(engine, Habit::Interrupts) & habits::learn(engine, Habit::SignalsForAll)) {
+        return Err(Box::new(Ended::Learnt));
+    }
+    alarm::ring(engine, model);
+    Ok(())
 }
 
 /// All threads have ended, so the process ends as by `exit`: the initial thread lives on to run what that runs. The C library has the last
@@ -415,81 +430,4 @@ fn state(engine: &Engine, digest: &mut Digest) {
     for fiber in engine.execution.fibers.borrow().iter() {
         fiber.stood.get().hash(digest);
     }
-}
-
-/// In a fiber that is about to create a thread: ends the prefix, and the execution if that would be one too many.
-pub(crate) fn make_room(engine: &Engine) {
-    prefix::end(engine);
-    if engine.model.borrow().expected(engine.current()) >= MAX_THREADS {
-        control::note(Note::TooManyThreads);
-        let message = alloc::format!("the execution creates more than the {MAX_THREADS} threads that can be explored");
-        let failed = Failed::new(FailureKind::StepLimit, Some(engine.current()), None, &message);
-        engine.leave_for_good(Stop::Failed(failed));
-    }
-}
-
-/// In a fiber that has created a thread, in the same step: gives it a fiber. Its identity; `None` when no parked thread is left to lend
-/// its own.
-pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Option<libc::pthread_t> {
-    let lender = engine.execution.lenders.borrow().get(child.index().checked_sub(1)?).copied()?;
-    let name = engine.with_current(|creator| creator.told.name.get());
-    if engine.points.habits.has(Habit::ReusesThreads) {
-        reuse::refresh(engine, child, lender);
-    }
-    add_fiber(engine, child, lender, Some(routine));
-    engine.execution.fibers.borrow()[child.index()].told.name.set(name);
-    let mut model = engine.model.borrow_mut();
-    model.threads[child.index()].name(lender.identity);
-    if engine.points.habits.has(Habit::SignalsForAll) {
-        model.threads[child.index()].word = model.threads[0].word;
-    }
-    Some(lender.identity)
-}
-
-fn add_fiber(engine: &Engine, thread: ThreadId, lender: crate::engine::state::fiber::Lender, routine: Option<Routine>) {
-    engine.note_thread(thread);
-    // SAFETY: a parked thread's free stack, or the initial thread's below our caller in `start`.
-    let stack: StackPointer = unsafe { prepare(lender.stack, entry) };
-    if let Some(fiber) = engine.execution.fibers.borrow_mut().get_mut(thread.index()) {
-        return fiber.reuse(stack, lender, routine);
-    }
-    let fiber = match engine.execution.spare.borrow_mut().pop() {
-        Some(mut fiber) => {
-            fiber.renew(stack, lender, routine);
-            fiber
-        }
-        None => Box::new(Fiber::new(stack, lender, routine)),
-    };
-    engine.execution.fibers.borrow_mut().push(fiber);
-}
-
-/// The first thing that a fiber runs.
-extern "C" fn entry() -> ! {
-    let Some(engine) = running() else { control::broken("a fiber runs without an engine") };
-    let routine = engine.with_current(|fiber| fiber.routine);
-    let routine = routine.unwrap_or(Routine { function: run_main, argument: core::ptr::null_mut() });
-    // SAFETY: the routine is the program's.
-    let result = unsafe { unwind::run(routine.function, routine.argument) };
-    if running().is_none() {
-        child::end(0);
-    }
-    end_thread(engine, result)
-}
-
-/// Where a fiber goes on whose stack was unwound, or a forked child.
-pub(crate) extern "C" fn unwound() -> ! {
-    let Some(engine) = running() else { child::end(0) };
-    let result = engine.with_current(|fiber| fiber.result.get());
-    end_thread(engine, result)
-}
-
-/// The program's `main`, after which the process ends.
-extern "C" fn run_main(_: *mut c_void) -> *mut c_void {
-    let Some(engine) = running() else { control::broken("main runs without an engine") };
-    let main = engine.main.get();
-    let status = (main.function)(main.count, main.arguments, main.environment);
-    if running().is_none() {
-        child::end(status);
-    }
-    end_process(engine, status)
 }

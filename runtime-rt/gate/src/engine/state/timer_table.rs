@@ -1,4 +1,4 @@
-//! The alarm and the timer descriptors of an execution (see `time::timers`).
+//! The alarm and the timer descriptors of an execution (see `time::alarm` and `time::timers`).
 
 use alloc::vec::Vec;
 
@@ -16,13 +16,31 @@ pub(crate) struct Timers {
     sockets: bool,
 }
 
-/// The process's timer that sends it `SIGALRM`. It goes off when nobody can go on: that it may do so earlier is noted.
-#[derive(Clone, Copy, Default)]
+/// The process's timer that sends it `SIGALRM`.
+#[derive(Clone, Default)]
 pub(crate) struct Alarm {
     pub(crate) due: Option<Nanoseconds>,
     pub(crate) interval: Nanoseconds,
-    /// How often it went off.
+    /// How often it went off since no thread could run.
     pub(crate) rung: u32,
+    /// Until its time has come.
+    pub(crate) countdown: Option<Countdown>,
+}
+
+/// How much of an alarm's time would have passed on a machine that stalls no thread.
+#[derive(Clone, Default)]
+pub(crate) struct Countdown {
+    pub(crate) span: Nanoseconds,
+    pub(crate) passed: u64,
+    /// What had passed at each thread's last step.
+    pub(crate) last_steps: Vec<u64>,
+}
+
+impl Countdown {
+    /// Its time is over, and it goes on for another `span`.
+    pub(crate) fn extended(self, span: Nanoseconds) -> Self {
+        Self { span: Nanoseconds(self.span.0.saturating_add(span.0)), passed: self.span.0, ..self }
+    }
 }
 
 #[derive(Clone, Copy)]

@@ -7,7 +7,7 @@ use super::{entropy, fault_actions, process_id, thread_names};
 use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::time::clocks::{self, parts};
-use crate::engine::time::timers;
+use crate::engine::time::{alarm, timers};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::EPOCH;
 use crate::sys::call::word;
@@ -42,12 +42,12 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
         libc::SYS_rt_sigaction => handlers::set(first, second, third),
         libc::SYS_rt_sigprocmask => Some(mask(engine, first, second, third)),
         libc::SYS_sigaltstack => Some(other_stack(engine, first, second)),
-        libc::SYS_alarm => Some(timers::alarm(engine, first)),
+        libc::SYS_alarm => Some(alarm::set_seconds(engine, first)),
         libc::SYS_setitimer if first == word(libc::ITIMER_REAL) => {
             let new: *const [u64; 4] = core::ptr::with_exposed_provenance(second);
             // SAFETY: the program passes valid times, or null.
             let new = unsafe { new.as_ref() }.copied().unwrap_or_default();
-            store(third, timers::set_interval(engine, new));
+            store(third, alarm::set_interval(engine, new));
             Some(0)
         }
         libc::SYS_setitimer | libc::SYS_timer_settime => {
@@ -119,7 +119,7 @@ fn mask(engine: &Engine, how: usize, set: usize, before: usize) -> isize {
             _ if how == word(libc::SIG_SETMASK) => given,
             _ => return -(libc::EINVAL as isize),
         };
-        engine.model.borrow_mut().threads[me].blocked = new;
+        engine.model.borrow_mut().block_signals(engine.current(), new);
         if how != BLOCK {
             fault_actions::unblock(engine, if how == UNBLOCK { given } else { !given });
         }

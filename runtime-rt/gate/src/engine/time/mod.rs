@@ -4,3 +4,5 @@ pub(crate) mod clock;
 pub(crate) mod clocks;
 pub(crate) mod stalls;
 pub(crate) mod timers;
+
+pub(crate) mod alarm;

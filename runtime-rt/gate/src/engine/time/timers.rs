@@ -1,55 +1,24 @@
-//! Timers, in virtual time. The process's alarm goes off when nobody can go on. Of timers that are descriptors (`timerfd`), to the kernel each is an event counter, to which the engine adds when its time has
+//! Timers that are descriptors (`timerfd`), in virtual time. To the kernel each is an event counter, to which the engine adds when its time has
 //! come. So reading and polling are as with any descriptor.
 //!
 //! A thread that waits for a timer may be let on at any moment, as one that sleeps: its time has passed then.
-//! Not handled: alarms that go off earlier, POSIX timers, which never do (both noted), copies of such descriptors, which do not know of the timer; `TFD_TIMER_CANCEL_ON_SET`.
+//! Not handled: POSIX timers, which never go off (noted), copies of such descriptors, which do not know of the timer; `TFD_TIMER_CANCEL_ON_SET`.
 
 use explorer::target::page::Note;
 
 use crate::engine::host::control;
-use crate::engine::points::handlers::{self, IGNORE};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::supplies;
-use crate::engine::state::timer_table::{Alarm, Timer};
+use crate::engine::state::timer_table::Timer;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::readiness::Readiness;
 use crate::sys::call::{self, Errno, system_call, word};
 use crate::sys::poll;
 
-/// So often an alarm goes off in an execution: one that comes again and again lets nobody go on whom it does not help.
-const MOST_ALARMS: u32 = 200;
-
 /// Times as the kernel takes them: interval, then first expiration, each seconds and nanoseconds.
-type Setting = [u64; 4];
+pub(super) type Setting = [u64; 4];
 
-const SECOND: u64 = 1_000_000_000;
-
-/// `alarm`: how many seconds were left.
-pub(crate) fn alarm(engine: &Engine, seconds: usize) -> isize {
-    let every = Nanoseconds(0);
-    let (_, left) = set_alarm(engine, every, Nanoseconds((seconds as u64).saturating_mul(SECOND)));
-    isize::try_from(left.0.div_ceil(SECOND)).unwrap_or(0)
-}
-
-/// `setitimer` of real time: seconds and microseconds, of the interval and until it goes off.
-pub(crate) fn set_interval(engine: &Engine, new: Setting) -> Setting {
-    let time = |seconds: u64, fraction: u64| Nanoseconds(seconds.saturating_mul(SECOND).saturating_add(fraction.saturating_mul(1000)));
-    let [every, every_fraction, first, first_fraction] = new;
-    let (interval, left) = set_alarm(engine, time(every, every_fraction), time(first, first_fraction));
-    [interval.0 / SECOND, interval.0 % SECOND / 1000, left.0 / SECOND, left.0 % SECOND / 1000]
-}
-
-/// Its interval before, and what is left until it would have gone off.
-fn set_alarm(engine: &Engine, interval: Nanoseconds, span: Nanoseconds) -> (Nanoseconds, Nanoseconds) {
-    let now = engine.model.borrow().now();
-    let due = (span.0 > 0).then(|| Nanoseconds(now.0.saturating_add(span.0)));
-    if due.is_some() {
-        control::note(Note::Alarms);
-    }
-    let alarm = &mut engine.timers.borrow_mut().alarm;
-    let old = core::mem::replace(alarm, Alarm { due, interval, rung: alarm.rung });
-    (old.interval, Nanoseconds(old.due.map_or(0, |due| due.0.saturating_sub(now.0).max(1))))
-}
+pub(super) const SECOND: u64 = 1_000_000_000;
 
 /// `timer_settime`: such timers never go off, and who waits for one is no deadlock.
 pub(crate) fn set_other(engine: &Engine) {
@@ -60,26 +29,6 @@ pub(crate) fn set_other(engine: &Engine) {
 /// Whether a timer is set that never goes off.
 pub(crate) fn has_others(engine: &Engine) -> bool {
     engine.timers.borrow().others
-}
-
-/// When nobody can go on: whether the alarm is set, and the program has something to do when it goes off. What it does by default would hide why
-/// nobody can go on.
-pub(crate) fn is_awaited(engine: &Engine) -> bool {
-    let Alarm { due, rung, .. } = engine.timers.borrow().alarm;
-    let has_handler = handlers::action(libc::SIGALRM).unwrap_or_default().handler > IGNORE;
-    due.is_some() && rung < MOST_ALARMS && (has_handler || engine.model.borrow().awaits(libc::SIGALRM))
-}
-
-/// The alarm goes off: time passes until then.
-pub(crate) fn ring(engine: &Engine) {
-    let mut timers = engine.timers.borrow_mut();
-    let mut model = engine.model.borrow_mut();
-    let Alarm { due: Some(due), interval, rung } = timers.alarm else { return };
-    let late = due.0.saturating_sub(model.now().0);
-    model.advance(Nanoseconds(late));
-    let next = (interval.0 > 0).then(|| Nanoseconds(model.now().0.saturating_add(interval.0)));
-    timers.alarm = Alarm { due: next, interval, rung: rung + 1 };
-    model.send_to_all(libc::SIGALRM);
 }
 
 /// The calls for timers.

@@ -135,6 +135,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if shared && rw.writes() && !atomic {
         lifetime::note_write_at_exit(engine);
     }
+    let step = engine.liveness.rounds.next_step();
     if stops {
         locks::end_dead_frames(engine, fiber, frame);
         circle::stand(engine, fiber, place.site, frame);
@@ -153,6 +154,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     let before = if is_word && (stops || in_doubt) { word(range) } else { None };
     if stops && is_word {
         engine.liveness.overwritten.set(before);
+    }
+    if stops && rw.writes() && engine.liveness.rounds.next_step() == step {
+        engine.liveness.rounds.write_without_step(range, before);
     }
     if in_doubt {
         fiber.circle.borrow_mut().doubt(range, before);

@@ -154,6 +154,9 @@ impl Engine {
                 let result = model.perform(me, &event, &mut |_| 0);
                 self.follow(|follower| follower.perform(&model, me, &event, result));
                 self.note_step(me, &event);
+                if event.is_call() {
+                    self.liveness.rounds.disturb();
+                }
                 self.go_on(ran);
                 return result;
             }

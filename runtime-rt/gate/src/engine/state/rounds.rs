@@ -91,6 +91,8 @@ pub(crate) struct Rounds {
     steps: Cell<u64>,
     /// A hash of what the memory written to by steps has come to, since states are looked at.
     memory: Cell<u64>,
+    /// A write that was no step and is not in that hash yet, with what its memory held before.
+    unsettled: Cell<Option<(Range, Option<u64>)>>,
     /// Looks at the clock, and random numbers drawn.
     looks: Cell<u64>,
     /// By state: after how many steps it was first met.
@@ -153,6 +155,7 @@ impl Default for Rounds {
             unwatched: Cell::new(MANY_STEPS),
             steps: Cell::default(),
             memory: Cell::default(),
+            unsettled: Cell::default(),
             looks: Cell::default(),
             met: RefCell::default(),
             ignored: Cell::new(Ignored::None),
@@ -170,6 +173,7 @@ impl Rounds {
         self.steps.set(0);
         self.looks.set(0);
         self.memory.set(0);
+        self.unsettled.set(None);
         self.met.borrow_mut().clear();
         self.noted.borrow_mut().forget();
     }
@@ -222,6 +226,21 @@ impl Rounds {
         }
     }
 
+    /// The last thread is about to make a write that would be a step beside others.
+    #[inline]
+    pub(crate) fn write_without_step(&self, range: Range, before: Option<u64>) {
+        if self.is_watching() {
+            self.settle();
+            self.unsettled.set(Some((range, before)));
+        }
+    }
+
+    fn settle(&self) {
+        if let Some((range, before)) = self.unsettled.take() {
+            self.follow_write(Some(range), before);
+        }
+    }
+
     /// A thread has looked at the clock, or drawn a number: another look will not show the same.
     pub(crate) fn look(&self) {
         self.looks.set(self.looks.get() + 1);
@@ -257,6 +276,7 @@ impl Rounds {
 
     #[inline(never)]
     fn look_at(&self, taken: &Taken<'_>, number: u64) {
+        self.settle();
         let watched = self.watch.get();
         if watched == Watch::States && number >= LONG {
             self.watch.set(Watch::Steps);
@@ -315,11 +335,14 @@ impl Rounds {
             _ if event.is_call() => return self.disturb(),
             _ => false,
         };
-        if !writes {
-            return;
+        if writes {
+            self.follow_write(event.range, *before);
         }
-        match (event.range, before, event.range.and_then(word)) {
-            (Some(range), &Some(before), Some(after)) => self.memory.set(self.memory.get() ^ change(range, before, after)),
+    }
+
+    fn follow_write(&self, range: Option<Range>, before: Option<u64>) {
+        match (range, before, range.and_then(word)) {
+            (Some(range), Some(before), Some(after)) => self.memory.set(self.memory.get() ^ change(range, before, after)),
             _ => self.disturb(),
         }
     }

@@ -173,6 +173,24 @@ TEST(Count, Together) { pthread_t t; pthread_create(&t, nullptr, add, nullptr); 
 }
 
 #[test]
+fn a_failed_expectation_names_the_store_that_was_missed() {
+    let source = "#include <gtest/gtest.h>
+#include <atomic>
+#include <thread>
+static std::atomic<int> data, ready;
+constexpr auto relaxed = std::memory_order_relaxed;
+TEST(Message, Arrives) {
+  std::thread sender([] { data.store(1, relaxed); ready.store(1, relaxed); });
+  if (ready.load(relaxed)) { EXPECT_EQ(data.load(relaxed), 1); }
+  sender.join();
+}
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.cpp", source, &["-O2", "-lgtest_main", "-lgtest"]);
+    sandbox.shell("atomfix test ./app").has(1, &["an expectation of test", "weak memory: t0 at app.cpp:8"]);
+}
+
+#[test]
 fn what_is_no_suite_is_refused() {
     let sandbox = Sandbox::new();
     sandbox.shell("atomfix test .").has(2, &["not a build directory"]);

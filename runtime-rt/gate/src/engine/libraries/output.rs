@@ -79,7 +79,7 @@ fn expectations(engine: &Engine, failed: &Failed) -> Vec<Failed> {
     }
     let failure = |Expectation { test, location, lines }: Expectation<'_>| Failed {
         location: Some(location.into()),
-        details: lines.into_iter().map(String::from).collect(),
+        details: lines.into_iter().map(String::from).chain(engine.missed_stores()).collect(),
         ..Failed::new(FailureKind::Assert, None, None, &alloc::format!("an expectation of test {test} failed"))
     };
     expectations::failed(&String::from_utf8_lossy(&engine.libraries.printed.end_of(SEARCHED_BYTES))).into_iter().map(failure).collect()

@@ -5,6 +5,7 @@ use core::ffi::{c_int, c_uint, c_void};
 use super::{export, fail, set_errno, store};
 use crate::engine::host::real::real;
 use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::time::alarm;
 use crate::engine::time::clocks::{self, Rest};
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
@@ -30,7 +31,7 @@ pub(super) static REALS: &[&Real] =
 fn read(engine: &Engine, clock: libc::clockid_t) -> Option<libc::timespec> {
     engine.hope(Hope::Time);
     // A loop that looks at nothing but the clock has no other place at which it waits for time to pass.
-    if engine.with_current(|fiber| fiber.circle.borrow().is_found()) {
+    if alarm::is_overdue(engine) || engine.with_current(|fiber| fiber.circle.borrow().is_found()) {
         engine.point(Ask::Yield);
     }
     clocks::note_read(engine);

@@ -152,11 +152,23 @@ pub(crate) fn link(descriptor: i32) -> Vec<u8> {
 
 /// One integer option of a socket.
 pub(crate) fn socket_option(descriptor: i32, option: i32) -> Option<i32> {
+    option_at(descriptor, libc::SOL_SOCKET, option)
+}
+
+/// Sets an integer option at this protocol level, if the socket has it.
+pub(crate) fn set_option(descriptor: i32, level: i32, option: i32, value: i32) {
+    let arguments = [word(descriptor), word(level), word(option), (&raw const value).expose_provenance(), size_of_val(&value), 0];
+    // SAFETY: the kernel only reads `value`.
+    let _ = unsafe { system_call(libc::SYS_setsockopt, arguments) };
+}
+
+/// Reads one.
+pub(crate) fn option_at(descriptor: i32, level: i32, option: i32) -> Option<i32> {
     // Long enough for the credentials of a peer, whose first word is the process.
     let mut value = [0_i32; 3];
     let mut length = 12_u32;
     let [value_at, length_at] = [(&raw mut value).expose_provenance(), (&raw mut length).expose_provenance()];
-    let arguments = [word(descriptor), word(libc::SOL_SOCKET), word(option), value_at, length_at, 0];
+    let arguments = [word(descriptor), word(level), word(option), value_at, length_at, 0];
     // SAFETY: the kernel writes at most `length` bytes of `value`, and `length`.
     unsafe { system_call(libc::SYS_getsockopt, arguments) }.ok().map(|_| value[0])
 }

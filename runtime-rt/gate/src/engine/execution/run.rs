@@ -27,6 +27,7 @@ use crate::engine::state::tracing::follower::Follower;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::{alarm, stalls, timers};
+use crate::gate::ask::Nanoseconds;
 use crate::gate::compare::word;
 use crate::gate::model::Model;
 use crate::gate::thread::Life;
@@ -141,6 +142,14 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     }
     let at = recorder.steps.len();
     let mut timely = model.is_timely().then(|| model.timely_enabled());
+    if let Some(&(_, start)) = timely.as_ref().filter(|(_, start)| *start > model.now() && matches!(model.pace, Pace::Real { .. }))
+        && outside::comes_within(&model, Nanoseconds(start.0 - model.now().0)).ok_or_else(|| Box::new(Ended::Abandoned))?
+    {
+        control::note(Note::Outside);
+        model.open_to_outside();
+        model.find_enabled();
+        timely = Some(model.timely_enabled());
+    }
     let mut earlier = None;
     if alarm::is_counting(engine) {
         earlier = Some(alarm::earlier(engine, &model, &timely.map_or(*model.found_enabled(), |(enabled, _)| enabled), current));

@@ -13,7 +13,7 @@ use model::ids::{SiteKey, ThreadId};
 
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{entropy, fault_actions, futexes, handovers, origins, process_id, refusals, seen, thread_names, undone};
+use super::{entropy, fault_actions, futexes, handovers, origins, process_id, refusals, seen, tcp, thread_names, undone};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -61,6 +61,9 @@ impl Caller<'_> {
 
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         let result = self.unordered(number, arguments);
+        if result.is_ok() {
+            self.asking(|| tcp::flush(number, &arguments));
+        }
         handovers::note(self.engine, number, &arguments, result, self.called);
         result
     }

@@ -13,5 +13,6 @@ pub(crate) mod process_id;
 mod refusals;
 pub(crate) mod seen;
 mod shapes;
+mod tcp;
 pub(crate) mod thread_names;
 pub(crate) mod undone;

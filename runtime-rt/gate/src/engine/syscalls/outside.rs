@@ -11,8 +11,12 @@ use explorer::target::page::{Note, Word};
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::supplies::members;
-use crate::gate::readiness::Readiness;
+use crate::gate::ask::Nanoseconds;
+use crate::gate::model::Model;
+use crate::gate::readiness::{Fed, Readiness};
 use crate::sys::{call, ipc, poll};
+
+const PAUSE_MICROSECONDS: u64 = 200;
 
 /// Where what a descriptor gives comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,7 +97,6 @@ pub(crate) enum Patience {
 
 /// When nobody is enabled: waits, for real, until something has come; whether it has.
 pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
-    const PAUSE_MICROSECONDS: u64 = 200;
     const SHORT: u32 = 250;
     /// After so many pauses a call that was refused is tried again, as the kernel cannot be asked.
     const REFUSED: u32 = 50;
@@ -116,5 +119,27 @@ pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
             return false;
         }
         call::pause_for(PAUSE_MICROSECONDS);
+    }
+}
+
+/// All threads wait, and the first timer ends after `span`. A child process runs in real time, so it gets that long to end a wait.
+/// Whether one has ended; `None` if the search was told to stop meanwhile.
+#[inline(never)]
+pub(crate) fn comes_within(model: &Model, span: Nanoseconds) -> Option<bool> {
+    let awaited = || model.awaited().filter(|ready| matches!(ready, Readiness::Outside(_)));
+    let mut pauses = span.0 / (1000 * PAUSE_MICROSECONDS);
+    loop {
+        // Asked first, since a child may write and end between the two questions.
+        let may_come =
+            awaited().any(|ready| matches!(ready, Readiness::Outside(Fed::Child { .. })) || !poll::child_changed(libc::P_ALL, 0));
+        let has_come = awaited().any(Readiness::holds);
+        if has_come || !may_come || pauses == 0 {
+            return Some(has_come);
+        }
+        if control::get(Word::Stop) != 0 {
+            return None;
+        }
+        call::pause_for(PAUSE_MICROSECONDS);
+        pauses -= 1;
     }
 }

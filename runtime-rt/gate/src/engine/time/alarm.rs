@@ -64,6 +64,21 @@ pub(crate) fn is_counting(engine: &Engine) -> bool {
     engine.timers.borrow().alarm.countdown.is_some()
 }
 
+/// A thread reads the clock. Whether that has passed the alarm, which then fires before the next step. A clock that runs ahead counts only
+/// for a periodic alarm, which is no watchdog.
+pub(crate) fn is_overdue(engine: &Engine) -> bool {
+    let (Alarm { due: Some(due), interval, countdown: Some(countdown), .. }, model) =
+        (&mut engine.timers.borrow_mut().alarm, engine.model.borrow())
+    else {
+        return false;
+    };
+    let is_overdue = *due <= model.now() && (model.has_true_clock() || interval.0 > 0) && is_handled(&model);
+    if is_overdue {
+        countdown.passed = countdown.span.0;
+    }
+    is_overdue
+}
+
 /// Those of the `enabled` threads that can take a step before it fires. `last` took the step before.
 #[inline(never)]
 pub(crate) fn earlier(engine: &Engine, model: &Model, enabled: &ThreadSet, last: Option<ThreadId>) -> ThreadSet {
@@ -89,12 +104,12 @@ fn count_down(countdown: &mut Countdown, model: &Model, enabled: &ThreadSet, las
     if let Some(last) = last {
         last_steps[last.index()] = *passed;
     }
-    if model.has_poller() {
+    if model.has_poller() && *passed < span.0 {
         return *enabled;
     }
     let due = |thread: ThreadId| model.span_of_timer(thread).map_or(0, |own| last_steps[thread.index()].saturating_add(own.0));
     *passed = enabled.iter().map(due).min().unwrap_or(0).max(*passed);
-    enabled.iter().filter(|&thread| due(thread) < span.0).collect()
+    enabled.iter().filter(|&thread| due(thread).max(*passed) < span.0).collect()
 }
 
 /// It fires: time passes until then.

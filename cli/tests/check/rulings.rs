@@ -33,6 +33,34 @@ fn an_alarm_fires_on_time_in_the_initial_thread() {
 }
 
 #[test]
+fn no_timer_overtakes_the_kernel_or_a_child_process() {
+    let sandbox = built("real_time.c", &["-w"]);
+    for (name, verdict) in [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("ticks", "PASS")] {
+        sandbox.shell(&format!("atomfix test ./app --timeout 10 -- {name}")).has(0, &[verdict]);
+    }
+}
+
+#[test]
+fn a_test_may_start_its_threads_after_many_sleeps() {
+    built("real_time.c", &["-w"]).shell("atomfix test ./app --timeout 10 -- naps").has(0, &["PASS"]);
+}
+
+#[test]
+fn bugs_that_abort_in_one_function_differ_by_its_caller() {
+    let sandbox = built("aborts.c", &[]);
+    sandbox.write("CTestTestfile.cmake", format!("add_test(a {0})\nadd_test(b {0} b)\nadd_test(c {0} c)", sandbox.path("app").display()));
+    sandbox.shell("atomfix test .").has(1, &["called from aborts.c:17", "called from aborts.c:20", "2 distinct bugs"]);
+}
+
+#[test]
+fn the_last_thread_is_in_a_livelock_only_if_it_changes_nothing() {
+    let sandbox = built("last_thread.c", &[]);
+    for (name, code, text) in [("counts", 0, "no failure found"), ("reads", 0, "no failure found"), ("toggles", 1, "livelock")] {
+        sandbox.shell(&format!("atomfix check ./app -- {name}")).has(code, &[text]);
+    }
+}
+
+#[test]
 fn a_call_that_the_kernel_refuses_does_not_wait() {
     expect(&built("refused.c", &[]), "", 0, &["PASS"]);
 }

@@ -22,6 +22,7 @@ use super::missed::missed_stores;
 use super::passing::Passing;
 use super::tasks::{self, Story};
 use super::unprotected::{Protection, Unprotected};
+use super::verdict::stacks::Stacks;
 use super::verdict::{Needs, timing};
 use crate::build::sources::Sources;
 
@@ -29,6 +30,7 @@ use crate::build::sources::Sources;
 const MOST_REPLAYED: usize = 40;
 /// A timeline has so many steps on each side of the critical one, and at its end.
 const AROUND: u64 = 40;
+const CALLED_FROM: &str = "called from ";
 
 /// What is known about a failure beyond its entry in the report.
 #[derive(Clone, Debug)]
@@ -45,6 +47,13 @@ pub struct Diagnosis {
     pub details: Vec<String>,
     /// The pairs that the schedule interleaves, the likeliest cause first. `None` for kinds of failure that atomicity does not explain.
     pub interleavings: Option<Vec<Interleaving>>,
+}
+
+impl Diagnosis {
+    /// Where the function was called that has called `abort`. Many projects have one such function for all their checks.
+    pub(crate) fn caller(&self) -> Option<&str> {
+        self.details.first()?.strip_prefix(CALLED_FROM)
+    }
 }
 
 /// Two consecutive accesses of one thread to one address, and a remote access between them that no serial order explains.
@@ -160,6 +169,7 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let steps = found.minimized.as_deref().unwrap_or_default();
         let is_weak = explored.habits & C11 != 0 && misses_store(found);
         let missed = if is_weak && is_replayed { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
+        let caller = is_explained.then(|| caller_of_abort(&Task { setup: &replay, ..*task }, found, sources)).flatten();
         let fatal = if is_explained { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
         let story = is_explained.then(|| Story::of(&Task { setup: &replay, ..*task })).flatten();
         let order = story.as_ref().and_then(|story| story.departures(steps, sources));
@@ -178,7 +188,14 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 Some(_) if found.critical == Some(steps.len() as u64) && !found.comes_out => None,
                 story => story.as_ref().and_then(|story| critical_of_task(found, story, sources)).or_else(|| critical(found, sources)),
             },
-            details: stall.iter().chain(&order).chain(&missed).chain(&found.details).map(|detail| sources.resolve(detail)).collect(),
+            details: caller
+                .iter()
+                .chain(&stall)
+                .chain(&order)
+                .chain(&missed)
+                .chain(&found.details)
+                .map(|detail| sources.resolve(detail))
+                .collect(),
             interleavings: match story.filter(|_| fatal.is_none() && has_pairs(found.kind)) {
                 _ if depth == Depth::Steps || is_weak => None,
                 Some(story) => Some(story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect()),
@@ -187,6 +204,19 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         }
     };
     explored.found.failures.iter().enumerate().map(diagnosis).collect()
+}
+
+/// A line that says where the function was called that has called `abort`.
+fn caller_of_abort(replay: &Task<'_>, found: &FoundFailure, sources: &Sources<'_>) -> Option<String> {
+    let origin = (found.thread.filter(|_| found.kind == FailureKind::Assert && found.location.is_none())?, found.site);
+    let (mut stacks, mut caller) = (Stacks::default(), None);
+    for record in &exploration::trace(replay).ok()?.1 {
+        let stack = stacks.follow(record, sources);
+        if let ([.., outer, inner], true) = (stack, record.origin() == Some(origin)) {
+            caller = Some(outer.site).filter(|&call| sources.callee(call) == Some(inner.function));
+        }
+    }
+    caller.map(|site| format!("{CALLED_FROM}{site}"))
 }
 
 /// A line for each store that a replay misses on its way to a failure of this kind.

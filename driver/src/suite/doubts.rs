@@ -133,8 +133,10 @@ fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Basel
             // A long test may find more shared memory in each run. One that ends at a failure does not start over for that.
             let whole =
                 exploration::run(&Task { setup: &Setup { end: End::FirstFailure, ..sampling(task.setup, Name::Pairs, 1) }, ..*task })?;
+            // That time ran out does not show that some schedule passes.
+            let none_passes = |run: &Explored| run.counts.failed == run.counts.schedules;
             let all_fail =
-                only_fails(&whole) && !exploration::passes_without_preemption(task, &whole)? && only_fails(&sample(Name::Pos, SAMPLES)?);
+                only_fails(&whole) && !exploration::passes_without_preemption(task, &whole)? && none_passes(&sample(Name::Pos, SAMPLES)?);
             if all_fail { Baseline::AllFail } else { Baseline::Passes }
         }
         _ => Baseline::Passes,

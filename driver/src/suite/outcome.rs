@@ -117,7 +117,7 @@ pub(super) fn bugs(outcomes: &[Outcome]) -> Vec<Bug> {
         for (index, (failure, diagnosis)) in failures.enumerate() {
             // These places say nothing about the cause: an exit status is found at the end of `main`.
             let is_vague = failure.kind == FailureKind::ExitStatus || report::line_of(&diagnosis.location).is_none();
-            let key = (failure.kind, &diagnosis.location, is_vague.then_some(test));
+            let key = (failure.kind, &diagnosis.location, diagnosis.caller(), is_vague.then_some(test));
             match bugs.iter_mut().find(|(known, _)| *known == key) {
                 Some((_, bug)) => bug.tests.extend((bug.tests.last() != Some(&test)).then_some(test)),
                 None => bugs.push((key, Bug { tests: vec![test], failure: index })),

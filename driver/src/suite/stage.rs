@@ -212,6 +212,8 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     });
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
+    // Judging a slow test's failure may take half of the others' time, but not all.
+    let reserved = |share: Duration| if is_divided { left().saturating_sub(share) / 2 } else { Duration::ZERO };
     let is_short = |(_, trial): &(usize, Trial<'_>)| trial.length.is_short();
     let weight = |trials: &Trials<'_>| trials.iter().map(|(_, trial)| trial.weight).sum::<f64>();
     let (all, time) = (weight(&trials).max(1.0), left());
@@ -221,6 +223,7 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         let end = Instant::now() + time.mul_f64(weight(&trials) / all) / part;
         round(options, trials, end, record, |trial, share| {
             let shares = [share, (share * part).max(LEAST_SEARCH)];
+            trial.reserved = reserved(shares[1]);
             trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(shares, left()) })
         })
     });
@@ -231,12 +234,14 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     if is_divided {
         let end = Instant::now() + first_round(for_short, trials.len(), options.jobs);
         trials = round(options, trials, end, record, |trial, share| {
+            trial.reserved = reserved(share);
             trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) })
         });
     }
     // They come last, since an execution that is under way can overrun a share.
     trials.extend(long);
     let trials = round(options, trials, deadline, record, |trial, share| {
+        trial.reserved = reserved(share);
         trial.advance(|trial| match is_divided && trial.length.is_short() {
             _ if left().is_zero() => Ok(None),
             true if until(turn_of_long).is_zero() => Ok(None),

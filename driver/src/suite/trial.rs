@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::page::{FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS};
-use explorer::target::setup::{End, Setup};
+use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
@@ -28,7 +28,7 @@ use crate::base::error::Failure;
 use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
 use crate::check::diagnosis::Depth;
-use crate::check::exploration::{self, Task, fails, has_ended, is_failure};
+use crate::check::exploration::{self, MOST_STEPS, Task, fails, has_ended, is_failure};
 use crate::check::verdict::{Doubt, Needs, Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
 
@@ -44,6 +44,8 @@ pub(super) struct Trial<'a> {
     spent: Duration,
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
+    /// The time before that which those runs leave for other tests.
+    pub(super) reserved: Duration,
     first: First,
     /// How long that run took, with the start of its process.
     pub(super) first_run: Duration,
@@ -89,6 +91,7 @@ impl<'a> Trial<'a> {
             program,
             spent: Duration::ZERO,
             end: None,
+            reserved: Duration::ZERO,
             first: First::DidNotPass,
             first_run: Duration::ZERO,
             threads: 0,
@@ -129,7 +132,12 @@ impl<'a> Trial<'a> {
         let setup = doubts::first_run(&self.setup(0));
         let task = self.task(&setup, time);
         // A long computation is ended in good order, so that its threads are counted.
-        let run = exploration::run(&Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task })?;
+        let task = Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task };
+        let mut run = exploration::run(&task)?;
+        if run.threads == 1 && run.habits & TASKS == 0 && run.counts.cut > 0 && !run.has_hung() {
+            // It may end, or start a thread, after many sleeps.
+            run = exploration::run(&Task { setup: &Setup { steps: MostSteps::Number(MOST_STEPS), ..setup.clone() }, ..task })?;
+        }
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
         if run.counts.schedules == 0 || first.is_some_and(|found| !is_failure(found)) {
@@ -410,7 +418,7 @@ impl<'a> Trial<'a> {
     where
         'a: 't,
     {
-        let task = self.task(setup, search);
+        let task = Task { end: self.end.and_then(|end| end.checked_sub(self.reserved)), ..self.task(setup, search) };
         let within = |time: Duration| time.min(task.left() / 2).max(LEAST_RUN);
         let (whole, step) = (Some(within(search.max(task.limits.step))), task.limits.step.min(within(search)));
         Task { limits: Limits { whole, step, ..task.limits }, ..task }
@@ -421,7 +429,9 @@ impl<'a> Trial<'a> {
     }
 
     fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
-        let is_partial = matches!(status, Status::Passed | Status::Timing) && self.detection.is_partial() && !self.seeks_races;
+        let may_hide_races =
+            matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.length.is_short());
+        let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
         Outcome {
             name: self.case.name.clone(),
             status,

@@ -30,7 +30,7 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
     let judged = failures.min_by_key(|(failure, _)| failure.kind == FailureKind::DataRace);
     let what = judged.map(|(failure, diagnosis)| format!("{} at {}", failure.kind, diagnosis.location)).unwrap_or_default();
     match (ruling, &evidence.needs) {
-        (Ruling::Bug, _) if evidence.plain == Plain::Fail => format!("{what}; plain runs fail too"),
+        (Ruling::Bug, _) if evidence.plain == Plain::Fail => format!("{what}; plain runs fail too, here or elsewhere"),
         (Ruling::Bug, _) if evidence.replay == Replay::Differs => format!("{what}; its schedule does not replay"),
         (Ruling::Bug, Needs::Stall(Some(stall))) if let Some(missed) = &stall.missed_signal => format!("{what}, if {stall}: {missed}"),
         (Ruling::Bug, Needs::Stall(Some(stall))) => format!("{what}, if {stall}, which belongs to the code under test"),

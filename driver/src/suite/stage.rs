@@ -238,7 +238,8 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
             trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) })
         });
     }
-    // They come last, since an execution that is under way can overrun a share.
+    // The slowest come last, since an execution that is under way can overrun a share.
+    long.sort_by_key(|(_, trial)| trial.execution());
     trials.extend(long);
     let trials = round(options, trials, deadline, record, |trial, share| {
         trial.reserved = reserved(share);

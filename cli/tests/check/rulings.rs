@@ -35,7 +35,7 @@ fn an_alarm_fires_on_time_in_the_initial_thread() {
 #[test]
 fn no_timer_overtakes_the_kernel_or_a_child_process() {
     let sandbox = built("real_time.c", &["-w"]);
-    for (name, verdict) in [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("ticks", "PASS")] {
+    for (name, verdict) in [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("reaps", "TIMING"), ("ticks", "PASS")] {
         sandbox.shell(&format!("atomfix test ./app --timeout 10 -- {name}")).has(0, &[verdict]);
     }
 }
@@ -57,6 +57,14 @@ fn the_last_thread_is_in_a_livelock_only_if_it_changes_nothing() {
     let sandbox = built("last_thread.c", &[]);
     for (name, code, text) in [("counts", 0, "no failure found"), ("reads", 0, "no failure found"), ("toggles", 1, "livelock")] {
         sandbox.shell(&format!("atomfix check ./app -- {name}")).has(code, &[text]);
+    }
+}
+
+#[test]
+fn a_signal_that_is_never_delivered_fails_no_test() {
+    let sandbox = built("undelivered.c", &[]);
+    for name in ["timer", "signalfd"] {
+        expect(&sandbox, name, 4, &["INCONCLUSIVE", "atomfix delivers no signal"]);
     }
 }
 

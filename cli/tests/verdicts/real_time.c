@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -59,9 +61,15 @@ int main(int count, char **arguments) {
   }
   if (!strcmp(name, "system") || !strcmp(name, "popen")) assert(!sleep(3) && done);
   pthread_join(thread, 0);
+  if (!strcmp(name, "reaps")) {
+    if (!fork()) _exit(usleep(50000));
+    assert(!sleep(3) && waitpid(-1, 0, WNOHANG) > 0);
+  }
   if (!strcmp(name, "ticks")) {
     signal(SIGALRM, tick);
     ualarm(500, 500);
+    struct itimerval set;
+    assert(!getitimer(ITIMER_REAL, &set) && set.it_interval.tv_usec == 500);
     for (time_t end = time(0) + 5; !done && time(0) < end;) turns++;
     assert(done);
   }

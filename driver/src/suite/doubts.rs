@@ -5,7 +5,7 @@
 
 use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{IDLE, STOPS_AT_ONCE};
+use explorer::target::page::{IDLE, LACKS_SIGNAL, STOPS_AT_ONCE};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::Explored;
 use model::prediction::direction::LONG_STEPS;
@@ -99,6 +99,7 @@ pub(super) fn gather(
         replay: Replay::Fails,
         baseline: Baseline::Passes,
         plain: Plain::Unknown,
+        lacks_signal: false,
     };
     let Some(found) = last_failure(explored) else { return Ok(evidence) };
     (evidence.kind, evidence.escape) = (found.kind, escape(found));
@@ -118,6 +119,7 @@ pub(super) fn gather(
     if is_timing && plain::would_show(found) && plain::fail_twice(task, task.limits.step) {
         evidence.plain = Plain::Fail;
     }
+    evidence.lacks_signal = explored.notes & LACKS_SIGNAL != 0 && timing::is_timed(explored, found);
     Ok(evidence)
 }
 

@@ -49,6 +49,7 @@ fn doubted(doubt: Doubt) -> &'static str {
         Doubt::Unconfirmed => "every explored schedule fails, and a plain run did not confirm that in time",
         Doubt::Leftovers => "a schedule that passed fails now, so a run has changed files, ports or the like",
         Doubt::NotRepeated => "a failure does not come again with its schedule, so it has a cause outside",
+        Doubt::LacksSignal => "it may fail only because atomfix delivers no signal of a POSIX timer or through a signalfd",
         Doubt::MayBeLeft => "it is not known whether this livelock needs threads to keep in step",
         Doubt::MayBeTiming => "there was no time to learn whether this failure needs a long stall",
     }

@@ -446,6 +446,8 @@ pub const TIMERS: u64 = 1 << 45;
 pub const STILL_CLOCK: u64 = 1 << 46;
 /// A further bit: the program has asked for the ID of its process or of a thread.
 pub const READS_PROCESS_ID: u64 = 1 << 47;
+/// Among the notes: a sleep or a timeout has ended while a signal may have been due that is never delivered.
+pub const LACKS_SIGNAL: u64 = 1 << 51;
 
 #[cfg(test)]
 mod tests {

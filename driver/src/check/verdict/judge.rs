@@ -54,6 +54,8 @@ pub(crate) struct Evidence {
     pub(crate) baseline: Baseline,
     /// How the program ends on real threads, if it was run so.
     pub(crate) plain: Plain,
+    /// Whether time passes in its schedule, in which a signal may have been due that the model never delivers.
+    pub(crate) lacks_signal: bool,
 }
 
 /// What a failure needs of the machine's timing.
@@ -143,10 +145,12 @@ pub(crate) enum Doubt {
     MayBeLeft,
     /// It is not known whether it needs a long stall.
     MayBeTiming,
+    /// The test may have waited for a signal that the model never delivers.
+    LacksSignal,
 }
 
 pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
-    let Evidence { kind, needs, escape, replay, baseline, plain } = evidence;
+    let Evidence { kind, needs, escape, replay, baseline, plain, lacks_signal } = evidence;
     let is_seen = is_seen(*kind);
     if policy == Policy::ExcusesTiming && *plain != Plain::Fail {
         match (escape, needs) {
@@ -171,6 +175,7 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
         (Baseline::AllFail, Plain::Pass) => Ruling::Doubtful(Doubt::Model),
         (Baseline::AllFail, Plain::Unknown) => Ruling::Doubtful(Doubt::Unconfirmed),
         (Baseline::Passes, _) if *replay == Replay::Differs => Ruling::Doubtful(Doubt::NotRepeated),
+        (Baseline::Passes, _) if *lacks_signal && !is_fatal(*kind) => Ruling::Doubtful(Doubt::LacksSignal),
         (Baseline::Passes, _) => Ruling::Bug,
     }
 }
@@ -201,6 +206,7 @@ mod tests {
             replay: Replay::Fails,
             baseline: Baseline::Passes,
             plain: Plain::Unknown,
+            lacks_signal: false,
         }
     }
 
@@ -255,6 +261,8 @@ mod tests {
     fn a_memory_error_needs_no_confirmation_and_other_failures_do() {
         check(&Evidence { replay: Replay::Differs, baseline: Baseline::Spoiled, ..of(UseAfterFree) }, Ruling::Bug);
         check(&Evidence { replay: Replay::Differs, ..of(Assert) }, Ruling::Doubtful(Doubt::NotRepeated));
+        check(&Evidence { lacks_signal: true, ..of(Assert) }, Ruling::Doubtful(Doubt::LacksSignal));
+        check(&Evidence { lacks_signal: true, ..of(Signal) }, Ruling::Bug);
         check(&Evidence { replay: Replay::Unknown, ..of(Assert) }, Ruling::Bug);
         check(&Evidence { baseline: Baseline::Spoiled, ..of(Assert) }, Ruling::Doubtful(Doubt::Leftovers));
         check(&Evidence { baseline: Baseline::AllFail, plain: Plain::Pass, ..of(Assert) }, Ruling::Doubtful(Doubt::Model));

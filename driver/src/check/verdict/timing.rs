@@ -41,7 +41,7 @@ pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure,
 }
 
 /// Whether a failure's schedule has a timer or polls the clock.
-fn is_timed(explored: &Explored, found: &FoundFailure) -> bool {
+pub(crate) fn is_timed(explored: &Explored, found: &FoundFailure) -> bool {
     let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
     steps(found).iter().any(|step| timers.contains(&step.kind)) || explored.notes & Note::LateTime.bit() != 0
 }

@@ -57,10 +57,15 @@ impl Model {
         Some(signal)
     }
 
-    /// The process is sent a signal from outside of its threads. Linux gives it to the initial thread if it can.
-    pub(crate) fn send_to_all(&mut self, signal: i32) {
-        self.for_initial |= bit(signal);
+    /// The process is sent a signal.
+    pub(super) fn send_to_all(&mut self, signal: i32) {
         self.set_for_all(self.for_all | bit(signal));
+    }
+
+    /// The same from outside of its threads. Linux gives it to the initial thread if it can.
+    pub(crate) fn send_from_kernel(&mut self, signal: i32) {
+        self.for_initial |= bit(signal);
+        self.send_to_all(signal);
     }
 
     /// Sets a thread's signal mask.

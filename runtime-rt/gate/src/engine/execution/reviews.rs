@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 
-use explorer::target::page::{STOPS_AT_ONCE, TIMERS, Word};
+use explorer::target::page::{LACKS_SIGNAL, Note, STOPS_AT_ONCE, TIMERS, Word};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 
@@ -12,6 +12,7 @@ use crate::engine::liveness::{endless, waits};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::Recorder;
+use crate::engine::time::timers;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 
@@ -43,10 +44,19 @@ pub(super) fn end_timer(
     if !model.is_alone() {
         control::note_bit(TIMERS);
     }
+    if lacks_signal(engine, model) {
+        control::note_bit(LACKS_SIGNAL);
+    }
     start.into_iter().for_each(|start| model.stall_for(thread, start));
     let is_judged = engine.points.habits.has(Habit::LateWakeUps);
     let lost = is_judged.then(|| waits::late_wake_up(model, recorder, thread, Nanoseconds(engine.liveness.patience.get()))).flatten();
     lost.map_or(Ok(()), |failed| Err(Box::new(Ended::Failed(failed))))
+}
+
+/// Whether the program may expect a signal of a POSIX timer, or one through a `signalfd`.
+fn lacks_signal(engine: &Engine, model: &Model) -> bool {
+    let may_be_pending = || control::has_noted(Note::Forks) || model.threads.iter().any(|thread| thread.waiting() != 0);
+    timers::has_others(engine) || (control::has_noted(Note::SignalDescriptors) && may_be_pending())
 }
 
 /// The other threads that stand at no access while a timer ends, as bits; only the first 64 count. A replay has to let them run as far,

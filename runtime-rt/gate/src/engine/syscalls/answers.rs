@@ -50,6 +50,10 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
             store(third, alarm::set_interval(engine, new));
             Some(0)
         }
+        libc::SYS_getitimer => {
+            store(second, if first == word(libc::ITIMER_REAL) { alarm::get_interval(engine) } else { [0; 4] });
+            Some(0)
+        }
         libc::SYS_setitimer | libc::SYS_timer_settime => {
             timers::set_other(engine);
             Some(0)

@@ -122,16 +122,16 @@ pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
     }
 }
 
-/// All threads wait, and the first timer ends after `span`. A child process runs in real time, so it gets that long to end a wait.
-/// Whether one has ended; `None` if the search was told to stop meanwhile.
+/// All threads wait, and the first timer ends after `span`. A child process runs in real time, so it gets that long.
+/// Whether a wait has ended; `None` if the search was told to stop meanwhile.
 #[inline(never)]
 pub(crate) fn comes_within(model: &Model, span: Nanoseconds) -> Option<bool> {
     let awaited = || model.awaited().filter(|ready| matches!(ready, Readiness::Outside(_)));
     let mut pauses = span.0 / (1000 * PAUSE_MICROSECONDS);
     loop {
         // Asked first, since a child may write and end between the two questions.
-        let may_come =
-            awaited().any(|ready| matches!(ready, Readiness::Outside(Fed::Child { .. })) || !poll::child_changed(libc::P_ALL, 0));
+        let may_come = has_children() && !poll::child_changed(libc::P_ALL, 0)
+            || awaited().any(|ready| matches!(ready, Readiness::Outside(Fed::Child { .. })));
         let has_come = awaited().any(Readiness::holds);
         if has_come || !may_come || pauses == 0 {
             return Some(has_come);

@@ -19,8 +19,8 @@ const MOST_ALARMS: u32 = 200;
 
 /// `alarm`: how many seconds were left.
 pub(crate) fn set_seconds(engine: &Engine, seconds: usize) -> isize {
-    let every = Nanoseconds(0);
-    let (_, left) = set_alarm(engine, every, Nanoseconds((seconds as u64).saturating_mul(SECOND)));
+    let left = left(engine);
+    set_alarm(engine, Nanoseconds(0), Nanoseconds((seconds as u64).saturating_mul(SECOND)));
     isize::try_from(left.0.div_ceil(SECOND)).unwrap_or(0)
 }
 
@@ -28,21 +28,29 @@ pub(crate) fn set_seconds(engine: &Engine, seconds: usize) -> isize {
 pub(crate) fn set_interval(engine: &Engine, new: Setting) -> Setting {
     let time = |seconds: u64, fraction: u64| Nanoseconds(seconds.saturating_mul(SECOND).saturating_add(fraction.saturating_mul(1000)));
     let [every, every_fraction, first, first_fraction] = new;
-    let (interval, left) = set_alarm(engine, time(every, every_fraction), time(first, first_fraction));
+    let old = get_interval(engine);
+    set_alarm(engine, time(every, every_fraction), time(first, first_fraction));
+    old
+}
+
+/// `getitimer` of real time.
+pub(crate) fn get_interval(engine: &Engine) -> Setting {
+    let (interval, left) = (engine.timers.borrow().alarm.interval, left(engine));
     [interval.0 / SECOND, interval.0 % SECOND / 1000, left.0 / SECOND, left.0 % SECOND / 1000]
 }
 
-/// Its interval before, and what is left until it would have gone off.
-fn set_alarm(engine: &Engine, interval: Nanoseconds, span: Nanoseconds) -> (Nanoseconds, Nanoseconds) {
+fn left(engine: &Engine) -> Nanoseconds {
+    Nanoseconds(engine.timers.borrow().alarm.due.map_or(0, |due| due.0.saturating_sub(engine.model.borrow().now().0).max(1)))
+}
+
+fn set_alarm(engine: &Engine, interval: Nanoseconds, span: Nanoseconds) {
     let now = engine.model.borrow().now();
     let due = (span.0 > 0).then(|| Nanoseconds(now.0.saturating_add(span.0)));
     if due.is_some() {
         control::note(Note::Alarms);
     }
     let alarm = &mut engine.timers.borrow_mut().alarm;
-    let old =
-        core::mem::replace(alarm, Alarm { due, interval, rung: alarm.rung, countdown: due.map(|_| Countdown::default().extended(span)) });
-    (old.interval, Nanoseconds(old.due.map_or(0, |due| due.0.saturating_sub(now.0).max(1))))
+    *alarm = Alarm { due, interval, rung: alarm.rung, countdown: due.map(|_| Countdown::default().extended(span)) };
 }
 
 /// Whether the program has something to do when it fires. The default action would hide why the program hangs.
@@ -119,5 +127,5 @@ pub(crate) fn ring(engine: &Engine, model: &mut Model) {
     model.advance(Nanoseconds(due.0.saturating_sub(model.now().0)));
     alarm.due = (alarm.interval.0 > 0).then(|| Nanoseconds(model.now().0.saturating_add(alarm.interval.0)));
     alarm.countdown = alarm.due.map(|_| alarm.countdown.take().unwrap_or_default().extended(alarm.interval));
-    model.send_to_all(libc::SIGALRM);
+    model.send_from_kernel(libc::SIGALRM);
 }

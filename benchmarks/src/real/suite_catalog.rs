@@ -41,6 +41,7 @@ pub(super) const SUITES: [Suite; 11] = [
             "use-after-free at src/sp/protocol/reqrep0/req.c:623",
             "lost-wake-up at src/platform/posix/posix_thread.c:121:12, if a thread stalls for 90 ms across t0's sleep at src/core/aio_test.c:242",
             "misuse at src/platform/posix/posix_thread.c:84",
+            "deadlock-condition at src/platform/posix/posix_thread.c:121:12, if a thread stalls for 1.0 s across t11's timeout",
         ],
     },
     Suite {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use driver::suite::{Frame, Inversion, Outcome, Race, Status, Tested, Warning};
+use driver::suite::{Backtrace, Frame, Inversion, Outcome, Race, Role, Status, Tested, Warning};
 use driver::wording::{counted, readable};
 
 use super::check::{say, show_rest, show_search};
@@ -15,6 +15,9 @@ const TESTS_SHOWN: usize = 3;
 /// The races in the brief form, and the frames of each stack.
 const RACES_SHOWN: usize = 10;
 const FRAMES_SHOWN: usize = 4;
+/// The stacks of a failure in the brief form, and the frames of each.
+const BACKTRACES_SHOWN: usize = 4;
+const BACKTRACE_FRAMES_SHOWN: usize = 8;
 
 /// Each status with its label and its word in the counts.
 const WORDS: [(Status, &str, &str); 5] = [
@@ -137,8 +140,30 @@ fn show_warning(warning: &Warning, detail: Detail) {
     show_stack(&warning.stack, detail);
 }
 
+fn show_backtraces(backtraces: &[Backtrace], detail: Detail) {
+    // The lines above have their positions.
+    if backtraces.iter().all(|backtrace| backtrace.stack.len() == 1) {
+        return;
+    }
+    for Backtrace { threads, role, stack, .. } in backtraces.iter().take(detail.room(BACKTRACES_SHOWN)) {
+        let others = if threads.len() > 1 { format!(" and {}", counted(threads.len() - 1, "more thread")) } else { String::new() };
+        let when = match role {
+            Role::Freed => " when it freed the memory",
+            Role::Destroyed => " when it destroyed the object",
+            _ => "",
+        };
+        println!("  stack of t{}{others}{when}", threads[0]);
+        show_frames(stack, detail.room(BACKTRACE_FRAMES_SHOWN));
+    }
+    show_rest(backtraces.len().saturating_sub(detail.room(BACKTRACES_SHOWN)), "more stack");
+}
+
 fn show_stack(stack: &[Frame], detail: Detail) {
-    for frame in stack.iter().take(detail.room(FRAMES_SHOWN)) {
+    show_frames(stack, detail.room(FRAMES_SHOWN));
+}
+
+fn show_frames(stack: &[Frame], most: usize) {
+    for frame in stack.iter().take(most) {
         let function = if frame.function.is_empty() { String::new() } else { format!("in {} ", frame.function) };
         println!("    {}", plain(&format!("{function}at {}", frame.location)));
     }
@@ -147,6 +172,7 @@ fn show_stack(stack: &[Frame], detail: Detail) {
 fn show_failure(outcome: &Outcome, index: usize, detail: Detail) {
     let Some((checked, replay)) = outcome.checked.as_ref().zip(outcome.replay(index)) else { return };
     say(&failure::explained(checked, index, detail));
+    show_backtraces(outcome.backtraces(index), detail);
     // A command that changes its folder needs whole paths.
     println!("  to reproduce: {}", if outcome.replays_elsewhere() { replay } else { relative(&replay) });
 }

@@ -5,6 +5,7 @@
 //! `compare` hardens a program first; `blocks` explores orders of atomic blocks; `races` looks for data races, and for names of
 //! what went wrong; `ends` has steps that end the process.
 
+mod backtraces;
 mod bad_input;
 mod blocks;
 mod builds;

@@ -33,6 +33,23 @@ fn an_alarm_fires_on_time_in_the_initial_thread() {
 }
 
 #[test]
+fn a_signal_to_the_process_goes_to_the_initial_thread_unless_it_is_blocked() {
+    let sandbox = built("kills.c", &[]);
+    for (name, code, text) in [("initial", 0, "PASS"), ("worker", 0, "PASS"), ("blocked", 1, "assert at kills.c:17")] {
+        expect(&sandbox, name, code, &[text]);
+    }
+    sandbox.shell("atomfix check ./app -- worker").has(1, &["kills.c:17"]);
+}
+
+#[test]
+fn a_test_without_threads_has_its_inversions_and_warnings_listed() {
+    let sandbox = built("one_thread.c", &[]);
+    expect(&sandbox, "cycle", 4, &["no threads; 1 lock-order inversion", "in main at one_thread.c:20"]);
+    expect(&sandbox, "unlock", 4, &["no threads; 1 warning", "in main at one_thread.c:18"]);
+    expect(&sandbox, "renewed", 4, &["no threads\n"]);
+}
+
+#[test]
 fn no_timer_overtakes_the_kernel_or_a_child_process() {
     let sandbox = built("real_time.c", &["-w"]);
     for (name, verdict) in [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("reaps", "TIMING"), ("ticks", "PASS")] {

@@ -52,6 +52,8 @@ struct Site {
     function: FunctionId,
     /// The function that it calls by name, unless it stands in a closure of Rust.
     callee: Option<FunctionId>,
+    calls_prebuilt: bool,
+    is_last_call: bool,
 }
 
 impl<'a> Sources<'a> {
@@ -98,6 +100,16 @@ impl<'a> Sources<'a> {
     /// The function that a named function calls by name at this site.
     pub(crate) fn callee(&self, site: SiteKey) -> Option<FunctionId> {
         self.site(site)?.callee
+    }
+
+    /// Whether a site calls a function by name that was not built with `atomfix cc`.
+    pub(crate) fn calls_prebuilt(&self, site: SiteKey) -> bool {
+        self.site(site).is_some_and(|site| site.calls_prebuilt)
+    }
+
+    /// Whether a site is a call after which its function may return without another one.
+    pub(crate) fn is_last_call(&self, site: SiteKey) -> bool {
+        self.site(site).is_some_and(|site| site.is_last_call)
     }
 
     /// The position of a site, where that is known.
@@ -207,10 +219,25 @@ fn sites_of(program: &Program) -> Sites {
                 in_library: is_standard_library(&function.name),
                 function: id,
                 callee: callee(node),
+                calls_prebuilt: matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if !ids.contains_key(name)),
+                is_last_call: matches!(node.kind, NodeKind::Call(_)) && returns_without_call(function, node),
             });
         }
     }
     Sites { by_key: sites, functions: program.functions.iter().map(|function| (function.name.clone(), function.module.clone())).collect() }
+}
+
+fn returns_without_call(function: &Function, from: &Node) -> bool {
+    let (mut next, mut seen) = (from.successors.clone(), BTreeSet::new());
+    while let Some(id) = next.pop() {
+        let node = &function.nodes[id.index()];
+        match node.kind {
+            NodeKind::Return => return true,
+            NodeKind::Block | NodeKind::Access(_) if seen.insert(id) => next.extend(&node.successors),
+            _ => {}
+        }
+    }
+    false
 }
 
 fn variable(program: &Program, node: &Node) -> Option<String> {

@@ -5,7 +5,7 @@
 
 use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{IDLE, LACKS_SIGNAL, STOPS_AT_ONCE};
+use explorer::target::page::{IDLE, LACKS_SIGNAL, STOPS_AT_ONCE, WARNS};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::Explored;
 use model::prediction::direction::LONG_STEPS;
@@ -37,7 +37,8 @@ pub(super) enum Origin {
 
 /// The setup of a test's first run, from that of its searches: the beginning of the default schedule, on an idle machine.
 pub(super) fn first_run(search: &Setup) -> Setup {
-    Setup { steps: MostSteps::Number(LONG_STEPS as u64), ..sampling(search, Name::Pairs, 1) }
+    let default = sampling(search, Name::Pairs, 1);
+    Setup { steps: MostSteps::Number(LONG_STEPS as u64), habits: default.habits | WARNS, ..default }
 }
 
 fn sampling(search: &Setup, name: Name, executions: u64) -> Setup {

@@ -12,7 +12,7 @@ use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 use serde::{Deserialize, Serialize};
 
-use super::races::Frame;
+use super::frames::Frame;
 use super::suppressions::Suppressions;
 use crate::build::sources::Sources;
 use crate::check::verdict::stacks::{self, Stacks};
@@ -84,9 +84,10 @@ pub(super) fn of(records: &[Record], suppressions: &Suppressions, sources: &Sour
     let frames = |hold: &Hold| Frame::stack(hold.stack.iter().rev().map(|frame| frame.site), hold.site, sources);
     let nested = |Edge { thread, holds: [held, own], .. }: &Edge| NestedLock { thread: thread.0, held: frames(held), stack: frames(own) };
     let mut found: Vec<Inversion> = Vec::new();
-    for inversion in order.cycles().into_iter().map(|cycle| Inversion { locks: cycle.into_iter().map(nested).collect() }) {
+    for mut inversion in order.cycles().into_iter().map(|cycle| Inversion { locks: cycle.into_iter().map(nested).collect() }) {
         let mut all = inversion.locks.iter().flat_map(|lock| lock.held.iter().chain(&lock.stack));
         let is_suppressed = all.any(|frame| [&frame.function, frame.file()].iter().any(|name| suppressions.cover_deadlock(name)));
+        inversion.locks.iter_mut().flat_map(|lock| [&mut lock.held, &mut lock.stack]).for_each(Frame::trim);
         if !is_suppressed && found.iter().all(|known| known.places() != inversion.places()) {
             found.push(inversion);
         }

@@ -6,6 +6,7 @@ mod options;
 
 mod discovery;
 mod fixtures;
+mod frames;
 mod program;
 mod searches;
 mod suppressions;
@@ -15,6 +16,7 @@ mod races;
 mod stored;
 
 mod aims;
+mod backtraces;
 mod inversions;
 mod stalls;
 mod warnings;
@@ -35,11 +37,13 @@ pub(crate) mod reports;
 
 mod stage;
 
+pub use backtraces::{Backtrace, Role};
 pub(crate) use discovery::{Case, LISTING, neighbors};
+pub use frames::Frame;
 pub use inversions::{Inversion, NestedLock};
 pub use options::Options;
 pub use outcome::{Bug, Outcome, Status, Tested};
-pub use races::{Access, Frame, Race};
+pub use races::{Access, Race};
 pub use stage::test;
 pub(crate) use stage::test_cases;
 pub use warnings::{Warning, WarningKind};

@@ -7,6 +7,7 @@ use std::time::Duration;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
+use super::backtraces::{self, Backtrace};
 use super::discovery::Case;
 use super::inversions::Inversion;
 use super::races::Race;
@@ -52,6 +53,8 @@ pub struct Outcome {
     pub inversions: Vec<Inversion>,
     /// Its wrong uses of mutexes and threads that do not count as failures either.
     pub warnings: Vec<Warning>,
+    /// By the index of a failure.
+    pub(super) backtraces: Vec<Vec<Backtrace>>,
     pub(super) case: Case,
 }
 
@@ -70,6 +73,12 @@ impl Outcome {
         command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).arg("--").args(&self.case.arguments);
         self.case.surroundings.apply(&mut command);
         Some((command, patch))
+    }
+
+    /// The call stacks of its failure with this index. Only a failed test has them, and only if its schedule could be traced.
+    #[must_use]
+    pub fn backtraces(&self, failure: usize) -> &[Backtrace] {
+        self.backtraces.get(failure).map_or(&[], Vec::as_slice)
     }
 
     /// Whether the command of [`Self::replay`] sets the test's own folder or variables.
@@ -117,7 +126,8 @@ pub(super) fn bugs(outcomes: &[Outcome]) -> Vec<Bug> {
         for (index, (failure, diagnosis)) in failures.enumerate() {
             // These places say nothing about the cause: an exit status is found at the end of `main`.
             let is_vague = failure.kind == FailureKind::ExitStatus || report::line_of(&diagnosis.location).is_none();
-            let key = (failure.kind, &diagnosis.location, diagnosis.caller(), is_vague.then_some(test));
+            let callers = (diagnosis.caller(), backtraces::places(outcome.backtraces(index)));
+            let key = (failure.kind, &diagnosis.location, callers, is_vague.then_some(test));
             match bugs.iter_mut().find(|(known, _)| *known == key) {
                 Some((_, bug)) => bug.tests.extend((bug.tests.last() != Some(&test)).then_some(test)),
                 None => bugs.push((key, Bug { tests: vec![test], failure: index })),

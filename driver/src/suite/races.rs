@@ -13,6 +13,7 @@ use model::race_stacks::StackRequest;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
+use super::frames::{Frame, file_of};
 use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
@@ -41,45 +42,6 @@ pub struct Access {
     pub operation: String,
     /// The user's frames, innermost first. Never empty; only the access itself if a second run has not shown the race in time.
     pub stack: Vec<Frame>,
-}
-
-/// A function on a stack.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Frame {
-    /// Its name; empty if that is not known.
-    pub function: String,
-    /// `FILE:LINE:COLUMN`, or `?`.
-    pub location: String,
-}
-
-impl Frame {
-    /// The frames at these sites, which come innermost first; or else that of `site` alone.
-    pub(super) fn stack(sites: impl Iterator<Item = SiteKey>, site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
-        let frame = |site: Option<SiteKey>| Self {
-            function: site
-                .and_then(|site| sources.users_function(site))
-                .map(|function| sources.function_name(function))
-                .unwrap_or_default(),
-            location: site.and_then(|site| sources.position(site)).unwrap_or("?").to_owned(),
-        };
-        let mut stack: Vec<Self> = sites.map(Some).map(frame).collect();
-        stack.extend(stack.is_empty().then(|| frame(site)));
-        stack
-    }
-
-    pub(super) fn file(&self) -> &str {
-        file_of(&self.location)
-    }
-
-    /// The places of a call and of its caller. They tell calls apart, since many projects wrap their mutexes and threads.
-    pub(super) fn call_places(stack: &[Self]) -> Vec<&str> {
-        stack.iter().take(2).map(|frame| frame.location.as_str()).collect()
-    }
-}
-
-fn file_of(location: &str) -> &str {
-    location.split(':').next().unwrap_or_default()
 }
 
 impl Race {
@@ -134,7 +96,8 @@ pub(super) fn add(
         for found in std::mem::take(&mut explored.found.failures) {
             match described(again.iter().find(|again| again.message == found.message).unwrap_or(&found), sources) {
                 Some(race) if race.is_covered_by(suppressions) => last_suppressed = last_suppressed.max(Some(found.first)),
-                race => {
+                mut race => {
+                    race.iter_mut().flat_map(|race| &mut race.accesses).for_each(|access| Frame::trim(&mut access.stack));
                     races.extend(race.filter(|race| is_new(race, races)));
                     explored.found.failures.push(found);
                 }

@@ -98,7 +98,8 @@ impl Results for Tested {
         };
         let bug = |bug: &Bug| {
             let Finding { kind, message, location, replay, .. } = finding(self, bug);
-            json!({ "kind": kind, "message": message, "location": location, "replay": replay, "tests": names(self, bug) })
+            let (tests, stacks) = (names(self, bug), self.outcomes[bug.tests[0]].backtraces(bug.failure));
+            json!({ "kind": kind, "message": message, "location": location, "replay": replay, "tests": tests, "stacks": stacks })
         };
         (self.time.as_secs_f64(), self.outcomes.iter().map(test).collect(), self.bugs.iter().map(bug).collect())
     }

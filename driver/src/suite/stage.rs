@@ -194,6 +194,7 @@ fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
         races: Vec::new(),
         inversions: Vec::new(),
         warnings: Vec::new(),
+        backtraces: Vec::new(),
         case: case.clone(),
     }
 }

@@ -7,12 +7,15 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::{FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS};
+use explorer::target::page::{
+    FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS,
+};
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
 use self::detector::LATER_RACE_PART;
+use super::backtraces::{self, Backtrace};
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
@@ -102,7 +105,7 @@ impl<'a> Trial<'a> {
             timing: None,
             unrepeated: None,
             may_hide: false,
-            habits: LATE_WAKE_UPS,
+            habits: LATE_WAKE_UPS | LINUX_SIGNALS,
             learned: 0,
             is_timed: false,
             is_over: false,
@@ -137,6 +140,9 @@ impl<'a> Trial<'a> {
         if run.threads == 1 && run.habits & TASKS == 0 && run.counts.cut > 0 && !run.has_hung() {
             // It may end, or start a thread, after many sleeps.
             run = exploration::run(&Task { setup: &Setup { steps: MostSteps::Number(MOST_STEPS), ..setup.clone() }, ..task })?;
+        }
+        if run.threads == 1 && run.habits & TASKS == 0 {
+            self.list_without_threads(&task, &mut run)?;
         }
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
@@ -393,6 +399,13 @@ impl<'a> Trial<'a> {
         concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth))
     }
 
+    /// For each failure.
+    fn backtraces(&self, explored: &Explored) -> Vec<Vec<Backtrace>> {
+        let (setup, sources) = (self.setup(0), self.sources());
+        let task = self.confirming(&setup, self.options.step_timeout);
+        explored.found.failures.iter().map(|found| backtraces::of(&task, found, explored.habits, &sources)).collect()
+    }
+
     fn folder(&self) -> PathBuf {
         stored::folder(self.case, &self.program.subject.project.folder)
     }
@@ -437,6 +450,11 @@ impl<'a> Trial<'a> {
             status,
             summary: readable(summary.as_ref()) + if is_partial { "; races were sought only in its beginning" } else { "" },
             time: self.spent,
+            backtraces: checked
+                .iter()
+                .filter(|_| status == Status::Failed)
+                .flat_map(|checked| self.backtraces(&checked.explored))
+                .collect(),
             checked,
             races: self.detection.races.clone(),
             inversions: self.detection.inversions.clone(),

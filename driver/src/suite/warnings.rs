@@ -7,7 +7,8 @@ use explorer::target::watch::Explored;
 use model::ids::SiteKey;
 use serde::{Deserialize, Serialize};
 
-use super::races::{self, Frame};
+use super::frames::Frame;
+use super::races;
 use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
@@ -83,13 +84,14 @@ impl Warnings {
         let again = take(&mut races::run_for_stacks(task, &races::repeating(task.setup, executions), Vec::new(), &[], sources)?);
         new.retain(|found| again.iter().all(|again| key(again) != key(found)));
         for found @ warning::Warning { kind, thread, site, stack, .. } in again.iter().chain(&new) {
-            let stack = Frame::stack(stack.0.iter().copied(), Some(*site), sources);
+            let mut stack = Frame::stack(stack.0.iter().copied(), Some(*site), sources);
             if !stack.iter().flat_map(|frame| [&frame.function, frame.file()]).any(|name| suppressions.cover_warning(*kind, name)) {
                 let kind = match kind {
                     Kind::BadUnlock => WarningKind::BadUnlock,
                     Kind::DestroysLocked => WarningKind::DestroysLocked,
                     Kind::ThreadLeak => WarningKind::ThreadLeak,
                 };
+                Frame::trim(&mut stack);
                 let warning = Warning { kind, thread: thread.0, stack };
                 self.seen.insert(key(found));
                 if self.listed.iter().all(|known| (known.kind, known.places()) != (kind, warning.places())) {
@@ -101,7 +103,13 @@ impl Warnings {
     }
 }
 
-fn take(explored: &mut Explored) -> Vec<warning::Warning> {
+/// Whether some runs have given any.
+pub(super) fn any(explored: &Explored) -> bool {
+    explored.found.remarks.iter().any(|remark| warning::Warning::read(remark).is_some())
+}
+
+/// Takes them out of the remarks.
+pub(super) fn take(explored: &mut Explored) -> Vec<warning::Warning> {
     let mut warnings = Vec::new();
     explored.found.remarks.retain(|remark| warning::Warning::read(remark).map(|warning| warnings.push(warning)).is_none());
     warnings

@@ -393,7 +393,7 @@ pub const LISTS_TIMERS: u64 = 1 << 17;
 pub const STOPS_AT_ONCE: u64 = 1 << 18;
 /// Likewise: a data race gets neither a schedule nor the memory orders that would exclude it.
 pub const ONLY_NAMES_RACES: u64 = 1 << 19;
-/// Likewise: each distinct `warning::Warning` is reported as a remark.
+/// Likewise: each distinct `warning::Warning` is reported as a remark, and in a trace the initialization of a mutex is a write.
 pub const WARNS: u64 = 1 << 20;
 /// Likewise: what a task does at each of its choices is reported as a `Remark::Task`.
 pub const LISTS_TASKS: u64 = 1 << 24;
@@ -405,6 +405,8 @@ pub const FIXED_PROCESS_ID: u64 = 1 << 27;
 
 /// A bit of `Setup::habits`: a plain access is a step only at a site that has raced, and threads are paused at random. Only for samplers.
 pub const COARSE: u64 = 1 << 28;
+/// A bit of `Setup::habits`: a signal that a thread sends the process goes to the initial thread where it would on Linux. POSIX allows any.
+pub const LINUX_SIGNALS: u64 = 1 << 29;
 /// The bits of `Setup::habits` that make a run start over when it learns them, and that hold for every run of the program.
 pub const LEARNED: u64 = 0b1000_1111 | 1 << 14 | 1 << 26;
 
@@ -448,6 +450,8 @@ pub const STILL_CLOCK: u64 = 1 << 46;
 pub const READS_PROCESS_ID: u64 = 1 << 47;
 /// Among the notes: a sleep or a timeout has ended while a signal may have been due that is never delivered.
 pub const LACKS_SIGNAL: u64 = 1 << 51;
+/// Among the notes, under [`WARNS`]: before it started another, the initial thread has nested locks in a cycle, going by their addresses.
+pub const LOCK_CYCLE: u64 = 1 << 52;
 
 #[cfg(test)]
 mod tests {

@@ -15,7 +15,7 @@ use crate::build::sources::Sources;
 pub(crate) struct Frame {
     pub(crate) function: FunctionId,
     pub(crate) site: SiteKey,
-    is_calling: bool,
+    pub(crate) is_calling: bool,
 }
 
 impl call_stack::Frame for Frame {

@@ -2,17 +2,18 @@
 
 use std::time::{Duration, Instant};
 
-use explorer::target::page::{COARSE, ONLY_NAMES_RACES, REUSES_THREADS};
-use explorer::target::setup::Setup;
-use explorer::target::watch::Limits;
+use explorer::target::page::{COARSE, LOCK_CYCLE, ONLY_NAMES_RACES, REUSES_THREADS};
+use explorer::target::setup::{MostSteps, Setup};
+use explorer::target::watch::{Explored, Limits};
 use model::report::FailureKind;
 
 use super::{Judged, LEAST_RUN, Trial};
-use crate::check::exploration::{self, Task, fails, is_failure};
+use crate::base::error::Failure;
+use crate::check::exploration::{self, MOST_STEPS, Task, fails, is_failure};
 use crate::suite::doubts::{self, First, Origin};
-use crate::suite::inversions;
 use crate::suite::races::{self, RACE_RUNS};
 use crate::suite::suppressions::Suppressions;
+use crate::suite::{inversions, warnings};
 
 /// The schedules under the race detector that follow the search, within this part of its time.
 const LATER_RACE_RUNS: u64 = 512;
@@ -26,8 +27,9 @@ impl Trial<'_> {
     pub(in crate::suite) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
         self.detection.suppressions = Suppressions::of(self.case)?;
         if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
-            let (traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
+            let (mut traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
             self.detection.inversions = inversions::of(&records, &self.detection.suppressions, &self.sources());
+            warnings::take(&mut traced);
             if fails(&traced)
                 && let Some(outcome) = self.judge(traced, Origin::Search(self.first), whole)?
             {
@@ -48,6 +50,21 @@ impl Trial<'_> {
             }
             judged => Ok(judged),
         }
+    }
+
+    /// Lists the warnings and lock-order inversions of a first run that has started no thread. Most have none, and are not run again.
+    pub(super) fn list_without_threads(&mut self, first: &Task<'_>, run: &mut Explored) -> Result<(), Failure> {
+        let has_cycle = run.notes & LOCK_CYCLE != 0;
+        if !has_cycle && !warnings::any(run) {
+            return Ok(());
+        }
+        let (suppressions, sources) = (Suppressions::of(self.case)?, self.sources());
+        let setup = Setup { steps: MostSteps::Number(MOST_STEPS), ..first.setup.clone() };
+        let task = Task { setup: &setup, ..*first };
+        if has_cycle {
+            self.detection.inversions = inversions::of(&exploration::trace(&task)?.1, &suppressions, &sources);
+        }
+        self.detection.warnings.add(&task, run, &suppressions, &sources)
     }
 
     /// The time of one of these runs, or what it has taken without coming to an end.

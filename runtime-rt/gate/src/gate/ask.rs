@@ -89,8 +89,8 @@ pub(crate) enum Ask {
     FutexWake { word: Range, count: u32, bits: u32 },
     /// Send a thread a signal.
     SendSignal { to: ThreadId, signal: i32 },
-    /// Send the process a signal, which any thread may take.
-    SendToAll { signal: i32 },
+    /// Send the process a signal, which any thread may take unless the initial one is preferred.
+    SendToAll { signal: i32, prefers_initial: bool },
     /// Cancel a thread.
     Cancel { to: ThreadId },
     /// See whether the thread itself was interrupted.

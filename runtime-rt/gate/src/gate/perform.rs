@@ -144,8 +144,8 @@ impl Model {
                 self.threads[to.index()].signals |= bit(signal);
                 0
             }
-            (Ask::SendToAll { signal }, _, _) => {
-                self.send_to_all(signal);
+            (Ask::SendToAll { signal, prefers_initial }, _, _) => {
+                self.send_to_all(signal, prefers_initial);
                 0
             }
             (Ask::Cancel { to }, _, _) => {

@@ -57,15 +57,18 @@ impl Model {
         Some(signal)
     }
 
-    /// The process is sent a signal.
-    pub(super) fn send_to_all(&mut self, signal: i32) {
+    /// The process is sent a signal. Linux passes over an initial thread that has yet to take another.
+    pub(super) fn send_to_all(&mut self, signal: i32, prefers_initial: bool) {
+        if prefers_initial && self.threads[0].deliverable() == 0 {
+            self.for_initial |= bit(signal);
+        }
         self.set_for_all(self.for_all | bit(signal));
     }
 
     /// The same from outside of its threads. Linux gives it to the initial thread if it can.
     pub(crate) fn send_from_kernel(&mut self, signal: i32) {
         self.for_initial |= bit(signal);
-        self.send_to_all(signal);
+        self.send_to_all(signal, true);
     }
 
     /// Sets a thread's signal mask.

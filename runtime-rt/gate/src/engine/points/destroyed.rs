@@ -18,6 +18,7 @@ use model::event::{Event, EventKind, Range};
 use model::ids::SiteKey;
 use model::pair::Rw;
 use model::report::FailureKind;
+use model::trace::Kind;
 
 use super::{lifetime, stamps};
 use crate::engine::runtime::habits;
@@ -42,7 +43,11 @@ pub(crate) fn before_initializing(object: Range) {
 
 /// In a fiber: an object is initialized.
 pub(crate) fn initialize(engine: &Engine, object: Range, state: State) {
-    engine.note_object(object, Rw::Write, engine.take_site());
+    let site = engine.take_site();
+    engine.note_object(object, Rw::Write, site);
+    if engine.warns() {
+        engine.trace(engine.current(), || Kind::Done(EventKind::Access { rw: Rw::Write, atomic: false }.code()), site, Some(object));
+    }
     engine.model.borrow_mut().objects.replace(object, state);
     if engine.points.lifetimes.destroyed.any() {
         engine.points.lifetimes.destroyed.list.borrow_mut().remove(&object.address);

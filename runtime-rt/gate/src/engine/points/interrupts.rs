@@ -184,7 +184,7 @@ pub(crate) fn send(engine: &Engine, to: ThreadId, signal: c_int) -> c_int {
 }
 
 /// In a fiber: the program sends itself a signal: any thread takes it that does not block it or waits for it, the sender at once if nobody
-/// else could.
+/// else could, or if it is the initial thread and that is preferred.
 pub(crate) fn send_to_process(engine: &Engine, signal: c_int) -> c_int {
     let me = engine.current();
     let nobody_else = || {
@@ -196,8 +196,10 @@ pub(crate) fn send_to_process(engine: &Engine, signal: c_int) -> c_int {
     }
     habits::show(engine, Habit::Interrupts);
     habits::show(engine, Habit::SignalsForAll);
-    engine.point(Ask::SendToAll { signal });
-    let is_deadly = handlers::action(signal).unwrap_or_default().handler == DEFAULT && !HARMLESS.contains(&signal);
+    let is_deadly = || handlers::action(signal).unwrap_or_default().handler == DEFAULT && !HARMLESS.contains(&signal);
+    let prefers_initial = engine.points.habits.has(Habit::LinuxSignals) && !is_deadly();
+    engine.point(Ask::SendToAll { signal, prefers_initial });
+    let is_deadly = is_deadly();
     let now = {
         let model = engine.model.borrow();
         let open = |thread: &Thread| thread.life == Life::Alive && thread.blocked & bit(signal) == 0;
@@ -211,7 +213,7 @@ pub(crate) fn send_to_process(engine: &Engine, signal: c_int) -> c_int {
             control::note(Note::SignalsForSeveral);
         }
         // Of a signal that ends the process, nobody has to take it first.
-        if is_deadly { awaited == 0 && open > 0 } else { own && open + awaited == 1 }
+        (prefers_initial && own && me.index() == 0) || if is_deadly { awaited == 0 && open > 0 } else { own && open + awaited == 1 }
     };
     if now && engine.model.borrow_mut().take_signal(me, bit(signal)).is_some() {
         deliver(engine, signal);

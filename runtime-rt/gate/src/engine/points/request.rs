@@ -97,6 +97,7 @@ impl Engine {
         stamps::verify(self, me);
         if self.warns() {
             self.warn_of_bad_unlock(me);
+            self.note_lock_cycle();
         }
         let reply = self.ask(me);
         lifetime::look_at_object(self, me);

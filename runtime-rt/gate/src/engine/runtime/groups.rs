@@ -20,6 +20,7 @@ use crate::engine::state::library::expected::Expected;
 use crate::engine::state::library::extents::OwnVariables;
 use crate::engine::state::library::known_streams::Streams;
 use crate::engine::state::library::printed::Printed;
+use crate::engine::state::lock_order::LockOrder;
 use crate::engine::state::named::Names;
 use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
@@ -142,6 +143,8 @@ pub(crate) struct RaceDetection {
     pub(crate) channels: RefCell<Channels>,
     /// By thread of the execution: the warning if it leaks.
     pub(crate) creations: RefCell<BTreeMap<ThreadId, Warning>>,
+    /// That of the initial thread, until it starts another.
+    pub(crate) lock_order: RefCell<LockOrder>,
     /// The warnings that were given.
     pub(crate) warned: RefCell<BTreeSet<(Kind, SiteKey, Vec<SiteKey>)>>,
     /// The stacks of races, if those were asked for.

@@ -139,6 +139,7 @@ impl Engine {
         self.races.on_descriptors.borrow_mut().clear();
         self.races.channels.take();
         self.races.creations.take();
+        self.races.lock_order.take();
         self.races.clocks.borrow_mut().iter_mut().for_each(Races::begin);
         self.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::begin);
         self.points.wants_calls.set(self.points.wants_each.get() || self.races.stacks.borrow().is_some());

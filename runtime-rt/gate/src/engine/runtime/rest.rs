@@ -31,6 +31,7 @@ impl Engine {
             && is_free(&self.races.channels)
             && is_free(&self.races.sites)
             && is_free(&self.races.creations)
+            && is_free(&self.races.lock_order)
             && is_free(&self.races.warned)
             && is_free(&self.races.stacks)
             && self.points.lifetimes.is_at_rest();

@@ -3,7 +3,7 @@
 use alloc::string::ToString;
 
 use explorer::target::detail::Stack;
-use explorer::target::page::{WARNS, Word};
+use explorer::target::page::{LOCK_CYCLE, WARNS, Word};
 use explorer::target::warning::{Kind, Warning};
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
@@ -39,6 +39,26 @@ impl Engine {
         // The C library keeps the state of a lock that was taken before `main`, in a word that the gate leaves alone.
         if !is_held && !kind.refuses_strangers() && word(Range { length: 4, ..lock }) == Some(0) {
             self.warn(Kind::BadUnlock, site);
+        }
+    }
+
+    /// Likewise, while it is the only thread.
+    #[inline(never)]
+    pub(crate) fn note_lock_cycle(&self) {
+        let (model, mut order) = (self.model.borrow(), self.races.lock_order.borrow_mut());
+        let [only] = &model.threads[..] else { return };
+        let lock = match only.request.ask {
+            Ask::Lock { lock, .. }
+            | Ask::TryLock { lock, .. }
+            | Ask::ReadLock { lock, .. }
+            | Ask::TryReadLock { lock, .. }
+            | Ask::WriteArrive { lock }
+            | Ask::Reacquire { mutex: lock, .. } => lock,
+            Ask::Unlock { lock, .. } | Ask::WaitRelease { mutex: lock, .. } => return order.unlock(lock.address),
+            _ => return,
+        };
+        if control::get(Word::Notes) & LOCK_CYCLE == 0 && order.lock(lock.address) {
+            control::note_bit(LOCK_CYCLE);
         }
     }
 

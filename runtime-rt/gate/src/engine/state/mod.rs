@@ -10,6 +10,7 @@ pub(crate) mod guide;
 pub(crate) mod habit_set;
 pub(crate) mod leftovers;
 pub(crate) mod library;
+pub(crate) mod lock_order;
 mod multi_lock;
 pub(crate) mod named;
 pub(crate) mod once;

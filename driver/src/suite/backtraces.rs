@@ -1,0 +1,117 @@
+//! The call stacks of a failure, from a trace of its schedule. Its position alone may be in a wrapper that all of a project uses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use explorer::target::detail::Disposal;
+use explorer::target::found::FoundFailure;
+use model::event::EventKind;
+use model::ids::ThreadId;
+use model::pair::Rw;
+use model::report::FailureKind;
+use model::trace::Record;
+use serde::Serialize;
+
+use super::frames::Frame;
+use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+use crate::check::verdict::stacks::Stacks;
+
+/// A call stack that has a part in a failure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Backtrace {
+    /// The numbers of the threads that have it.
+    pub threads: Vec<u32>,
+    /// What they do there.
+    pub role: Role,
+    /// The user's frames, innermost first. Never empty.
+    pub stack: Vec<Frame>,
+    /// How many of the innermost frames tell this bug from others.
+    #[serde(skip)]
+    telling: usize,
+}
+
+/// What a thread does at a [`Backtrace`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Role {
+    /// It fails.
+    Fails,
+    /// It waits when the program hangs.
+    Waits,
+    /// It freed the memory that is used.
+    Freed,
+    /// It destroyed the synchronization object that is used.
+    Destroyed,
+}
+
+/// What makes failures at one position different bugs: the calls within libraries that lead to them. Without those, the nearest caller counts.
+pub(super) fn places(backtraces: &[Backtrace]) -> BTreeSet<Vec<&str>> {
+    let telling = backtraces.iter().filter(|own| own.telling > 0);
+    telling.map(|own| own.stack.iter().take(own.telling).map(|frame| frame.location.as_str()).collect()).collect()
+}
+
+/// Those of a failure, the failing thread's first. None if its schedule is too long to trace, or does not fail again in time.
+pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> Vec<Backtrace> {
+    use FailureKind::{DataRace, ExitStatus, OutputMismatch};
+    if matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (task.limits.stop)() {
+        return Vec::new();
+    }
+    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
+    let Ok((again, records)) = exploration::trace(&Task { setup: &setup, ..*task }) else { return Vec::new() };
+    let is_same = |again: &&FoundFailure| (again.kind, again.site, &again.location) == (found.kind, found.site, &found.location);
+    let Some(found) = again.found.failures.iter().find(is_same) else { return Vec::new() };
+    let (roles, mut stacks, mut all) = (roles(found, &records), Stacks::default(), Vec::new());
+    for (at, record) in records.iter().enumerate() {
+        let frames = stacks.follow(record, sources);
+        let Some(((&role, (thread, _)), innermost)) = roles.get(&at).zip(record.origin()).zip(frames.last()) else { continue };
+        let is_first = found.thread == Some(thread) && matches!(role, Role::Fails | Role::Waits);
+        let telling = match frames.iter().rev().take_while(|frame| sources.is_from_library(frame.function)).count() {
+            _ if role != Role::Waits && !(is_first && innermost.is_calling && found.location.is_none()) => 0,
+            0 if is_first => 2,
+            in_libraries => in_libraries,
+        };
+        let mut stack = Frame::stack(frames.iter().rev().map(|frame| frame.site), None, sources);
+        Frame::trim(&mut stack);
+        all.insert(if is_first { 0 } else { all.len() }, Backtrace { threads: vec![thread.0], role, stack, telling });
+    }
+    merged(all)
+}
+
+/// The records whose stacks are shown, by their indices.
+fn roles(found: &FoundFailure, records: &[Record]) -> BTreeMap<usize, Role> {
+    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, LostWakeUp};
+    if matches!(found.kind, DeadlockCondition | DeadlockJoin | DeadlockLock | LostWakeUp) {
+        let waits = |record: &Record| matches!(record, Record::Pending(operation) if operation.kind.access().is_none());
+        return (0..records.len()).filter(|&at| waits(&records[at])).map(|at| (at, Role::Waits)).collect();
+    }
+    let Some(thread) = found.thread.filter(|_| found.site.is_some()) else { return BTreeMap::new() };
+    let Some(last) = records.iter().rposition(|record| record.origin() == Some((thread, found.site))) else { return BTreeMap::new() };
+    let disposal = found.details.iter().find_map(|line| Disposal::read(line));
+    let end = disposal.and_then(|own| Some((disposed_at(own, thread, records)?, if own.frees { Role::Freed } else { Role::Destroyed })));
+    end.into_iter().chain([(last, Role::Fails)]).collect()
+}
+
+/// The record that ends the life of what this thread has used last.
+fn disposed_at(disposal: Disposal, user: ThreadId, records: &[Record]) -> Option<usize> {
+    let mut operations = records.iter().enumerate().rev().filter_map(|(at, record)| match record {
+        Record::Done(operation) if operation.kind != EventKind::Fail.code() => Some((at, operation, operation.range?)),
+        _ => None,
+    });
+    let (.., used) = operations.find(|(_, operation, _)| operation.thread == user)?;
+    let mut writes = operations.filter(|(_, operation, range)| operation.kind.access() == Some(Rw::Write) && range.overlaps(used));
+    writes.find(|(_, operation, _)| (operation.thread, operation.site) == (disposal.by, disposal.site)).map(|(at, ..)| at)
+}
+
+/// One for all threads that do the same, as those of a pool.
+fn merged(all: Vec<Backtrace>) -> Vec<Backtrace> {
+    let mut distinct: Vec<Backtrace> = Vec::new();
+    for own in all {
+        match distinct.iter_mut().find(|known| (known.role, &known.stack) == (own.role, &own.stack)) {
+            Some(known) => known.threads.extend(own.threads),
+            None => distinct.push(own),
+        }
+    }
+    distinct
+}

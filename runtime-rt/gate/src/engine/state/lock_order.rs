@@ -1,0 +1,36 @@
+//! The order in which one thread nests locks. It only tells whether a trace is worth searching for inversions, so it may err on that side.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+/// Locks are named by their addresses.
+#[derive(Default)]
+pub(crate) struct LockOrder {
+    held: Vec<u64>,
+    /// From the innermost lock that was held to the one that was taken. The outer ones lead there by earlier edges.
+    edges: BTreeSet<(u64, u64)>,
+}
+
+impl LockOrder {
+    /// Whether this closes a cycle.
+    pub(crate) fn lock(&mut self, lock: u64) -> bool {
+        let outer = self.held.last().copied().filter(|_| !self.held.contains(&lock));
+        // A recursive lock keeps its place.
+        self.held.insert(if outer.is_some() { self.held.len() } else { 0 }, lock);
+        outer.is_some_and(|outer| self.edges.insert((outer, lock)) && self.leads(lock, outer))
+    }
+
+    pub(crate) fn unlock(&mut self, lock: u64) {
+        if let Some(at) = self.held.iter().position(|&held| held == lock) {
+            self.held.remove(at);
+        }
+    }
+
+    fn leads(&self, from: u64, to: u64) -> bool {
+        let (mut next, mut seen) = (alloc::vec![from], BTreeSet::new());
+        while let Some(lock) = next.pop() {
+            next.extend(self.edges.range((lock, 0)..=(lock, u64::MAX)).map(|&(_, inner)| inner).filter(|&inner| seen.insert(inner)));
+        }
+        seen.contains(&to)
+    }
+}

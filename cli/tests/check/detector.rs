@@ -91,3 +91,11 @@ fn a_thread_that_polls_in_a_long_test_sees_the_writes_that_are_no_steps() {
         sandbox.shell(&format!("atomfix test ./app --timeout 8 -- {name}")).has(0, &["PASS", text]);
     }
 }
+
+#[test]
+fn a_race_is_listed_that_comes_after_a_timer_which_an_idle_machine_does_not_reach() {
+    let sandbox = built("after_timer.c", &[]);
+    for name in ["outlive", "stress"] {
+        sandbox.shell(&format!("atomfix test ./app --timeout 15 -- {name}")).has(0, &["data race on stop", &format!("in {name} at")]);
+    }
+}

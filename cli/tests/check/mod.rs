@@ -15,6 +15,7 @@ mod causes;
 mod changes;
 mod cluster;
 mod compare;
+mod corners;
 mod coroutines;
 mod detector;
 mod ends;

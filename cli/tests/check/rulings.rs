@@ -44,15 +44,18 @@ fn a_signal_to_the_process_goes_to_the_initial_thread_unless_it_is_blocked() {
 #[test]
 fn a_test_without_threads_has_its_inversions_and_warnings_listed() {
     let sandbox = built("one_thread.c", &[]);
-    expect(&sandbox, "cycle", 4, &["no threads; 1 lock-order inversion", "in main at one_thread.c:20"]);
+    expect(&sandbox, "cycle", 4, &["no threads; 1 lock-order inversion", "in main at one_thread.c:21"]);
     expect(&sandbox, "unlock", 4, &["no threads; 1 warning", "in main at one_thread.c:18"]);
     expect(&sandbox, "renewed", 4, &["no threads\n"]);
+    expect(&sandbox, "replaced", 4, &["no threads\n"]);
 }
 
 #[test]
 fn no_timer_overtakes_the_kernel_or_a_child_process() {
     let sandbox = built("real_time.c", &["-w"]);
-    for (name, verdict) in [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("reaps", "TIMING"), ("ticks", "PASS")] {
+    for (name, verdict) in
+        [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("reaps", "TIMING"), ("peer", "TIMING"), ("ticks", "PASS")]
+    {
         sandbox.shell(&format!("atomfix test ./app --timeout 10 -- {name}")).has(0, &[verdict]);
     }
 }

@@ -2,7 +2,7 @@
 // case attributes: 7
 // case detached: seen
 // case detached-late: seen
-// case detached-joined: 3
+// case detached-joined: 22
 // case try: 0 | 16
 // case timed: 0 | 110
 // case clock: 0 | 110

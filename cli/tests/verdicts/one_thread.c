@@ -1,4 +1,4 @@
-// Wrong uses of mutexes by the only thread, chosen by the first argument. `renewed` has none.
+// Wrong uses of mutexes by the only thread, chosen by the first argument. `renewed` and `replaced` have none.
 #include <pthread.h>
 #include <string.h>
 
@@ -17,5 +17,6 @@ int main(int count, char **arguments) {
   nest(1, 2);
   if (!strcmp(name, "unlock")) return pthread_mutex_unlock(locks), 0;
   if (!strcmp(name, "renewed")) pthread_mutex_init(locks + 1, 0);
+  if (!strcmp(name, "replaced")) pthread_mutex_init(locks, 0);
   nest(2, 0);
 }

@@ -65,6 +65,11 @@ int main(int count, char **arguments) {
     if (!fork()) _exit(usleep(50000));
     assert(!sleep(3) && waitpid(-1, 0, WNOHANG) > 0);
   }
+  if (!strcmp(name, "peer")) {
+    connect_both();
+    if (!fork()) _exit(usleep(50000) + write(client, "", 1));
+    receive(server);
+  }
   if (!strcmp(name, "ticks")) {
     signal(SIGALRM, tick);
     ualarm(500, 500);

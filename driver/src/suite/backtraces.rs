@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::frames::Frame;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
+use crate::check::verdict::is_deadlock;
 use crate::check::verdict::stacks::Stacks;
 
 /// A call stack that has a part in a failure.
@@ -74,15 +75,17 @@ pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &S
         };
         let mut stack = Frame::stack(frames.iter().rev().map(|frame| frame.site), None, sources);
         Frame::trim(&mut stack);
-        all.insert(if is_first { 0 } else { all.len() }, Backtrace { threads: vec![thread.0], role, stack, telling });
+        // Idle workers wait for something else.
+        let wants_lock = matches!(record, Record::Pending(own) if matches!(own.kind.kind(), EventKind::Lock | EventKind::ReadLock));
+        all.push(([!is_first, !wants_lock], Backtrace { threads: vec![thread.0], role, stack, telling }));
     }
-    merged(all)
+    all.sort_by_key(|&(rank, _)| rank);
+    merged(all.into_iter().map(|(_, backtrace)| backtrace))
 }
 
 /// The records whose stacks are shown, by their indices.
 fn roles(found: &FoundFailure, records: &[Record]) -> BTreeMap<usize, Role> {
-    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, LostWakeUp};
-    if matches!(found.kind, DeadlockCondition | DeadlockJoin | DeadlockLock | LostWakeUp) {
+    if is_deadlock(found.kind) {
         let waits = |record: &Record| matches!(record, Record::Pending(operation) if operation.kind.access().is_none());
         return (0..records.len()).filter(|&at| waits(&records[at])).map(|at| (at, Role::Waits)).collect();
     }
@@ -105,7 +108,7 @@ fn disposed_at(disposal: Disposal, user: ThreadId, records: &[Record]) -> Option
 }
 
 /// One for all threads that do the same, as those of a pool.
-fn merged(all: Vec<Backtrace>) -> Vec<Backtrace> {
+fn merged(all: impl Iterator<Item = Backtrace>) -> Vec<Backtrace> {
     let mut distinct: Vec<Backtrace> = Vec::new();
     for own in all {
         match distinct.iter_mut().find(|known| (known.role, &known.stack) == (own.role, &own.stack)) {

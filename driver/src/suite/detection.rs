@@ -25,6 +25,8 @@ pub(super) struct Detection {
     pub(super) aims: Aims,
     /// Its runs, if one came to its end. They count in a long test, and if no search has time for that.
     pub(super) ended: Option<Portable<Explored>>,
+    /// Those of all its runs.
+    pub(super) notes: u64,
     /// Whether it has run at all.
     has_run: bool,
     /// How long one run took.
@@ -36,6 +38,7 @@ impl Detection {
     pub(super) fn add(&mut self, task: &Task<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
         races::add(&mut self.races, task, explored, &self.suppressions, sources)?;
         self.warnings.add(task, explored, &self.suppressions, sources)?;
+        self.notes |= explored.notes;
         (self.aims, self.has_run) = (Aims::of(explored), true);
         Ok(())
     }

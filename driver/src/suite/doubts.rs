@@ -5,7 +5,7 @@
 
 use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{IDLE, LACKS_SIGNAL, STOPS_AT_ONCE, WARNS};
+use explorer::target::page::{IDLE, LACKS_SIGNAL, Note, READS_FILE_TIMES, STOPS_AT_ONCE, VIRTUAL_FILE_TIMES, WARNS};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::Explored;
 use model::prediction::direction::LONG_STEPS;
@@ -56,6 +56,14 @@ fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
     explored.found.failures.iter().find(|found| is_failure(found) && found.kind != FailureKind::DataRace)
 }
 
+/// Whether a failure comes only where the time stamps of files do not follow virtual time.
+pub(super) fn needs_real_file_times(task: &Task<'_>, explored: &Explored) -> Result<bool, Failure> {
+    let may = explored.notes & READS_FILE_TIMES != 0 && explored.habits & VIRTUAL_FILE_TIMES == 0;
+    let Some(found) = last_failure(explored).filter(|found| may && !is_seen(found.kind)) else { return Ok(false) };
+    let replay = |more| timing::replay(task, explored, found, more);
+    Ok(replay(VIRTUAL_FILE_TIMES)? == Replay::Differs && replay(0)? == Replay::Fails)
+}
+
 /// Tries random continuations of a livelock, if the search had no time left for them.
 pub(super) fn probe_livelock(task: &Task<'_>, explored: &mut Explored) -> Result<(), Failure> {
     let Some(found) = explored.found.failures.iter_mut().find(|found| escape(found) == Escape::Unknown) else { return Ok(()) };
@@ -101,6 +109,7 @@ pub(super) fn gather(
         baseline: Baseline::Passes,
         plain: Plain::Unknown,
         lacks_signal: false,
+        lacks_wake_up: None,
     };
     let Some(found) = last_failure(explored) else { return Ok(evidence) };
     (evidence.kind, evidence.escape) = (found.kind, escape(found));
@@ -120,8 +129,21 @@ pub(super) fn gather(
     if is_timing && plain::would_show(found) && plain::fail_twice(task, task.limits.step) {
         evidence.plain = Plain::Fail;
     }
+    evidence.lacks_wake_up = unmodeled_wake_up(explored.notes, found.kind);
     evidence.lacks_signal = explored.notes & LACKS_SIGNAL != 0 && timing::is_timed(explored, found);
     Ok(evidence)
+}
+
+fn unmodeled_wake_up(notes: u64, kind: FailureKind) -> Option<&'static str> {
+    let has = |note: Note| notes & note.bit() != 0;
+    match kind {
+        // Other waits are cancellation points.
+        FailureKind::DeadlockLock if has(Note::Cancels) => Some("asynchronous cancellation"),
+        FailureKind::DeadlockLock | FailureKind::DeadlockJoin => None,
+        _ if has(Note::OtherFutexes) => Some("futex operations other than wait and wake"),
+        _ if has(Note::SharedObjects) && has(Note::Forks) => Some("condition variables and semaphores that a child process shares"),
+        _ => None,
+    }
 }
 
 fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Baseline, Failure> {

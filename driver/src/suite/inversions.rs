@@ -62,6 +62,8 @@ struct Edge {
     holds: [Hold; 2],
     /// The mutexes that are held exclusively every time.
     gates: BTreeSet<Mutex>,
+    /// The number of locks by then.
+    made: usize,
 }
 
 #[derive(Default)]
@@ -69,6 +71,8 @@ struct Order {
     /// By address.
     live: BTreeMap<u64, Mutex>,
     made: usize,
+    /// The others, each with the number of locks at its end.
+    ended: BTreeMap<Mutex, usize>,
     held: BTreeMap<ThreadId, Vec<Hold>>,
     graph: DiGraphMap<Mutex, Edge>,
 }
@@ -145,7 +149,7 @@ impl Order {
                     _ = self.graph.add_edge(
                         outer.mutex,
                         hold.mutex,
-                        Edge { thread, holds: [outer.clone(), hold.clone()], gates: gates.clone() },
+                        Edge { thread, holds: [outer.clone(), hold.clone()], gates: gates.clone(), made: self.made },
                     )
                 }
             }
@@ -160,6 +164,7 @@ impl Order {
     fn forget(&mut self, range: Option<Range>) {
         let Some(Range { address, length }) = range else { return };
         for (_, mutex) in self.live.extract_if(address..address.saturating_add(length.into()), |_, _| true) {
+            self.ended.insert(mutex, self.made);
             self.held.values_mut().for_each(|held| held.retain(|hold| hold.mutex != mutex));
         }
     }
@@ -177,8 +182,10 @@ impl Order {
             let pairs: Vec<(Mutex, Mutex)> = [outer].iter().chain(&back).copied().zip(back.iter().copied()).collect();
             let edges: Vec<&Edge> = pairs.iter().map(|&pair| &self.graph[pair]).collect();
             let is_gated = edges[0].gates.iter().any(|gate| edges.iter().all(|edge| edge.gates.contains(gate)));
-            covered.extend(pairs.into_iter().filter(|_| !is_gated));
-            (!is_gated).then_some(edges)
+            let closed = edges.iter().map(|edge| edge.made).max()?;
+            let counts = !is_gated && back.iter().all(|mutex| self.ended.get(mutex).is_none_or(|&end| end >= closed));
+            covered.extend(pairs.into_iter().filter(|_| counts));
+            counts.then_some(edges)
         };
         self.graph.all_edges().filter_map(cycle).collect()
     }

@@ -6,7 +6,7 @@ use explorer::strategy::config::{Config, Name};
 use explorer::target::detail::{ON_DESCRIPTOR, Stack};
 use explorer::target::found::FoundFailure;
 use explorer::target::page::{COARSE, IDLE, LISTS_RACES, MOST_RECORDED, ONLY_NAMES_RACES, STOPS_AT_ONCE, WARNS};
-use explorer::target::setup::{MostSteps, Sequel, Setup};
+use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::race_stacks::StackRequest;
@@ -78,6 +78,13 @@ pub(super) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
     let fair = detecting(search, Some(executions));
     let strategy = Config { name: Name::DepthFirst, ..fair.strategy };
     Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !(IDLE | COARSE), ..fair }
+}
+
+/// The same as `detecting` with the habits of another machine. It goes on after a failure, which may need a long stall there.
+pub(super) fn detecting_on(search: &Setup, machine: u64) -> Setup {
+    let idle = detecting(search, Some(RACE_RUNS / 4));
+    let (steps, habits) = (MostSteps::Number(exploration::MOST_STEPS), idle.habits & !(IDLE | COARSE) | machine);
+    Setup { steps, habits, end: End::Strategy, sequel: Sequel::Nothing, ..idle }
 }
 
 /// Adds the new races among the failures of a search. Those that are known or suppressed are taken out of it.

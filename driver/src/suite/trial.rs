@@ -9,6 +9,7 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::page::{
     FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS,
+    VIRTUAL_FILE_TIMES,
 };
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
@@ -351,11 +352,15 @@ impl<'a> Trial<'a> {
         Ok(Some(self.outcome(status, summary, checked)))
     }
 
-    /// The verdict on a failure; `None` if it needs a long stall, or may depend on the process ID, so that the search goes on.
+    /// The verdict on a failure; `None` if it needs a long stall, or may depend on the process ID or on real time, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
         let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
         let setup = self.setup(0);
         let task = self.confirming(&setup, time);
+        if doubts::needs_real_file_times(&task, &explored)? {
+            self.habits |= VIRTUAL_FILE_TIMES;
+            return Ok(None);
+        }
         doubts::probe_livelock(&task, &mut explored)?;
         let evidence = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
         let ruling = rule(&evidence, policy);

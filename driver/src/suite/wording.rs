@@ -43,16 +43,20 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
     }
 }
 
-fn doubted(doubt: Doubt) -> &'static str {
+fn doubted(doubt: Doubt) -> String {
     match doubt {
+        Doubt::LacksWakeUp(way) => return format!("it may hang only because atomfix does not model {way}"),
         Doubt::Model => plain::SUSPECT,
         Doubt::Unconfirmed => "every explored schedule fails, and a plain run did not confirm that in time",
         Doubt::Leftovers => "a schedule that passed fails now, so a run has changed files, ports or the like",
-        Doubt::NotRepeated => "a failure does not come again with its schedule, so it has a cause outside",
+        Doubt::NotRepeated => {
+            "a failure does not come again with its schedule, so it has a cause outside the process, such as a file or a port"
+        }
         Doubt::LacksSignal => "it may fail only because atomfix delivers no signal of a POSIX timer or through a signalfd",
         Doubt::MayBeLeft => "it is not known whether this livelock needs threads to keep in step",
         Doubt::MayBeTiming => "there was no time to learn whether this failure needs a long stall",
     }
+    .to_owned()
 }
 
 /// The status and the line of a test without a failure. `limit` is the first limit that an execution hit, and `unfinished` says why no

@@ -35,12 +35,14 @@ pub fn failed(output: &str) -> Vec<Expectation<'_>> {
     for (at, line) in lines.iter().enumerate() {
         // Catch2 puts the name between two rules, the first of which follows an empty line.
         let is_heading = at >= 2 && lines[at - 2].is_empty() && is_rule(lines[at - 1], '-');
-        test = line.strip_prefix("[ RUN      ] ").or(line.strip_prefix("TEST CASE:  ")).or(is_heading.then_some(*line)).or(test);
+        let begun = line.split_once("[ RUN      ] ").map(|(_, name)| name.trim_start_matches("\x1b[m"));
+        test = begun.or(line.strip_prefix("TEST CASE:  ")).or(is_heading.then_some(*line)).or(test);
         if let Some((test, location)) = test.zip(location(line))
             && !found.iter().any(|known| (known.test, known.location) == (test, location))
         {
-            let own =
-                lines[at + 1..].iter().take_while(|line| !line.is_empty() && !line.starts_with("[  ") && self::location(line).is_none());
+            let own = lines[at + 1..].iter().take_while(|line| {
+                !line.is_empty() && !line.trim_start_matches("\x1b[0;31m").starts_with("[  ") && self::location(line).is_none()
+            });
             let expression = doctest(line).map(|(_, expression)| expression);
             found.push(Expectation { test, location, lines: expression.into_iter().chain(own.copied()).take(LINES).collect() });
         }
@@ -72,6 +74,12 @@ mod tests {
                       [ RUN      ] A.c\na.cc:14: Failure\nFailed\n[  FAILED  ] A.c\n";
         let first = Expectation { test: "A.b", location: "a.cc:8", lines: ["  n", "    Which is: 1"].into() };
         assert_eq!(failed(output), [first, Expectation { test: "A.c", location: "a.cc:14", lines: ["Failed"].into() }]);
+    }
+
+    #[test]
+    fn googletest_may_print_colors() {
+        let output = "\x1b[0;32m[ RUN      ] \x1b[mA.b\na.cc:8: Failure\nFailed\n\x1b[0;31m[  FAILED  ] \x1b[mA.b\n";
+        assert_eq!(failed(output), [Expectation { test: "A.b", location: "a.cc:8", lines: ["Failed"].into() }]);
     }
 
     #[test]

@@ -395,6 +395,8 @@ pub const STOPS_AT_ONCE: u64 = 1 << 18;
 pub const ONLY_NAMES_RACES: u64 = 1 << 19;
 /// Likewise: each distinct `warning::Warning` is reported as a remark, and in a trace the initialization of a mutex is a write.
 pub const WARNS: u64 = 1 << 20;
+/// Likewise: the process sleeps for a second before it exits, as with ThreadSanitizer, so that the other threads run on.
+pub const LINGERS: u64 = 1 << 21;
 /// Likewise: what a task does at each of its choices is reported as a `Remark::Task`.
 pub const LISTS_TASKS: u64 = 1 << 24;
 /// Likewise: a failure shows up to a megabyte of the program's output, and not only its last lines.
@@ -407,6 +409,8 @@ pub const FIXED_PROCESS_ID: u64 = 1 << 27;
 pub const COARSE: u64 = 1 << 28;
 /// A bit of `Setup::habits`: a signal that a thread sends the process goes to the initial thread where it would on Linux. POSIX allows any.
 pub const LINUX_SIGNALS: u64 = 1 << 29;
+/// A bit of `Setup::habits`: the program reads the time stamps of the files that it has changed in virtual time.
+pub const VIRTUAL_FILE_TIMES: u64 = 1 << 30;
 /// The bits of `Setup::habits` that make a run start over when it learns them, and that hold for every run of the program.
 pub const LEARNED: u64 = 0b1000_1111 | 1 << 14 | 1 << 26;
 
@@ -452,6 +456,14 @@ pub const READS_PROCESS_ID: u64 = 1 << 47;
 pub const LACKS_SIGNAL: u64 = 1 << 51;
 /// Among the notes, under [`WARNS`]: before it started another, the initial thread has nested locks in a cycle, going by their addresses.
 pub const LOCK_CYCLE: u64 = 1 << 52;
+/// Among the notes: the program has asked for the status of a file, which has its time stamps.
+pub const READS_FILE_TIMES: u64 = 1 << 53;
+/// Among the notes: the initial thread was waiting for a timer when an execution had come far, or to its step limit.
+pub const AWAITS_TIMER: u64 = 1 << 54;
+/// Among the notes: the last thread has waited with a timeout after it started a child process. That may be no step.
+pub const TIMEOUT_BESIDE_CHILD: u64 = 1 << 58;
+/// Among the notes: the process has exited while another thread could run, or waited for a timer.
+pub const LEAVES_THREADS: u64 = 1 << 59;
 
 #[cfg(test)]
 mod tests {

@@ -102,7 +102,7 @@ pub(super) fn start_tracing(
     // Ctrl-C is for who watches, and ends what is explored in good order.
     command.process_group(0);
     let child = command.spawn()?;
-    Ok(Target { end: end_of(&child), child, page, line })
+    Ok(Target { end: end_of(child.id()), child, page, line })
 }
 
 /// What targets read as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for each
@@ -189,9 +189,9 @@ fn prepare(descriptors: &[Option<i32>]) -> io::Result<()> {
     Ok(())
 }
 
-fn end_of(child: &Child) -> Option<OwnedFd> {
-    // SAFETY: makes a descriptor for a child that was not waited for.
-    let made = unsafe { libc::syscall(libc::SYS_pidfd_open, child.id(), 0) };
+fn end_of(process: u32) -> Option<OwnedFd> {
+    // SAFETY: only makes a descriptor.
+    let made = unsafe { libc::syscall(libc::SYS_pidfd_open, process, 0) };
     let descriptor = i32::try_from(made).ok().filter(|&descriptor| descriptor >= 0)?;
     // SAFETY: the descriptor is new and nobody else's.
     Some(unsafe { OwnedFd::from_raw_fd(descriptor) })
@@ -214,6 +214,22 @@ pub fn rest_beside<'a>(targets: impl Iterator<Item = &'a Target>, longest: Durat
 /// Kills a process of the target's.
 pub fn kill(process: u32) {
     signal(process, libc::SIGKILL);
+}
+
+/// Kills a target that has not been waited for, with all that it has started. Waits briefly until its `execution` has closed its ports.
+pub(super) fn kill_all(target: &mut Child, execution: Option<u32>) -> io::Result<()> {
+    const PATIENCE_MS: i32 = 200;
+    let end = execution.and_then(end_of);
+    // The engine first, or it would report the death of its execution as the program's failure.
+    target.kill()?;
+    execution.into_iter().for_each(kill);
+    // SAFETY: the target leads a group of its own, and keeps its ID until it is waited for.
+    unsafe { libc::killpg(target.id().cast_signed(), libc::SIGKILL) };
+    if let Some(end) = end {
+        // SAFETY: one entry, as it says.
+        unsafe { libc::poll(&mut libc::pollfd { fd: end.as_raw_fd(), events: libc::POLLIN, revents: 0 }, 1, PATIENCE_MS) };
+    }
+    Ok(())
 }
 
 /// Asks the engine in the target to end the execution that it runs.

@@ -12,7 +12,7 @@ use model::prediction::direction::Request;
 use model::report::{Estimate, FailureKind};
 use model::trace::{BLOCK, Entry, Record};
 
-use super::process::{Orders, Program, Target, interrupt, kill, memory_file, output_file, rest_beside, start_tracing};
+use super::process::{Orders, Program, Target, interrupt, kill, kill_all, memory_file, output_file, rest_beside, start_tracing};
 use crate::guided::Guidance;
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, Unable};
@@ -368,10 +368,8 @@ impl Watched {
             if is_unusual && !is_interrupted {
                 target.set_word(Word::Notes, target.word(Word::Notes) | HUNG)?;
             }
-            // The engine first, or it would report the death of its execution as the program's failure.
             let execution = child(target);
-            target.child.kill()?;
-            execution.into_iter().for_each(kill);
+            kill_all(&mut target.child, execution)?;
         }
         Ok(None)
     }
@@ -387,9 +385,10 @@ pub fn end_all(watched: impl IntoIterator<Item = Watched>) {
 
 impl Watched {
     fn kill(&mut self) {
-        child(&self.target).into_iter().for_each(kill);
-        // Nothing can be done about a child that cannot be killed.
-        let _ = self.target.child.kill();
+        if let (execution, Ok(None)) = (child(&self.target), self.target.child.try_wait()) {
+            // Nothing can be done about a child that cannot be killed.
+            let _ = kill_all(&mut self.target.child, execution);
+        }
     }
 }
 

@@ -171,6 +171,7 @@ extern "C" fn on_own_stack() -> ! {
         close_descriptors();
         job.run(engine);
     }
+    crate::engine::syscalls::own_path::look(engine);
     let line = Line::open();
     let setup = if control::is_told() { control::setup() } else { line.as_ref().and_then(Line::wait) };
     engine.search.guide.adopt(control::guidance());

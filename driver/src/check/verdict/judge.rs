@@ -56,6 +56,8 @@ pub(crate) struct Evidence {
     pub(crate) plain: Plain,
     /// Whether time passes in its schedule, in which a signal may have been due that the model never delivers.
     pub(crate) lacks_signal: bool,
+    /// A way to end waits that the program uses and the model lacks, in words.
+    pub(crate) lacks_wake_up: Option<&'static str>,
 }
 
 /// What a failure needs of the machine's timing.
@@ -147,14 +149,20 @@ pub(crate) enum Doubt {
     MayBeTiming,
     /// The test may have waited for a signal that the model never delivers.
     LacksSignal,
+    /// This may have ended the hang.
+    LacksWakeUp(&'static str),
 }
 
 pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
-    let Evidence { kind, needs, escape, replay, baseline, plain, lacks_signal } = evidence;
+    let Evidence { kind, needs, escape, replay, baseline, plain, lacks_signal, lacks_wake_up } = evidence;
     let is_seen = is_seen(*kind);
     if policy == Policy::ExcusesTiming && *plain != Plain::Fail {
         match (escape, needs) {
             (Escape::Yes, _) => return Ruling::InStep,
+            // Then it is no bug, whether or not it can be left.
+            (Escape::Unknown, _) if rule(&Evidence { escape: Escape::No, ..evidence.clone() }, policy) == Ruling::Timing => {
+                return Ruling::Timing;
+            }
             (Escape::Unknown, _) => return Ruling::Doubtful(Doubt::MayBeLeft),
             (Escape::No, Needs::Unknown) => return Ruling::Doubtful(Doubt::MayBeTiming),
             (Escape::No, Needs::Stall(_) | Needs::StillClock) if *replay == Replay::Differs => return Ruling::Doubtful(Doubt::NotRepeated),
@@ -176,6 +184,7 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
         (Baseline::AllFail, Plain::Unknown) => Ruling::Doubtful(Doubt::Unconfirmed),
         (Baseline::Passes, _) if *replay == Replay::Differs => Ruling::Doubtful(Doubt::NotRepeated),
         (Baseline::Passes, _) if *lacks_signal && !is_fatal(*kind) => Ruling::Doubtful(Doubt::LacksSignal),
+        (Baseline::Passes, _) if let Some(way) = lacks_wake_up.filter(|_| is_deadlock(*kind)) => Ruling::Doubtful(Doubt::LacksWakeUp(way)),
         (Baseline::Passes, _) => Ruling::Bug,
     }
 }
@@ -184,6 +193,12 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
 pub(crate) fn is_seen(kind: FailureKind) -> bool {
     use FailureKind::{BadFree, DeadlockSelf, DoubleFree, Misuse, UseAfterFree};
     matches!(kind, BadFree | DeadlockSelf | DoubleFree | Misuse | UseAfterFree)
+}
+
+/// Whether threads wait for others for ever.
+pub(crate) fn is_deadlock(kind: FailureKind) -> bool {
+    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, LostWakeUp};
+    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | LostWakeUp)
 }
 
 /// Whether it is a crash, a misuse or a permanent hang, as opposed to a result that the test did not expect.
@@ -207,6 +222,7 @@ mod tests {
             baseline: Baseline::Passes,
             plain: Plain::Unknown,
             lacks_signal: false,
+            lacks_wake_up: None,
         }
     }
 
@@ -253,6 +269,7 @@ mod tests {
     fn what_is_not_known_is_no_matter_of_timing() {
         check(&Evidence { needs: Needs::Unknown, ..of(Signal) }, Ruling::Doubtful(Doubt::MayBeTiming));
         check(&Evidence { replay: Replay::Differs, ..stalled(Signal, Owner::Test) }, Ruling::Doubtful(Doubt::NotRepeated));
+        check(&Evidence { escape: Escape::Unknown, ..stalled(Livelock, Owner::Test) }, Ruling::Timing);
         check(&Evidence { escape: Escape::Unknown, ..of(Livelock) }, Ruling::Doubtful(Doubt::MayBeLeft));
         check(&Evidence { escape: Escape::Yes, ..of(Livelock) }, Ruling::InStep);
     }

@@ -12,4 +12,4 @@ mod timers;
 pub(crate) mod timing;
 
 pub use judge::Verdict;
-pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, is_fatal, is_seen, rule};
+pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, is_deadlock, is_fatal, is_seen, rule};

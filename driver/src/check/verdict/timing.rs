@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::target::detail::{Disposal, Remark, Timer};
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, STALLING, STILL_CLOCK, TASKS, TIMELY, TIMERS};
+use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, STALLING, STILL_CLOCK, TASKS, TIMELY, TIMEOUT_BESIDE_CHILD, TIMERS};
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::event::EventKind;
@@ -43,7 +43,7 @@ pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure,
 /// Whether a failure's schedule has a timer or polls the clock.
 pub(crate) fn is_timed(explored: &Explored, found: &FoundFailure) -> bool {
     let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
-    steps(found).iter().any(|step| timers.contains(&step.kind)) || explored.notes & Note::LateTime.bit() != 0
+    steps(found).iter().any(|step| timers.contains(&step.kind)) || explored.notes & (Note::LateTime.bit() | TIMEOUT_BESIDE_CHILD) != 0
 }
 
 /// Whether a failure needs any stall at all. A patch must not be blamed for one that does.

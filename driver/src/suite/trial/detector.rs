@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use explorer::target::page::{COARSE, LOCK_CYCLE, ONLY_NAMES_RACES, REUSES_THREADS};
+use explorer::target::page::{AWAITS_TIMER, COARSE, IDLE, LEAVES_THREADS, LINGERS, LOCK_CYCLE, ONLY_NAMES_RACES, REUSES_THREADS};
 use explorer::target::setup::{MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::report::FailureKind;
@@ -46,7 +46,14 @@ impl Trial<'_> {
         match self.detect(&setup, share.max(least).min(left()))? {
             None if habits != self.habits => self.detect_races([share, whole], left()),
             None if self.detection.ended.is_none() && habits & REUSES_THREADS == 0 => {
+                // A stress test may run for a fixed time.
+                if self.detection.notes & AWAITS_TIMER != 0 {
+                    self.detect_after_stalls(0, (share / 4).min(left()))?;
+                }
                 self.detect(&races::detecting_unfairly(&self.racing(0), RACE_RUNS), (share / 4).min(left()))
+            }
+            None if self.detection.notes & LEAVES_THREADS != 0 && self.detection.fits(share / 2) => {
+                self.detect_after_stalls(IDLE | LINGERS, (share / 2).min(left())).map(|()| None)
             }
             judged => Ok(judged),
         }
@@ -74,9 +81,7 @@ impl Trial<'_> {
 
     /// Adds the races of a setup's schedules.
     fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
-        let task = self.task(setup, time);
-        let step = task.limits.step.min(time.max(LEAST_RUN));
-        let mut explored = exploration::run(&Task { limits: Limits { step, ..task.limits }, ..task })?;
+        let mut explored = self.run_briefly(setup, time)?;
         if self.learn(&explored) {
             return Ok(None);
         }
@@ -87,10 +92,27 @@ impl Trial<'_> {
             return self.judge(explored, Origin::Search(self.first), time);
         }
         // Within a shorter limit than the user's, a slow execution looks hung.
-        if step == task.limits.step || !explored.has_hung() {
+        if self.options.step_timeout <= time.max(LEAST_RUN) || !explored.has_hung() {
             self.detection.keep(explored);
         }
         Ok(None)
+    }
+
+    /// Adds the races of some schedules on a machine that stalls threads for long. Their failures are left to the search.
+    /// With `--races` so are their races, since a failure needs a schedule that replays.
+    fn detect_after_stalls(&mut self, machine: u64, time: Duration) -> Result<(), Failure> {
+        if self.options.races || (self.options.stop)() {
+            return Ok(());
+        }
+        let setup = races::detecting_on(&self.racing(0), machine);
+        let (mut explored, task, sources) = (self.run_briefly(&setup, time)?, self.confirming(&setup, time), self.sources());
+        races::add(&mut self.detection.races, &task, &mut explored, &self.detection.suppressions, &sources)
+    }
+
+    /// Runs a setup for so long, even if an execution takes no step.
+    fn run_briefly(&self, setup: &Setup, time: Duration) -> Result<Explored, Failure> {
+        let task = self.task(setup, time);
+        exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })
     }
 
     /// Once, within a part of this time.

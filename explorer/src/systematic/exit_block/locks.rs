@@ -86,7 +86,7 @@ impl Locks {
         }
         match event.kind {
             EventKind::Unlock | EventKind::Release => event.range.and_then(|range| self.release(thread, lock(range), 1)),
-            EventKind::WaitRelease { mutex } => self.release(thread, lock(mutex), u32::MAX),
+            EventKind::WaitRelease { mutex } => self.release(thread, lock(mutex), 1),
             _ => None,
         }
     }

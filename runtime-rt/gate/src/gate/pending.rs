@@ -119,6 +119,11 @@ impl Model {
             && living().filter(can_go_on).collect::<ThreadSet>() == self.ready
     }
 
+    /// Whether another thread was enabled at this one's last step.
+    pub(crate) fn could_run_beside(&self, thread: ThreadId) -> bool {
+        self.ready.iter().any(|other| other != thread)
+    }
+
     /// What one thread is about to do, if it can do that now.
     pub(crate) fn ready(&mut self, thread: ThreadId) -> Option<Event> {
         if self.exiting.is_some_and(|exiting| exiting != thread) {
@@ -243,7 +248,8 @@ impl Model {
             Ask::Lock { .. } => matches!(state(entry.object), Some(State::Lock(lock)) if lock.can_lock(thread)),
             Ask::ReadLock { .. } => matches!(state(entry.object), Some(State::Lock(lock)) if lock.can_read(thread)),
             Ask::Waiting { .. } | Ask::Reacquire { .. } => match state(entry.mutex) {
-                Some(State::Lock(lock)) => lock.owner.is_none() && lock.readers.is_empty(),
+                // The wait has unlocked a recursive mutex only once.
+                Some(State::Lock(lock)) => lock.can_lock(thread),
                 _ => true,
             },
             Ask::SemWait { .. } if let Some(event) = entry.held_event => self.allows(event),
@@ -308,6 +314,16 @@ impl Model {
         let has_limit = matches!(kind, Some(EventKind::WaitTimeout { .. } | EventKind::LockTimeout { .. }));
         let could_wake = self.spurious == Spurious::Possible && matches!(entry.request.ask, Ask::Waiting { .. }) && !entry.woken;
         !entry.repeats && (could_wake || (has_limit && !entry.may_time_out(self.changes_by_others(thread))))
+    }
+
+    /// Changes the time limit of the system call in which a thread waits, if it does.
+    pub(crate) fn limit_call(&mut self, thread: ThreadId, limit: impl FnOnce(Readiness, Until) -> Until) {
+        let entry = &mut self.threads[thread.index()];
+        if let (Life::Alive, Ask::Call { ready, until, .. }) = (entry.life, &mut entry.request.ask) {
+            *until = limit(*ready, *until);
+            self.pending[thread.index()] = Some(self.event_of(thread));
+            self.changed = true;
+        }
     }
 
     /// Whether a system call would not have to wait.

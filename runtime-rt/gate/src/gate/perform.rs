@@ -96,9 +96,10 @@ impl Model {
             (Ask::TryReadLock { .. }, Some(lock), _) => self.objects.lock(lock).try_read(thread),
             (Ask::Unlock { .. }, Some(lock), _) => self.objects.lock(lock).unlock(thread),
             (Ask::WaitRelease { .. }, Some(condition), _) => {
-                self.objects.condition(condition).waiters.push(thread);
+                let result = mutex.map_or(0, |mutex| self.objects.lock(mutex).unlock(thread));
+                self.objects.condition(condition).waiters.extend((result == 0).then_some(thread));
                 self.threads[thread.index()].waits += 1;
-                mutex.map_or(0, |mutex| self.objects.lock(mutex).unlock(thread))
+                result
             }
             (Ask::Waiting { .. }, _, _) if self.threads[thread.index()].resumes() => 0,
             (Ask::Waiting { .. } | Ask::Reacquire { .. }, _, _) => mutex.map_or(0, |mutex| self.objects.lock(mutex).lock(thread)),

@@ -150,7 +150,7 @@ pub(crate) struct Thread {
     /// Whether it is about to end, as those see who do not wait for that.
     pub(crate) ending: bool,
     /// Whether another thread has waited for its end.
-    pub(super) joined: bool,
+    pub(crate) joined: bool,
     /// Whether its request turns a pinned mutex into a reservation, or back.
     pub(super) keeps_mutex: bool,
     /// Holds to take again after its condition wait, the first one last.

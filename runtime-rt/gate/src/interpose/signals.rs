@@ -37,12 +37,21 @@ fn take(engine: &Engine, set: u64, until: Until) -> c_int {
     engine.point(Ask::AwaitSignal { set, until })
 }
 
-/// What is known of a signal that was taken.
-fn inform(information: *mut c_void, signal: c_int) {
-    const INTS: usize = 32;
-    let mut known = [0_i32; INTS];
-    known[0] = signal;
-    store(information.cast::<[i32; INTS]>(), known);
+/// Whether `take` has returned because a handler ran. `EINTR` is also the number of a signal.
+fn is_interrupted(result: c_int, set: u64) -> bool {
+    result == libc::EINTR && set & 1 << (libc::EINTR - 1) == 0
+}
+
+/// In a fiber: `sigtimedwait`.
+fn take_informed(engine: &Engine, set: u64, information: *mut c_void, until: Until) -> c_int {
+    match take(engine, set, until) {
+        libc::ETIMEDOUT => fail(libc::EAGAIN),
+        result if is_interrupted(result, set) => fail(libc::EINTR),
+        signal => {
+            store(information.cast(), interrupts::information(signal, libc::SI_USER));
+            signal
+        }
+    }
 }
 
 /// Changes what the running thread blocks. It sees to signals before, which it may block from then on, and after.
@@ -77,7 +86,7 @@ export! {
         match running() {
             Some(engine) => loop {
                 let signal = take(engine, bits(set), Until::Forever);
-                if signal != libc::EINTR || bits(set) & 1 << (libc::EINTR - 1) != 0 {
+                if !is_interrupted(signal, bits(set)) {
                     store(place, signal);
                     return 0;
                 }
@@ -88,11 +97,7 @@ export! {
 
     fn sigwaitinfo(set: *const Set, information: *mut c_void) -> c_int {
         match running() {
-            Some(engine) => {
-                let signal = take(engine, bits(set), Until::Forever);
-                inform(information, signal);
-                signal
-            }
+            Some(engine) => take_informed(engine, bits(set), information, Until::Forever),
             None => real!(WAIT_INFO, fn(*const Set, *mut c_void) -> c_int, set, information),
         }
     }
@@ -107,13 +112,7 @@ export! {
                     Some(Until::Forever) => Until::Forever,
                     None => return fail(libc::EINVAL),
                 };
-                match take(engine, bits(set), until) {
-                    libc::ETIMEDOUT => fail(libc::EAGAIN),
-                    signal => {
-                        inform(information, signal);
-                        signal
-                    }
-                }
+                take_informed(engine, bits(set), information, until)
             }
             None => real!(TIMED_WAIT, fn(*const Set, *mut c_void, *const libc::timespec) -> c_int, set, information, time),
         }

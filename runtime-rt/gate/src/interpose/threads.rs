@@ -89,6 +89,12 @@ fn find(engine: &Engine, identity: libc::pthread_t) -> Option<ThreadId> {
     owner(engine, identity).filter(|thread| !engine.execution.fibers.borrow()[thread.index()].forgotten.get())
 }
 
+/// The error where `find` has found none.
+fn not_joinable(engine: &Engine, identity: libc::pthread_t) -> c_int {
+    let is_detached = owner(engine, identity).is_some_and(|thread| !engine.model.borrow().threads[thread.index()].joined);
+    if is_detached { libc::EINVAL } else { libc::ESRCH }
+}
+
 /// The thread that has this identity.
 pub(super) fn owner(engine: &Engine, identity: libc::pthread_t) -> Option<ThreadId> {
     // Who has one has it from the parked thread of its number.
@@ -147,7 +153,7 @@ pub(super) fn start(engine: &Engine, place: *mut libc::pthread_t, attributes: *c
 /// In a fiber: waits for a thread's end; its result.
 pub(super) fn join(engine: &Engine, identity: libc::pthread_t) -> Result<*mut c_void, c_int> {
     match find(engine, identity) {
-        None => Err(libc::ESRCH),
+        None => Err(not_joinable(engine, identity)),
         Some(child) if child == engine.current() => Err(libc::EDEADLK),
         Some(child) => {
             engine.point(Ask::Join { child });
@@ -191,7 +197,7 @@ fn finish(engine: &Engine, identity: libc::pthread_t, place: *mut *mut c_void) -
 pub(super) fn detach(engine: &Engine, identity: libc::pthread_t) -> c_int {
     engine.take_site();
     match find(engine, identity) {
-        None => libc::ESRCH,
+        None => not_joinable(engine, identity),
         Some(thread) => {
             forget(engine, thread);
             0

@@ -1,6 +1,7 @@
 //! Raw system calls. They bypass the C library so that they neither touch `errno`, which belongs to the fiber whose TLS
 //! block is in place, nor run into our own interposed symbols.
 
+use alloc::vec::Vec;
 use core::arch::asm;
 use core::sync::atomic::AtomicU32;
 
@@ -137,9 +138,13 @@ pub(crate) fn yield_processor() {
 
 /// Blocks every signal for this OS thread; what was blocked before.
 pub(crate) fn block_signals() -> u64 {
-    let all = u64::MAX;
+    block(u64::MAX)
+}
+
+/// The same for exactly these signals.
+pub(crate) fn block(signals: u64) -> u64 {
     let mut before = 0_u64;
-    set_mask(&all, Some(&mut before));
+    set_mask(&signals, Some(&mut before));
     before
 }
 
@@ -180,8 +185,13 @@ pub(crate) fn move_sleepers(from: &AtomicU32, to: &AtomicU32) -> usize {
 
 /// Time since some point in the past, in nanoseconds.
 pub(crate) fn monotonic_time() -> u64 {
+    time_by(libc::CLOCK_MONOTONIC)
+}
+
+/// What one of the kernel's clocks says, in nanoseconds.
+pub(crate) fn time_by(clock: libc::clockid_t) -> u64 {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-    let arguments = [word(libc::CLOCK_MONOTONIC), (&raw mut time).expose_provenance(), 0, 0, 0, 0];
+    let arguments = [word(clock), (&raw mut time).expose_provenance(), 0, 0, 0, 0];
     // SAFETY: the kernel writes only `time`.
     let _ = unsafe { system_call(libc::SYS_clock_gettime, arguments) };
     u64::try_from(time.tv_sec).unwrap_or(0) * 1_000_000_000 + u64::try_from(time.tv_nsec).unwrap_or(0)
@@ -205,4 +215,15 @@ pub(crate) fn pause_for(microseconds: u64) {
 pub(crate) fn descriptor(value: usize) -> i32 {
     let [a, b, c, d, ..] = value.to_le_bytes();
     i32::from_le_bytes([a, b, c, d])
+}
+
+/// All of a file; nothing if it cannot be opened.
+pub(crate) fn read_file(path: &core::ffi::CStr) -> Vec<u8> {
+    let (mut text, mut part) = (Vec::new(), [0_u8; 1024]);
+    let Ok(file) = open(path) else { return text };
+    while let Ok(length @ 1..) = read(file, &mut part) {
+        text.extend_from_slice(&part[..length]);
+    }
+    close(file);
+    text
 }

@@ -4,7 +4,7 @@ use alloc::ffi::CString;
 use alloc::vec::Vec;
 use core::ffi::CStr;
 
-use super::call::{Errno, system_call, word};
+use super::call::{self, Errno, system_call, word};
 use super::guarded;
 
 const LONGEST: usize = 4096;
@@ -31,12 +31,24 @@ pub(crate) fn absolute(folder: i32, path: &[u8]) -> Option<CString> {
     if *path.first()? == b'/' {
         return CString::new(path).ok();
     }
-    let link = if folder == libc::AT_FDCWD { "/proc/self/cwd\0".into() } else { alloc::format!("/proc/self/fd/{folder}\0") };
+    CString::new([&of_descriptor(folder)?[..], b"/", path].concat()).ok()
+}
+
+/// The absolute path of a readable file, without symbolic links.
+pub(crate) fn resolved(path: &[u8]) -> Option<Vec<u8>> {
+    let file = call::open(&CString::new(path).ok()?).ok()?;
+    let resolved = of_descriptor(file);
+    call::close(file);
+    resolved
+}
+
+fn of_descriptor(file: i32) -> Option<Vec<u8>> {
+    let link = if file == libc::AT_FDCWD { "/proc/self/cwd\0".into() } else { alloc::format!("/proc/self/fd/{file}\0") };
     let mut text = alloc::vec![0_u8; LONGEST];
     let arguments = [link.as_ptr().expose_provenance(), text.as_mut_ptr().expose_provenance(), text.len(), 0, 0, 0];
     // SAFETY: the kernel reads the path and writes at most the length given.
     let length = unsafe { system_call(libc::SYS_readlink, arguments) }.ok()?;
-    CString::new([&text[..length], b"/", path].concat()).ok()
+    Some(text[..length].to_vec())
 }
 
 /// The file with this name; a symbolic link is not followed.

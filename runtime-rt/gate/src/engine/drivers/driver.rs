@@ -10,7 +10,7 @@ use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 
-use super::{exec, fork, restore};
+use super::{exec, fork, orphans, restore};
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::execution::{lenders, prefix};
 use crate::engine::host::control;
@@ -120,9 +120,9 @@ fn end_restore(engine: &Engine) {
 /// Runs one execution.
 pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strategy, limit: u64) -> Ended {
     let ended = match driver {
-        InUse::Fork => fork::execute(engine, strategy, limit),
+        InUse::Fork => orphans::ending(|| fork::execute(engine, strategy, limit)),
         InUse::Restore => restore::execute(engine, strategy, limit),
-        InUse::Exec => exec::execute(engine, strategy, limit),
+        InUse::Exec => orphans::ending(|| exec::execute(engine, strategy, limit)),
         InUse::Debugged => run::execute(engine, strategy, limit),
     };
     let ended = judge_output(engine, ended);

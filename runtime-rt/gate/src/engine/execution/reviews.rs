@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 
-use explorer::target::page::{LACKS_SIGNAL, Note, STOPS_AT_ONCE, TIMERS, Word};
+use explorer::target::page::{AWAITS_TIMER, LACKS_SIGNAL, Note, STOPS_AT_ONCE, TIMERS, Word};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 
@@ -21,6 +21,9 @@ use crate::gate::model::Model;
 pub(super) fn review(engine: &Engine, model: &Model, recorder: &mut Recorder, limit: u64) -> Result<(), Box<Ended>> {
     if let Some(failed) = waits::deadlock_beside_others(model, recorder, limit) {
         return Err(Box::new(Ended::Failed(failed)));
+    }
+    if model.due(ThreadId(0)).is_some() {
+        control::note_bit(AWAITS_TIMER);
     }
     if recorder.length() >= limit {
         return Err(Box::new(Ended::Cut(endless::step_limit(&recorder.steps, limit))));

@@ -105,6 +105,7 @@ fn begin(engine: &Engine) {
     engine.tasks.borrow_mut().begin();
     engine.syscalls.supplies.begin();
     engine.syscalls.inside.borrow_mut().clear();
+    engine.syscalls.instants.borrow_mut().clear();
     engine.unseen.begin();
     engine.syscalls.entropy.set(0);
     engine.syscalls.has_drawn.set(false);

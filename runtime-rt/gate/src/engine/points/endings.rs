@@ -5,15 +5,17 @@ use alloc::vec;
 use core::ffi::c_void;
 
 use explorer::target::detail::Exited;
+use explorer::target::page::{LEAVES_THREADS, LINGERS};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 use model::report::FailureKind;
 
+use crate::engine::host::control;
 use crate::engine::host::failure::{Failed, message};
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::state::fault::Caught;
 use crate::engine::state::habit_set::Habit;
-use crate::gate::ask::Ask;
+use crate::gate::ask::{Ask, Nanoseconds};
 
 /// In a fiber: the thread ends with this result.
 pub(crate) fn end_thread(engine: &Engine, result: *mut c_void) -> ! {
@@ -37,7 +39,13 @@ pub(crate) fn end_thread(engine: &Engine, result: *mut c_void) -> ! {
 
 /// In a fiber: the process ends with this status, as by `exit`.
 pub(crate) fn end_process(engine: &Engine, status: i32) -> ! {
+    if engine.search.asked.get() & LINGERS != 0 && !engine.model.borrow().is_exiting() {
+        engine.point_at(None, Ask::Sleep { span: Nanoseconds(1_000_000_000), word: None });
+    }
     begin_to_end(engine);
+    if engine.warns() && engine.model.borrow().could_run_beside(engine.current()) {
+        control::note_bit(LEAVES_THREADS);
+    }
     run_destructors(engine);
     finish(engine, status)
 }

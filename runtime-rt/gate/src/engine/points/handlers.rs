@@ -15,6 +15,7 @@ use crate::engine::host::control;
 use crate::engine::libraries::handed;
 use crate::engine::runtime::instance::Engine;
 use crate::sys::call::{Errno, system_call, word};
+use crate::sys::signal::restorer_range;
 
 /// What the kernel is told of a handler, in its form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -87,6 +88,20 @@ fn place(signal: c_int) -> Option<&'static Kept> {
 /// What the program does about a signal; `None` when the kernel knows.
 pub(crate) fn action(signal: c_int) -> Option<Action> {
     place(signal).map(Kept::get)
+}
+
+/// In a fiber: what is to be done about a signal that no fault has caused.
+pub(crate) fn on_delivery(engine: &Engine, signal: c_int) -> Action {
+    if !matches!(signal, libc::SIGPIPE | libc::SIGCHLD) {
+        return action(signal).unwrap_or_default();
+    }
+    if is_deferred(signal) {
+        return ACTIONS[word(signal) - 1].get();
+    }
+    let (ran, (start, length)) = (engine.suspend(), restorer_range());
+    let known = of_kernel(word(signal)).ok();
+    engine.go_on(ran);
+    known.filter(|action| !(start..start + length).contains(&action.restorer)).unwrap_or_default()
 }
 
 /// What the kernel does about a signal.

@@ -22,6 +22,7 @@ use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::perform::{INTERRUPTED, bit};
 use crate::gate::thread::{Cancellation, Life, Thread};
+use crate::sys::call;
 use crate::sys::real::Real;
 
 /// The result of a wait on a condition in which the thread was cancelled: it leaves the waiters first.
@@ -44,7 +45,7 @@ enum Handled {
 /// In a fiber: what a thread requests that others may interrupt, as the model has it.
 pub(crate) fn request(engine: &Engine, me: ThreadId) -> i32 {
     let request = engine.model.borrow().threads[me.index()].request;
-    if !request.ask.continues() {
+    if !engine.points.has_unmasked.take() && !request.ask.continues() {
         engine.request_once(me, Request { ask: Ask::Look, site: None });
         take_signals(engine);
         if request.ask.is_cancellation_point() && !matches!(request.ask, Ask::Call { .. }) {
@@ -80,7 +81,7 @@ pub(crate) fn request(engine: &Engine, me: ThreadId) -> i32 {
 fn has_handler(engine: &Engine) -> bool {
     let signals = engine.model.borrow().threads[engine.current().index()].deliverable();
     (1..=64).filter(|&signal| signals & bit(signal) != 0).any(|signal| {
-        let action = handlers::action(signal).unwrap_or_default();
+        let action = handlers::on_delivery(engine, signal);
         action.handler != IGNORE && action.handler != DEFAULT
     })
 }
@@ -106,6 +107,18 @@ pub(crate) fn look_for_signals(engine: &Engine) {
         engine.request_once(engine.current(), Request { ask: Ask::Look, site: None });
         take_signals(engine);
     }
+}
+
+/// In a fiber: makes a request with another signal mask, as `ppoll` does. A signal that this lets through ends the wait, even if it came before.
+pub(crate) fn with_mask(engine: &Engine, mask: Option<u64>, wait: impl FnOnce() -> i32) -> i32 {
+    let Some(mask) = mask else { return wait() };
+    let me = engine.current();
+    let before = engine.model.borrow().threads[me.index()].blocked;
+    engine.model.borrow_mut().block_signals(me, mask);
+    engine.points.has_unmasked.set(before & !mask != 0 && engine.points.habits.has(Habit::Interrupts));
+    let result = wait();
+    engine.model.borrow_mut().block_signals(me, before);
+    result
 }
 
 /// In a fiber: stores the signals that wait until the thread no longer blocks them.
@@ -155,6 +168,18 @@ fn take_signals(engine: &Engine) -> Handled {
     }
 }
 
+/// Whether a call may send this. Zero only asks whether the receiver exists.
+pub(crate) fn is_signal(number: c_int) -> bool {
+    (0..=64).contains(&number)
+}
+
+/// In a fiber: the `siginfo_t` of a signal that the process has sent itself.
+pub(crate) fn information(signal: c_int, code: c_int) -> [i32; 32] {
+    let mut information = [0_i32; 32];
+    (information[0], information[2], information[4]) = (signal, code, call::descriptor(call::process()));
+    information
+}
+
 /// In a fiber: the thread sends itself a signal.
 pub(crate) fn raise(engine: &Engine, signal: c_int) -> c_int {
     if signal == 0 {
@@ -173,6 +198,9 @@ pub(crate) fn raise(engine: &Engine, signal: c_int) -> c_int {
 
 /// In a fiber: a thread sends another one a signal.
 pub(crate) fn send(engine: &Engine, to: ThreadId, signal: c_int) -> c_int {
+    if !is_signal(signal) {
+        return libc::EINVAL;
+    }
     if to == engine.current() {
         return raise(engine, signal);
     }
@@ -196,7 +224,7 @@ pub(crate) fn send_to_process(engine: &Engine, signal: c_int) -> c_int {
     }
     habits::show(engine, Habit::Interrupts);
     habits::show(engine, Habit::SignalsForAll);
-    let is_deadly = || handlers::action(signal).unwrap_or_default().handler == DEFAULT && !HARMLESS.contains(&signal);
+    let is_deadly = || handlers::on_delivery(engine, signal).handler == DEFAULT && !HARMLESS.contains(&signal);
     let prefers_initial = engine.points.habits.has(Habit::LinuxSignals) && !is_deadly();
     engine.point(Ask::SendToAll { signal, prefers_initial });
     let is_deadly = is_deadly();
@@ -228,7 +256,7 @@ fn deliver(engine: &Engine, signal: c_int) -> Handled {
     const NODEFER: usize = libc::SA_NODEFER.cast_unsigned() as usize;
     const RESETHAND: usize = libc::SA_RESETHAND.cast_unsigned() as usize;
     handlers::meet(engine, signal, Rw::Read);
-    let action = handlers::action(signal).unwrap_or_default();
+    let action = handlers::on_delivery(engine, signal);
     match action.handler {
         IGNORE => return Handled::No,
         DEFAULT if HARMLESS.contains(&signal) => return Handled::No,
@@ -260,8 +288,7 @@ fn deliver(engine: &Engine, signal: c_int) -> Handled {
 /// Runs a handler that wants to know more: who sent the signal, but not where it came between.
 fn run_with_information(handler: usize, signal: c_int) {
     const SENT_BY_THREAD: i32 = -6;
-    let mut information = [0_i32; 32];
-    (information[0], information[2]) = (signal, SENT_BY_THREAD);
+    let mut information = information(signal, SENT_BY_THREAD);
     let mut context = [0_u64; 128];
     // SAFETY: the program has given the address of a handler of this form.
     let handler = unsafe { core::mem::transmute::<usize, extern "C" fn(c_int, *mut i32, *mut u64)>(handler) };

@@ -3,7 +3,7 @@
 //! The parts of this are inlined where requests are made, all but the last: a request is written once, in the model, where it is read.
 
 use explorer::races::Party;
-use explorer::target::page::Note;
+use explorer::target::page::{Note, TIMEOUT_BESIDE_CHILD};
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
@@ -17,6 +17,7 @@ use crate::engine::state::once::Running;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::model::{Model, Spurious};
 use crate::gate::thread::{Hope, Way};
+use crate::gate::timely::Pace;
 
 impl Engine {
     /// In a fiber: the site that the code has announced for its next modelled call.
@@ -149,7 +150,11 @@ impl Engine {
                 self.goes_in_circle(&mut model, me, hope, way);
             }
             let alone = model.is_last() && circle.is_none() && !self.points.tells_all.get();
-            if alone && may_be_silent(&model.threads[me.index()].request.ask) && model.enabled().contains(me) {
+            if alone
+                && may_be_silent(&model.threads[me.index()].request.ask)
+                && model.enabled().contains(me)
+                && !waits_for_child(&model, me)
+            {
                 // Nobody else lives, or could have come later: no choice, nothing for a schedule to say.
                 let event = model.event(me);
                 let result = model.perform(me, &event, &mut |_| 0);
@@ -187,6 +192,15 @@ impl Engine {
             Hope::Time | Hope::None => {}
         }
     }
+}
+
+/// Whether the thread's timeout has to give a child process real time, which only a step does.
+fn waits_for_child(model: &Model, me: ThreadId) -> bool {
+    if model.due(me).is_none() || !control::has_noted(Note::Forks) {
+        return false;
+    }
+    control::note_bit(TIMEOUT_BESIDE_CHILD);
+    matches!(model.pace, Pace::Real { .. })
 }
 
 /// Whether the request of the only thread needs no step of its own. Creation, ends and joins always have one, as strategies

@@ -67,6 +67,8 @@ pub(crate) struct Points {
     pub(crate) pieces: Pieces,
     /// What the execution has freed.
     pub(crate) lifetimes: Lifetimes,
+    /// Whether the request that is being made comes with a mask that unblocks signals.
+    pub(crate) has_unmasked: Cell<bool>,
     /// Whether steps without a choice are told to the strategy too.
     pub(crate) tells_all: Cell<bool>,
     /// Whether anything wants to be told of each access of this execution.
@@ -80,6 +82,10 @@ pub(crate) struct Points {
 pub(crate) struct Syscalls {
     /// The descriptors that calls have left full or empty.
     pub(crate) supplies: Supplies,
+    /// The path of the user's program.
+    pub(crate) own_path: RefCell<Option<Vec<u8>>>,
+    /// Real times, each with the virtual time from then on (`syscalls::file_times`).
+    pub(crate) instants: RefCell<Vec<(u64, u64)>>,
     /// The IPC objects that would outlive the execution.
     pub(crate) leftovers: Leftovers,
     /// The descriptors that were found not to be fed from outside alone, each with the number of calls made by then.

@@ -33,6 +33,7 @@ impl Engine {
             && is_free(&self.races.creations)
             && is_free(&self.races.lock_order)
             && is_free(&self.races.warned)
+            && is_free(&self.syscalls.instants)
             && is_free(&self.races.stacks)
             && self.points.lifetimes.is_at_rest();
         tables && state && self.with_current(|fiber| is_free(&fiber.circle) && is_free(&fiber.once) && is_free(&fiber.destructors))

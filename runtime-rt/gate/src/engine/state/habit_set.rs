@@ -2,7 +2,9 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::{COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, REUSES_THREADS, TASKS, UNTIL_WEAK};
+use explorer::target::page::{
+    COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, REUSES_THREADS, TASKS, UNTIL_WEAK, VIRTUAL_FILE_TIMES,
+};
 use model::event::Range;
 
 /// Something that few programs do.
@@ -37,6 +39,8 @@ pub(crate) enum Habit {
     Coarse = 28,
     /// Likewise: `page::LINUX_SIGNALS`.
     LinuxSignals = 29,
+    /// Likewise: `page::VIRTUAL_FILE_TIMES`.
+    VirtualFileTimes = 30,
 }
 
 impl Habit {
@@ -50,6 +54,7 @@ impl Habit {
 const _: () = assert!(1 << Habit::LateWakeUps as u8 == LATE_WAKE_UPS && 1 << Habit::ReusesThreads as u8 == REUSES_THREADS);
 const _: () = assert!(1 << Habit::Tasks as u8 == TASKS && 1 << Habit::FixedProcessId as u8 == FIXED_PROCESS_ID);
 const _: () = assert!(1 << Habit::Coarse as u8 == COARSE && 1 << Habit::LinuxSignals as u8 == LINUX_SIGNALS);
+const _: () = assert!(1 << Habit::VirtualFileTimes as u8 == VIRTUAL_FILE_TIMES);
 
 const LEARNED_HABITS: [Habit; LEARNED.count_ones() as usize] = [
     Habit::LooksForEnds,
@@ -92,7 +97,8 @@ impl Habits {
 
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
-        const REPORTED: u64 = (0xffff & !UNTIL_WEAK) | 1 << Habit::FixedNumbers as u8 | FIXED_PROCESS_ID | COARSE | LINUX_SIGNALS;
+        const REPORTED: u64 =
+            (0xffff & !UNTIL_WEAK) | 1 << Habit::FixedNumbers as u8 | FIXED_PROCESS_ID | COARSE | LINUX_SIGNALS | VIRTUAL_FILE_TIMES;
         self.known.set(self.known.get() | u32::try_from(habits & REPORTED).unwrap_or(0));
     }
 

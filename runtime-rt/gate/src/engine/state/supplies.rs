@@ -116,13 +116,7 @@ impl Supplies {
 pub(crate) fn members(descriptor: i32) -> Vec<i32> {
     let path = alloc::format!("/proc/self/fdinfo/{descriptor}\0");
     let Ok(path) = core::ffi::CStr::from_bytes_with_nul(path.as_bytes()) else { return Vec::new() };
-    let Ok(file) = call::open(path) else { return Vec::new() };
-    let mut text = Vec::new();
-    let mut part = [0_u8; 1024];
-    while let Ok(length @ 1..) = call::read(file, &mut part) {
-        text.extend_from_slice(&part[..length]);
-    }
-    call::close(file);
+    let text = call::read_file(path);
     let number = |line: &[u8]| {
         let rest = core::str::from_utf8(line).ok()?.strip_prefix("tfd:")?;
         rest.split_whitespace().next()?.parse().ok()

@@ -1,14 +1,19 @@
 //! The alarm and the timer descriptors of an execution (see `time::alarm` and `time::timers`).
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use crate::gate::ask::Nanoseconds;
+use model::ids::ThreadId;
+
+use crate::gate::ask::{Nanoseconds, Until};
 use crate::sys::call::Errno;
 
 /// The timers of an execution.
 #[derive(Clone, Default)]
 pub(crate) struct Timers {
     pub(crate) descriptors: Vec<Timer>,
+    /// The own time limits of the calls that wait for one of those.
+    pub(crate) limits: BTreeMap<ThreadId, Until>,
     pub(crate) alarm: Alarm,
     /// Whether others are set (`timer_settime`), which never go off.
     pub(crate) others: bool,
@@ -54,6 +59,7 @@ impl Timers {
     /// A new execution begins.
     pub(crate) fn clear(&mut self) {
         self.descriptors.clear();
+        self.limits.clear();
         self.alarm = Alarm::default();
         self.others = false;
         self.sockets = false;

@@ -87,7 +87,7 @@ fn in_microseconds(time: Nanoseconds) -> [u64; 2] {
     [seconds, nanoseconds / 1000]
 }
 
-fn store<T>(address: usize, value: T) {
+pub(super) fn store<T>(address: usize, value: T) {
     let place: *mut T = core::ptr::with_exposed_provenance_mut(address);
     if !place.is_null() {
         // SAFETY: the program passes a valid place, or null.
@@ -111,7 +111,6 @@ fn other_stack(engine: &Engine, new: usize, old: usize) -> isize {
 fn mask(engine: &Engine, how: usize, set: usize, before: usize) -> isize {
     let me = engine.current().index();
     let old = engine.model.borrow().threads[me].blocked;
-    store(before, old);
     let given: *const u64 = core::ptr::with_exposed_provenance(set);
     // SAFETY: the program passes a valid set, or null.
     if let Some(&given) = unsafe { given.as_ref() } {
@@ -128,5 +127,6 @@ fn mask(engine: &Engine, how: usize, set: usize, before: usize) -> isize {
             fault_actions::unblock(engine, if how == UNBLOCK { given } else { !given });
         }
     }
+    store(before, old);
     0
 }

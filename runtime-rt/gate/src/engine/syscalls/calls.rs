@@ -12,8 +12,11 @@ use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
 use super::outside::has_children;
-use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, shape, span_at};
-use super::{entropy, fault_actions, futexes, handovers, origins, process_id, refusals, seen, tcp, thread_names, undone};
+use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, mask, shape, span_at};
+use super::{
+    answers, broken_pipes, entropy, fault_actions, file_times, futexes, handovers, origins, own_path, process_id, refusals, seen, tcp,
+    thread_names, undone, vectors,
+};
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
@@ -50,19 +53,21 @@ struct Caller<'a> {
 impl Caller<'_> {
     /// Waits until it is so; or, where there is a time limit, until that passes.
     fn wait(&self, ready: Readiness, until: Until) -> i32 {
-        let until = match (self.asking(|| timers::first_due(self.engine, ready)), until) {
-            (Some(due), Until::Deadline(at)) => Until::Deadline(due.min(at)),
-            (Some(due), Until::Forever) => Until::Deadline(due),
-            (None, until) => until,
-        };
+        let until = self.asking(|| timers::limit(self.engine, self.engine.current(), ready, until));
         let ready = if self.asking(|| origins::is_outside(self.engine, ready)) { ready.outside() } else { ready };
-        self.engine.request_call(Request { ask: Ask::Call { ready, until, why: self.why }, site: self.site })
+        let result = self.engine.request_call(Request { ask: Ask::Call { ready, until, why: self.why }, site: self.site });
+        // The timeout of the last thread is no step.
+        self.asking(|| timers::fire(self.engine));
+        result
     }
 
     fn kernel(&self, number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         let result = self.unordered(number, arguments);
         if result.is_ok() {
             self.asking(|| tcp::flush(number, &arguments));
+        }
+        if number == libc::SYS_epoll_ctl {
+            self.asking(|| timers::tell_waiters(self.engine, descriptor(arguments[2])));
         }
         handovers::note(self.engine, number, &arguments, result, self.called);
         result
@@ -74,8 +79,12 @@ impl Caller<'_> {
         unseen::before(self.engine, number, &arguments);
         undone::before(self.engine, number, &arguments);
         let file_call = FileCall::of(number, &arguments);
+        file_times::before(self.engine);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
-        let result = unsafe { fault_actions::pass(number, arguments) };
+        let (result, is_broken) = broken_pipes::catch(self.engine, number, || unsafe { fault_actions::pass(number, arguments) });
+        if result.is_ok() {
+            file_times::after(self.engine, number, &arguments);
+        }
         unseen::after(self.engine, number, &arguments, result);
         if let Some(result) = result.ok().filter(|_| self.engine.restorer.is_protecting()) {
             undone::after(self.engine, number, &arguments, result);
@@ -85,6 +94,9 @@ impl Caller<'_> {
             self.engine.syscalls.leftovers.files.add(file_call);
         }
         self.engine.go_on(true);
+        if is_broken {
+            broken_pipes::keep(self.engine);
+        }
         result
     }
 
@@ -111,6 +123,7 @@ pub(crate) fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 
         control::note(Note::QueuedSignals);
     }
     match number {
+        _ if sends_no_signal(number, &arguments) => return Err(Errno(libc::EINVAL)),
         libc::SYS_kill | libc::SYS_rt_sigqueueinfo => {
             if let Some(signal) = own_signal(number, &arguments) {
                 interrupts::send_to_process(engine, signal);
@@ -208,7 +221,7 @@ pub(crate) fn perform(engine: &Engine, number: libc::c_long, arguments: [usize; 
         Shape::Connect { descriptor } => connect(&caller, number, arguments, descriptor),
         Shape::Nothing => {
             caller.wait(Readiness::Always, Until::Forever);
-            caller.kernel(number, arguments)
+            own_path::answer(engine, number, &arguments).map_or_else(|| caller.kernel(number, arguments), Ok)
         }
     }
 }
@@ -311,11 +324,13 @@ fn transfer(
 ) -> Result<usize, Errno> {
     let awaited = Readiness::Descriptor { descriptor, events };
     let returns_at_once = || is_nonblocking(descriptor) || refusals::is_refused(caller.engine, number, arguments, awaited);
-    if flags & word(libc::MSG_DONTWAIT) != 0 || caller.asking(returns_at_once) {
+    if flags & word(libc::MSG_DONTWAIT | libc::MSG_ERRQUEUE) != 0 || caller.asking(returns_at_once) {
         caller.wait(Readiness::Always, Until::Forever);
         return caller.kernel(number, arguments);
     }
-    let (mut done, mut ready) = (0, awaited);
+    // A write may fit although `poll` reports no room.
+    let (mut done, mut ready) = (0, if tcp::SENDING.contains(&number) { Readiness::Always } else { awaited });
+    let length = if number == libc::SYS_sendfile { 3 } else { 2 };
     let so_far = |done, error| if done == 0 { Err(error) } else { Ok(done) };
     loop {
         let waited = caller.wait(ready, late.until);
@@ -327,20 +342,36 @@ fn transfer(
                 control::note(Note::BoundedTimeouts);
                 return so_far(done, Errno(late.error));
             }
+            Err(Errno(libc::EAGAIN)) if events == libc::POLLIN && caller.asking(|| is_shut_down(descriptor)) => return Ok(done),
             Err(Errno(libc::EAGAIN)) if caller.asking(|| poll::is_ready(descriptor, events)) => {
                 Readiness::Refused { descriptor, known: caller.engine.model.borrow().calls() }
             }
             Err(Errno(libc::EAGAIN)) => awaited,
             Err(error) => return so_far(done, error),
-            Ok(more) if more == 0 || pieces == Pieces::Any || more >= arguments[2] => return Ok(done + more),
+            Ok(mut done @ 1..) if pieces == Pieces::AllBuffers => {
+                for (number, rest) in vectors::rest(number, arguments, done) {
+                    let more = transfer(caller, number, rest, (descriptor, events), (Pieces::All, flags), late).unwrap_or(0);
+                    done += more;
+                    if more < rest[2] {
+                        break;
+                    }
+                }
+                return Ok(done);
+            }
+            Ok(more) if more == 0 || pieces == Pieces::Any || more >= arguments[length] => return Ok(done + more),
             Ok(more) => {
                 done += more;
-                arguments[1] += more;
-                arguments[2] -= more;
+                arguments[1] += if number == libc::SYS_sendfile { 0 } else { more };
+                arguments[length] -= more;
                 awaited
             }
         };
     }
+}
+
+/// Whether this is a datagram socket that was shut down for reading. It tells only a call that would wait.
+fn is_shut_down(socket: i32) -> bool {
+    poll::socket_option(socket, libc::SO_TYPE) == Some(libc::SOCK_DGRAM) && poll::is_ready(socket, libc::POLLRDHUP)
 }
 
 fn several(caller: &Caller<'_>, number: libc::c_long, mut arguments: [usize; 6], ready: Readiness, limit: Limit) -> Result<usize, Errno> {
@@ -354,7 +385,7 @@ fn several(caller: &Caller<'_>, number: libc::c_long, mut arguments: [usize; 6],
         Some(Nanoseconds(0)) => Until::Deadline(Nanoseconds(0)),
         Some(span) => Until::Deadline(later(caller.engine, span)),
     };
-    let mut zero = NEVER;
+    let (mut zero, given, mask) = (NEVER, arguments[at], mask(number, &arguments));
     arguments[at] = match limit {
         Limit::Milliseconds(_) => 0,
         Limit::Pointer(..) => zero.as_mut_ptr().expose_provenance(),
@@ -362,12 +393,17 @@ fn several(caller: &Caller<'_>, number: libc::c_long, mut arguments: [usize; 6],
     let returns_at_once = span == Some(Nanoseconds(0)) || caller.asking(|| refusals::is_refused(caller.engine, number, arguments, ready));
     let ready = if returns_at_once { Readiness::Always } else { ready };
     loop {
-        match caller.wait(ready, until) {
+        match interrupts::with_mask(caller.engine, mask, || caller.wait(ready, until)) {
             libc::ETIMEDOUT => control::note(Note::BoundedTimeouts),
             libc::EINTR => return Err(Errno(libc::EINTR)),
             _ => {}
         }
         match caller.kernel(number, arguments) {
+            // Linux stores the time that is left.
+            Ok(0) if matches!(number, libc::SYS_select | libc::SYS_pselect6) && span.is_some_and(|span| span.0 > 0) => {
+                answers::store(given, NEVER);
+                return Ok(0);
+            }
             Ok(0) if until == Until::Forever => {}
             result => return result,
         }
@@ -396,6 +432,11 @@ fn connect(caller: &Caller<'_>, number: libc::c_long, arguments: [usize; 6], des
             result => return result,
         }
     }
+}
+
+fn sends_no_signal(number: libc::c_long, arguments: &[usize; 6]) -> bool {
+    matches!(number, libc::SYS_kill | libc::SYS_tkill | libc::SYS_tgkill)
+        && own_signal(number, arguments).is_some_and(|signal| !interrupts::is_signal(signal))
 }
 
 /// The signal that a call sends to the program itself.

@@ -2,13 +2,16 @@
 
 pub(crate) mod answers;
 pub(crate) mod arguments;
+mod broken_pipes;
 pub(crate) mod calls;
 pub(crate) mod entropy;
 pub(crate) mod fault_actions;
+mod file_times;
 pub(crate) mod futexes;
 mod handovers;
 mod origins;
 pub(crate) mod outside;
+pub(crate) mod own_path;
 pub(crate) mod process_id;
 mod refusals;
 pub(crate) mod seen;
@@ -16,3 +19,4 @@ mod shapes;
 mod tcp;
 pub(crate) mod thread_names;
 pub(crate) mod undone;
+mod vectors;

@@ -126,7 +126,12 @@ pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
 /// Whether a wait has ended; `None` if the search was told to stop meanwhile.
 #[inline(never)]
 pub(crate) fn comes_within(model: &Model, span: Nanoseconds) -> Option<bool> {
-    let awaited = || model.awaited().filter(|ready| matches!(ready, Readiness::Outside(_)));
+    let is_fed = |&ready: &Readiness| match ready {
+        Readiness::Outside(_) => true,
+        Readiness::Descriptor { .. } | Readiness::List { .. } | Readiness::Sets { .. } => has_children(),
+        _ => false,
+    };
+    let awaited = || model.awaited().filter(is_fed);
     let mut pauses = span.0 / (1000 * PAUSE_MICROSECONDS);
     loop {
         // Asked first, since a child may write and end between the two questions.

@@ -9,6 +9,7 @@ use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Nanoseconds, Until};
 use crate::gate::readiness::Readiness;
 use crate::sys::call::{descriptor, word};
+use crate::sys::guarded;
 use crate::sys::ipc::Kind;
 use crate::sys::poll::{self, is_nonblocking};
 
@@ -49,6 +50,8 @@ pub(crate) const NEVER_LATE: Late = Late { until: Until::Forever, error: libc::E
 pub(crate) enum Pieces {
     /// It goes on until all is.
     All,
+    /// The same, with several buffers.
+    AllBuffers,
     /// It is.
     Any,
 }
@@ -80,16 +83,20 @@ pub(crate) fn shape(engine: &Engine, number: libc::c_long, arguments: &[usize; 6
     let set = |limit| several(Readiness::Sets { below: first, sets: [second, third, fourth] }, limit);
     let list = |limit| several(Readiness::List { list: first, count: second }, limit);
     let events = |limit| several(Readiness::Descriptor { descriptor: descriptor(first), events: libc::POLLIN }, limit);
-    let whole = if fourth & word(libc::MSG_WAITALL) == 0 { Pieces::Any } else { Pieces::All };
+    let receive = |whole, flags: usize| {
+        let waits_for_all = flags & word(libc::MSG_WAITALL | libc::MSG_PEEK) == word(libc::MSG_WAITALL)
+            && poll::socket_option(descriptor(first), libc::SO_TYPE) == Some(libc::SOCK_STREAM);
+        transfer(libc::POLLIN, if waits_for_all { whole } else { Pieces::Any }, flags)
+    };
     match number {
         libc::SYS_read | libc::SYS_readv | libc::SYS_accept | libc::SYS_accept4 => transfer(libc::POLLIN, Pieces::Any, 0),
-        libc::SYS_recvfrom => transfer(libc::POLLIN, whole, fourth),
-        libc::SYS_recvmsg => transfer(libc::POLLIN, Pieces::Any, third),
+        libc::SYS_recvfrom => receive(Pieces::All, fourth),
+        libc::SYS_recvmsg => receive(Pieces::AllBuffers, third),
         libc::SYS_recvmmsg => transfer(libc::POLLIN, Pieces::Any, fourth),
         libc::SYS_write => transfer(libc::POLLOUT, Pieces::All, 0),
-        libc::SYS_writev => transfer(libc::POLLOUT, Pieces::Any, 0),
+        libc::SYS_writev => transfer(libc::POLLOUT, Pieces::AllBuffers, 0),
         libc::SYS_sendto => transfer(libc::POLLOUT, Pieces::All, fourth),
-        libc::SYS_sendmsg => transfer(libc::POLLOUT, Pieces::Any, third),
+        libc::SYS_sendmsg => transfer(libc::POLLOUT, Pieces::AllBuffers, third),
         libc::SYS_sendmmsg => transfer(libc::POLLOUT, Pieces::Any, fourth),
         libc::SYS_poll => list(Limit::Milliseconds(2)),
         libc::SYS_ppoll => list(Limit::Pointer(2, 1_000_000_000)),
@@ -120,9 +127,20 @@ pub(crate) fn shape(engine: &Engine, number: libc::c_long, arguments: &[usize; 6
         libc::SYS_semtimedop => semaphores(engine, [first, second, third], span_at(fourth, 1_000_000_000)),
         libc::SYS_splice => with_flag(number, arguments, 5, word(SPLICE_AT_ONCE), libc::EAGAIN),
         libc::SYS_tee | libc::SYS_vmsplice => with_flag(number, arguments, 3, word(SPLICE_AT_ONCE), libc::EAGAIN),
-        libc::SYS_sendfile => transfer(libc::POLLOUT, Pieces::Any, 0),
+        libc::SYS_sendfile => transfer(libc::POLLOUT, Pieces::All, 0),
         libc::SYS_connect if !is_nonblocking(descriptor(first)) => Shape::Connect { descriptor: descriptor(first) },
         _ => Shape::Nothing,
+    }
+}
+
+/// The signal mask that a call is to wait with, if it has one of its own.
+pub(crate) fn mask(number: libc::c_long, arguments: &[usize; 6]) -> Option<u64> {
+    let at = |address: usize| (address != 0).then(|| guarded::word(address)).flatten();
+    match number {
+        libc::SYS_ppoll => at(arguments[3]),
+        libc::SYS_epoll_pwait | libc::SYS_epoll_pwait2 => at(arguments[4]),
+        libc::SYS_pselect6 => at(usize::try_from(at(arguments[5])?).ok()?),
+        _ => None,
     }
 }
 

@@ -5,12 +5,13 @@
 //! Not handled: POSIX timers, which never go off (noted), copies of such descriptors, which do not know of the timer; `TFD_TIMER_CANCEL_ON_SET`.
 
 use explorer::target::page::Note;
+use model::ids::ThreadId;
 
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::supplies;
 use crate::engine::state::timer_table::Timer;
-use crate::gate::ask::Nanoseconds;
+use crate::gate::ask::{Nanoseconds, Until};
 use crate::gate::readiness::Readiness;
 use crate::sys::call::{self, Errno, system_call, word};
 use crate::sys::poll;
@@ -80,6 +81,7 @@ pub(crate) fn set(engine: &Engine, descriptor: i32, flags: usize, new: Setting) 
     }
     drop(timers);
     fire(engine);
+    tell_waiters(engine, descriptor);
     Ok(old)
 }
 
@@ -116,8 +118,31 @@ fn fire_due(engine: &Engine) {
     }
 }
 
+/// Until when a thread's call waits, if its own limit is `own`.
+pub(crate) fn limit(engine: &Engine, thread: ThreadId, ready: Readiness, own: Until) -> Until {
+    let (due, limits) = (first_due(engine, ready), &mut engine.timers.borrow_mut().limits);
+    let Some(due) = due else {
+        limits.remove(&thread);
+        return own;
+    };
+    limits.insert(thread, own);
+    Until::Deadline(if let Until::Deadline(at) = own { due.min(at) } else { due })
+}
+
+/// A descriptor was set, or put into an `epoll` set or taken out. If it is a timer, calls that already wait get new limits.
+pub(crate) fn tell_waiters(engine: &Engine, descriptor: i32) {
+    if engine.timers.borrow_mut().find(descriptor).is_err() {
+        return;
+    }
+    let threads = engine.model.borrow().threads.len();
+    for thread in (0..threads).map(ThreadId::new).filter(|&thread| thread != engine.current()) {
+        let own = engine.timers.borrow().limits.get(&thread).copied();
+        engine.model.borrow_mut().limit_call(thread, |ready, until| limit(engine, thread, ready, own.unwrap_or(until)));
+    }
+}
+
 /// When the first timer is due of those that are waited for.
-pub(crate) fn first_due(engine: &Engine, ready: Readiness) -> Option<Nanoseconds> {
+fn first_due(engine: &Engine, ready: Readiness) -> Option<Nanoseconds> {
     let timers = engine.timers.borrow();
     if timers.descriptors.is_empty() {
         return None;

@@ -42,6 +42,8 @@ pub(crate) fn end() {
 pub(crate) enum Verdict {
     /// It is done: this is its result.
     Done(isize),
+    /// It has made this child process, which goes on with this stack pointer.
+    ChildOn(usize),
     /// The fiber makes it, outside of the handler.
     ByFiber,
     /// The code itself makes it, past us: it may return twice, on another stack.
@@ -194,8 +196,11 @@ fn irregular(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> O
             engine.leave_for_good(Stop::Exited(0))
         }
         libc::SYS_fork => Some(Verdict::Done(fork(engine, number, *arguments))),
-        libc::SYS_clone if arguments[1] == 0 && arguments[0] & word(libc::CLONE_VM) == 0 => {
-            Some(Verdict::Done(fork(engine, number, *arguments)))
+        libc::SYS_clone if arguments[0] & word(libc::CLONE_VM) == 0 => {
+            let mut on_same_stack = *arguments;
+            let stack = core::mem::take(&mut on_same_stack[1]);
+            let made = fork(engine, number, on_same_stack);
+            Some(if made == 0 && stack != 0 { Verdict::ChildOn(stack) } else { Verdict::Done(made) })
         }
         libc::SYS_vfork | libc::SYS_clone | libc::SYS_clone3 => {
             if shares_memory(number, arguments) {

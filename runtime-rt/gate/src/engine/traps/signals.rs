@@ -162,12 +162,14 @@ extern "C" fn on_system_call(_: i32, _: *mut libc::siginfo_t, context: *mut c_vo
     let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9].map(argument);
     const RAX: usize = libc::REG_RAX.cast_unsigned() as usize;
     const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
+    const RSP: usize = libc::REG_RSP.cast_unsigned() as usize;
     let address = |value: usize| (value as u64).cast_signed();
     if registers[RAX] == libc::SYS_futex {
         futexes::note_caller(registers[RIP].cast_unsigned());
     }
     match dispatch::handle(engine, registers[RAX], arguments) {
         Verdict::Done(result) => registers[RAX] = result as i64,
+        Verdict::ChildOn(stack) => (registers[RAX], registers[RSP]) = (0, address(stack)),
         Verdict::ByFiber => landing::land(registers),
         Verdict::Past => {
             let then = usize::try_from(registers[RIP].cast_unsigned()).unwrap_or(0);

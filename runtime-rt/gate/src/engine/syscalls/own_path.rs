@@ -1,0 +1,28 @@
+//! The link `/proc/self/exe` names the user's program and not its build with the gate, since tests look for their files beside it.
+
+use crate::engine::runtime::instance::Engine;
+use crate::sys::call::process;
+use crate::sys::path;
+
+/// Before `main`, which may change its folder and its first argument.
+pub(crate) fn look(engine: &Engine) {
+    // SAFETY: the list of arguments has at least its final null.
+    let name = unsafe { engine.main.get().arguments.read() };
+    *engine.syscalls.own_path.borrow_mut() = path::resolved(&path::at(name.expose_provenance()));
+}
+
+/// In a fiber: the result of a call, if it reads that link.
+pub(super) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<usize> {
+    let ((libc::SYS_readlink, &[link, place, room, ..]) | (libc::SYS_readlinkat, &[_, link, place, room, ..])) = (number, arguments) else {
+        return None;
+    };
+    let ran = engine.suspend();
+    let is_own = [&b"/proc/self/exe"[..], alloc::format!("/proc/{}/exe", process()).as_bytes()].contains(&&*path::at(link));
+    engine.go_on(ran);
+    let own = engine.syscalls.own_path.borrow();
+    let own = own.as_ref().filter(|_| is_own)?;
+    let (place, length): (*mut u8, usize) = (core::ptr::with_exposed_provenance_mut(place), own.len().min(room));
+    // SAFETY: the program passes so much room.
+    unsafe { place.copy_from_nonoverlapping(own.as_ptr(), length) };
+    Some(length)
+}

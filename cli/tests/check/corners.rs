@@ -31,3 +31,8 @@ fn the_child_process_of_a_failed_execution_spoils_no_other() {
     sandbox.shell("atomfix test ./app").has(1, &["FAIL", "assert at orphan.c:25"]);
     sandbox.shell("flock -n orphan.c true").has(0, &[]);
 }
+
+#[test]
+fn no_timeout_overtakes_the_answer_to_a_connect() {
+    built("real_time.c", &["-w"]).shell("atomfix test ./app --timeout 20 -- reconnects").has(0, &["PASS"]);
+}

@@ -30,6 +30,7 @@ static void connect_both(void) {
   assert(!bind(listener, (void *)&address, size) && !listen(listener, 1) && !getsockname(listener, (void *)&address, &size));
   assert(!connect(client, (void *)&address, size));
   server = accept(listener, 0, 0);
+  close(listener);
 }
 
 static void tick(int number) { done = number; }
@@ -64,6 +65,17 @@ int main(int count, char **arguments) {
   if (!strcmp(name, "reaps")) {
     if (!fork()) _exit(usleep(50000));
     assert(!sleep(3) && waitpid(-1, 0, WNOHANG) > 0);
+  }
+  if (!strcmp(name, "reconnects")) {
+    struct sockaddr own, peer;
+    socklen_t size = sizeof own;
+    connect_both();
+    getsockname(client, &own, &size), getpeername(client, &peer, &size);
+    close(server), close(client);
+    client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    // The old connection is in TIME_WAIT, so only a retransmission is refused.
+    bind(client, &own, size), connect(client, &peer, size);
+    assert(poll(&(struct pollfd){client, POLLOUT, 0}, 1, 20000) == 1);
   }
   if (!strcmp(name, "peer")) {
     connect_both();

@@ -66,6 +66,9 @@ impl Caller<'_> {
         if result.is_ok() {
             self.asking(|| tcp::flush(number, &arguments));
         }
+        if number == libc::SYS_connect && result == Err(Errno(libc::EINPROGRESS)) {
+            self.asking(|| tcp::await_answer(descriptor(arguments[0])));
+        }
         if number == libc::SYS_epoll_ctl {
             self.asking(|| timers::tell_waiters(self.engine, descriptor(arguments[2])));
         }

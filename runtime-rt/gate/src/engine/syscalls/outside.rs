@@ -16,7 +16,9 @@ use crate::gate::model::Model;
 use crate::gate::readiness::{Fed, Readiness};
 use crate::sys::{call, ipc, poll};
 
-const PAUSE_MICROSECONDS: u64 = 200;
+pub(super) const PAUSE_MICROSECONDS: u64 = 200;
+/// So many pauses are enough for an answer from this machine.
+pub(super) const SHORT: u32 = 250;
 
 /// Where what a descriptor gives comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,7 +99,6 @@ pub(crate) enum Patience {
 
 /// When nobody is enabled: waits, for real, until something has come; whether it has.
 pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
-    const SHORT: u32 = 250;
     /// After so many pauses a call that was refused is tried again, as the kernel cannot be asked.
     const REFUSED: u32 = 50;
     control::note(Note::Outside);

@@ -1,9 +1,10 @@
-//! Keeps the kernel from holding TCP data back.
+//! Keeps the kernel from holding TCP segments back.
 //!
-//! Nagle's algorithm and delayed acknowledgements wait for real timers. Virtual time does not wait for those, so any timeout would end first.
+//! Nagle's algorithm, delayed acknowledgements and retransmissions wait for real timers. Virtual time does not wait for those, so any timeout would end first.
 
-use crate::sys::call::descriptor;
-use crate::sys::poll::{option_at, set_option};
+use super::outside::{PAUSE_MICROSECONDS, SHORT};
+use crate::sys::call::{descriptor, pause_for};
+use crate::sys::poll::{is_ready, option_at, set_option};
 
 /// The calls that write to a socket or a pipe.
 pub(super) const SENDING: [libc::c_long; 6] =
@@ -21,4 +22,10 @@ pub(super) fn flush(number: libc::c_long, arguments: &[usize; 6]) {
         set_option(socket, libc::IPPROTO_TCP, libc::TCP_NODELAY, 0);
     }
     set_option(socket, libc::IPPROTO_TCP, libc::TCP_QUICKACK, 1);
+}
+
+/// After a `connect` that is still in progress: gives this machine the time to answer. Earlier executions leave connections in
+/// `TIME_WAIT`, and a request that meets one is answered only when it is sent again, some ticks later.
+pub(super) fn await_answer(socket: i32) {
+    (0..SHORT).take_while(|_| !is_ready(socket, libc::POLLOUT)).for_each(|_| pause_for(PAUSE_MICROSECONDS));
 }

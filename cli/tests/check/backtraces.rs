@@ -4,12 +4,12 @@ use serde_json::{Value, json};
 
 use crate::check::sandbox::Sandbox;
 
-/// The report on these cases of `wrapped.c`.
+/// The report on these cases of `os_layer.c`.
 #[track_caller]
 fn report(names: &[&str], code: i32, texts: &[&str]) -> Value {
     let sandbox = Sandbox::new();
     for file in ["lib.c", "test.c"] {
-        sandbox.write(file, include_str!("../verdicts/wrapped.c"));
+        sandbox.write(file, include_str!("../verdicts/os_layer.c"));
     }
     sandbox.write("prebuilt.c", "void call_both(void (*first)(void), void (*second)(void)) { first(); second(); }");
     let tests: Vec<_> = names.iter().map(|name| format!("add_test({name} app {name})")).collect();

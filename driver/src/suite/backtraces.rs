@@ -56,7 +56,9 @@ pub(super) fn places(backtraces: &[Backtrace]) -> BTreeSet<Vec<&str>> {
 /// Those of a failure, the failing thread's first. None if its schedule is too long to trace, or does not fail again in time.
 pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> Vec<Backtrace> {
     use FailureKind::{DataRace, ExitStatus, OutputMismatch};
-    if matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (task.limits.stop)() {
+    // A failed expectation is known only from the output, and has no site.
+    let has_place = is_deadlock(found.kind) || found.site.is_some();
+    if !has_place || matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (task.limits.stop)() {
         return Vec::new();
     }
     let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
@@ -89,7 +91,7 @@ fn roles(found: &FoundFailure, records: &[Record]) -> BTreeMap<usize, Role> {
         let waits = |record: &Record| matches!(record, Record::Pending(operation) if operation.kind.access().is_none());
         return (0..records.len()).filter(|&at| waits(&records[at])).map(|at| (at, Role::Waits)).collect();
     }
-    let Some(thread) = found.thread.filter(|_| found.site.is_some()) else { return BTreeMap::new() };
+    let Some(thread) = found.thread else { return BTreeMap::new() };
     let Some(last) = records.iter().rposition(|record| record.origin() == Some((thread, found.site))) else { return BTreeMap::new() };
     let disposal = found.details.iter().find_map(|line| Disposal::read(line));
     let end = disposal.and_then(|own| Some((disposed_at(own, thread, records)?, if own.frees { Role::Freed } else { Role::Destroyed })));

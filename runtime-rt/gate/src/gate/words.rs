@@ -68,7 +68,7 @@ impl Model {
     /// The same from outside of its threads. Linux gives it to the initial thread if it can.
     pub(crate) fn send_from_kernel(&mut self, signal: i32) {
         self.for_initial |= bit(signal);
-        self.send_to_all(signal, true);
+        self.set_for_all(self.for_all | bit(signal));
     }
 
     /// Sets a thread's signal mask.

@@ -15,7 +15,7 @@ use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
 
-const SECOND: u64 = 1_000_000_000;
+pub(crate) const SECOND: u64 = 1_000_000_000;
 
 /// Whose work a clock counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

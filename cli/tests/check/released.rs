@@ -122,3 +122,21 @@ fn a_schedule_that_cargo_atomfix_stored_fails_the_next_run_without_a_search() {
     cargo::shell(&sandbox, &script).has(1, &["an update is lost"]);
     assert_eq!(schedules_until_failure(&sandbox), 1);
 }
+
+#[test]
+fn a_sampled_schedule_repeats_its_search() {
+    let sandbox = compiled(include_str!("golden/long.c"));
+    sandbox
+        .shell(&format!("atomfix replay '{GOLDEN}/72ac973e/sampled.schedule' --program ./app"))
+        .has(1, &["the same failure", "count == 600000"]);
+}
+
+#[test]
+fn the_rules_and_the_workload_of_api_keep_their_meaning() {
+    let sandbox = Sandbox::new();
+    let script = format!("cp '{GOLDEN}/tally.h' '{GOLDEN}/72ac973e/atomfix.toml' .; atomfix api tally.h --max-scenarios 10 --timeout 250");
+    sandbox.shell(&script).has(0, &["tally_reset: atomfix.toml says that it is not concurrent", "tally_crash: atomfix.toml skips it"]);
+    let calls = sandbox.shell(&format!("tally.h.atomfix/struct-tally/interpreter '{GOLDEN}/72ac973e/workload'")).has(0, &[]).out;
+    let count = |call| calls.lines().filter(|line| *line == call).count();
+    assert_eq!(["add 7", "add 90", "reset", "sum"].map(count), [11, 13, 3, 49]);
+}

@@ -15,7 +15,7 @@ packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute
 packages="$packages z3 git"
 if [ "${1:-}" = --tests ]; then
     packages="$packages slurmctld slurmd slurm-client"
-    packages="$packages shellcheck chromium python3-jsonschema"
+    packages="$packages shellcheck procps chromium python3-jsonschema"
     command -v npm >/dev/null || packages="$packages npm"
 fi
 

@@ -52,6 +52,16 @@ pub fn hardened_mark(path: &Path) -> Option<String> {
     Some(section.data().ok()?.escape_ascii().to_string())
 }
 
+/// The section that marks the code which confines the generated calls of `atomfix api`.
+pub(super) const GENERATED_SECTION: &str = "atomfix_api";
+
+/// Whether a program makes calls that `atomfix api` has generated.
+#[must_use]
+pub fn is_generated(path: &Path) -> bool {
+    let Some(content) = regular(path).map(ReadCache::new) else { return false };
+    ElfFile64::<object::Endianness, _>::parse(&content).is_ok_and(|file| file.section_by_name(GENERATED_SECTION).is_some())
+}
+
 /// Whether two ELF files come from one link. Installing may have stripped one, or changed its run path.
 #[must_use]
 pub fn is_same_link(one: &Path, other: &Path) -> bool {

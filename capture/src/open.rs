@@ -287,8 +287,9 @@ fn take(capture: &mut Capture, input: &Input, content: Vec<u8>) -> Result<Part, 
         }
         (_, Giver::Compiler) => Ok(Part::Whole),
         (InputKind::Object, Giver::User) => {
+            let is_ours = object::File::parse(&*content).is_ok_and(|file| file.section_by_name(find::GENERATED_SECTION).is_some());
             let piece = piece(capture, &path, name, content)?;
-            if let Some(why) = piece.bare {
+            if let Some(why) = piece.bare.filter(|_| !is_ours) {
                 uncovered(capture, path, why, Gap::Code);
             }
             Ok(Part::Object(piece))

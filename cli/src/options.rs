@@ -11,6 +11,9 @@ use explorer::target::setup::Driver;
 use inference::{Budget, Config, Optimization, Optimizations, Thresholds, repair};
 use model::memory::MemoryModel;
 
+/// The variable that stands for `--no-sandbox`.
+pub(crate) const NO_SANDBOX: &str = "ATOMFIX_NO_SANDBOX";
+
 /// What a user may choose about the plan, in `infer` and `harden`.
 #[derive(clap::Args)]
 #[command(next_help_heading = "Inference")]

@@ -19,6 +19,8 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("inference", &["plan"]),
     ("inference", &["paper"]),
     ("inference", &["schedules"]),
+    ("sandbox", &[]),
+    ("sandbox", &["keeper"]),
     ("explorer", &[]),
     ("predictor", &[]),
     ("predictor", &["causal"]),

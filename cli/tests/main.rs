@@ -11,4 +11,5 @@ mod paper;
 mod patterns;
 mod plans;
 mod profile;
+mod sandboxed;
 mod tidy;

@@ -82,7 +82,7 @@ fn no_source_folder_is_crowded() {
 
 #[test]
 fn unsafe_code_stays_where_it_is_allowed() {
-    let allowed = ["passes/src/llvm/", "runtime-rt/", "explorer/src/runner/process.rs"];
+    let allowed = ["passes/src/llvm/", "runtime-rt/", "explorer/src/runner/process.rs", "sandbox/src/sys.rs"];
     let is_unsafe = |line: &str| {
         let code = line.split("//").next().unwrap_or_default();
         ["unsafe {", "unsafe fn", "unsafe impl", "unsafe extern"].iter().any(|word| code.contains(word))
@@ -118,12 +118,14 @@ fn the_crates_form_a_star() {
         "passes" => &["outline"],
         "passes/clang" => &["proposer", "scenarios"],
         "properties" | "runtime-rt/monitor" => &["monitors"],
-        "runtime-rt/gate" => &["explorer"],
+        "runtime-rt/gate" => &["explorer", "sandbox"],
+        "explorer" => &["sandbox"],
         "passes/plugin" => &["passes"],
         "driver" => &[
             "capture",
             "profiler",
             "inference",
+            "sandbox",
             "explorer",
             "predictor",
             "monitors",

@@ -145,6 +145,16 @@ pub struct Timed {
 
 /// As [`execute`], with this standard input and the time that the run took.
 pub fn execute_timed(execution: &Execution<'_>, input: Stdio, stop: Stop) -> Result<Timed, ProfileError> {
+    execute_prepared(execution, input, stop, |_| Ok(()))
+}
+
+/// The same, where `prepare` gets the command right before its start. What it returns is kept until the run has ended.
+pub fn execute_prepared<T>(
+    execution: &Execution<'_>,
+    input: Stdio,
+    stop: Stop,
+    prepare: impl FnOnce(&mut Command) -> io::Result<T>,
+) -> Result<Timed, ProfileError> {
     let mut command = Command::new(execution.program);
     command.args(execution.arguments).envs(execution.environment.iter().map(|(name, value)| (name, value as &OsStr)));
     command.stdin(input).process_group(0);
@@ -159,6 +169,7 @@ pub fn execute_timed(execution: &Execution<'_>, input: Stdio, stop: Stop) -> Res
         }
     };
     let start = |error| ProfileError::Start { path: execution.program.to_owned(), error };
+    let _prepared = prepare(&mut command).map_err(start)?;
     let child = command.spawn().map_err(start)?;
     let mut timed = wait(child, execution, stop)?;
     let finished = &mut timed.finished;

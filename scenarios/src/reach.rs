@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{SyncOp, plain};
 use model::pointer::{Flow, Pointers};
-use model::program::{Callee, Function, NodeKind, Program};
+use model::program::{Callee, Function, Node, NodeKind, Program};
 
 /// The functions of the C and C++ libraries that generated calls must not reach, by what they touch. A final `*` stands for any rest.
 #[rustfmt::skip]
@@ -82,12 +82,12 @@ impl<'a> CallGraph<'a> {
             .any(|(_, function)| function.name == symbol)
     }
 
-    /// What the functions with these names may do. Indirect calls count only for containment, where no path may be missed.
+    /// What the functions with these names may do. Indirect calls and threads count only for containment, where no path may be missed.
     #[must_use]
     pub fn reach(&self, names: &[&str]) -> Reach {
         let mut reach = Reach::default();
         let mut tries = false;
-        for function in self.closure(names, |_| &[]) {
+        for function in self.closure(names, |_| &[], |_| Vec::new()) {
             reach.callees.insert(function.name.clone());
             let counts_references = ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part));
             for node in &function.nodes {
@@ -102,7 +102,7 @@ impl<'a> CallGraph<'a> {
             }
         }
         reach.only_tries = tries && !reach.locks;
-        let all = self.closure(names, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice));
+        let all = self.closure(names, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice), |function| self.routines(function));
         for callee in all.iter().flat_map(|function| callees(function)) {
             let Callee::Direct(callee) = callee else { continue };
             if !self.by_name.contains_key(callee) {
@@ -114,11 +114,24 @@ impl<'a> CallGraph<'a> {
         reach
     }
 
-    fn closure<'s>(&'s self, names: &[&str], targets: impl Fn(&str) -> &'s [&'a Function]) -> Vec<&'a Function> {
+    /// If a function starts a thread, the functions whose address it takes.
+    fn routines(&self, function: &Function) -> Vec<&'a Function> {
+        let starts = |node: &Node| matches!(&node.kind, NodeKind::Call(call) if matches!(call.sync, Some((SyncOp::Create, _))));
+        let named = |flow: &Flow| if let Flow::Symbol { name, .. } = flow { self.by_name.get(name).copied() } else { None };
+        if function.nodes.iter().any(starts) { function.pointers.flows.iter().filter_map(named).collect() } else { Vec::new() }
+    }
+
+    fn closure<'s>(
+        &'s self,
+        names: &[&str],
+        targets: impl Fn(&str) -> &'s [&'a Function],
+        started: impl Fn(&Function) -> Vec<&'a Function>,
+    ) -> Vec<&'a Function> {
         let mut found: Vec<&Function> = names.iter().filter_map(|name| self.by_name.get(*name).copied()).collect();
         let (mut seen, mut next) = (found.iter().map(|function| function.key).collect::<BTreeSet<_>>(), 0);
         while let Some(function) = found.get(next).copied() {
             next += 1;
+            found.extend(started(function).into_iter().filter(|function| seen.insert(function.key)));
             for callee in callees(function) {
                 let called: Vec<&Function> = match callee {
                     Callee::Direct(name) => self.by_name.get(name).copied().into_iter().collect(),

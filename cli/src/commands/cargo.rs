@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
+use driver::Failure;
 use driver::cargo::{Filter, Goal};
-use driver::{Event, Failure};
 
 use super::cargo_selection::Selection;
 use super::{replay, test};
@@ -15,7 +15,7 @@ use crate::options;
 use crate::render::paths::relative;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
-use crate::terminal::progress;
+use crate::terminal::progress::{self, warn};
 
 /// The name of the link to atomfix that cargo looks for.
 const LINK: &str = "cargo-atomfix";
@@ -99,13 +99,6 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     }
 }
 
-/// Cargo shows the progress, so there is no spinner.
-fn warn(event: Event<'_>) {
-    if let Event::Warning(text) = event {
-        eprintln!("atomfix: {text}");
-    }
-}
-
 fn run_tests(Test { filter, arguments, search, selection }: Test, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
     let filter = Filter::parse(filter.into_iter().chain(arguments))?;
     let mut options = search.options(PathBuf::new())?;
@@ -120,7 +113,8 @@ fn run_tests(Test { filter, arguments, search, selection }: Test, atomfix: &Path
 fn run_replay(Replay { schedule, step_timeout, gdb }: Replay, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
     let binary = driver::cargo::rebuild(&schedule, atomfix, &warn)?;
     let options = driver::replay::Options { schedule, program: Some(binary.path), step_timeout };
-    let replayed = binary.surroundings.enter(|| progress::shown(|observer| driver::cargo::replay(&options, observer)))?;
+    let replay = || progress::shown(|observer| driver::cargo::replay(&options, observer));
+    let replayed = binary.surroundings.enter(|| if gdb { replay() } else { driver::replay::leaving_files(&options, replay) })?;
     render::replay::show(&replayed, detail);
     let exit = replay::exit(&replayed)?;
     if gdb {

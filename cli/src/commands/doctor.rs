@@ -52,6 +52,7 @@ pub(crate) fn run(arguments: &Arguments, detail: Detail) -> anyhow::Result<ExitC
     findings.push(("z3".to_owned(), optional(runs("z3", "z3"), "`check --strategy mcr`")));
     findings.push(("git".to_owned(), optional(runs("git", "git"), "`check --changed-since`")));
     findings.push(("Rust".to_owned(), rust()));
+    findings.push(("sandbox".to_owned(), has_sandbox()));
     findings.push(("FSGSBASE".to_owned(), fsgsbase()));
     findings.push(("user dispatch".to_owned(), user_dispatch()));
     let program = arguments.program.as_deref().map(about).transpose()?;
@@ -124,6 +125,13 @@ fn optional(finding: Finding, user: &str) -> Finding {
     match finding {
         Finding::Bad { mend, .. } => Finding::Note(format!("missing; only {user} needs it: {mend}")),
         good => good,
+    }
+}
+
+fn has_sandbox() -> Finding {
+    match sandbox::refusal() {
+        None => Finding::Good("explored programs get private files, processes and IPC objects".to_owned()),
+        Some(refusal) => Finding::Note(format!("none, so every execution can change your files: {}; {}", refusal.why, refusal.help)),
     }
 }
 

@@ -73,22 +73,38 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
-    let mut named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    let named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
     let options = progress::shown(|observer| named.host(observer))?;
+    let wishes = Wishes { tried, patch, wants_program, settings, json };
+    driver::fix::as_its_test(&options, &progress::warn, || repair(named, &options, wishes, detail))?
+}
+
+/// What the user wants of the repair.
+struct Wishes {
+    tried: Option<PathBuf>,
+    patch: Option<PathBuf>,
+    wants_program: bool,
+    settings: SearchSettings,
+    json: Json,
+}
+
+/// `named` has the program or library that the user named, and `options` the program that runs.
+fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail) -> anyhow::Result<ExitCode> {
+    let (Wishes { tried, patch, wants_program, settings, json }, timeout) = (wishes, named.timeout);
     if let Some(file) = tried {
         let judged =
-            progress::shown(|observer| driver::patch::try_patch(&options, settings, &file, observer)).map_err(interruption::explain)?;
+            progress::shown(|observer| driver::patch::try_patch(options, settings, &file, observer)).map_err(interruption::explain)?;
         if interruption::requested() {
             return Ok(Exit::Interrupted.into());
         }
         render::tried::show(&file, &judged);
-        json.write(|| render::bugs::judged(&options, &file, &judged))?;
+        json.write(|| render::bugs::judged(options, &file, &judged))?;
         return Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found }.into());
     }
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
-        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(&options, settings, patch, observer));
+        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(options, settings, patch, observer));
         let diagnosed = diagnosed.map_err(interruption::explain)?;
-        json.write(|| render::bugs::diagnosed(&options, &diagnosed))?;
+        json.write(|| render::bugs::diagnosed(options, &diagnosed))?;
         let exit = match show_patch(patch, diagnosed, detail) {
             _ if interruption::requested() => Exit::Interrupted,
             true => Exit::Clean,
@@ -104,7 +120,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let fixed =
         progress::shown(|observer| driver::fix::fix_with(&named, settings, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
-    render::fix::show(&options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
+    render::fix::show(options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
     if interruption::requested() {
         eprintln!("atomfix: interrupted; {} has the best plan so far, and the same command goes on from it", options.output.display());
     }
@@ -112,10 +128,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let mut is_patched = None;
     if !interruption::requested() {
         let left = timeout.saturating_sub(started.elapsed()).max(timeout / 2);
-        progress::shown(|observer| driver::patch::remember(&options, &fixed, observer));
-        is_patched = patch.map(|patch| write_patch(&options, settings, &patch, left, detail)).transpose()?;
+        progress::shown(|observer| driver::patch::remember(options, &fixed, observer));
+        is_patched = patch.map(|patch| write_patch(options, settings, &patch, left, detail)).transpose()?;
     }
-    json.write(|| render::bugs::diagnosed(&options, &driver::patch::diagnosed(&options.infer.program)))?;
+    json.write(|| render::bugs::diagnosed(options, &driver::patch::diagnosed(&options.infer.program)))?;
     Ok(match () {
         () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
         () if is_patched == Some(true) && !wants_program && !fixed.before.result.failures.is_empty() => Exit::Clean,

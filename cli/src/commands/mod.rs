@@ -27,8 +27,10 @@ mod test;
 
 use std::process::ExitCode;
 
+use clap::builder::FalseyValueParser;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use crate::options::NO_SANDBOX;
 use crate::render::Detail;
 use crate::terminal::exit::Exit;
 
@@ -40,6 +42,9 @@ struct CommandLine {
     /// Print all details
     #[arg(short, long, global = true, display_order = 100)]
     verbose: bool,
+    /// Run the program in your real folders, where each execution can change files
+    #[arg(long, global = true, display_order = 100, env = NO_SANDBOX, hide_env = true, value_parser = FalseyValueParser::new())]
+    no_sandbox: bool,
 }
 
 /// The command line of `cargo atomfix`.
@@ -52,6 +57,9 @@ struct CargoLine {
     /// Print all details
     #[arg(short, long, global = true, display_order = 100)]
     verbose: bool,
+    /// Run the program in your real folders, where each execution can change files
+    #[arg(long, global = true, display_order = 100, env = NO_SANDBOX, hide_env = true, value_parser = FalseyValueParser::new())]
+    no_sandbox: bool,
 }
 
 const LONG: &str = "Finds concurrency bugs in C, C++ and Rust programs by exploring their thread schedules, and replays them. For C and C++ \
@@ -120,8 +128,8 @@ fn parse() -> Result<(CommandLine, ArgMatches), clap::Error> {
         return Ok((CommandLine::from_arg_matches(&given)?, given));
     };
     let given = CargoLine::command().try_get_matches_from(words)?;
-    let CargoLine { arguments, verbose } = CargoLine::from_arg_matches(&given)?;
-    Ok((CommandLine { command: Command::Cargo(arguments), verbose }, given))
+    let CargoLine { arguments, verbose, no_sandbox } = CargoLine::from_arg_matches(&given)?;
+    Ok((CommandLine { command: Command::Cargo(arguments), verbose, no_sandbox }, given))
 }
 
 /// Runs the command that the process's arguments name.
@@ -142,6 +150,9 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
     if let Some((command, given)) = given.subcommand() {
         conflicts::refuse_shared_files(given.subcommand().map_or(given, |(_, inner)| inner))?;
         conflicts::idle_options(command, given).iter().for_each(|warning| eprintln!("atomfix: warning: {warning}"));
+    }
+    if line.no_sandbox {
+        sandbox::turn_off();
     }
     let detail = if line.verbose { Detail::Full } else { Detail::Brief };
     match line.command {

@@ -12,7 +12,7 @@ use driver::suite::{Options, Outcome, Status, Tested};
 use driver::{Failure, Observer};
 use model::memory::MemoryModel;
 
-use crate::options;
+use crate::options::{self, NO_SANDBOX};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -179,6 +179,9 @@ fn fix(tested: &Tested) -> anyhow::Result<()> {
 /// Runs one `fix` command. Returns its patch file, if it wrote a patch.
 pub(super) fn run_fix(name: &str, (mut command, patch): (Command, PathBuf)) -> anyhow::Result<Option<PathBuf>> {
     println!("\n{}", render::test::plain(&format!("fixing {name}")));
+    if !sandbox::is_on() {
+        command.env(NO_SANDBOX, "true");
+    }
     let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
     let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
     Ok(is_written.then_some(patch))

@@ -65,7 +65,7 @@ fn show_bug(bug: &Bug, detail: Detail) {
         println!("  it also fails in scenarios with {}", bug.also_beside.join(", "));
     }
     println!("  test: {}", relative(&pasted(&bug.source)));
-    println!("  to reproduce: {}", if bug.replays_elsewhere() { bug.replay() } else { relative(&bug.replay()) });
+    println!("  to reproduce: {}", relative(&bug.replay()));
     println!("  if this is intended, add to the table [api] of atomfix.toml: {}", bug.rule);
 }
 

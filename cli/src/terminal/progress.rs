@@ -48,10 +48,23 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
         _ => {}
     };
-    let result = stage(&observer, &|line| spinner.suspend(|| println!("{line}")));
+    let warn = || sandbox::new_refusal().into_iter().for_each(|refusal| observer(Event::Warning(&without_sandbox(refusal))));
+    let result = stage(&|event| (warn(), observer(event)).1, &|line| spinner.suspend(|| println!("{line}")));
+    warn();
     drop(running);
     spinner.finish_and_clear();
     result
+}
+
+/// The observer of a stage that shows no progress.
+pub(crate) fn warn(event: Event<'_>) {
+    if let Event::Warning(text) = event {
+        eprintln!("atomfix: {text}");
+    }
+}
+
+fn without_sandbox(sandbox::Refusal { why, help, .. }: &sandbox::Refusal) -> String {
+    format!("warning: no sandbox, so every execution can change your files: {why}\n  help: {help}; --no-sandbox hides this warning")
 }
 
 fn exploring(program: &str, progress: Progress) -> String {

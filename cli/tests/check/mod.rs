@@ -52,7 +52,7 @@ mod repairs;
 mod reports;
 mod rulings;
 mod rust;
-mod sandbox;
+pub(crate) mod sandbox;
 mod seeds;
 mod settings;
 mod stored;

@@ -7,6 +7,7 @@ mod options;
 mod outcome;
 
 mod compiler;
+mod confinement;
 
 mod target;
 

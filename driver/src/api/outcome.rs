@@ -92,23 +92,20 @@ pub struct Bug {
     pub program: PathBuf,
     /// The exploration of that test, with one failure.
     pub checked: CheckedBuild,
-    /// The folder to run it in, if it may create files.
-    pub(super) folder: Option<PathBuf>,
 }
 
 impl Bug {
     /// The command that reproduces it.
     #[must_use]
     pub fn replay(&self) -> String {
-        let prefix = self.folder.as_ref().map(|folder| format!("cd {} && ", pasted(folder))).unwrap_or_default();
         let schedule = self.checked.result.failures.first().map(|failure| pasted(failure.schedule.as_ref())).unwrap_or_default();
-        format!("{prefix}atomfix replay {schedule}")
+        format!("atomfix replay {schedule}")
     }
 
-    /// Whether that command changes its folder.
+    /// Whether that command changes its folder. It never does, since the test enters its own.
     #[must_use]
     pub fn replays_elsewhere(&self) -> bool {
-        self.folder.is_some()
+        false
     }
 
     /// The command of this atomfix that looks for a patch, and the file that it writes.
@@ -116,7 +113,6 @@ impl Bug {
     pub fn fix(&self, atomfix: &Path) -> (Command, PathBuf) {
         let (patch, mut command) = (self.program.with_extension("patch"), Command::new(atomfix));
         command.arg("fix").arg(&self.program).arg("--patch").arg(&patch);
-        self.folder.iter().for_each(|folder| _ = command.current_dir(folder));
         (command, patch)
     }
 }

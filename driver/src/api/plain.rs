@@ -7,17 +7,17 @@ use explorer::strategy::config::Name;
 use explorer::target::watch::Limits;
 use model::report::{Build, FailureKind};
 use scenarios::calls::Api;
-use scenarios::code::protocol::CONFINEMENT;
 use scenarios::code::table::table;
 use scenarios::code::test::plain_test;
 use scenarios::code::{SUPPORT_NAME, support};
 use scenarios::search::{Cause, Finding, Symptom};
 
-use super::compiler::{Compiler, folder};
+use super::compiler::Compiler;
+use super::confinement::{self, surroundings};
 use super::options::Options;
 use super::outcome::Bug;
 use super::prepare::{Prepared, open};
-use super::worker::{setup, surroundings};
+use super::worker::setup;
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::{Gated, Subject};
@@ -46,9 +46,9 @@ pub(super) fn build(compiler: &Compiler, prepared: &Prepared, (number, finding):
     let text = plain_test(api, finding, &title).ok_or_else(|| Failure::internal("a finding is not well formed"))?;
     input::write(&source, text.as_bytes())?;
     input::write(&prepared.folder.join(SUPPORT_NAME), support(api).as_bytes())?;
-    let (confinement, confining) = (program.with_extension("confine.c"), program.with_extension("confine.o"));
-    input::write(&confinement, CONFINEMENT.as_bytes())?;
-    let built = compiler.compile(&confinement, &[], &confining)?.and(compiler.compile(&source, &prepared.flags, &object)?);
+    let confining = program.with_extension("confine.o");
+    confinement::compile(api, "", &confining)?;
+    let built = compiler.compile(&source, &prepared.flags, &object)?;
     if let Err(said) = built.and(compiler.link(api.language, &[object.as_os_str(), confining.as_os_str()], &prepared.flags, &program)?) {
         return Err(Failure::internal(format!("{title}, but its plain test does not build{said}")));
     }
@@ -80,7 +80,6 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
         let mark = if kind == FailureKind::OutputMismatch { "not-atomic" } else { "not-concurrent" };
         let is_concurrent = finding.scenario.threads.len() > 1;
         let rule = format!("\"{}\" = \"{}\"", suspects.join("|"), if is_concurrent { mark } else { "skip" });
-        let folder = api.opens_files().then(|| folder(&prepared.folder.join("work"))).transpose()?;
         let (function, place, scenario) = (suspect.name.clone(), suspect.place.clone(), table(api, finding));
         return Ok(Bug {
             function,
@@ -93,7 +92,6 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
             source,
             program: subject.program.clone(),
             checked,
-            folder,
         });
     }
     Err(Failure::internal(format!("{title}, but not in its plain test {}", source.display())))

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use model::report::Build;
 use scenarios::calls::{Api, Callee, Candidates, LeftOut, Operation, OperationId, Role, candidates};
 use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, includes, interpreter, probe};
-use scenarios::code::protocol::CONFINEMENT;
 use scenarios::declarations::{Answer, Declared, Language, Shape, Topic};
 use scenarios::reach::CallGraph;
 use scenarios::rules::Rules;
 use scenarios::set_up::{SetUp, set_ups};
 
 use super::compiler::{Compiler, folder};
+use super::confinement;
 use super::target::{Dialect, Target};
 use crate::base::error::Failure;
 use crate::base::input;
@@ -78,8 +78,7 @@ fn build(
     let own = folder(&root.join(api.spelling.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-')))?;
     let (program, runtime) = (own.join("interpreter"), own.join("runtime.o"));
     let (file, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
-    capture::compile_c(&[RUNTIME, CONFINEMENT].concat(), &["-c".as_ref(), "-w".as_ref()], &runtime)?;
-    let mut last = String::new();
+    let (mut last, mut is_confined) = (String::new(), None);
     for round in 0..MOST_ROUNDS {
         api.operations = all.iter().filter_map(|one| one.ways.as_ref().ok()?.first()).cloned().collect();
         refuse_without_maker(&api, &all)?;
@@ -95,6 +94,9 @@ fn build(
                 all.iter_mut().flat_map(|one| &mut one.ways).for_each(|ways| ways.truncate(1));
             }
             if drop_ways(&mut all, |id| errors.get(&id).cloned()) { continue } else { break }
+        }
+        if is_confined.replace(confinement::is_confined(&api)) != is_confined {
+            confinement::compile(&api, RUNTIME, &runtime)?;
         }
         let link = |more: &[&str]| {
             let own: Vec<&OsStr> = [object.as_os_str(), runtime.as_os_str()].into_iter().chain(more.iter().map(OsStr::new)).collect();

@@ -9,17 +9,16 @@ use explorer::strategy::iterative::Preemptions;
 use explorer::target::page::{Note, TIMELY};
 use explorer::target::process::{Orders, Program};
 use explorer::target::setup::{Driver, End, MostSteps, Sequel, Setup};
-use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Ending, Explored, Limits, Pause, Watched};
 use model::event::Range;
 use model::report::FailureKind;
 use scenarios::calls::Api;
-use scenarios::code::protocol::{self, CONFINE_VARIABLE, PAGE_VARIABLE, REPLY_AT, REPLY_BYTES, REQUEST_AT, STATUS_BYTES};
-use scenarios::rules::Mark;
+use scenarios::code::protocol::{self, PAGE_VARIABLE, REPLY_AT, REPLY_BYTES, REQUEST_AT, STATUS_BYTES};
 use scenarios::scenario::{Lane, Plan};
 use scenarios::search::{Engine, Fault, Mode, Pace, Run};
 use tempfile::TempDir;
 
+use super::confinement::surroundings;
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::check::exploration::{self, is_failure};
@@ -75,16 +74,6 @@ pub(super) struct Worker<'a> {
     pub(super) failure: Option<Failure>,
 }
 
-/// The folder and the variables of a generated program. It is confined unless a rule allows a call to reach further.
-pub(super) fn surroundings(api: &Api, folder: &std::path::Path) -> Surroundings {
-    let is_confined = !api.numbered().any(|(id, _)| api.is(id, Mark::Allow));
-    let mut surroundings = Surroundings::default();
-    surroundings.folder = Some(folder.to_owned());
-    surroundings.variables = ["HOME", "TMPDIR"].map(|name| (name.into(), folder.into())).into();
-    surroundings.variables.push((CONFINE_VARIABLE.into(), u8::from(is_confined).to_string().into()));
-    surroundings
-}
-
 /// What all searches of generated tests have in common. Timers are timely, as in the sequential orders.
 pub(super) fn setup(name: Name, executions: u64, options: &suite::Options) -> Setup {
     let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed: options.seed };
@@ -117,8 +106,9 @@ impl<'a> Worker<'a> {
         // It is new to the first process.
         let _ = std::fs::remove_dir_all(&folder);
         std::fs::create_dir_all(&folder)?;
-        let mut surroundings = surroundings(self.api, &folder);
-        surroundings.variables.push((PAGE_VARIABLE.into(), self.scratch.path().join("page").into()));
+        let page = self.scratch.path().join("page");
+        let mut surroundings = surroundings(self.api, &folder).keeping(&page);
+        surroundings.variables.push((PAGE_VARIABLE.into(), page.into()));
         surroundings.enter(|| Watched::start(self.program, Orders::First(setup), limits))
     }
 

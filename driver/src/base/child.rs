@@ -5,6 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use explorer::target::surroundings::Surroundings;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
 const POLL: Duration = Duration::from_millis(5);
@@ -17,6 +18,12 @@ pub(crate) struct Ran {
     pub(crate) status: Option<ExitStatus>,
     /// Its standard output.
     pub(crate) output: String,
+}
+
+/// As [`run`], for a program of the user's.
+pub(crate) fn run_in(surroundings: &Surroundings, command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Ran> {
+    let _prepared = surroundings.prepare(command)?;
+    run(command, limit, stop)
 }
 
 /// Runs a command in a process group of its own, none of which outlives the call. Its standard error is dropped.

@@ -5,6 +5,7 @@ pub(crate) mod error;
 pub(crate) mod event;
 pub(crate) mod input;
 pub(crate) mod parallel;
+pub(crate) mod plain_run;
 pub(crate) mod seeded;
 pub(crate) mod settings;
 pub(crate) mod stdin;

@@ -61,8 +61,10 @@ fn tests(binary: &Binary, stop: fn() -> bool) -> Result<Vec<Test>, Failure> {
 
 fn list(binary: &Binary, more: Option<&str>, stop: fn() -> bool) -> Result<Vec<String>, Failure> {
     let mut command = Command::new(&binary.path);
-    binary.surroundings.apply(command.args(["--list", "--format", "terse"]).args(more).stdin(Stdio::null()));
-    let ran = child::run(&mut command, LISTING, stop).ok().filter(|ran| ran.status.is_some_and(|status| status.success()));
+    command.args(["--list", "--format", "terse"]).args(more).stdin(Stdio::null());
+    let ran = child::run_in(&binary.surroundings, &mut command, LISTING, stop)
+        .ok()
+        .filter(|ran| ran.status.is_some_and(|status| status.success()));
     let ran = ran.ok_or_else(|| {
         let next = format!("run `{} --list` to see why", binary.path.display());
         Failure::toolchain(format!("{}: it does not list its tests", binary.name), next)

@@ -9,6 +9,7 @@ mod compat;
 pub(crate) mod diagnosis;
 pub(crate) mod exploration;
 mod guided;
+pub(crate) mod isolation;
 pub(crate) mod job;
 mod kept;
 mod marking;

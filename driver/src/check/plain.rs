@@ -1,7 +1,5 @@
 //! A second opinion on a program that fails in every schedule: runs of the program itself, on real threads.
 
-use std::os::unix::process::CommandExt;
-use std::process::Command;
 use std::time::Duration;
 
 use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_TAP};
@@ -12,7 +10,7 @@ use explorer::target::watch::Explored;
 use model::report::FailureKind::{BadFree, DataRace, DoubleFree, Misuse, StepLimit, UseAfterFree};
 
 use super::task::Task;
-use crate::base::{child, stdin};
+use crate::base::plain_run::PlainRun;
 
 const RUNS: u32 = 3;
 
@@ -36,7 +34,12 @@ pub(crate) fn always_fails(task: &Task<'_>, explored: &Explored) -> bool {
     let is_telling = (task.setup.end == End::Strategy && !explored.timed_out && counts.schedules > 1)
         || explored.threads == 1
         || failures.iter().all(|found| found.critical == Some(0));
-    counts.failed > 0 && counts.failed == counts.schedules && is_telling && failures.iter().all(would_show)
+    is_telling && never_passes(explored)
+}
+
+/// The same, of the schedules that were explored, however few.
+pub(super) fn never_passes(Explored { counts, found, .. }: &Explored) -> bool {
+    counts.failed > 0 && counts.failed == counts.schedules && found.failures.iter().all(would_show)
 }
 
 /// Whether a plain run fails in which this happens.
@@ -55,15 +58,11 @@ pub(crate) fn fail_twice(task: &Task<'_>, limit: Duration) -> bool {
 }
 
 fn run(task: &Task<'_>, limit: Duration) -> Plain {
-    let (name, surroundings) = (task.subject.name(task.gated.build), Surroundings::current());
+    let surroundings = Surroundings::current();
     let is_set = |wanted: &str| surroundings.variables.iter().any(|(name, _)| name == wanted);
-    let status = || {
-        let mut command = Command::new(std::path::absolute(name).ok()?);
-        surroundings.apply(command.arg0(name).args(task.arguments).stdin(stdin::for_run().ok()?));
-        child::run(&mut command, limit.min(task.left()), task.limits.stop).ok()?.status
-    };
+    let status = PlainRun::new(task.subject.name(task.gated.build), task.arguments).status(limit.min(task.left()), task.limits.stop);
     // Only the gate judges a test by its output.
-    match status().filter(|_| !is_set(ENV_MUST_PRINT)) {
+    match status.filter(|_| !is_set(ENV_MUST_PRINT)) {
         Some(status) if !status.success() => Plain::Fail,
         Some(_) if !is_set(ENV_MUST_NOT_PRINT) && !is_set(ENV_TAP) => Plain::Pass,
         _ => Plain::Unknown,

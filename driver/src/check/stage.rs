@@ -9,6 +9,7 @@ use explorer::strategy::config::{Config, Name};
 use explorer::target::page::{Note, REUSES_THREADS};
 use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
+use explorer::target::surroundings::observe;
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
 use model::memory::MemoryModel;
@@ -21,7 +22,7 @@ use super::options::Options;
 use super::parts::{self, Joined, Parts};
 use super::prediction::{self, Division};
 use super::summary::{self, CheckedBuild};
-use super::{cluster, guided, kept, memory, precautions};
+use super::{cluster, guided, isolation, kept, memory, precautions};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
@@ -41,6 +42,8 @@ pub struct Checked {
 }
 
 /// Explores a program's schedules and stores one for each failure.
+///
+/// The executions run in a sandbox. If they write files, one plain run outside of it follows.
 ///
 /// If this process's standard input is a regular file, every execution reads it from its start. Otherwise their input is empty.
 pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
@@ -69,11 +72,11 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
     let mut checked = Checked { builds: Vec::new(), finished: Ok(()) };
     for (subject, build) in builds.into_iter().take_while(|_| !(options.stop)()) {
         let sources = Sources::of(subject, observer);
-        let explored = if options.merge.is_empty() {
-            explore((options, model), subject, build, &sources, company, observer)
-        } else {
-            join(options, subject, build, &sources, observer)
-        };
+        let (explored, found) = observe(|| match options.merge.is_empty() {
+            true => explore((options, model), subject, build, &sources, company, observer),
+            false => join(options, subject, build, &sources, observer),
+        });
+        let is_named = company == Company::Alone || !checked.builds.is_empty();
         let (mut build, stored) = match explored {
             Ok(explored) => explored,
             // The signal that asks us to stop also ends the compiler.
@@ -90,6 +93,9 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
             let note = note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what)));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
+        }
+        if is_named && found.leaves_files {
+            isolation::leave_files(options, &mut build, observer);
         }
         checked.builds.push(build);
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());
@@ -155,13 +161,14 @@ fn explore(
     // Better to hear of a folder that cannot be written before an hour of exploration.
     exploration::schedules(&task)?;
     let begin = Instant::now();
-    let Joined { explored, saved } = guided.run(&task, |task| match (&options.cluster, in_parts(options, subject, build)) {
+    let search = |task: &Task<'_>| match (&options.cluster, in_parts(options, subject, build)) {
         (Some(cluster), _) => cluster::run(task, options, cluster),
         _ if let Some(prediction) = &options.prediction => prediction::predict(task, prediction, division(options)),
         (None, Some(parts)) if parts.shard == WHOLE => memory::followed_by_share(task, model, parts::run(task, &parts)?),
         (None, Some(parts)) => parts::run(task, &parts),
         (None, None) => followed_by_samples(task, memory::portfolio(task, model)?),
-    })?;
+    };
+    let Joined { explored, saved } = isolation::for_workers(&task, options).enter(|| guided.run(&task, search))?;
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
     let mut concluded = exploration::conclude_as(&task, guided.name(&ordinary), &explored, sources)?;

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
+use explorer::target::surroundings::Surroundings;
 use model::hardening::{Class, Hardening};
 use model::ids::SiteKey;
 use model::observation::Observations;
@@ -85,8 +86,9 @@ pub fn experiment(
     let conditions = Conditions { arguments: &options.arguments, limits: limits(share, stop), budget, observer };
     let done = explore(options, subject, &tally.observations, conditions);
     let done = done.map(|done| Experiments { timed_out: budget.has_timed_out(), ..done });
-    // Exploration abandons executions midway, which leaves the files that the program writes incomplete. One plain run writes them again.
-    let last = if stop() { Ok(()) } else { scratch().and_then(|folder| run_plain(options, Statuses::Judged, folder.path())).map(drop) };
+    // Without a sandbox, an abandoned execution leaves the files that the program writes incomplete. One plain run writes them again.
+    let plain = |folder: tempfile::TempDir| run_plain(options, Statuses::Judged, folder.path(), &Surroundings::current());
+    let last = if stop() || sandbox::is_on() { Ok(()) } else { scratch().and_then(plain).map(drop) };
     done.and_then(|done| last.map(|()| Some(done)))
 }
 

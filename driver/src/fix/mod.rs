@@ -27,6 +27,7 @@ mod blame;
 
 mod stored;
 
+mod session;
 mod stage;
 
 pub(crate) mod probe;
@@ -37,5 +38,6 @@ pub use crate::project::constraints::Justified;
 pub use compat::fix_in;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
+pub use session::as_its_test;
 pub use stage::{Fixed, fix, fix_with};
 pub use stored::{Repaired, repair_stored};

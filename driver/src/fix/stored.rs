@@ -29,6 +29,7 @@ use crate::check::memory::misses_store;
 use crate::project::constraints::Justified;
 use crate::project::failures::StoredFailure;
 use crate::project::{Project, profiles};
+use crate::suite::with_fixtures;
 use crate::{infer, replay};
 
 /// The work of one exploration, at the prices of [`Budget`], and its share of the time.
@@ -68,7 +69,9 @@ pub fn repair_stored(options: &infer::Options, stop: fn() -> bool, observer: Obs
         let has_profile = !options.paper && (project.is_profiled() || !options.profiles.is_empty());
         // Inference reports what is wrong with the program or its files.
         for test in has_profile.then(|| tests(&project, observer).ok()).flatten().unwrap_or_default().iter().take_while(|_| !stop()) {
-            if let Err(failure) = test.surroundings.enter(|| repair(&options, test, stop, observer, &mut done)) {
+            let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
+            let work = || test.surroundings.enter(|| repair(&options, test, stop, observer, &mut done));
+            if let Err(failure) = with_fixtures((&options.program, &arguments), stop, observer, work).flatten() {
                 observer(Event::Warning(&format!("{}: it makes no repair: {}", test.failures[0].0.path.display(), failure.what)));
             }
         }

@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::Duration;
 
 use capture::Relink;
+use explorer::target::surroundings::Surroundings;
 use model::program::Module;
-use profiler::run::{Ending, Execution, Finished, Output, Statuses, execute};
+use profiler::run::{Ending, Execution, Finished, Output, Statuses, Stop, execute_prepared};
 use profiler::signals::Interrupt;
 use report::events::{Rewrite, Source};
 use tempfile::TempDir;
@@ -135,7 +137,7 @@ impl<'a> Workshop<'a> {
 
     /// Runs what was built last.
     pub(super) fn run(&self, environment: &[(&str, OsString)]) -> Result<Finished, Failure> {
-        let finished = execute(&Execution {
+        let execution = Execution {
             program: &self.program(),
             arguments: self.runs.arguments,
             environment,
@@ -143,7 +145,9 @@ impl<'a> Workshop<'a> {
             statuses: Statuses::Judged,
             output: Output::Keep { folder: self.scratch.path(), expected: None },
             interrupt: self.runs.interrupt,
-        })?;
+        };
+        let surroundings = Surroundings::current().keeping(self.scratch.path());
+        let finished = execute_prepared(&execution, Stdio::null(), Stop::Kill, |command| surroundings.prepare(command))?.finished;
         let is_interrupted = finished.ending == Ending::Interrupted || self.runs.interrupt.requested();
         if is_interrupted { Err(Failure::usage("interrupted", "")) } else { Ok(finished) }
     }

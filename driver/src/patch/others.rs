@@ -23,7 +23,7 @@ use crate::build::gated::{Gated, Subject};
 use crate::check::exploration::{self, Task, is_failure};
 use crate::fix::probe::Probe;
 use crate::fix::trial::Conditions;
-use crate::suite::{self, Case};
+use crate::suite::{Case, Prepared, Suite};
 
 /// So many other programs are built with the patch, so many tests are run, and so many are searched.
 const MOST_PROGRAMS: usize = 3;
@@ -39,7 +39,7 @@ const EFFORT: u32 = 5;
 #[derive(Clone, Copy, Default)]
 pub(super) struct Tried {
     pub(super) passed: usize,
-    /// Those for which there was no time or room.
+    /// Those for which there was no time or room, or whose fixture failed.
     pub(super) left: usize,
 }
 
@@ -63,9 +63,25 @@ pub(super) fn check(
     overlay: &Overlay,
     conditions: Conditions<'_>,
 ) -> Result<Result<Tried, Refusal>, Failure> {
+    let suite = Suite::around(&before.program, conditions.arguments, conditions.limits.stop);
+    let mut fixtures = suite.fixtures();
+    let tried = run_all((&suite, &mut fixtures), before, patched, overlay, conditions);
+    fixtures.clean_up(&suite.helpers, conditions.observer);
+    let Ok(Ok(tried)) = tried else { return tried };
+    (conditions.observer)(Event::Judging);
+    Ok(generated(before, overlay, conditions).map_or(Ok(tried), Err))
+}
+
+fn run_all<'s>(
+    (suite, fixtures): (&'s Suite, &mut Prepared<'s>),
+    before: &Subject,
+    patched: &Probe<'_>,
+    overlay: &Overlay,
+    conditions: Conditions<'_>,
+) -> Result<Result<Tried, Refusal>, Failure> {
     let own = before.program.canonicalize().unwrap_or_default();
     let (mut programs, mut tried) = (BTreeMap::<&Path, Option<Builds>>::new(), Tried::default());
-    let (cases, mut searched) = (suite::neighbors(&before.program, conditions.arguments, conditions.limits.stop), 0);
+    let (cases, mut searched) = (&suite.others, 0);
     let mut made = Made::default();
     for (number, case) in cases.iter().enumerate() {
         let is_own = case.program.canonicalize().is_ok_and(|program| program == own);
@@ -87,6 +103,11 @@ pub(super) fn check(
             }
         }
         let Some([before, after]) = &programs[&*case.program] else { continue };
+        fixtures.prepare(case, &suite.helpers, conditions.limits.stop);
+        if fixtures.lacks(case).is_some() {
+            tried.left += 1;
+            continue;
+        }
         let search = |build, schedules, time| case.surroundings.enter(|| search(build, case, (schedules, time), conditions));
         // A test that the gate cannot run says nothing.
         let Ok(mut explored) = search(after, 1, TIME) else { continue };
@@ -102,8 +123,7 @@ pub(super) fn check(
             _ => tried.passed += usize::from(passes(&explored)),
         }
     }
-    (conditions.observer)(Event::Judging);
-    Ok(generated(before, overlay, conditions).map_or(Ok(tried), Err))
+    Ok(Ok(tried))
 }
 
 /// A generated scenario of the patched type that passes only without the patch.

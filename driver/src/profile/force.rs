@@ -18,7 +18,7 @@ use profiler::run::Ending;
 use super::narrow::{Blame, Ran, narrow};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options, ROUNDS};
 use super::positions::Positions;
-use super::runs::{Task, run_steered};
+use super::runs::{Purpose, Task, run_steered};
 use super::tally::Tally;
 use super::target::Shape;
 use crate::base::error::Failure;
@@ -84,7 +84,7 @@ pub(super) fn force(task: &Task<'_>, tally: &Tally, time: Duration) -> Result<Op
         return Ok(None);
     }
     let options = Options { timeout: Some(options.timeout.unwrap_or(PATIENCE + ROUNDS * time)), ..options.clone() };
-    let task = Task { options: &options, preload: task.preload.clone(), is_quiet: true, ..*task };
+    let task = Task { options: &options, preload: task.preload.clone(), is_quiet: true, purpose: Purpose::Experiment, ..*task };
     let deadline = Instant::now() + LONGEST_ROUND * ROUNDS;
     Runner { task: &task, places, counts: BTreeMap::new(), runs: 0, deadline, ending: Ending::Passed, plain: Observations::default() }
         .try_all()

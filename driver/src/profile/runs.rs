@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use explorer::target::surroundings::Surroundings;
 use inference::correlate::Subject;
 use model::abi::ENV_RECORD;
 use model::delays::Delays;
@@ -17,7 +18,7 @@ use profiler::adapt::Adaptation;
 use profiler::collect;
 use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_timed};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared};
 use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
 
@@ -61,6 +62,8 @@ pub(super) enum Purpose {
     Asked,
     /// A repair needs a profile first.
     Repair,
+    /// Interleavings are forced after the runs that the user has asked for.
+    Experiment,
 }
 
 impl Task<'_> {
@@ -83,6 +86,14 @@ impl Task<'_> {
 
     fn is_given_up(&self, tally: &Tally) -> bool {
         self.purpose == Purpose::Repair && hangs(tally)
+    }
+
+    /// Only the runs that the user has asked for are real, and none that makes generated calls.
+    fn surroundings(&self) -> Surroundings {
+        let command = self.options.arguments.first().filter(|_| self.target.shape != Shape::Direct);
+        let is_generated = capture::find::is_generated(command.map_or(&*self.options.program, Path::new));
+        let sandboxed = Surroundings::current().keeping(self.recordings.parent().unwrap_or(self.recordings));
+        if self.purpose == Purpose::Asked && !is_generated { sandboxed.real() } else { sandboxed }
     }
 
     /// All that is known so far.
@@ -178,14 +189,15 @@ fn baseline(task: &Task<'_>, runs: u32) -> Result<Option<Baseline>, Failure> {
     if task.options.paper || task.target.shape != Shape::Direct || runs < 3 {
         return Ok(None);
     }
-    let timed = run_plain(task.options, task.statuses(), task.scratch)?;
+    let timed = run_plain(task.options, task.statuses(), task.scratch, &task.surroundings())?;
     Ok((timed.finished.ending == Ending::Passed).then_some(timed.time))
 }
 
 /// Runs the uninstrumented program once.
-pub(crate) fn run_plain(options: &Options, statuses: Statuses, scratch: &Path) -> Result<Timed, Failure> {
+pub(crate) fn run_plain(options: &Options, statuses: Statuses, scratch: &Path, surroundings: &Surroundings) -> Result<Timed, Failure> {
     let program = Path::new(".").join(&options.program);
-    Ok(execute_timed(&execution(options, Shape::Direct, statuses, scratch, &program), stdin::for_run()?, Stop::Kill)?)
+    let execution = execution(options, Shape::Direct, statuses, scratch, &program);
+    Ok(execute_prepared(&execution, stdin::for_run()?, Stop::Kill, |command| surroundings.prepare(command))?)
 }
 
 fn execution<'a>(options: &'a Options, shape: Shape, statuses: Statuses, scratch: &'a Path, program: &'a Path) -> Execution<'a> {
@@ -217,15 +229,16 @@ fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
         environment.push(("LD_PRELOAD", libraries.join(" ".as_ref())));
     }
     let (input, stop) = (stdin::for_run()?, Stop::ShutDown(task.options.duration));
+    let run = |execution: &Execution<'_>| execute_prepared(execution, input, stop, |command| task.surroundings().prepare(command));
     let program = task.builds.last().expect("a target has a file");
     let mut execution =
         Execution { environment: &environment, ..execution(task.options, task.target.shape, task.statuses(), task.scratch, program) };
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
-        return Ok(execute_timed(&execution, input, stop)?);
+        return Ok(run(&execution)?);
     };
     (execution.program, execution.arguments) = (Path::new(command), arguments);
     execution.output = if task.is_quiet { Output::Keep { folder: task.scratch, expected: None } } else { Output::Pass };
-    Ok(task.target.swapped(task.builds, &setting, task.observer, || execute_timed(&execution, input, stop))??)
+    Ok(task.target.swapped(task.builds, &setting, task.observer, || run(&execution))??)
 }
 
 #[cfg(test)]

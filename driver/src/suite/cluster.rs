@@ -126,7 +126,7 @@ pub(super) fn submit(
 
 fn adopt((test, trial): &mut (usize, Trial<'_>), verdict: Verdict, record: Record<'_>) {
     let explored = verdict.explored.as_ref().map(JobResult::explored);
-    if let Some(outcome) = trial.advance(|trial| trial.adopt(verdict.status, &verdict.summary, verdict.time, explored)) {
+    if let Some(outcome) = trial.advance(|trial| trial.adopt(verdict.status, &verdict.summary, verdict.time, explored.clone())) {
         record(*test, Outcome { races: verdict.races, inversions: verdict.inversions, warnings: verdict.warnings, ..outcome });
     }
 }

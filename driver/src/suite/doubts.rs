@@ -1,19 +1,19 @@
 //! The further runs that gather the evidence on a failure.
 //!
-//! All executions of a test share the machine's files and ports, and the model of the system may be wrong. So it is asked whether the
+//! Without a sandbox all executions of a test share the machine's files, and the model of the system may be wrong. So it is asked whether the
 //! schedule fails again in a fresh process, whether some other schedule passes there, and how plain runs end.
 
-use explorer::strategy::config::{Config, Name};
+use explorer::strategy::config::Name;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{IDLE, LACKS_SIGNAL, Note, READS_FILE_TIMES, STOPS_AT_ONCE, VIRTUAL_FILE_TIMES, WARNS};
-use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::page::{LACKS_SIGNAL, Note, READS_FILE_TIMES, VIRTUAL_FILE_TIMES, WARNS};
+use explorer::target::setup::{End, Sequel, Setup};
 use explorer::target::watch::Explored;
-use model::prediction::direction::LONG_STEPS;
 use model::report::FailureKind;
 
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
+use crate::check::isolation::{self, sampling};
 use crate::check::plain::{self, Plain};
 use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule, timing};
 
@@ -35,20 +35,10 @@ pub(super) enum Origin {
     Search(First),
 }
 
-/// The setup of a test's first run, from that of its searches: the beginning of the default schedule, on an idle machine.
+/// The setup of a test's first run, from that of its searches.
 pub(super) fn first_run(search: &Setup) -> Setup {
-    let default = sampling(search, Name::Pairs, 1);
-    Setup { steps: MostSteps::Number(LONG_STEPS as u64), habits: default.habits | WARNS, ..default }
-}
-
-fn sampling(search: &Setup, name: Name, executions: u64) -> Setup {
-    Setup {
-        steps: MostSteps::Number(u64::MAX),
-        habits: search.habits | IDLE | STOPS_AT_ONCE,
-        end: End::Strategy,
-        sequel: Sequel::Nothing,
-        ..Setup::exploring(Config { name, executions: Some(executions), ..search.strategy })
-    }
+    let first = isolation::first_run(search);
+    Setup { habits: first.habits | WARNS, ..first }
 }
 
 /// The failure that ended a search.

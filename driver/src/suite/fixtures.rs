@@ -1,34 +1,105 @@
 //! CTest's fixtures. The tests that set one up run once, plainly, before any test is explored, and those that clean up at the end.
+//! These runs are real, since the tests must see what they leave.
 
 use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use super::discovery::Case;
+use super::discovery::{self, Case};
 use crate::base::child;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
 
 /// How long such a test may take.
 const LIMIT: Duration = Duration::from_secs(300);
 
 /// The fixtures that some tests need.
 #[derive(Default)]
-pub(super) struct Prepared<'c> {
+pub(crate) struct Prepared<'c> {
     needed: BTreeSet<&'c str>,
+    /// Those that an outer caller has set up, and will clean up.
+    given: BTreeSet<&'c str>,
     failed: BTreeSet<&'c str>,
     /// The tests that have run, by name.
     done: BTreeSet<&'c str>,
 }
 
-/// Whether a test sets a fixture up or cleans one up.
-pub(super) fn is_helper(case: &Case) -> bool {
-    !case.fixtures.sets_up.is_empty() || !case.fixtures.cleans_up.is_empty()
+/// The tests that set a fixture up or clean one up. Among `commands` they are excluded from then on.
+pub(super) fn take_helpers(commands: &mut [Case]) -> Vec<Case> {
+    let is_helper = |case: &&mut Case| !(case.fixtures.sets_up.is_empty() && case.fixtures.cleans_up.is_empty()) && case.excluded.is_none();
+    let take = |case: &mut Case| {
+        let helper = case.clone();
+        case.excluded = Some("it belongs to a fixture, and is run plainly");
+        helper
+    };
+    commands.iter_mut().filter(is_helper).map(take).collect()
+}
+
+/// The suite that a test program belongs to, if any.
+pub(crate) struct Suite {
+    /// The commands that run the program.
+    own: Vec<Case>,
+    /// The other tests, those of the same program first.
+    pub(crate) others: Vec<Case>,
+    pub(crate) helpers: Vec<Case>,
+}
+
+impl Suite {
+    /// With the other tests, for a program that is run with these `arguments`.
+    pub(crate) fn around(program: &Path, arguments: &[OsString], stop: fn() -> bool) -> Self {
+        let mut suite = Self::of(program, arguments, stop);
+        suite.others = discovery::neighbors(program, arguments, std::mem::take(&mut suite.others), stop);
+        suite
+    }
+
+    /// The same, where the other tests are not split into cases.
+    fn of(program: &Path, arguments: &[OsString], stop: fn() -> bool) -> Self {
+        let mut commands = discovery::suite_of(program, stop);
+        let (helpers, real) = (take_helpers(&mut commands), program.canonicalize().ok());
+        // `test` adds the arguments that select a case of a framework.
+        let is_own =
+            |case: &&Case| case.excluded.is_none() && case.program.canonicalize().ok() == real && arguments.starts_with(&case.arguments);
+        Self { own: commands.iter().filter(is_own).cloned().collect(), others: commands, helpers }
+    }
+
+    /// For the other tests, within [`with_fixtures`] of the program's own.
+    pub(crate) fn fixtures(&self) -> Prepared<'_> {
+        let (mut given, mut waiting) = (BTreeSet::new(), Vec::from_iter(&self.own));
+        while let Some(case) = waiting.pop() {
+            for fixture in case.fixtures.requires.iter().filter(|fixture| given.insert(fixture.as_str())) {
+                waiting.extend(self.helpers.iter().filter(|helper| helper.fixtures.sets_up.contains(fixture)));
+            }
+        }
+        Prepared { given, ..Prepared::default() }
+    }
+}
+
+/// Calls `work` between the set-up and the clean-up of the fixtures that a suite gives a program with these arguments.
+pub(crate) fn with_fixtures<T>(
+    (program, arguments): (&Path, &[OsString]),
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+    work: impl FnOnce() -> T,
+) -> Result<T, Failure> {
+    let (suite, mut prepared) = (Suite::of(program, arguments, stop), Prepared::default());
+    suite.own.iter().for_each(|case| prepared.prepare(case, &suite.helpers, stop));
+    let result = match suite.own.iter().find_map(|case| prepared.lacks(case)) {
+        Some(fixture) => {
+            Err(Failure::usage(format!("{}: its fixture {fixture} could not be set up", program.display()), "run ctest to see why"))
+        }
+        None => Ok(work()),
+    };
+    prepared.clean_up(&suite.helpers, observer);
+    result
 }
 
 impl<'c> Prepared<'c> {
     /// Sets up the fixtures that a test requires, and those that their helpers require.
-    pub(super) fn prepare(&mut self, test: &'c Case, helpers: &'c [Case], stop: fn() -> bool) {
+    pub(crate) fn prepare(&mut self, test: &'c Case, helpers: &'c [Case], stop: fn() -> bool) {
         for fixture in &test.fixtures.requires {
-            if !self.needed.insert(fixture) {
+            if self.given.contains(fixture.as_str()) || !self.needed.insert(fixture) {
                 continue;
             }
             for helper in helpers.iter().filter(|helper| helper.fixtures.sets_up.contains(fixture)) {
@@ -41,14 +112,16 @@ impl<'c> Prepared<'c> {
     }
 
     /// A fixture of a test that could not be set up.
-    pub(super) fn lacks<'t>(&self, test: &'t Case) -> Option<&'t String> {
+    pub(crate) fn lacks<'t>(&self, test: &'t Case) -> Option<&'t String> {
         test.fixtures.requires.iter().find(|fixture| self.failed.contains(fixture.as_str()))
     }
 
-    /// Cleans them up, also after an interrupt. Returns the names of the helpers that failed.
-    pub(super) fn clean_up(&self, helpers: &'c [Case]) -> Vec<&'c str> {
+    /// Cleans them up, also after an interrupt.
+    pub(crate) fn clean_up(&self, helpers: &[Case], observer: Observer<'_>) {
         let is_due = |helper: &&Case| helper.fixtures.cleans_up.iter().any(|fixture| self.needed.contains(fixture.as_str()));
-        helpers.iter().filter(is_due).filter(|helper| !passes(helper, || false)).map(|helper| helper.name.as_str()).collect()
+        for helper in helpers.iter().filter(is_due).filter(|helper| !passes(helper, || false)) {
+            observer(Event::Warning(&format!("{}: it failed to clean up its fixture", helper.name)));
+        }
     }
 }
 

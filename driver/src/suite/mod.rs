@@ -7,6 +7,7 @@ mod options;
 mod discovery;
 mod fixtures;
 mod frames;
+mod neighborhood;
 mod program;
 mod searches;
 mod suppressions;
@@ -38,7 +39,8 @@ pub(crate) mod reports;
 mod stage;
 
 pub use backtraces::{Backtrace, Role};
-pub(crate) use discovery::{Case, LISTING, neighbors};
+pub(crate) use discovery::{Case, LISTING};
+pub(crate) use fixtures::{Prepared, Suite, with_fixtures};
 pub use frames::Frame;
 pub use inversions::{Inversion, NestedLock};
 pub use options::Options;

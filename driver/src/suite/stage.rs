@@ -14,6 +14,7 @@ use capture::cache::Cache;
 use super::cluster;
 use super::discovery::{self, Case, Framework};
 use super::fixtures::{self, Prepared};
+use super::neighborhood::Neighborhood;
 use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
@@ -46,19 +47,14 @@ type Opened = (Subject, Option<Framework>);
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
     refuse_unwritable_reports(options)?;
     let mut commands = discovery::commands(options)?;
-    let helpers: Vec<Case> = commands.iter().filter(|case| fixtures::is_helper(case) && case.excluded.is_none()).cloned().collect();
-    for helper in commands.iter_mut().filter(|case| fixtures::is_helper(case)) {
-        helper.excluded = helper.excluded.or(Some("it belongs to a fixture, and is run plainly"));
-    }
+    let helpers = fixtures::take_helpers(&mut commands);
     let (cases, subjects) = find(options, commands, observer)?;
     let (programs, mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
     for case in cases.iter().filter(|case| case.excluded.is_none() && !options.is_job()) {
         prepared.prepare(case, &helpers, options.stop);
     }
     let tested = run(options, &cases, (&programs, &prepared), observer, ended);
-    for name in prepared.clean_up(&helpers) {
-        observer(Event::Warning(&format!("{name}: it failed to clean up its fixture")));
-    }
+    prepared.clean_up(&helpers, observer);
     tested
 }
 
@@ -123,6 +119,7 @@ fn run(
         observer(Event::Testing { ended: outcomes.len(), tests: cases.len() });
     };
     observer(Event::Testing { ended: 0, tests: cases.len() });
+    let neighborhood = Neighborhood::default();
     let mut trials = Vec::new();
     for (index, case) in cases.iter().enumerate() {
         match (case.excluded, programs.get(&case.program)) {
@@ -130,7 +127,7 @@ fn run(
             (None, _) if let Some(fixture) = prepared.lacks(case) => {
                 record(index, unexplored(case, Status::Inconclusive, &format!("its fixture {fixture} could not be set up")));
             }
-            (None, Some(Ok(program))) => trials.push((index, Trial::new(options, case, program))),
+            (None, Some(Ok(program))) => trials.push((index, Trial::new(options, case, program, (&neighborhood, index)))),
             (None, Some(Err(failure))) if !(options.stop)() => {
                 // A suite may have scripts among its tests.
                 let is_foreign =

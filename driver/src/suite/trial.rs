@@ -1,5 +1,6 @@
 //! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, the race detector, and then searches.
 
+mod advance;
 mod detector;
 
 use std::path::PathBuf;
@@ -7,10 +8,7 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::{
-    FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, Note, READS_PROCESS_ID, REUSES_THREADS, TASKS, TIMELY, TIMERS,
-    VIRTUAL_FILE_TIMES,
-};
+use explorer::target::page::{LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, Note, REUSES_THREADS, TASKS, TIMELY, TIMERS, VIRTUAL_FILE_TIMES};
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
@@ -20,6 +18,7 @@ use super::backtraces::{self, Backtrace};
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
+use super::neighborhood::{Neighborhood, Ports, Resident};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::portable::Portable;
@@ -33,7 +32,8 @@ use crate::base::wording::{readable, unknown_runtime};
 use crate::build::sources::Sources;
 use crate::check::diagnosis::Depth;
 use crate::check::exploration::{self, MOST_STEPS, Task, fails, has_ended, is_failure};
-use crate::check::verdict::{Doubt, Needs, Policy, Ruling, is_seen, rule};
+use crate::check::plain::Plain;
+use crate::check::verdict::{Baseline, Needs, Policy, Ruling, is_seen, rule};
 use crate::check::{CheckedBuild, memory, stage};
 
 /// A run that confirms or explains a failure gets this time even when little is left.
@@ -45,12 +45,18 @@ pub(super) struct Trial<'a> {
     options: &'a Options,
     pub(super) case: &'a Case,
     pub(super) program: &'a Program,
+    home: (&'a Neighborhood, Resident),
+    ports: Ports,
     spent: Duration,
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
     /// The time before that which those runs leave for other tests.
     pub(super) reserved: Duration,
     first: First,
+    /// Whether that run has failed, or skipped itself.
+    first_fails: bool,
+    /// Whether all its runs have failed in the sandbox, so that the sandbox may be the cause.
+    never_passes: bool,
     /// How long that run took, with the start of its process.
     pub(super) first_run: Duration,
     /// The most threads of any of its runs. Searches prepare as many, and need not start over for more.
@@ -65,8 +71,6 @@ pub(super) struct Trial<'a> {
     timing: Option<(Portable<CheckedBuild>, String)>,
     /// Whether that failure may hide one at a timer of the code under test, and no search has looked for that yet.
     may_hide: bool,
-    /// A failure that did not come again, with its line. All searches after it have a fixed process ID.
-    unrepeated: Option<(Portable<CheckedBuild>, String)>,
     /// The habits that all its runs ask for.
     habits: u64,
     /// Those that its runs have learned, and had to start over for.
@@ -88,15 +92,19 @@ pub(super) type Trials<'a> = Vec<(usize, Trial<'a>)>;
 type Judged = Result<Option<Outcome>, Failure>;
 
 impl<'a> Trial<'a> {
-    pub(super) fn new(options: &'a Options, case: &'a Case, program: &'a Program) -> Self {
+    pub(super) fn new(options: &'a Options, case: &'a Case, program: &'a Program, home: (&'a Neighborhood, Resident)) -> Self {
         Self {
             options,
             case,
             program,
+            home,
+            ports: Ports::first(options.jobs),
             spent: Duration::ZERO,
             end: None,
             reserved: Duration::ZERO,
             first: First::DidNotPass,
+            first_fails: false,
+            never_passes: false,
             first_run: Duration::ZERO,
             threads: 0,
             length: Length::Short,
@@ -104,7 +112,6 @@ impl<'a> Trial<'a> {
             detection: Detection::default(),
             weight: 1.0,
             timing: None,
-            unrepeated: None,
             may_hide: false,
             habits: LATE_WAKE_UPS | LINUX_SIGNALS,
             learned: 0,
@@ -113,15 +120,6 @@ impl<'a> Trial<'a> {
             is_small: false,
             seeks_races: false,
         }
-    }
-
-    /// Does one stage in the test's folder and environment. An error is the verdict on this test alone.
-    pub(super) fn advance(&mut self, stage: impl FnOnce(&mut Self) -> Judged) -> Option<Outcome> {
-        let (begin, case) = (Instant::now(), self.case);
-        let judged = case.surroundings.enter(|| stage(self));
-        self.spent += begin.elapsed();
-        let outcome = judged.unwrap_or_else(|failure| Some(self.outcome(Status::Inconclusive, failure.what, None)));
-        outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
     }
 
     /// Replays the schedules that failed before, and runs the default schedule.
@@ -147,6 +145,8 @@ impl<'a> Trial<'a> {
         }
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
+        self.first_fails = first.is_some_and(is_failure);
+        (self.length, self.weight) = (Length::Short, 1.0);
         if run.counts.schedules == 0 || first.is_some_and(|found| !is_failure(found)) {
             // It sits out the first round.
             (self.length, self.weight) = (Length::Unknown, 2.0);
@@ -159,6 +159,7 @@ impl<'a> Trial<'a> {
             _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
             Some(found) if is_failure(found) => {
+                self.never_passes = true;
                 let what = self.sources().resolve(&wording::told(found));
                 (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
             }
@@ -320,9 +321,6 @@ impl<'a> Trial<'a> {
         if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
             return Ok(Some(self.outcome(Status::Timing, summary, Some(timing.unpack()))));
         }
-        if let Some((checked, summary)) = self.unrepeated.take().filter(|_| !has_hung) {
-            return Ok(Some(self.outcome(Status::Inconclusive, summary, Some(checked.unpack()))));
-        }
         let searched = match (searched, self.detection.ended.take().map(Portable::unpack)) {
             (Some(searched), detected) if has_hung || has_ended(&searched) => {
                 // They may be most of a long test's schedules. One that hit a limit would not replay with their habits.
@@ -352,7 +350,7 @@ impl<'a> Trial<'a> {
         Ok(Some(self.outcome(status, summary, checked)))
     }
 
-    /// The verdict on a failure; `None` if it needs a long stall, or may depend on the process ID or on real time, so that the search goes on.
+    /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
         let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
         let setup = self.setup(0);
@@ -364,17 +362,13 @@ impl<'a> Trial<'a> {
         doubts::probe_livelock(&task, &mut explored)?;
         let evidence = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
         let ruling = rule(&evidence, policy);
+        self.never_passes = evidence.baseline == Baseline::AllFail && evidence.plain == Plain::Fail;
         let checked = self.describe(explored, Status::of(ruling))?;
         let summary = wording::failure(ruling, &evidence, &checked);
         if ruling == Ruling::Timing {
             self.may_hide = matches!(evidence.needs, Needs::Stall(Some(_))) && checked.explored.habits & TASKS == 0;
             (self.timing, self.searched) =
                 (Some((checked.into(), summary)), self.searched.take().map(Portable::unpack).filter(Explored::has_hung).map(Into::into));
-            return Ok(None);
-        }
-        let may_need_id = checked.explored.notes & READS_PROCESS_ID != 0 && checked.explored.habits & FIXED_PROCESS_ID == 0;
-        if ruling == Ruling::Doubtful(Doubt::NotRepeated) && may_need_id {
-            (self.habits, self.unrepeated) = (self.habits | FIXED_PROCESS_ID, Some((checked.into(), summary)));
             return Ok(None);
         }
         Ok(Some(self.outcome(Status::of(ruling), summary, Some(checked))))

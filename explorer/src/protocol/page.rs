@@ -20,6 +20,9 @@ pub const SETUP: usize = 4096;
 /// Where what was found begins.
 pub const FOUND: usize = 224 << 20;
 
+/// Where a further word lies, which `atomfix` writes: the descriptor of the socket to the sandbox's keeper; 0 without a sandbox.
+pub const KEEPER: usize = 36 * 8;
+
 /// Where entries of holds that ended early begin.
 pub const EARLY: usize = 1024;
 /// How many such entries there are.
@@ -402,7 +405,7 @@ pub const LISTS_TASKS: u64 = 1 << 24;
 /// Likewise: a failure shows up to a megabyte of the program's output, and not only its last lines.
 pub const SHOWS_OUTPUT: u64 = 1 << 25;
 
-/// A bit of `Setup::habits`: the program is told the same process ID in every run.
+/// A bit of `Setup::habits` that only older schedules have: the program is told a made-up process ID, the same in every run.
 pub const FIXED_PROCESS_ID: u64 = 1 << 27;
 
 /// A bit of `Setup::habits`: a plain access is a step only at a site that has raced, and threads are paused at random. Only for samplers.
@@ -450,7 +453,7 @@ pub const ENDED_AT_LONG: u64 = 1 << 44;
 pub const TIMERS: u64 = 1 << 45;
 /// A further bit: the program read one instant twice, on the machine whose steps take no time.
 pub const STILL_CLOCK: u64 = 1 << 46;
-/// A further bit: the program has asked for the ID of its process or of a thread.
+/// A further bit that only older results have: the program has asked for the ID of its process or of a thread.
 pub const READS_PROCESS_ID: u64 = 1 << 47;
 /// Among the notes: a sleep or a timeout has ended while a signal may have been due that is never delivered.
 pub const LACKS_SIGNAL: u64 = 1 << 51;

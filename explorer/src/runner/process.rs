@@ -1,7 +1,7 @@
 //! The target's process: started with the page inherited, without address randomization where that is permitted, with its
-//! output in a file of its own, and in a way that it does not outlive `atomfix`.
+//! output in a file of its own, in its sandbox, and in a way that it does not outlive `atomfix`.
 //!
-//! The only unsafe code outside `passes` and `runtime-rt`: what the standard library has no door for.
+//! The only unsafe code outside `passes`, `sandbox` and `runtime-rt`: what the standard library has no door for.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -18,9 +18,9 @@ use std::vec::Vec;
 
 use model::abi::ENV_CHECK;
 
-use super::surroundings::Surroundings;
+use super::surroundings::{Prepared, Surroundings};
 use crate::guided::Guidance;
-use crate::protocol::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, EarlyEnd, FOUND, OF_A_PART, Phase, SETUP, Word};
+use crate::protocol::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, EarlyEnd, FOUND, KEEPER, OF_A_PART, Phase, SETUP, Word};
 use crate::protocol::setup::Setup;
 
 /// A program to run under the engine.
@@ -37,7 +37,7 @@ pub struct Program {
 /// A running target.
 #[derive(Debug)]
 pub struct Target {
-    /// The process.
+    /// The process, or in a sandbox the one that ends as it does.
     pub child: Child,
     /// Can be read from when the process has ended; `None` where the kernel has no such thing.
     end: Option<OwnedFd>,
@@ -45,6 +45,7 @@ pub struct Target {
     page: File,
     /// Our end of the line by which it is given further parts, if it may be.
     line: Option<UnixStream>,
+    sandbox: Prepared,
 }
 
 /// What a target is to do.
@@ -82,27 +83,31 @@ pub(super) fn start_tracing(
     }
     let (line, theirs) = if waits { UnixStream::pair().map(|(ours, theirs)| (Some(ours), Some(theirs)))? } else { (None, None) };
     let (arena_named, line_named) = (arena.as_ref().map(AsRawFd::as_raw_fd), theirs.as_ref().map(AsRawFd::as_raw_fd));
-    for (word, descriptor) in [(Word::Arena, arena_named), (Word::Line, line_named)] {
+    let surroundings = Surroundings::current();
+    let (to_keeper, keepers) = (surroundings.sandbox.is_some() && sandbox::is_on()).then(UnixStream::pair).transpose()?.unzip();
+    let keeper_named = to_keeper.as_ref().map(AsRawFd::as_raw_fd);
+    for (offset, descriptor) in [(Word::Arena.offset(), arena_named), (Word::Line.offset(), line_named), (KEEPER, keeper_named)] {
         let named = descriptor.map_or(0, i64::from);
-        page.write_all_at(&named.to_ne_bytes(), word.offset() as u64)?;
+        page.write_all_at(&named.to_ne_bytes(), offset as u64)?;
     }
     let output = output_file()?;
     let mut command = Command::new(absolute(&program.path)?);
     command.arg0(&program.name).args(&program.arguments);
-    Surroundings::current().apply(&mut command);
+    surroundings.apply(&mut command);
     command.stdin(input_file()?.map_or_else(Stdio::null, Stdio::from)).stdout(output.try_clone()?).stderr(output);
     let descriptor = page.as_raw_fd();
     command.envs(environment(descriptor));
     let trace = trace.map(AsRawFd::as_raw_fd);
     // Always as long, since addresses on the initial stack depend on the environment.
     command.env(model::trace::ENV_TRACE, trace.map_or_else(|| "------".into(), |trace| std::format!("{trace:06}")));
-    let descriptors = [Some(descriptor), arena_named, line_named, trace];
+    let descriptors = [Some(descriptor), arena_named, line_named, keeper_named, trace];
     // SAFETY: the closure makes only system calls, which is sound between fork and exec.
     unsafe { command.pre_exec(move || prepare(&descriptors)) };
     // Ctrl-C is for who watches, and ends what is explored in good order.
     command.process_group(0);
+    let sandbox = surroundings.enclose(&mut command, keepers.map(OwnedFd::from))?;
     let child = command.spawn()?;
-    Ok(Target { end: end_of(child.id()), child, page, line })
+    Ok(Target { end: end_of(child.id()), child, page, line, sandbox })
 }
 
 /// What targets read as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for each
@@ -216,15 +221,23 @@ pub fn kill(process: u32) {
     signal(process, libc::SIGKILL);
 }
 
-/// Kills a target that has not been waited for, with all that it has started. Waits briefly until its `execution` has closed its ports.
-pub(super) fn kill_all(target: &mut Child, execution: Option<u32>) -> io::Result<()> {
+/// Kills a target that has not been waited for, with all that it has started. Waits briefly until its execution has closed its ports.
+pub(super) fn kill_all(target: &mut Target) -> io::Result<()> {
     const PATIENCE_MS: i32 = 200;
+    let (engine, execution) = (target.engine(), target.execution());
     let end = execution.and_then(end_of);
     // The engine first, or it would report the death of its execution as the program's failure.
-    target.kill()?;
+    if target.sandbox.0.is_some() && engine.is_some() {
+        // The keeper then ends the rest, and the child ends last.
+        engine.into_iter().for_each(kill);
+        return Ok(());
+    }
+    target.child.kill()?;
     execution.into_iter().for_each(kill);
-    // SAFETY: the target leads a group of its own, and keeps its ID until it is waited for.
-    unsafe { libc::killpg(target.id().cast_signed(), libc::SIGKILL) };
+    for group in execution.into_iter().chain([target.child.id()]) {
+        // SAFETY: both lead a group of their own, and the target keeps its ID until it is waited for.
+        unsafe { libc::killpg(group.cast_signed(), libc::SIGKILL) };
+    }
     if let Some(end) = end {
         // SAFETY: one entry, as it says.
         unsafe { libc::poll(&mut libc::pollfd { fd: end.as_raw_fd(), events: libc::POLLIN, revents: 0 }, 1, PATIENCE_MS) };
@@ -247,6 +260,21 @@ fn signal(process: u32, signal: i32) {
 }
 
 impl Target {
+    /// The process that has the engine.
+    pub(super) fn engine(&self) -> Option<u32> {
+        self.sandbox.0.as_ref().map_or(Some(self.child.id()), |sandbox| sandbox.program(self.child.id()))
+    }
+
+    /// The process of the execution, if it has one of its own. The program may have overwritten its number, so no other's process is taken for it.
+    pub(super) fn execution(&self) -> Option<u32> {
+        let child = u32::try_from(self.word(Word::Child)).ok().filter(|&child| child > 0)?;
+        if let Some(sandbox) = &self.sandbox.0 {
+            return sandbox.child_of(self.engine()?, child);
+        }
+        let stat = std::fs::read_to_string(std::format!("/proc/{child}/stat")).ok()?;
+        (stat.rsplit_once(')')?.1.split_whitespace().nth(1)?.parse() == Ok(self.child.id())).then_some(child)
+    }
+
     /// Reads a word of the page.
     pub fn word(&self, word: Word) -> u64 {
         let mut bytes = [0; 8];

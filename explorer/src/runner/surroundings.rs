@@ -1,30 +1,61 @@
-//! The folder and the variables that a test's programs start with.
+//! How every run of a user's program starts: in which folder, with which variables, and in which sandbox.
 //!
 //! They belong to the calling thread for the length of a closure, and not to a `Program`, which is a released struct. So every search and
 //! replay within it has them, and several threads can run different tests.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::ffi::OsString;
+use std::io;
+use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::process::Command;
 use std::vec::Vec;
 
+use sandbox::{Enclosed, Findings, Sandbox};
+
 /// How a program's start differs from that of this process.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Surroundings {
     /// Its working directory.
     pub folder: Option<PathBuf>,
     /// Variables that are set for it.
     pub variables: Vec<(OsString, OsString)>,
+    /// Its sandbox, where the machine allows one. `None` makes it a real run, which changes the user's files.
+    pub sandbox: Option<Sandbox>,
+}
+
+impl Default for Surroundings {
+    fn default() -> Self {
+        Self { folder: None, variables: Vec::new(), sandbox: Some(Sandbox::default()) }
+    }
+}
+
+/// The sandbox of one run, if it has one. When this is dropped, its findings go to the calling thread's [`observe`].
+#[derive(Debug)]
+pub struct Prepared(pub(super) Option<Enclosed>);
+
+impl Drop for Prepared {
+    fn drop(&mut self) {
+        FOUND.set(self.0.iter().fold(FOUND.get(), |found, enclosed| found | enclosed.findings()));
+    }
 }
 
 std::thread_local! {
     static CURRENT: RefCell<Surroundings> = RefCell::default();
+    static FOUND: Cell<Findings> = Cell::default();
+}
+
+/// Calls `work`, and also returns what the runs that it started on this thread have done in their sandboxes.
+pub fn observe<T>(work: impl FnOnce() -> T) -> (T, Findings) {
+    let outer = FOUND.take();
+    let (result, found) = (work(), FOUND.get());
+    FOUND.set(outer | found);
+    (result, found)
 }
 
 impl Surroundings {
-    /// Those that the calling thread has entered; empty outside of [`Self::enter`].
+    /// Those that the calling thread has entered; the default outside of [`Self::enter`].
     #[must_use]
     pub fn current() -> Self {
         CURRENT.with_borrow(Self::clone)
@@ -38,11 +69,38 @@ impl Surroundings {
         result
     }
 
-    /// Gives them to a command.
+    /// The same without a sandbox.
+    #[must_use]
+    pub fn real(mut self) -> Self {
+        self.sandbox = None;
+        self
+    }
+
+    /// The same, where the program really writes to this file or folder.
+    #[must_use]
+    pub fn keeping(mut self, path: impl Into<PathBuf>) -> Self {
+        if let Some(sandbox) = &mut self.sandbox {
+            sandbox.kept.push(path.into());
+        }
+        self
+    }
+
+    /// Gives a command the folder and the variables.
     pub fn apply(&self, command: &mut Command) {
         command.envs(self.variables.iter().map(|(name, value)| (name, value)));
         if let Some(folder) = &self.folder {
             command.current_dir(folder);
         }
+    }
+
+    /// Gives a command the sandbox too, as the last step before its start. Keep the result until it has ended.
+    pub fn prepare(&self, command: &mut Command) -> io::Result<Prepared> {
+        self.apply(command);
+        self.enclose(command, None)
+    }
+
+    /// `line` is the keeper's end of the gate's socket.
+    pub(super) fn enclose(&self, command: &mut Command, line: Option<OwnedFd>) -> io::Result<Prepared> {
+        self.sandbox.as_ref().map_or(Ok(None), |sandbox| sandbox.enclose(command, line)).map(Prepared)
     }
 }

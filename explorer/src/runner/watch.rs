@@ -349,7 +349,7 @@ impl Watched {
                     self.asked = Some((moved, Instant::now()));
                 }
                 Some((_, when)) if end_execution(target, when.elapsed(), self.limits.step)? => {
-                    self.killed = child(target).is_none();
+                    self.killed = target.execution().is_none();
                     self.asked = None;
                     self.moved.1 = Instant::now();
                 }
@@ -368,8 +368,7 @@ impl Watched {
             if is_unusual && !is_interrupted {
                 target.set_word(Word::Notes, target.word(Word::Notes) | HUNG)?;
             }
-            let execution = child(target);
-            kill_all(&mut target.child, execution)?;
+            kill_all(target)?;
         }
         Ok(None)
     }
@@ -385,9 +384,9 @@ pub fn end_all(watched: impl IntoIterator<Item = Watched>) {
 
 impl Watched {
     fn kill(&mut self) {
-        if let (execution, Ok(None)) = (child(&self.target), self.target.child.try_wait()) {
+        if let Ok(None) = self.target.child.try_wait() {
             // Nothing can be done about a child that cannot be killed.
-            let _ = kill_all(&mut self.target.child, execution);
+            let _ = kill_all(&mut self.target);
         }
     }
 }
@@ -404,12 +403,12 @@ impl Drop for Watched {
 /// Asks the engine to end the execution that hangs, in the execution's own child if it has one. A child that is killed in the middle of a
 /// hook would leave what it shares with the target half done.
 fn ask_to_end(target: &mut Target) -> io::Result<()> {
-    match child(target) {
+    match target.execution() {
         Some(child) => {
             target.set_word(Word::Asleep, u64::from(is_asleep(child)))?;
             interrupt(child);
         }
-        None => interrupt(target.child.id()),
+        None => target.engine().into_iter().for_each(interrupt),
     }
     Ok(())
 }
@@ -417,22 +416,15 @@ fn ask_to_end(target: &mut Target) -> io::Result<()> {
 /// Ends the execution that hangs, and was asked so long ago to end, when it is time to: its child soon, but a target without one, with which
 /// the whole exploration ends, only after another whole limit of a step. Whether it was.
 fn end_execution(target: &mut Target, asked: Duration, step: Duration) -> io::Result<bool> {
-    match child(target) {
+    match target.execution() {
         Some(child) if asked > GRACE => {
             target.set_word(Word::Killed, target.word(Word::Executions))?;
             kill(child);
             Ok(true)
         }
-        None if asked > GRACE.max(step) => target.child.kill().map(|()| true),
+        None if asked > GRACE.max(step) => kill_all(target).map(|()| true),
         _ => Ok(false),
     }
-}
-
-/// The process of the execution, if it has one of its own. The program may have overwritten its number, so no other's process is taken for it.
-fn child(target: &Target) -> Option<u32> {
-    let child = u32::try_from(target.word(Word::Child)).ok().filter(|&child| child > 0)?;
-    let stat = std::fs::read_to_string(std::format!("/proc/{child}/stat")).ok()?;
-    (stat.rsplit_once(')')?.1.split_whitespace().nth(1)?.parse() == Ok(target.child.id())).then_some(child)
 }
 
 /// Whether a process sleeps in the kernel, as far as that can be told.

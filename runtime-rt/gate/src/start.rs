@@ -8,9 +8,9 @@ use explorer::target::page::{Note, Phase, Word};
 use crate::engine::drivers::exec;
 use crate::engine::execution::fibers::unwound;
 use crate::engine::execution::lenders;
-use crate::engine::host::control;
 use crate::engine::host::descriptors::{PAGE, close_descriptors};
 use crate::engine::host::real::real;
+use crate::engine::host::{control, keeper};
 use crate::engine::runtime::instance::{Engine, Main};
 use crate::engine::search::explore;
 use crate::engine::search::line::Line;
@@ -172,6 +172,7 @@ extern "C" fn on_own_stack() -> ! {
         job.run(engine);
     }
     crate::engine::syscalls::own_path::look(engine);
+    keeper::open();
     let line = Line::open();
     let setup = if control::is_told() { control::setup() } else { line.as_ref().and_then(Line::wait) };
     engine.search.guide.adopt(control::guidance());

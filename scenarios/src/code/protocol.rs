@@ -15,7 +15,7 @@ use crate::search::{Mode, Outcome, Pace};
 
 /// The variable that names the file.
 pub const PAGE_VARIABLE: &str = "ATOMFIX_API_PAGE";
-/// The variable that turns [`CONFINEMENT`] on, with the value 1.
+/// The variable that has a program stay in the folder that it starts in. With the value 1 it is confined to that.
 pub const CONFINE_VARIABLE: &str = "ATOMFIX_API_CONFINE";
 /// C source that keeps a program inside its working folder.
 pub const CONFINEMENT: &str = include_str!("confine.c");

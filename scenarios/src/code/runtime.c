@@ -176,20 +176,22 @@ static void run(void) {
     make_next();
 }
 
+/* Set by `confine.c`, which follows this text. */
+static char first_folder[4096];
+
 /* Each scenario of the file gets a process of its own, as it did when it was explored. */
 static int run_workload(const char *path) {
     static struct page own;
     size_t bytes = offsetof(struct page, reply) - offsetof(struct page, mode);
-    int file = open(path, O_RDONLY), status = 0;
-    char folder[4096];
-    snprintf(folder, sizeof folder, "%s/atomfix-api-XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
+    int start = open(first_folder, O_PATH), file = openat(start, path, O_RDONLY), status = 0;
+    char folder[] = "workload-XXXXXX";
     if (file < 0 || !mkdtemp(folder) || chdir(folder)) return perror(path), 2;
     for (page = &own; !status && read(file, &own.mode, bytes) == (ssize_t)bytes; own.folders++) {
         pid_t child = fork();
         if (!child) alarm(20), is_real = 1, run();
         if (child < 0 || waitpid(child, &status, 0) < 0) status = -1;
     }
-    rmdir(folder);
+    if (!chdir("..")) rmdir(folder);
     return status != 0;
 }
 

@@ -82,8 +82,8 @@ impl Framework {
             Self::GLib => &["-l"],
         };
         let mut listing = Command::new(&command.program);
-        command.surroundings.apply(listing.args(&command.arguments).args(options).stdin(Stdio::null()));
-        let ran = child::run(&mut listing, LISTING, stop).ok()?;
+        listing.args(&command.arguments).args(options).stdin(Stdio::null());
+        let ran = child::run_in(&command.surroundings, &mut listing, LISTING, stop).ok()?;
         // The old Catch2 exits with the number of cases.
         ran.status?.code().filter(|&code| code == 0 || self == Self::OldCatch2).map(|_| self.names(&ran.output))
     }

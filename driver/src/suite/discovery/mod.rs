@@ -10,5 +10,5 @@ mod systems;
 
 pub(crate) use case::{Case, LISTING};
 pub(super) use frameworks::Framework;
-pub(crate) use neighbors::neighbors;
+pub(super) use neighbors::{neighbors, suite_of};
 pub(super) use systems::commands;

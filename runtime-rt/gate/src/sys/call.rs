@@ -103,11 +103,13 @@ pub(crate) fn seek_input(offset: usize, whence: i32) -> usize {
     unsafe { system_call(libc::SYS_lseek, [0, offset, word(whence), 0, 0, 0]) }.unwrap_or(0)
 }
 
+/// The lowest descriptor of the engine's own.
+pub(crate) const OWN_DESCRIPTORS: i32 = 900;
+
 /// A second descriptor for what another one names, out of the way of the program's own.
 pub(crate) fn duplicate(descriptor: i32) -> Result<i32, Errno> {
-    const LOWEST: usize = 900;
     // SAFETY: makes a new descriptor, nothing else.
-    let result = unsafe { system_call(libc::SYS_fcntl, [word(descriptor), word(libc::F_DUPFD_CLOEXEC), LOWEST, 0, 0, 0]) };
+    let result = unsafe { system_call(libc::SYS_fcntl, [word(descriptor), word(libc::F_DUPFD_CLOEXEC), word(OWN_DESCRIPTORS), 0, 0, 0]) };
     result.map(|descriptor| i32::try_from(descriptor).unwrap_or(i32::MAX))
 }
 
@@ -128,6 +130,18 @@ pub(crate) fn wait_for(child: i32) -> Result<i32, Errno> {
             result => return result.map(|_| status),
         }
     }
+}
+
+/// Makes this process the leader of a new process group.
+pub(crate) fn lead_group() {
+    // SAFETY: has no effect on memory.
+    let _ = unsafe { system_call(libc::SYS_setpgid, [0; 6]) };
+}
+
+/// Kills what is left of the group that a child has led.
+pub(crate) fn kill_group(child: i32) {
+    // SAFETY: has no effect on memory, and this process is in another group.
+    let _ = unsafe { system_call(libc::SYS_kill, [word(-child), word(libc::SIGKILL), 0, 0, 0, 0]) };
 }
 
 /// Gives the processor to another OS thread.

@@ -2,6 +2,7 @@
 
 pub(crate) mod call;
 pub(crate) mod fault;
+pub(crate) mod file;
 pub(crate) mod guarded;
 pub(crate) mod ipc;
 pub(crate) mod maps;

@@ -2,6 +2,7 @@
 
 use alloc::string::ToString;
 
+use ::sandbox::protocol::Request;
 use explorer::strategy::Strategy;
 use explorer::target::detail::Exited;
 use explorer::target::detail::Remark;
@@ -10,14 +11,13 @@ use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 
-use super::{exec, fork, orphans, restore};
+use super::{exec, fork, restore, sandbox};
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::execution::{lenders, prefix};
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::host::{arena, descriptors};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::created_files::Fate;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::traps::dispatch;
 use crate::sys::maps::{Mapping, mappings};
@@ -119,19 +119,17 @@ fn end_restore(engine: &Engine) {
 
 /// Runs one execution.
 pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strategy, limit: u64) -> Ended {
+    let mut run = |execute: fn(&Engine, &mut dyn Strategy, u64) -> Ended| judge_output(engine, execute(engine, strategy, limit));
     let ended = match driver {
-        InUse::Fork => orphans::ending(|| fork::execute(engine, strategy, limit)),
-        InUse::Restore => restore::execute(engine, strategy, limit),
-        InUse::Exec => orphans::ending(|| exec::execute(engine, strategy, limit)),
-        InUse::Debugged => run::execute(engine, strategy, limit),
+        InUse::Fork => sandbox::around(engine, Request::BeginForks, || run(fork::execute)),
+        InUse::Restore => run(restore::execute),
+        InUse::Exec => sandbox::around(engine, Request::BeginStarts, || run(exec::execute)),
+        InUse::Debugged => run(run::execute),
     };
-    let ended = judge_output(engine, ended);
     if ended == Ended::Passed {
         engine.warn_of_leaks();
     }
     engine.syscalls.leftovers.remove();
-    let is_replayed_failure = matches!(ended, Ended::Failed(_)) && engine.recorder.borrow().points.is_some();
-    engine.syscalls.leftovers.files.end(if ended == Ended::Passed || is_replayed_failure { Fate::Stay } else { Fate::Go });
     ended
 }
 
@@ -166,7 +164,7 @@ pub(crate) fn lend_more(engine: &Engine, driver: InUse) -> bool {
     let before = engine.execution.lenders.borrow().len();
     // To start a long execution over costs more than any number of parked threads.
     let wanted = if engine.points.habits.has(Habit::Coarse) { MAX_THREADS } else { 0 };
-    let more = lenders::ensure(&mut engine.execution.lenders.borrow_mut(), wanted.max(before * 2)) > before;
+    let more = sandbox::aside(engine, || lenders::ensure(&mut engine.execution.lenders.borrow_mut(), wanted.max(before * 2))) > before;
     if driver == InUse::Restore && begin_restore(engine).is_err() {
         control::broken("memory can no longer be protected");
     }

@@ -12,7 +12,7 @@ use core::ffi::c_char;
 use explorer::strategy::Strategy;
 use explorer::target::page::{Phase, Word};
 
-use super::fork;
+use super::{fork, sandbox};
 use crate::engine::execution::lenders;
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::host::{arena, control, descriptors};
@@ -54,7 +54,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     let page = alloc::format!("ATOMFIX_CHECK={}\0", descriptors::page_descriptor());
     let environment = environment(own.0, &page);
     call::seek_input(0, libc::SEEK_SET);
-    let child = fork::fork();
+    let child = fork::fork(engine);
     if child == 0 {
         start_anew(own.0, &environment);
     }
@@ -63,6 +63,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     }
     control::set(Word::Child, u64::from(child.unsigned_abs()));
     let status = call::wait_for(child);
+    sandbox::leave(child);
     control::set(Word::Child, 0);
     control::set(Word::Job, 0);
     engine.main.set(own.0);
@@ -140,6 +141,7 @@ impl Job {
         // SAFETY: the process that asks waits, and uses it no more until this one has ended.
         let strategy = unsafe { &mut *self.strategy };
         let ended = run::execute(engine, strategy, self.limit);
+        sandbox::look_at_end(engine, &ended);
         *self.result.borrow_mut() = Some(ended);
         call::exit_process(0)
     }

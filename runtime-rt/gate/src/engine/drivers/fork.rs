@@ -10,6 +10,7 @@ use explorer::target::detail::Exited;
 use explorer::target::page::{Phase, Word};
 use model::report::FailureKind;
 
+use super::sandbox;
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
@@ -29,18 +30,20 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     let result: Box<RefCell<Option<Ended>>> = Box::default();
     // The child shares this offset, and the next one is to read the same input.
     let input = call::seek_input(0, libc::SEEK_CUR);
-    match fork() {
+    match fork(engine) {
         0 => {
             // Not inherited; where it is missing, calls pass unseen, as has been said.
             let _ = dispatch::begin(engine);
             clock::take();
             let ended = run::execute(engine, strategy, limit);
+            sandbox::look_at_end(engine, &ended);
             *result.borrow_mut() = Some(ended);
             call::exit_process(0)
         }
         child if child > 0 => {
             control::set(Word::Child, u64::from(child.unsigned_abs()));
             let status = call::wait_for(child);
+            sandbox::leave(child);
             control::set(Word::Child, 0);
             call::seek_input(input, libc::SEEK_SET);
             engine.come_home();
@@ -68,13 +71,14 @@ unsafe extern "C" {
 }
 
 /// A child that dies with us: one that runs for ever must not be left behind when `atomfix` is killed.
-pub(crate) fn fork() -> libc::pid_t {
+pub(crate) fn fork(engine: &Engine) -> libc::pid_t {
     // SAFETY: the child uses only what it inherits.
     let child = unsafe { _Fork() };
     if child == 0 {
         let arguments = [call::word(libc::PR_SET_PDEATHSIG), call::word(libc::SIGKILL), 0, 0, 0, 0];
         // SAFETY: changes only what the kernel does to this process when its parent ends. It cannot fail with these arguments.
         let _ = unsafe { call::system_call(libc::SYS_prctl, arguments) };
+        sandbox::enter(engine);
     }
     child
 }

@@ -3,5 +3,5 @@
 pub(crate) mod driver;
 pub(crate) mod exec;
 mod fork;
-mod orphans;
 mod restore;
+mod sandbox;

@@ -7,7 +7,7 @@ use core::sync::atomic::{AtomicU64, AtomicUsize};
 
 use explorer::guided::Guidance;
 use explorer::target::found::Unable;
-use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, Note, Phase, SETUP, Word};
+use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
 use explorer::target::setup::Setup;
 
 use crate::sys::call;
@@ -32,11 +32,20 @@ pub(crate) fn is_page(address: usize) -> bool {
 }
 
 fn word(word: Word) -> Option<&'static AtomicU64> {
+    word_at(word.offset())
+}
+
+/// The descriptor that the socket to the sandbox's keeper had when the first process started, if there is a sandbox.
+pub(crate) fn keeper() -> Option<i32> {
+    i32::try_from(word_at(KEEPER)?.load(Relaxed)).ok().filter(|&descriptor| descriptor > 0)
+}
+
+fn word_at(offset: usize) -> Option<&'static AtomicU64> {
     let page = PAGE.load(Relaxed);
     if page == 0 {
         return None;
     }
-    let address: *const AtomicU64 = core::ptr::with_exposed_provenance(page + word.offset());
+    let address: *const AtomicU64 = core::ptr::with_exposed_provenance(page + offset);
     // SAFETY: the page is mapped, never unmapped, and words are accessed as atomics only.
     Some(unsafe { &*address })
 }

@@ -5,5 +5,6 @@ pub(crate) mod control;
 pub(crate) mod descriptors;
 pub(crate) mod early;
 pub(crate) mod failure;
+pub(crate) mod keeper;
 pub(crate) mod panic;
 pub(crate) mod real;

@@ -25,6 +25,7 @@ use crate::engine::state::named::Names;
 use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
 use crate::engine::state::rounds::Rounds;
+use crate::engine::state::sandboxed::Sandboxed;
 use crate::engine::state::supplies::Supplies;
 use crate::engine::state::tracing::channels::Channels;
 use crate::engine::state::tracing::follower::Follower;
@@ -88,6 +89,8 @@ pub(crate) struct Syscalls {
     pub(crate) instants: RefCell<Vec<(u64, u64)>>,
     /// The IPC objects that would outlive the execution.
     pub(crate) leftovers: Leftovers,
+    /// What each execution gets anew from the sandbox.
+    pub(crate) sandboxed: Sandboxed,
     /// The descriptors that were found not to be fed from outside alone, each with the number of calls made by then.
     pub(crate) inside: RefCell<BTreeMap<i32, u64>>,
     /// Semaphores with a name.

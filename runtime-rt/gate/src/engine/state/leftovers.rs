@@ -1,13 +1,12 @@
 //! What an execution leaves in the kernel though nobody else can come to it: queues, semaphores and memory of System V without a key.
 //!
 //! They stay when a process ends, so executions that fail, are cut or abandoned before the program removes them would fill up the machine,
-//! of which each has a few thousand: then the program's calls fail, for others too. So they are removed when an execution is over. Not handled: those
-//! that were made before `main`, and what has a key.
+//! of which each has a few thousand: then the program's calls fail, for others too. So they are removed when an execution is over, also without
+//! a sandbox. Not handled: those that were made before `main`, and what has a key.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use super::created_files::CreatedFiles;
 use crate::sys::call::{self, Errno, descriptor, word};
 use crate::sys::ipc::{self, Kind};
 
@@ -21,8 +20,6 @@ pub(crate) struct Leftovers {
     pub(crate) has_undone: Cell<bool>,
     /// Whether it has passed on a question without the step that the fork driver takes for it.
     pub(crate) has_skipped_step: Cell<bool>,
-    /// Files have other rules.
-    pub(crate) files: CreatedFiles,
 }
 
 impl Leftovers {
@@ -61,6 +58,6 @@ impl Leftovers {
 
     /// Whether no hook is in the middle of something.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.made.try_borrow_mut().is_ok() && self.descriptors.try_borrow_mut().is_ok() && self.files.is_at_rest()
+        self.made.try_borrow_mut().is_ok() && self.descriptors.try_borrow_mut().is_ok()
     }
 }

@@ -1,10 +1,8 @@
 //! The data that the engine and its fibers hold. Nothing here knows `Engine`.
 
-pub(crate) mod created_files;
 pub(crate) mod destroyed_objects;
 pub(crate) mod fault;
 pub(crate) mod fiber;
-pub(crate) mod file_calls;
 pub(crate) mod freed;
 pub(crate) mod guide;
 pub(crate) mod habit_set;
@@ -19,6 +17,7 @@ pub(crate) mod prefix;
 pub(crate) mod recorder;
 pub(crate) mod restorer;
 pub(crate) mod rounds;
+pub(crate) mod sandboxed;
 pub(crate) mod spinning;
 pub(crate) mod supplies;
 pub(crate) mod thread_name;

@@ -14,13 +14,12 @@ use model::ids::{SiteKey, ThreadId};
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, mask, shape, span_at};
 use super::{
-    answers, broken_pipes, entropy, fault_actions, file_times, futexes, handovers, origins, own_path, process_id, refusals, seen, tcp,
-    thread_names, undone, vectors,
+    answers, broken_pipes, entropy, fault_actions, file_times, futexes, handovers, obstacles, origins, own_path, process_id, refusals,
+    seen, tcp, thread_names, undone, vectors,
 };
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
-use crate::engine::state::file_calls::FileCall;
 use crate::engine::state::library::printed;
 use crate::engine::time::{clocks, timers};
 use crate::engine::unmodeled::unseen;
@@ -81,10 +80,10 @@ impl Caller<'_> {
         self.engine.suspend();
         unseen::before(self.engine, number, &arguments);
         undone::before(self.engine, number, &arguments);
-        let file_call = FileCall::of(number, &arguments);
         file_times::before(self.engine);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
         let (result, is_broken) = broken_pipes::catch(self.engine, number, || unsafe { fault_actions::pass(number, arguments) });
+        let result = result.or_else(|error| obstacles::meet(self.engine, number, &arguments, error));
         if result.is_ok() {
             file_times::after(self.engine, number, &arguments);
         }
@@ -93,9 +92,6 @@ impl Caller<'_> {
             undone::after(self.engine, number, &arguments, result);
         }
         self.engine.syscalls.leftovers.look(number, &arguments, result);
-        if let Some(file_call) = file_call.filter(|_| result.is_ok()) {
-            self.engine.syscalls.leftovers.files.add(file_call);
-        }
         self.engine.go_on(true);
         if is_broken {
             broken_pipes::keep(self.engine);

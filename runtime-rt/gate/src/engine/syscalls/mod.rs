@@ -9,6 +9,8 @@ pub(crate) mod fault_actions;
 mod file_times;
 pub(crate) mod futexes;
 mod handovers;
+mod moves;
+pub(crate) mod obstacles;
 mod origins;
 pub(crate) mod outside;
 pub(crate) mod own_path;

@@ -1,12 +1,10 @@
-//! The IDs of the process and its threads, which differ from run to run unless `page::FIXED_PROCESS_ID` is asked for.
+//! The IDs of the process and its threads: the real ones, which a sandbox keeps the same, unless a schedule has `page::FIXED_PROCESS_ID`.
 //!
 //! The fixed ID is above all that the kernel gives, so a call that is not translated reaches no other process.
 //! Not handled: paths below `/proc` that are made of it, and what the program has read before `main`.
 
-use explorer::target::page::READS_PROCESS_ID;
 use explorer::threads::MAX_THREADS;
 
-use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::sys::call::process;
@@ -15,7 +13,6 @@ const FIXED: usize = 4_200_000;
 
 /// The ID that the program is told. Its threads have the following ones.
 pub(crate) fn read(engine: &Engine) -> usize {
-    control::note_bit(READS_PROCESS_ID);
     if engine.points.habits.has(Habit::FixedProcessId) { FIXED } else { process() }
 }
 

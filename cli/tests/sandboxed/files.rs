@@ -1,0 +1,161 @@
+//! Each execution sees the same files, and a command leaves them as one plain run would.
+
+use proptest::prelude::*;
+use proptest::test_runner::{Config, RngSeed, TestRunner};
+
+use super::{Place, Who};
+
+const TREE: &str = "rm -rf tree; for half in a b; do mkdir -p tree/$half/folder tree/$half/empty
+    for name in old older folder/inner; do echo $name >tree/$half/$name; done; done; echo first >tree/journal";
+/// How the executions of `shuffle.c` end, with the exit code of `check`.
+const WAYS: [(&str, i32); 4] = [("end", 0), ("abort", 1), ("exit", 1), ("cut", 4)];
+
+fn shuffled(who: Who) -> Place {
+    let place = Place::with(who, "shuffle.c");
+    place.shell(&format!("{TREE}; ./app >before.txt; {TREE}")).has(0, &[]);
+    place
+}
+
+fn random_changes_are_dropped(who: Who) {
+    let place = shuffled(who);
+    let before = place.listing("tree");
+    let drivers = prop::sample::select(&["auto", "fork", "exec"][..]);
+    let config = Config { cases: 24, rng_seed: RngSeed::Fixed(1), failure_persistence: None, max_shrink_iters: 0, ..Config::default() };
+    let cases = (0..1000_u32, prop::sample::select(&WAYS[..]), 1..50_u32, drivers);
+    let result = TestRunner::new(config).run(&cases, |(seed, (way, code), step, driver)| {
+        place.shell(&format!("{TREE}; ./app {seed} end 0")).has(0, &[]);
+        let once = place.listing("tree");
+        let options = format!("--strategy random --max-schedules 10 --max-steps 3000 --driver {driver} --step-timeout 2");
+        let said = place.shell(&format!("{TREE}; atomfix check ./app {options} -- {seed} {way} {step}")).has(code, &[]);
+        prop_assert!(!said.out.contains("the tree is as before"), "an execution saw the changes of another: {}", said.out);
+        prop_assert_eq!(&place.listing("tree"), if way == "cut" { &before } else { &once });
+        Ok(())
+    });
+    result.expect("no change is seen or left");
+}
+
+#[test]
+fn random_changes_are_dropped_wherever_an_execution_ends() {
+    random_changes_are_dropped(Who::Own);
+}
+
+#[test]
+fn random_changes_of_an_ordinary_user_are_dropped() {
+    random_changes_are_dropped(Who::Ordinary);
+}
+
+#[test]
+fn to_kill_atomfix_or_an_execution_leaves_no_change_process_or_mount() {
+    for who in [Who::Own, Who::Ordinary] {
+        let place = shuffled(who);
+        let before = place.listing("tree");
+        for (step, driver, first) in [(3, "fork", ""), (20, "exec", ""), (35, "fork", "$execution"), (48, "exec", "$execution")] {
+            // The last argument marks all processes of the command, since those of the sandbox are forks of atomfix.
+            let script = format!(
+                "atomfix check ./app --max-schedules 1000 --step-timeout 200 --driver {driver} -- {step} hang {step} mark$$ >log 2>&1 &
+                 until execution=$(pgrep -n -f \"^./app .* mark$$\") && test -e /proc/$execution/cwd/hanging; do kill -0 $!; sleep 0.1; done
+                 kill -9 {first} $!
+                 while pgrep -f \" mark$$\"; do sleep 0.1; done
+                 test ! -e hanging; ! grep 'overlay atomfix' /proc/self/mountinfo"
+            );
+            place.shell(&script).has(0, &[]);
+            assert_eq!(place.listing("tree"), before, "{who:?} {driver}");
+        }
+    }
+}
+
+#[test]
+fn a_command_leaves_the_files_of_one_plain_run() {
+    let place = Place::with(Who::Own, "uses.c");
+    for (command, code) in [("check ./app", 0), ("check ./app -j 2", 0), ("test ./app", 0), ("fix ./app -o hard", 0)] {
+        place.shell(&format!("rm -f runs; atomfix {command} -- writes")).has(code, &[]);
+        assert_eq!(place.folder.read("runs"), "run\n", "{command}");
+    }
+    // The timed run and those that were asked for, and none of the experiments.
+    place.shell("rm -r runs app.atomfix; atomfix profile ./app --runs 5 --seed 1 -- writes").has(0, &["experiments:"]);
+    assert_eq!(place.folder.read("runs"), "run\n".repeat(6));
+}
+
+#[test]
+fn a_replayed_failure_leaves_its_files_once() {
+    let place = Place::with(Who::Own, "uses.c");
+    place.shell("atomfix check ./app -- checks").has(1, &["count == 2"]);
+    place.shell("rm runs; atomfix replay app.atomfix/schedules/*.schedule").has(1, &["the same failure as recorded"]);
+    assert_eq!(place.folder.read("runs"), "wrong\n");
+}
+
+#[test]
+fn a_test_finds_the_files_of_the_tests_before_it() {
+    let place = Place::with(Who::Own, "uses.c");
+    place.folder.write("CTestTestfile.cmake", "add_test(first app writes)\nadd_test(second app consumes)");
+    place.shell("atomfix test .").has(0, &["2 passed"]);
+    assert_eq!(place.folder.read("runs"), "run\n");
+}
+
+#[test]
+fn older_folders_are_renamed_and_files_move_between_overlays() {
+    for who in [Who::Own, Who::Ordinary] {
+        let place = Place::with(who, "uses.c");
+        place.shell("mkdir -p folder/inner; touch folder/inner/old; atomfix check ./app -- moves").has(0, &["no failure found"]);
+        assert!(place.folder.path("folder/inner/old").exists());
+    }
+}
+
+#[test]
+fn each_execution_gets_the_unnamed_file_of_a_constructor_as_it_was() {
+    Place::with(Who::Own, "uses.c").shell("atomfix check ./app -- unnamed").has(0, &["no failure found"]);
+}
+
+#[test]
+fn a_full_sandbox_is_an_error_and_no_failure() {
+    let place = Place::with(Who::Own, "uses.c");
+    place.shell("ATOMFIX_SANDBOX_MIB=2 atomfix check ./app -- fills").has(2, &["the sandbox is full", "ATOMFIX_SANDBOX_MIB"]);
+    place.shell("ATOMFIX_SANDBOX_MIB=2 atomfix test ./app -- fills").has(4, &["INCONCLUSIVE", "the sandbox is full"]);
+    place.shell("ATOMFIX_SANDBOX_MIB=4 atomfix check ./app -- fills").has(0, &["no failure found"]);
+    place.shell("ATOMFIX_SANDBOX_MIB=2G atomfix check ./app -- fills").has(2, &["must be a positive number of mebibytes"]);
+}
+
+#[test]
+fn a_test_that_fails_only_in_the_sandbox_is_inconclusive() {
+    let place = Place::with(Who::Own, "uses.c");
+    place.shell("atomfix test ./app -- unsandboxed").has(4, &["INCONCLUSIVE", "try --no-sandbox"]);
+    place.shell("atomfix test ./app --no-sandbox -- unsandboxed").has(0, &["PASS"]);
+}
+
+#[test]
+fn without_namespaces_that_is_said_once_and_no_file_is_removed() {
+    let place = Place::with(Who::Refused, "uses.c");
+    place.shell("atomfix doctor").has(0, &["sandbox: none", "namespaces are refused", "--security-opt"]);
+    let said = place.shell("atomfix test ./app --fix -- checks").has(1, &["--security-opt", "fixing app"]);
+    assert_eq!(said.err.matches("no sandbox").count(), 1, "{}", said.err);
+    assert!(place.folder.read("runs").contains("wrong\n"));
+    assert!(!place.shell("atomfix check ./app --no-sandbox -- writes").has(0, &[]).err.contains("no sandbox"));
+}
+
+#[test]
+fn fix_sets_up_the_fixtures_of_its_test_and_of_the_others() {
+    let fixture = |name: &str, test: &str| {
+        format!(
+            "add_test({name}_aside mv {name} {name}.saved)\nadd_test({name}_back mv {name}.saved {name})
+             set_tests_properties({name}_aside PROPERTIES FIXTURES_SETUP {name})
+             set_tests_properties({name}_back PROPERTIES FIXTURES_CLEANUP {name})
+             set_tests_properties({test} PROPERTIES FIXTURES_REQUIRED \"{name};own\")\n"
+        )
+    };
+    let source = "#include <stdio.h>\n#include \"diary.c\"\n#include <assert.h>
+        static void *add(void *diary) { return diary_add(diary), diary; }
+        int main(int count, char **words) {
+          fclose(fopen(words[1], \"w\"));
+          diary *one = diary_new(); pthread_t thread;
+          pthread_create(&thread, 0, add, one); add(one); pthread_join(thread, 0);
+          assert(*words[1] != 'o' || diary_add(one) == 3); }";
+    for who in [Who::Own, Who::Refused] {
+        let place = Place::new(who);
+        place.folder.write("both.c", source);
+        let tests = "add_test(race app own)\nadd_test(save app shared)\n";
+        place.folder.write("CTestTestfile.cmake", [tests, &fixture("own", "race"), &fixture("shared", "save")].concat());
+        let script = "atomfix cc -w -g -pthread -DFOLDER='\"none\"' both.c -o app; echo 1 >own; echo 2 >shared
+                      HOME=$PWD atomfix fix ./app --patch out.patch -- own; cat own shared out.patch";
+        place.shell(script).has(0, &["1\n2\n", "1 other test"]);
+    }
+}

@@ -1,0 +1,90 @@
+// Each case uses something that a process shares with the machine, and has two threads so that it is explored.
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <assert.h>
+#include <fcntl.h>
+#include <mqueue.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/msg.h>
+#include <sys/sem.h>
+#include <sys/shm.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define CASE(name) if (!strcmp(words[1], #name))
+
+static _Atomic int count;
+static FILE *early;
+
+__attribute__((constructor)) static void start(int n, char **words) {
+  CASE(unnamed) early = tmpfile(), write(fileno(early), "a", 1);
+}
+
+static void *add(void *unused) {
+  count = count + 1;
+  return unused;
+}
+
+static void append(const char *name, const char *text) {
+  int file = open(name, O_WRONLY | O_CREAT | O_APPEND, 0644);
+  assert(write(file, text, strlen(text)) == strlen(text) && !close(file));
+}
+
+static struct sockaddr_in loopback(const char *port) { return (struct sockaddr_in){AF_INET, htons(atoi(port)), {htonl(INADDR_LOOPBACK)}}; }
+
+int main(int n, char **words) {
+  CASE(objects) {
+    int key = atoi(words[2]), made = IPC_CREAT | IPC_EXCL | 0600;
+    char name[32];
+    sprintf(name, "/uses-%d", key);
+    // The one plain run is to leave the machine nothing.
+    if (!getenv("ATOMFIX_IN_SANDBOX")) return 0;
+    assert(msgget(key, made) >= 0 && semget(key, 1, made) >= 0 && shmget(key, 64, made) >= 0);
+    assert(mq_open(name, O_CREAT | O_EXCL, 0600, 0) >= 0 && sem_open(name, O_CREAT | O_EXCL, 0600, 0) != SEM_FAILED);
+  }
+  CASE(daemon) {
+    assert(!flock(open("uses.c", O_RDONLY), LOCK_EX | LOCK_NB));
+    if (!fork()) setsid(), _exit(fork() ? 0 : sleep(100));
+    wait(0);
+  }
+  CASE(id) printf("%d\n", getpid());
+  CASE(unnamed) assert(write(fileno(early), "b", 1) == 1 && lseek(fileno(early), 0, SEEK_END) == 2);
+  CASE(moves) {
+    char name[] = "/var/tmp/uses-XXXXXX", text[8] = "";
+    assert(write(mkstemp(name), "moved", 5) == 5 && !rename(name, "folder/moved") && !rename("folder", "renamed"));
+    assert(read(open("renamed/moved", O_RDONLY), text, 7) == 5 && !access("renamed/inner/old", R_OK) && access("folder", F_OK));
+    assert(!rename("renamed", "folder") && !unlink("folder/moved"));
+  }
+  CASE(fills) {
+    static char block[1 << 20];
+    int file = fileno(tmpfile());
+    for (int n = 0; n < 3; n++) assert(write(file, block, sizeof block - 1) == sizeof block - 1);
+  }
+  CASE(port) {
+    struct sockaddr_in address = loopback(words[2]);
+    int server = socket(AF_INET, SOCK_STREAM, 0);
+    assert(!bind(server, (void *)&address, sizeof address) && !listen(server, 1));
+    assert(!mkdir("only-one", 0700) && !rmdir("only-one"));
+  }
+  CASE(service) {
+    struct sockaddr_in address = loopback(words[2]);
+    struct sockaddr_un local = {AF_UNIX, "service"};
+    assert(!connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&address, sizeof address));
+    assert(!connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local));
+  }
+  CASE(consumes) assert(!access("runs", R_OK));
+  CASE(unsandboxed) assert(!getenv("ATOMFIX_IN_SANDBOX"));
+  pthread_t thread;
+  pthread_create(&thread, 0, add, 0);
+  add(0);
+  pthread_join(thread, 0);
+  CASE(writes) append("runs", "run\n");
+  CASE(checks) append("runs", count == 2 ? "right\n" : "wrong\n"), assert(count == 2);
+}

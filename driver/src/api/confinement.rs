@@ -1,0 +1,33 @@
+//! What keeps generated calls from changing anything outside: the sandbox, and code that is linked into each generated program.
+
+use std::path::Path;
+
+use explorer::target::surroundings::Surroundings;
+use scenarios::calls::Api;
+use scenarios::code::protocol::{CONFINE_VARIABLE, CONFINEMENT};
+use scenarios::rules::Mark;
+
+use crate::base::error::Failure;
+
+/// A program is confined unless a rule allows a call to reach further.
+pub(super) fn is_confined(api: &Api) -> bool {
+    !api.numbered().any(|(id, _)| api.is(id, Mark::Allow))
+}
+
+/// Those of a search in a scratch folder.
+pub(super) fn surroundings(api: &Api, folder: &Path) -> Surroundings {
+    let mut surroundings = Surroundings::default();
+    surroundings.folder = Some(folder.to_owned());
+    surroundings.variables = ["HOME", "TMPDIR"].map(|name| (name.into(), folder.into())).into();
+    surroundings.variables.push((CONFINE_VARIABLE.into(), u8::from(is_confined(api)).to_string().into()));
+    surroundings
+}
+
+/// Compiles the confinement, after the C code in `before`. Started by anything but a search of `api`, the program works in `work` beside
+/// the object. It has no bitcode, since it runs before any runtime can.
+pub(super) fn compile(api: &Api, before: &str, object: &Path) -> Result<(), Failure> {
+    let folder = object.with_file_name("work");
+    let folder: String = folder.as_os_str().as_encoded_bytes().iter().map(|byte| format!("\\{byte:03o}")).collect();
+    let settings = format!("#define API_FOLDER \"{folder}\"\n#define API_IS_CONFINED {}\n", u8::from(is_confined(api)));
+    Ok(capture::compile_c(&[before, &settings, CONFINEMENT].concat(), &["-c".as_ref(), "-w".as_ref()], object)?)
+}

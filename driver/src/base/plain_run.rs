@@ -1,0 +1,62 @@
+//! A run of the program itself, on real threads. One such run outside the sandbox gives the user the files that the program writes.
+
+use std::ffi::OsString;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus};
+use std::time::Duration;
+
+use explorer::target::surroundings::Surroundings;
+
+use super::{child, stdin};
+
+/// The limit of the real run, which has just ended in the sandbox within a shorter one.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// What is said of [`Left::Nothing`], and of [`Left::PassesOnlyOutside`].
+pub(crate) const NOT_WRITTEN: &str = "a plain run did not end in time, so the program's files were not written";
+pub(crate) const ONLY_OUTSIDE: &str = "it fails in the sandbox, but a plain run outside of it passes; try --no-sandbox";
+
+#[derive(Clone, Debug)]
+pub(crate) struct PlainRun {
+    program: PathBuf,
+    arguments: Vec<OsString>,
+    surroundings: Surroundings,
+}
+
+/// What came of [`PlainRun::leave_files`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Left {
+    /// The files of one run, or none if none are due.
+    Files,
+    /// The same, and that run passed after it had failed in the sandbox.
+    PassesOnlyOutside,
+    /// The program does not end in time, and to kill it could leave a file half written.
+    Nothing,
+}
+
+impl PlainRun {
+    /// In the calling thread's surroundings.
+    pub(crate) fn new(program: &Path, arguments: &[OsString]) -> Self {
+        Self { program: program.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::current() }
+    }
+
+    /// `None` if it did not start, or did not end in time.
+    pub(crate) fn status(&self, limit: Duration, stop: fn() -> bool) -> Option<ExitStatus> {
+        let mut command = Command::new(std::path::absolute(&self.program).ok()?);
+        command.arg0(&self.program).args(&self.arguments).stdin(stdin::for_run().ok()?);
+        child::run_in(&self.surroundings, &mut command, limit, stop).ok()?.status
+    }
+
+    /// Runs it outside the sandbox, if it ends within `limit` inside. Generated calls never run there, and without a sandbox the
+    /// explored executions have written the files.
+    pub(crate) fn leave_files(&self, limit: Duration, stop: fn() -> bool) -> Left {
+        if !sandbox::is_on() || stop() || capture::find::is_generated(&self.program) {
+            return Left::Files;
+        }
+        let Some(inside) = self.status(limit, stop) else { return if stop() { Left::Files } else { Left::Nothing } };
+        let real = Self { surroundings: self.surroundings.clone().real(), ..self.clone() };
+        let passes = real.status(PATIENCE.max(limit.saturating_mul(2)), stop).is_some_and(|status| status.success());
+        if passes && !inside.success() { Left::PassesOnlyOutside } else { Left::Files }
+    }
+}

@@ -1,0 +1,11 @@
+//! What a search does about the sandbox: which network its processes get, and the one real run at its end.
+
+mod first_run;
+
+mod network;
+mod real_run;
+
+pub(crate) use first_run::{first_run, sampling};
+pub(super) use network::for_workers;
+pub(crate) use network::with_own_network;
+pub(super) use real_run::leave_files;

@@ -1,0 +1,60 @@
+//! One stage of a test, in its surroundings. A stage is repeated if the sandbox has kept something from the test that a plain run has.
+
+use std::time::{Duration, Instant};
+
+use explorer::target::surroundings::observe;
+
+use super::{Judged, LEAST_RUN, Trial};
+use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE, PlainRun};
+use crate::check::isolation::with_own_network;
+use crate::suite::neighborhood::Ports;
+use crate::suite::outcome::{Outcome, Status};
+
+impl Trial<'_> {
+    /// Does one stage. An error is the verdict on this test alone.
+    pub(in crate::suite) fn advance(&mut self, stage: impl Fn(&mut Self) -> Judged) -> Option<Outcome> {
+        let (begin, is_first) = (Instant::now(), self.spent.is_zero());
+        let (neighborhood, place) = self.home;
+        let outcome = loop {
+            let turn = (self.ports == Ports::InTurn).then(|| neighborhood.turn());
+            let surroundings = self.case.surroundings.clone();
+            let surroundings = if self.ports == Ports::Own { with_own_network(surroundings) } else { surroundings };
+            let (outcome, found) = observe(|| {
+                let failed = |trial: &Self, what: String| Some(trial.outcome(Status::Inconclusive, what, None));
+                surroundings.enter(|| stage(self).unwrap_or_else(|failure| failed(self, failure.what)))
+            });
+            drop(turn);
+            if found.leaves_files || self.never_passes {
+                neighborhood.owe(place, || self.case.surroundings.enter(|| PlainRun::new(&self.case.program, &self.case.arguments)));
+            }
+            let lacks_something = is_first && self.first_fails;
+            let has_failed = outcome.as_ref().is_some_and(|outcome| outcome.status == Status::Failed);
+            if self.ports == Ports::Own && (lacks_something || found.reaches_out && (is_first || has_failed)) {
+                self.ports = Ports::InTurn;
+            } else if !(lacks_something && neighborhood.settle_before(place, self.plain_limit(), self.options.stop)) {
+                break outcome;
+            }
+        };
+        let outcome = outcome.map(|outcome| self.settled(outcome));
+        self.spent += begin.elapsed();
+        outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
+    }
+
+    /// The verdict, after the test's real run.
+    fn settled(&self, outcome: Outcome) -> Outcome {
+        match self.home.0.settle(self.home.1, self.plain_limit(), self.options.stop) {
+            Some(Left::Nothing) => Outcome { summary: format!("{}; {NOT_WRITTEN}", outcome.summary), ..outcome },
+            Some(Left::PassesOnlyOutside) if self.never_passes => {
+                // Its schedules would fail the next run at once.
+                outcome.checked.iter().flat_map(|checked| &checked.result.failures).for_each(|one| _ = std::fs::remove_file(&one.schedule));
+                self.outcome(Status::Inconclusive, ONLY_OUTSIDE, None)
+            }
+            _ => outcome,
+        }
+    }
+
+    fn plain_limit(&self) -> Duration {
+        let left = self.end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
+        self.options.step_timeout.min(left).max(LEAST_RUN)
+    }
+}

@@ -1,0 +1,111 @@
+//! Gives each execution that has a process of its own the same files, and ends what it has started. The restore driver needs none of this,
+//! since it makes no call that changes either.
+//!
+//! Without a sandbox the files stay as the execution leaves them, and only its process group is ended.
+
+use alloc::ffi::CString;
+use alloc::format;
+
+use explorer::target::page::Note;
+use model::report::FailureKind;
+use sandbox::protocol::{ENV_SIZE, Request};
+
+use crate::engine::execution::run::Ended;
+use crate::engine::host::{control, keeper};
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::sandboxed::{Obstacle, Opened, Start};
+use crate::engine::syscalls::obstacles;
+use crate::sys::call::{self, Errno};
+use crate::sys::{file, path};
+
+/// Runs one execution. `begin` says what becomes of the constructors' files.
+pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> Ended) -> Ended {
+    if !keeper::is_there() {
+        return execute();
+    }
+    let state = &engine.syscalls.sandboxed;
+    state.start.get_or_init(|| {
+        let files = if begin == Request::BeginForks { (3..call::OWN_DESCRIPTORS).filter_map(opened).collect() } else { [].into() };
+        let start = Start { folder: named(libc::AT_FDCWD), files };
+        keeper::ask(begin);
+        start
+    });
+    let ended = execute();
+    look_at_end(engine, &ended);
+    if let (Some(obstacle), Ended::Failed(_)) = (state.obstacle.take(), &ended) {
+        give_up(obstacle);
+    }
+    let has_ended = ended == Ended::Passed || matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit);
+    keeper::ask(if has_ended { Request::Ended } else { Request::Cut });
+    ended
+}
+
+fn named(descriptor: i32) -> Option<CString> {
+    CString::new(path::of_descriptor(descriptor)?).ok()
+}
+
+fn opened(descriptor: i32) -> Option<Opened> {
+    let status =
+        file::status_of(descriptor).ok().filter(|status| matches!(status.st_mode & libc::S_IFMT, libc::S_IFREG | libc::S_IFDIR))?;
+    let path = named(descriptor)?;
+    // These are no files of an overlay: the first may be mapped, and the second show the process that has opened them.
+    let is_special = path.as_bytes().starts_with(b"/memfd:") || path.as_bytes().starts_with(b"/proc/");
+    (!is_special).then(|| Opened { descriptor, path: (status.st_nlink > 0).then_some(path) })
+}
+
+/// In the execution's process, at its start.
+pub(super) fn enter(engine: &Engine) {
+    let Some(Start { folder, files }) = engine.syscalls.sandboxed.start.get() else { return call::lead_group() };
+    // What cannot be opened again stays as it is, in an overlay of the sandbox.
+    folder.iter().for_each(|folder| _ = file::enter(folder));
+    files.iter().for_each(|opened| _ = reopen(opened));
+}
+
+fn reopen(&Opened { descriptor, ref path }: &Opened) -> Result<(), Errno> {
+    let new = match path {
+        Some(path) => file::open(path, file::flags(descriptor)?, 0)?,
+        None => {
+            let (old, new) = (CString::new(format!("/proc/self/fd/{descriptor}")).unwrap_or_default(), file::unnamed()?);
+            file::copy(&file::open(&old, libc::O_RDONLY, 0)?, &new)?;
+            new
+        }
+    };
+    file::replace(descriptor, &new)
+}
+
+/// In the execution's process, while its unnamed files still take room; and again after it, in case it has died.
+pub(super) fn look_at_end(engine: &Engine, ended: &Ended) {
+    if matches!(ended, Ended::Failed(_)) {
+        obstacles::look_for_room(engine);
+    }
+}
+
+/// After the execution's process has ended.
+pub(super) fn leave(execution: i32) {
+    if !keeper::is_there() && control::has_noted(Note::Forks) {
+        call::kill_group(execution);
+    }
+}
+
+/// Creates threads between two executions.
+pub(super) fn aside<T>(engine: &Engine, create: impl FnOnce() -> T) -> T {
+    let has_begun = engine.syscalls.sandboxed.start.get().is_some();
+    has_begun.then(|| keeper::ask(Request::Aside));
+    let created = create();
+    has_begun.then(|| keeper::ask(Request::Cut));
+    created
+}
+
+fn give_up(obstacle: Obstacle) -> ! {
+    const WITHOUT: &str = "pass --no-sandbox, and let it work on copies of valuable files";
+    let (why, help) = match obstacle {
+        Obstacle::Full => ("the sandbox is full", format!("set {ENV_SIZE} to the mebibytes that the test writes, or {WITHOUT}")),
+        Obstacle::ReadOnly => (
+            "it writes to a folder that is read-only in the sandbox",
+            format!("name that folder in any environment variable, or {WITHOUT}"),
+        ),
+        Obstacle::Foreign => ("it changes a file of another owner or group, which the sandbox cannot do", WITHOUT.into()),
+        Obstacle::Apart => ("it links or exchanges files in a way that the sandbox cannot do", WITHOUT.into()),
+    };
+    control::unable(why, &help)
+}

@@ -1,0 +1,34 @@
+//! The socket to the sandbox's keeper.
+
+use core::sync::atomic::AtomicI32;
+use core::sync::atomic::Ordering::Relaxed;
+
+use sandbox::protocol::{Answer, Request};
+
+use super::control;
+use crate::sys::call::{self, Errno};
+
+static SOCKET: AtomicI32 = AtomicI32::new(-1);
+
+/// Whether the program runs in a sandbox.
+pub(crate) fn is_there() -> bool {
+    control::keeper().is_some()
+}
+
+/// In the first process. The program is to find the descriptor free.
+pub(crate) fn open() {
+    if let Some(given) = control::keeper() {
+        SOCKET.store(call::duplicate(given).unwrap_or(-1), Relaxed);
+        call::close(given);
+    }
+}
+
+/// Returns when the keeper has done it.
+pub(crate) fn ask(request: Request) {
+    let (socket, mut answer) = (SOCKET.load(Relaxed), [0]);
+    call::write(socket, &[request as u8]);
+    let read = core::iter::repeat_with(|| call::read(socket, &mut answer)).find(|read| *read != Err(Errno(libc::EINTR)));
+    if read != Some(Ok(1)) || answer != [Answer::Done as u8] {
+        control::unable("the sandbox cannot be renewed for the next execution", "free some memory, or pass --no-sandbox");
+    }
+}

@@ -1,0 +1,194 @@
+//! The sandbox's mounts. An overlay that was written to is replaced by a new one.
+//!
+//! All upper layers lie in one file system in memory, the store, which `/proc` then hides. The first overlay at each path stays beneath
+//! the later ones, so that the files which the program has mapped keep their paths.
+
+use std::ffi::{CStr, CString};
+use std::io;
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::ffi::OsStringExt;
+
+use rustix::fs::{
+    AtFlags, CWD, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chmodat, chownat, fstat, mkdirat, open, renameat, statat, utimensat,
+};
+use rustix::mount::{MountFlags, UnmountFlags, mount, mount_bind, unmount};
+use rustix::process::fchdir;
+
+use super::folders;
+use crate::layout::{Kind, Layout, Rights};
+use crate::sys::{self, Text};
+
+pub(crate) struct Files {
+    /// A folder comes before all that is in it.
+    mounts: Vec<Mount>,
+    /// The options of the store, and those of each overlay.
+    options: (CString, &'static str),
+    /// The number of the last layer.
+    layers: u64,
+}
+
+struct Mount {
+    path: CString,
+    kind: Kind,
+    /// What is really there; `None` if that cannot be opened.
+    real: Option<OwnedFd>,
+    /// The layer with what the program's constructors have written.
+    base: Option<u64>,
+    upper: Option<Upper>,
+    /// Whether it is still the first at its path.
+    is_first: bool,
+}
+
+struct Upper {
+    number: u64,
+    folder: OwnedFd,
+    /// How the folder looked when it was new. Every change below it begins with a new entry in it.
+    new: Look,
+}
+
+#[derive(PartialEq, Eq)]
+struct Look([i64; 3], [u64; 2], [u32; 3]);
+
+impl Look {
+    fn of(folder: &Stat) -> Self {
+        let times = [folder.st_mtime_nsec, folder.st_ctime_nsec];
+        Self([folder.st_mtime, folder.st_ctime, folder.st_size], times, [folder.st_mode, folder.st_uid, folder.st_gid])
+    }
+}
+
+impl Mount {
+    fn changed(&self) -> Option<&Upper> {
+        self.upper.as_ref().filter(|upper| !fstat(&upper.folder).is_ok_and(|now| Look::of(&now) == upper.new))
+    }
+
+    fn lies_in(&self, folder: &CStr) -> bool {
+        self.path.to_bytes().strip_prefix(folder.to_bytes()).is_some_and(|rest| rest.starts_with(b"/"))
+    }
+}
+
+fn name(layer: u64, part: &str) -> Text {
+    Text::new(format_args!("{layer}{part}"))
+}
+
+impl Files {
+    /// Allocates. `size` is in the form that tmpfs takes.
+    pub(crate) fn new(layout: Layout, rights: Rights, size: &str) -> io::Result<Self> {
+        let mount = |(path, kind): (std::path::PathBuf, Kind)| {
+            Ok(Mount { path: CString::new(path.into_os_string().into_vec())?, kind, real: None, base: None, upper: None, is_first: true })
+        };
+        // Only root may have the kernel rename a folder of the lower layer.
+        let overlay = if rights == Rights::Root { "redirect_dir=on,metacopy=off" } else { "userxattr" };
+        let options = (CString::new(format!("size={size}"))?, overlay);
+        Ok(Self { mounts: layout.into_iter().map(mount).collect::<io::Result<_>>()?, options, layers: 0 })
+    }
+
+    /// Makes all mounts in a new namespace. Returns the store, which is the working directory from now on.
+    pub(super) fn mount_all(&mut self) -> io::Result<OwnedFd> {
+        sys::freeze_mounts()?;
+        for mount in &mut self.mounts {
+            mount.real = open(&*mount.path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty()).ok();
+        }
+        mount(c"atomfix", c"/proc", c"tmpfs", MountFlags::empty(), &*self.options.0)?;
+        let store = folders::open(CWD, c"/proc")?;
+        fchdir(&store)?;
+        mount(c"proc", c"/proc", c"proc", MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOEXEC, None)?;
+        (0..self.mounts.len()).try_for_each(|at| self.mount_first(&store, at))?;
+        Ok(store)
+    }
+
+    /// A folder that takes no overlay stays read-only, and so does what has vanished since it was listed.
+    fn mount_first(&mut self, store: &OwnedFd, at: usize) -> io::Result<()> {
+        if self.mount(store, at).is_err() && self.mounts[at].kind == Kind::Overlay {
+            self.mounts[at].kind = Kind::Shown;
+            return self.mount(store, at);
+        }
+        Ok(())
+    }
+
+    fn mount(&mut self, store: &OwnedFd, at: usize) -> io::Result<()> {
+        let own = &mut self.mounts[at];
+        let Some(real) = &own.real else { return Ok(()) };
+        let source = Text::new(format_args!("/proc/self/fd/{}", real.as_raw_fd()));
+        match own.kind {
+            Kind::Shown => _ = mount_bind(&*source, &*own.path),
+            Kind::Kept => mount_bind(&*source, &*own.path).map_err(io::Error::from).and_then(|()| sys::thaw_mount(&own.path))?,
+            Kind::Overlay => {
+                self.layers += 1;
+                let like = own.base.map_or_else(|| fstat(real), |base| statat(store, &*name(base, ""), AtFlags::empty()))?;
+                let (number, folder) = (self.layers, make_like(store, self.layers, &like)?);
+                mkdirat(store, &*name(number, ".work"), Mode::RWXU)?;
+                let base = std::fmt::from_fn(|text| own.base.map_or(Ok(()), |base| write!(text, "{base}:")));
+                let (lower, more) = (source.to_str().unwrap_or_default(), self.options.1);
+                let options = format_args!("lowerdir={base}{lower},upperdir={number},workdir={number}.work,index=off,xino=off,{more}");
+                mount(c"atomfix", &*own.path, c"overlay", MountFlags::empty(), &*Text::new(options))?;
+                own.upper = Some(Upper { number, new: Look::of(&fstat(&folder)?), folder });
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a program can write in this folder.
+    pub(super) fn covers(&self, folder: &CStr) -> bool {
+        let holds = |mount: &&Mount| {
+            folder.to_bytes().strip_prefix(mount.path.to_bytes()).is_some_and(|rest| rest.is_empty() || rest.starts_with(b"/"))
+        };
+        self.mounts.iter().rfind(holds).is_some_and(|mount| mount.kind != Kind::Shown)
+    }
+
+    /// Whether the program's changes so far would be there after a plain run.
+    pub(super) fn has_left_any(&self) -> bool {
+        let has =
+            |mount: &Mount| mount.changed().zip(mount.real.as_ref()).is_some_and(|(upper, real)| folders::adds_to(&upper.folder, real));
+        self.mounts.iter().any(has)
+    }
+
+    /// Makes the changes so far a layer of all later overlays.
+    pub(super) fn keep_changes(&mut self, store: &OwnedFd) -> io::Result<()> {
+        for mount in &mut self.mounts {
+            let Some(upper) = mount.changed() else { continue };
+            self.layers += 1;
+            // The kernel warns of a layer that a mounted overlay has as its upper one.
+            let (base, mut moved) = (make_like(store, self.layers, &fstat(&upper.folder)?)?, Ok(()));
+            folders::each(&upper.folder, |name| moved = moved.and(renameat(&upper.folder, name, &base, name)));
+            moved?;
+            mount.base = Some(self.layers);
+        }
+        Ok(())
+    }
+
+    /// Drops all other changes.
+    pub(super) fn renew(&mut self, store: &OwnedFd) -> io::Result<()> {
+        for at in 0..self.mounts.len() {
+            let own = &self.mounts[at];
+            if own.changed().is_none() && !(own.is_first && own.base.is_some()) {
+                continue;
+            }
+            if !own.is_first {
+                unmount(&*own.path, UnmountFlags::DETACH)?;
+            }
+            let inner = self.mounts[at + 1..].iter().take_while(|other| other.lies_in(&own.path)).count();
+            for at in at..=at + inner {
+                let own = &mut self.mounts[at];
+                if let Some(upper) = own.upper.take().filter(|_| !own.is_first) {
+                    folders::remove(store, &name(upper.number, ""));
+                    folders::remove(store, &name(upper.number, ".work"));
+                }
+                own.is_first = false;
+                self.mount(store, at)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Makes the top folder of a layer, which an overlay shows in place of the real one.
+fn make_like(store: &OwnedFd, layer: u64, like: &Stat) -> io::Result<OwnedFd> {
+    let name = name(layer, "");
+    mkdirat(store, &*name, Mode::RWXU)?;
+    // A user namespace knows no other owner.
+    let _ = chownat(store, &*name, Some(Uid::from_raw(like.st_uid)), Some(Gid::from_raw(like.st_gid)), AtFlags::empty());
+    chmodat(store, &*name, Mode::from_raw_mode(like.st_mode), AtFlags::empty())?;
+    let time = Timespec { tv_sec: like.st_mtime, tv_nsec: like.st_mtime_nsec.cast_signed() };
+    utimensat(store, &*name, &Timestamps { last_access: time, last_modification: time }, AtFlags::empty())?;
+    folders::open(store, &name)
+}

@@ -7,3 +7,4 @@
 // The first file also has the release before it, 3439b30.
 include!("74368fe.rs.in");
 include!("6b490c0e.rs.in");
+include!("72ac973e.rs.in");

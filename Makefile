@@ -43,6 +43,7 @@ test-lock-memory:
 
 bench: build
 	"$(RELEASE)/atomfix-bench" check-speed
+	"$(RELEASE)/atomfix-bench" sandbox
 	"$(RELEASE)/atomfix-bench" scale
 	"$(RELEASE)/atomfix-bench" migration
 	"$(RELEASE)/atomfix-bench" properties

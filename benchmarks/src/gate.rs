@@ -49,7 +49,7 @@ pub fn measure(atomfix: &Path) -> Result<(String, Vec<String>)> {
     Ok((format!("{table}\n{FIXTURE}: {rate:.0} schedules a second"), problems))
 }
 
-fn build(atomfix: &Path, folder: &Path, source: &str, program: &str, flags: &[&str]) -> Result<()> {
+pub(crate) fn build(atomfix: &Path, folder: &Path, source: &str, program: &str, flags: &[&str]) -> Result<()> {
     let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("gate").join(source);
     fs::copy(&from, folder.join(source)).with_context(|| from.display().to_string())?;
     let compiler = if from.extension().is_some_and(|extension| extension == "c") { "cc" } else { "c++" };

@@ -27,6 +27,7 @@ pub mod real;
 pub mod reload;
 pub mod robust;
 pub mod rust;
+pub mod sandbox;
 pub mod scale;
 pub mod score;
 pub mod sct;

@@ -1,6 +1,7 @@
 //! `atomfix-bench`: reproduces every number that we publish, and prints the machine that it was taken on.
 #![expect(clippy::print_stderr, clippy::print_stdout, reason = "a command-line tool talks to its user")]
 
+mod check_speed;
 mod suites;
 
 use std::path::{Path, PathBuf};
@@ -12,7 +13,7 @@ use benchmarks::expect;
 use benchmarks::real::outcome::Outcome;
 use benchmarks::real::{self, Environment, Length};
 use benchmarks::robust::{Earlier, Pass};
-use benchmarks::{agreement, campaign, cost, locks, machine, mutation, robust, scale, score, searches, speed, table::Table};
+use benchmarks::{agreement, campaign, cost, locks, machine, mutation, robust, scale, score, table::Table};
 use clap::{Parser, Subcommand};
 
 #[derive(Parser)]
@@ -194,6 +195,8 @@ enum Command {
     },
     /// Compare one thread under `check` with ThreadSanitizer, and explore a test with a long set-up
     GateSpeed,
+    /// Compare searches with the sandbox and without it
+    Sandbox,
 }
 
 #[global_allocator]
@@ -360,7 +363,8 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             random_programs(&atomfix, agreement::compare::Settings { seed: *seed, interpreted: *count, compiled: *compiled })
         }
         Command::Suites(command) => suites::run(&atomfix, command),
-        Command::CheckSpeed { rounds } => check_speed(&atomfix, *rounds),
+        Command::CheckSpeed { rounds } => check_speed::run(&atomfix, *rounds),
+        Command::Sandbox => benchmarks::sandbox::measure(&atomfix).inspect(|(text, _)| println!("{text}")).map(|(_, problems)| problems),
         Command::GateSpeed => benchmarks::gate::measure(&atomfix).inspect(|(text, _)| println!("{text}")).map(|(_, problems)| problems),
     }
 }
@@ -462,38 +466,6 @@ fn scaling(sizes: &[usize]) -> Result<Vec<String>> {
         }
         let time = format!("{:.2} s", measured.seconds);
         table.row([functions.to_string(), measured.pairs.to_string(), measured.locks.to_string(), time, format!("{per_size:.0}")]);
-    }
-    print!("{table}");
-    Ok(problems)
-}
-
-fn check_speed(atomfix: &Path, rounds: usize) -> Result<Vec<String>> {
-    let mut table = Table::new(["kernel", "schedules", "a second"]);
-    let mut problems = Vec::new();
-    for kernel in expect::kernels()? {
-        let folder = tempfile::tempdir()?;
-        match speed::measure(atomfix, &kernel, folder.path(), rounds) {
-            Ok(speed) => table.row([kernel.name, speed.schedules.to_string(), format!("{:.0}", speed.per_second)]),
-            Err(error) => problems.push(format!("{}: {error:#}", kernel.name)),
-        }
-    }
-    println!("{table}");
-    problems.extend(compare_searches(atomfix, rounds)?);
-    Ok(problems)
-}
-
-fn compare_searches(atomfix: &Path, rounds: usize) -> Result<Vec<String>> {
-    const LIMIT: Duration = Duration::from_secs(10);
-    let [dpor, sleep, unpruned] = searches::SEARCHES;
-    let mut table = Table::new(["program", "threads", dpor, sleep, unpruned, "others"]);
-    let mut problems = Vec::new();
-    for program in searches::PROGRAMS {
-        let folder = tempfile::tempdir()?;
-        let explored = searches::measure(atomfix, &program, folder.path(), rounds, LIMIT)?;
-        problems.extend(searches::problem(&program, &explored[0]));
-        let [dpor, sleep, unpruned] = explored.each_ref().map(searches::cell);
-        let others = program.others.map_or_else(|| "-".to_owned(), |seconds| format!("{seconds} s"));
-        table.row([program.name.to_owned(), program.threads.to_string(), dpor, sleep, unpruned, others]);
     }
     print!("{table}");
     Ok(problems)

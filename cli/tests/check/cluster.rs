@@ -28,7 +28,8 @@ int main(void) {
 }
 "#;
 
-const SEARCH: &str = "atomfix check ./app --strategy dpor --step-timeout 100 --slurm 2";
+/// Without a sandbox, since the program and the test talk through files.
+const SEARCH: &str = "atomfix check ./app --no-sandbox --strategy dpor --step-timeout 100 --slurm 2";
 const KILL_SHARD: &str = "scancel --full --signal=KILL $(squeue -hro %i | grep _2)";
 
 fn on_slurm(sandbox: &Sandbox, script: &str) -> Said {

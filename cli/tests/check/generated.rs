@@ -87,10 +87,7 @@ fn calls_are_contained_and_a_worker_or_a_failed_try_is_no_bug() {
     );
     assert_eq!(sandbox.read("victim"), "precious");
     assert_eq!(["notified", "a", "b", "c"].map(|name| sandbox.path(name).exists()), [false; 4]);
-    // A path that the library chooses itself is stopped only by a kernel with Landlock.
-    sandbox.write("probe.c", "long syscall(long, ...); int main(void) { return syscall(444, 0L, 0L, 1L) < 1; }");
-    let has_landlock = sandbox.shell("atomfix cc probe.c -o probe; ./probe").code == 0;
-    assert_eq!(sandbox.path("escaped").exists(), !has_landlock);
+    assert!(!sandbox.path("escaped").exists(), "the library has written to a path of its own choice");
 }
 
 #[test]

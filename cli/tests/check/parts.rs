@@ -117,7 +117,8 @@ fn parts_come_out_the_same_whichever_are_done_by_one_process() {
         let sandbox = Sandbox::new();
         sandbox.compile("app.c", UNEVEN, &[&format!("-DTHREADS={threads}")]);
         let options = ["--driver", driver, "--strategy", strategy, "--outcomes"];
-        let expected = parts(&sandbox, &[&options[..], &["-j", "1"]].concat());
+        // The program counts its starts in a file.
+        let expected = parts(&sandbox, &[&options[..], &["-j", "1", "--no-sandbox"]].concat());
         let number = expected.iter().filter(|line| line.starts_with("done ")).count();
         assert!(number >= least, "{driver}, {strategy}: {expected:?}");
         // One for the parts, one to make a schedule simple, and twelve passing runs to compare the failure with.

@@ -388,7 +388,7 @@ fn a_patch_is_verified_with_the_arguments_of_the_profile_and_is_the_plan_where_t
         let sandbox = compiled(NEEDS_ARGUMENT);
         let script = "atomfix profile ./app --seed 1 --no-experiments -- '' 'a b'; atomfix harden ./app -o hard;";
         sandbox
-            .shell(&format!("{script} {forget} atomfix report ./app -o app.patch; patch -p1 <app.patch"))
+            .shell(&format!("{script} {forget} atomfix report ./app --no-sandbox -o app.patch; patch -p1 <app.patch"))
             .has(0, &[said, "patching file"]);
         assert!(!sandbox.path("misused").exists(), "the program ran without its arguments");
     }

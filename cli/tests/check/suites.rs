@@ -93,8 +93,11 @@ fn a_test_that_corrupts_the_engine_forks_or_misses_a_file_costs_only_itself() {
 fn a_failure_that_comes_of_an_earlier_run_is_not_believed() {
     let sandbox = ctest(&["consumes", "stumbles"], "");
     let reasons = ["a schedule that passed fails now", "does not come again with its schedule"];
-    sandbox.shell("touch token first second; atomfix test . --json out.json").has(4, &reasons);
+    sandbox.shell("touch token first second; atomfix test . --no-sandbox --json out.json").has(4, &reasons);
     assert_eq!(statuses(&sandbox), ["consumes inconclusive", "stumbles inconclusive"]);
+    // In the sandbox each run is the first.
+    sandbox.shell("touch token first second; atomfix test . --json out.json").has(0, &[]);
+    assert_eq!(statuses(&sandbox), ["consumes passed", "stumbles passed"]);
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn main() {
             println!("cargo::rerun-if-changed={}", workspace.join(part).join(changing).display());
         }
     }
-    for file in ["Cargo.toml", "Cargo.lock", "sandbox/src/protocol.rs"] {
+    for file in ["Cargo.toml", "Cargo.lock", "sandbox/src/digest.rs", "sandbox/src/protocol.rs"] {
         println!("cargo::rerun-if-changed={}", workspace.join(file).display());
     }
     println!("cargo::rerun-if-changed=build.rs");

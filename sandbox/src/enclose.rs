@@ -29,7 +29,7 @@ pub enum Network {
     Own,
 }
 
-/// What a program shares with the machine.
+/// What a program shares with the machine, and what is kept of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Sandbox {
@@ -37,6 +37,8 @@ pub struct Sandbox {
     pub network: Network,
     /// Files and folders of atomfix's own, which it really writes.
     pub kept: Vec<PathBuf>,
+    /// Whether [`Enclosed::digest`] will be asked for.
+    pub wants_digest: bool,
 }
 
 /// A sandbox that a command has got.
@@ -67,7 +69,8 @@ impl Sandbox {
         };
         let (report, folder) = (Arc::new(Report::new()?), CString::new(folder.into_os_string().into_vec())?);
         let parent = rustix::process::getpid();
-        let mut plan = Plan { parent, namespaces, files, folder, needs_folder, report: Arc::clone(&report), line };
+        let mut plan =
+            Plan { parent, namespaces, files, folder, needs_folder, wants_digest: self.wants_digest, report: Arc::clone(&report), line };
         command.env(ENV_INSIDE, "1");
         sys::before_exec(command, move || keeper::enter(&mut plan).inspect(|()| _ = is_probe.then(|| sys::exit(0))));
         Ok(Enclosed(report))
@@ -85,6 +88,12 @@ impl Enclosed {
     #[must_use]
     pub fn findings(&self) -> Findings {
         self.0.findings()
+    }
+
+    /// After the program's end: the [digest](crate::digest) of the files that it has changed.
+    #[must_use]
+    pub fn digest(&self) -> Option<u64> {
+        self.0.digest()
     }
 
     /// This machine's ID of the program, given that of the command's child.

@@ -7,6 +7,7 @@
 #![cfg_attr(not(feature = "host"), no_std)]
 
 // The layers, from the bottom up.
+pub mod digest;
 pub mod protocol;
 
 #[cfg(feature = "host")]

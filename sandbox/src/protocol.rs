@@ -19,6 +19,8 @@ pub enum Request {
     Cut,
     /// Threads are about to be created between two executions. Until the next `Cut`, they take no ID that an execution needs.
     Aside,
+    /// The answer is followed by the [digest](crate::digest) of the files that the execution has changed, in 8 bytes.
+    Digest,
 }
 
 /// An answer.
@@ -34,6 +36,6 @@ pub enum Answer {
 impl Request {
     #[cfg(feature = "host")]
     pub(crate) fn from_byte(byte: u8) -> Option<Self> {
-        [Self::BeginForks, Self::BeginStarts, Self::Ended, Self::Cut, Self::Aside].into_iter().find(|&one| one as u8 == byte)
+        [Self::BeginForks, Self::BeginStarts, Self::Ended, Self::Cut, Self::Aside, Self::Digest].into_iter().find(|&one| one as u8 == byte)
     }
 }

@@ -4,7 +4,8 @@
 //! |---|---|
 //! | 0 | 1 if files were left |
 //! | 4 | the program's wait status, once it has ended |
-//! | 8 | then the counters of its own network, as `/proc/net/snmp` and `snmp6` have them |
+//! | 8 | then the digest of its files, if that was asked for |
+//! | 16 | and the counters of its own network, as `/proc/net/snmp` and `snmp6` have them |
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -16,7 +17,8 @@ use std::process::ExitStatus;
 use rustix::fs::{MemfdFlags, Mode, OFlags, memfd_create, open};
 
 const STATUS: u64 = 4;
-const COUNTERS: u64 = 8;
+const DIGEST: u64 = 8;
+const COUNTERS: u64 = 16;
 const COUNTER_BYTES: usize = 8192;
 
 /// The counters of packets that had no route or no receiver.
@@ -59,6 +61,15 @@ impl Report {
 
     pub(crate) fn note_status(&self, status: i32) {
         let _ = self.0.write_all_at(&status.to_ne_bytes(), STATUS);
+    }
+
+    pub(crate) fn note_digest(&self, digest: u64) {
+        let _ = self.0.write_all_at(&digest.to_ne_bytes(), DIGEST);
+    }
+
+    pub(crate) fn digest(&self) -> Option<u64> {
+        let mut digest = [0; 8];
+        self.0.read_exact_at(&mut digest, DIGEST).ok().map(|()| u64::from_ne_bytes(digest))
     }
 
     pub(crate) fn note_counters(&self) {

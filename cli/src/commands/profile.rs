@@ -7,9 +7,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use driver::profile::Options;
-use driver::{Event, Failure};
+use driver::{Event, Failure, Observer};
 
 use crate::options::{self, Json, SetChoices};
+use crate::render::profile::Done;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::interruption;
@@ -55,6 +56,9 @@ pub(crate) struct Arguments {
     /// Do not explore the program afterwards. By default forced interleavings show which pairs need a repair, in many more runs
     #[arg(help_heading = "Runs", long)]
     no_experiments: bool,
+    /// Explore the processes that a command has started for this long
+    #[arg(help_heading = "Runs", long, value_name = "SECONDS", default_value = "30", value_parser = options::seconds, conflicts_with = "no_experiments")]
+    explore: Duration,
     /// Record for `harden --paper`: passing runs only, by address, with correlated sets
     #[arg(help_heading = "Runs", long)]
     paper: bool,
@@ -95,21 +99,25 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     })
     .map_err(interruption::explain)?;
     let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
-    let experiments = match arguments.no_experiments {
-        true => Ok(None),
+    let (experiments, recorded) = match arguments.no_experiments {
+        true => (None, None),
         false => progress::shown(|observer| {
-            driver::experiment(&options, &profiled, interruption::requested, &|event| Some(event).filter(is_shown).map_or((), observer))
+            let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
+            let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
+            let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
+            (or_warn(experiments, observer), or_warn(recorded, observer))
         }),
     };
-    // The profile is stored, and a program that cannot be explored can still be hardened.
-    let experiments = experiments.unwrap_or_else(|failure| {
-        eprintln!("atomfix: warning: no experiments were made: {}", failure.what);
-        None
-    });
-    arguments.json.write(|| render::json::profiled(&options, &profiled, experiments.as_ref(), forced.as_ref()))?;
-    render::profile::show(&options, &profiled, experiments.as_ref(), forced.as_ref(), detail);
+    let done = Done { experiments, forced, recorded };
+    arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;
+    render::profile::show(&options, &profiled, &done, detail);
     profiled.stored?;
     Ok(Exit::Clean.into())
+}
+
+/// The profile is stored, and a program that cannot be explored can still be hardened.
+fn or_warn<T>(experiments: Result<Option<T>, Failure>, observer: Observer<'_>) -> Option<T> {
+    experiments.inspect_err(|failure| observer(Event::Warning(&format!("warning: no experiments were made: {}", failure.what)))).ok()?
 }
 
 fn read_expected(path: &Path) -> Result<Vec<u8>, Failure> {

@@ -1,6 +1,5 @@
 //! The results of `profile`, `infer` and `harden` as JSON. `docs/schemas` describes them; fields may be added, never changed.
 
-use driver::fix::Experiments;
 use driver::harden::{self, Hardened};
 use driver::infer::{self, Inferred, Planned};
 use driver::profile::{self, Profiled};
@@ -10,16 +9,30 @@ use model::program::Uncovered;
 use model::repair::{Lock, Pair};
 use serde_json::{Value, json};
 
-pub(crate) fn profiled(
-    options: &profile::Options,
-    profiled: &Profiled,
-    experiments: Option<&Experiments>,
-    forced: Option<&profile::Forced>,
-) -> Value {
+use super::profile::Done;
+
+pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, Done { experiments, forced, recorded }: &Done) -> Value {
     let tally = &profiled.tally;
-    let forced = forced.map(|done| {
+    let forced = forced.as_ref().map(|done| {
         let implicated: Vec<&String> = done.implicated.iter().map(|(pair, _)| pair).collect();
         json!({ "runs": done.runs, "places": done.places, "interleaved": done.interleaved, "unfinished": done.unfinished, "implicated": implicated, "left": done.left })
+    });
+    let explored = recorded.as_ref().map(|done| {
+        let unexplored = done
+            .unexplored
+            .iter()
+            .flat_map(|(why, commands)| commands.iter().map(move |command| json!({ "command": command, "why": why })));
+        let failed = done.failed.iter().map(|(command, failure)| json!({ "command": command, "failure": failure }));
+        json!({
+            "invocations": done.explored,
+            "compared": done.compared,
+            "schedules": done.schedules,
+            "unexplored": unexplored.collect::<Value>(),
+            "failed": failed.collect::<Value>(),
+            "added": done.repaired.added,
+            "unverified": done.repaired.unverified,
+            "left": done.repaired.left,
+        })
     });
     json!({
         "program": options.program.to_string_lossy(),
@@ -30,8 +43,9 @@ pub(crate) fn profiled(
         "processes": tally.observations.passing().count(),
         "conflicting_accesses": tally.conflicting.len(),
         "converged": tally.has_converged(),
-        "experiments": experiments.map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left, "pairs": done.pairs, "unreached": done.unreached, "timed_out": done.timed_out })),
+        "experiments": experiments.as_ref().map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left, "pairs": done.pairs, "unreached": done.unreached, "timed_out": done.timed_out })),
         "forced": forced,
+        "explored": explored,
         "libraries": profiled.libraries.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
         "not_covered": uncovered(&profiled.program.uncovered),
     })

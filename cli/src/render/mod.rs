@@ -14,6 +14,7 @@ pub(crate) mod json;
 pub(crate) mod migrate;
 pub(crate) mod paths;
 pub(crate) mod profile;
+mod recorded;
 pub(crate) mod replay;
 pub(crate) mod report;
 pub(crate) mod test;

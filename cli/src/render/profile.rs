@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use driver::fix::Experiments;
+use driver::fix::{Experiments, Recorded};
 use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
@@ -21,8 +21,18 @@ use super::paths::relative;
 /// Unrecorded events that are worth a line without `-v`.
 const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
 
+/// The experiments that followed the runs.
+pub(crate) struct Done {
+    /// On a program that ran directly.
+    pub(crate) experiments: Option<Experiments>,
+    /// On the real threads of a command.
+    pub(crate) forced: Option<Forced>,
+    /// On the processes of a command, one by one.
+    pub(crate) recorded: Option<Recorded>,
+}
+
 /// Prints how the runs ended and what was learned.
-pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&Experiments>, forced: Option<&Forced>, detail: Detail) {
+pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: Detail) {
     let Profiled { tally, program, .. } = profiled;
     println!("seed {}: {}", profiled.seed.0, tally.outcome());
     if profiled.statuses == Statuses::Undefined {
@@ -44,8 +54,9 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&
     for library in &profiled.libraries {
         println!("recorded library: {}", relative(&pasted(library)));
     }
-    experiments.into_iter().for_each(|experiments| show_experiments(options, experiments));
-    forced.into_iter().for_each(show_forced);
+    done.experiments.iter().for_each(|experiments| show_experiments(options, experiments));
+    done.forced.iter().for_each(show_forced);
+    done.recorded.iter().for_each(|recorded| super::recorded::show(recorded, detail));
     let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("harden {} -o OUT", pasted(&options.program)) };
     println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
 }
@@ -78,7 +89,7 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
 
 fn show_forced(forced: &Forced) {
     if forced.places == 0 {
-        println!("experiments: none, since the command is too long; a bug may get only a precaution, which pauses under load");
+        println!("experiments: no threads were paused, since the command is too long");
         println!("  help: also profile a part of the tests that takes under 30 s");
         return;
     }

@@ -30,7 +30,15 @@ pub(crate) fn run_in(surroundings: &Surroundings, command: &mut Command, limit: 
 pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Ran> {
     // A pipe would be held open by processes that it leaves behind.
     let mut file = tempfile::tempfile()?;
-    let mut child = command.stdout(file.try_clone()?).stderr(Stdio::null()).process_group(0).spawn()?;
+    let (status, mut bytes) = (wait(command.stdout(file.try_clone()?).stderr(Stdio::null()), limit, stop)?, Vec::new());
+    file.rewind()?;
+    file.take(MOST_BYTES).read_to_end(&mut bytes)?;
+    Ok(Ran { status, output: String::from_utf8_lossy(&bytes).into_owned() })
+}
+
+/// The same with the command's own streams. `None` if it was killed at the limit, or on request.
+pub(super) fn wait(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Option<ExitStatus>> {
+    let mut child = command.process_group(0).spawn()?;
     let (group, begin) = (Pid::from_child(&child), Instant::now());
     // It is reaped only after its group is killed, so that the group's number is still its own.
     let is_running =
@@ -41,10 +49,7 @@ pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) ->
     let has_ended = !is_running();
     // The group may be empty by now.
     let _ = kill_process_group(group, Signal::KILL);
-    let (status, mut bytes) = (child.wait()?, Vec::new());
-    file.rewind()?;
-    file.take(MOST_BYTES).read_to_end(&mut bytes)?;
-    Ok(Ran { status: has_ended.then_some(status), output: String::from_utf8_lossy(&bytes).into_owned() })
+    child.wait().map(|status| has_ended.then_some(status))
 }
 
 /// Runs a command that may start a server for later use. Its output is dropped. `None` if it was killed at the limit, or on request.

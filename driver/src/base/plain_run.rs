@@ -1,12 +1,14 @@
 //! A run of the program itself, on real threads. One such run outside the sandbox gives the user the files that the program writes.
 
 use std::ffi::OsString;
+use std::io::{Read, Seek};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use explorer::target::surroundings::Surroundings;
+use sandbox::digest::Lines;
 
 use super::{child, stdin};
 
@@ -43,9 +45,24 @@ impl PlainRun {
 
     /// `None` if it did not start, or did not end in time.
     pub(crate) fn status(&self, limit: Duration, stop: fn() -> bool) -> Option<ExitStatus> {
+        child::run_in(&self.surroundings, &mut self.command()?, limit, stop).ok()?.status
+    }
+
+    /// The digests of what it prints on both streams and of the files that it changes, if it passes in time in the sandbox.
+    pub(crate) fn result(&self, limit: Duration, stop: fn() -> bool) -> Option<[u64; 2]> {
+        let (mut command, mut surroundings, mut printed) = (self.command()?, self.surroundings.clone(), tempfile::tempfile().ok()?);
+        surroundings.sandbox.as_mut()?.wants_digest = true;
+        let prepared = surroundings.prepare(command.stdout(printed.try_clone().ok()?).stderr(printed.try_clone().ok()?)).ok()?;
+        child::wait(&mut command, limit, stop).ok()?.filter(ExitStatus::success)?;
+        let mut output = Vec::new();
+        printed.rewind().and_then(|()| printed.read_to_end(&mut output)).ok()?;
+        Some([Lines::of(&output), prepared.digest()?])
+    }
+
+    fn command(&self) -> Option<Command> {
         let mut command = Command::new(std::path::absolute(&self.program).ok()?);
-        command.arg0(&self.program).args(&self.arguments).stdin(stdin::for_run().ok()?);
-        child::run_in(&self.surroundings, &mut command, limit, stop).ok()?.status
+        command.arg0(&self.program).args(&self.arguments).stdin(self.surroundings.enter(stdin::for_run).ok()?);
+        Some(command)
     }
 
     /// Runs it outside the sandbox, if it ends within `limit` inside. Generated calls never run there, and without a sandbox the

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_TAP};
+use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_TAP};
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;
@@ -64,7 +64,7 @@ fn run(task: &Task<'_>, limit: Duration) -> Plain {
     // Only the gate judges a test by its output.
     match status.filter(|_| !is_set(ENV_MUST_PRINT)) {
         Some(status) if !status.success() => Plain::Fail,
-        Some(_) if !is_set(ENV_MUST_NOT_PRINT) && !is_set(ENV_TAP) => Plain::Pass,
+        Some(_) if ![ENV_MUST_NOT_PRINT, ENV_TAP, ENV_SAME_OUTPUT, ENV_SAME_FILES].into_iter().any(is_set) => Plain::Pass,
         _ => Plain::Unknown,
     }
 }

@@ -27,6 +27,7 @@ mod blame;
 
 mod stored;
 
+mod recorded;
 mod session;
 mod stage;
 
@@ -38,6 +39,7 @@ pub use crate::project::constraints::Justified;
 pub use compat::fix_in;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
+pub use recorded::{Recorded, explore_recorded};
 pub use session::as_its_test;
 pub use stage::{Fixed, fix, fix_with};
 pub use stored::{Repaired, repair_stored};

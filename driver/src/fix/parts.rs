@@ -19,12 +19,12 @@ pub(super) struct Part {
     pub(super) inputs: Inputs,
 }
 
-/// The libraries that have a profile of their own and are not hardened yet, and last the program.
+/// The libraries that have a profile, of their own or of their build tree, and are not hardened yet, and last the program.
 pub(super) fn parts(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
     let mut found = Vec::new();
     for linked in &subject.linked {
         let project = if linked.is_library() { Project::of(&linked.path) } else { subject.project.clone() };
-        if linked.is_library() && (linked.capture.record.hardened.is_some() || !project.profile_path().exists()) {
+        if linked.is_library() && (linked.capture.record.hardened.is_some() || !project.is_profiled()) {
             continue;
         }
         let of_library = || infer::Options { profiles: Vec::new(), blocking: Vec::new(), program: linked.path.clone(), ..options.clone() };

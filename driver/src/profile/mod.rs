@@ -12,6 +12,7 @@ mod positions;
 mod results;
 mod runs;
 mod stage;
+mod starts;
 mod tally;
 mod target;
 

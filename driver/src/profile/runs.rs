@@ -24,6 +24,7 @@ use profiler::wanted::{Search, unseen};
 
 use super::correlation::{self, Steps};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options};
+use super::starts::Starts;
 use super::tally::Tally;
 use super::target::{Shape, Target};
 use crate::base::error::Failure;
@@ -121,6 +122,8 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     let mut watching = Watching::Nothing;
     let mut search = Search::default();
     let subject = (steps.watching > 0).then(|| Subject::of(task.known.0));
+    let is_by_command = task.target.shape != Shape::Direct && !task.options.paper;
+    let mut starts = is_by_command.then(|| Starts::ask(&task.target.project, task.recordings));
     let started = Instant::now();
     for number in 0.. {
         if task.options.interrupt.requested() || task.is_given_up(&tally) || (number >= runs && !task.needs_a_pass(&tally, number, started))
@@ -147,7 +150,10 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         let Timed { finished, deadlocked, shut_down, .. } = run_once(task, setting)?;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
         let has_passed = finished.ending == Ending::Passed;
-        let observed = |outcome| observe(task.recordings, task.symbols, task.frees, outcome);
+        let mut observed = |outcome| {
+            let processes = observe(task.recordings, task.symbols, task.frees, outcome)?;
+            starts.iter_mut().try_for_each(|starts| starts.add(&processes)).map(|()| processes)
+        };
         let ending = match (task.options.paper, has_passed) {
             (true, false) => finished.ending,
             (true, true) => tally.learn(collect::collect(task.recordings, task.symbols, &tally.watched.sets)?),
@@ -165,6 +171,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         tally.count(ending, orders);
         collect::discard(task.recordings)?;
     }
+    starts.map(Starts::store).transpose()?;
     if tally.shut_down == 0 && !task.is_given_up(&tally) && !task.options.interrupt.requested() {
         tally.set_baseline(baseline(task, runs)?);
     }

@@ -8,6 +8,7 @@ mod entries;
 pub(crate) mod failures;
 mod folder;
 mod implicated;
+pub(crate) mod invocations;
 pub(crate) mod linked;
 mod memory_orders;
 pub(crate) mod profiles;

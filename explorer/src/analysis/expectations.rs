@@ -8,6 +8,12 @@ pub const ENV_MUST_PRINT: &str = "ATOMFIX_MUST_PRINT";
 pub const ENV_MUST_NOT_PRINT: &str = "ATOMFIX_MUST_NOT_PRINT";
 /// Likewise: set if its output is in the Test Anything Protocol.
 pub const ENV_TAP: &str = "ATOMFIX_TAP";
+/// Likewise: the digest that its output must have, in decimal.
+pub const ENV_SAME_OUTPUT: &str = "ATOMFIX_SAME_OUTPUT";
+/// Likewise: that of the files which it changes in the sandbox.
+pub const ENV_SAME_FILES: &str = "ATOMFIX_SAME_FILES";
+/// Likewise: a file that is its standard input.
+pub const ENV_INPUT: &str = "ATOMFIX_INPUT";
 /// Likewise: the milliseconds after which its suite gives it up, if that is sooner than [`PATIENCE_MS`].
 pub const ENV_TIME_LIMIT: &str = "ATOMFIX_TIME_LIMIT";
 /// A wake-up that is late by so many milliseconds counts as lost.

@@ -111,8 +111,11 @@ pub(super) fn start_tracing(
 }
 
 /// What targets read as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for each
-/// execution.
+/// execution. A test may have a file of its own.
 pub fn input_file() -> io::Result<Option<File>> {
+    if let Some(own) = Surroundings::current().variable(crate::analysis::expectations::ENV_INPUT) {
+        return File::open(own).map(Some);
+    }
     let ours = Path::new("/proc/self/fd/0");
     ours.is_file().then(|| File::open(ours)).transpose()
 }

@@ -35,6 +35,14 @@ impl Default for Surroundings {
 #[derive(Debug)]
 pub struct Prepared(pub(super) Option<Enclosed>);
 
+impl Prepared {
+    /// After the run: the digest of the files that it has changed, if its sandbox was to make one.
+    #[must_use]
+    pub fn digest(&self) -> Option<u64> {
+        self.0.as_ref()?.digest()
+    }
+}
+
 impl Drop for Prepared {
     fn drop(&mut self) {
         FOUND.set(self.0.iter().fold(FOUND.get(), |found, enclosed| found | enclosed.findings()));
@@ -67,6 +75,13 @@ impl Surroundings {
         let result = work();
         CURRENT.set(outer);
         result
+    }
+
+    /// The value that a program finds in a variable.
+    #[must_use]
+    pub fn variable(&self, name: &str) -> Option<OsString> {
+        let own = self.variables.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.clone());
+        own.or_else(|| std::env::var_os(name))
     }
 
     /// The same without a sandbox.

@@ -21,6 +21,7 @@ use crate::memory::change::Effect;
 use crate::memory::frame::StackAddress;
 use crate::memory::shadow::{Address, Public};
 use crate::output::mapping::{Identity, Mapping};
+use crate::output::start;
 use crate::sys::{self, Once, Spin, Zeroed};
 
 /// A thread's state, and what others may see of it.
@@ -266,6 +267,7 @@ fn make() -> Option<&'static Recorder> {
     let (executable, slide) = executable()?;
     let (path, identity) = new_recording(settings, slide);
     let mapping = Mapping::create(CStr::from_bytes_until_nul(&path).ok()?, identity)?;
+    note_start(settings, &path);
     let recorder = Recorder { by_operation: settings.operations, ..Recorder::new(mapping, executable, slide, &PACE, watch(settings))? };
     PACE.begin(recorder.phase());
     let place = sys::pages(size_of::<Recorder>())?.cast::<Recorder>();
@@ -274,6 +276,11 @@ fn make() -> Option<&'static Recorder> {
     watch_forks();
     // SAFETY: just written, never unmapped.
     Some(unsafe { place.as_ref() })
+}
+
+fn note_start(settings: &Settings, recording: &[u8]) -> Option<()> {
+    let name = CStr::from_bytes_until_nul(&recording[settings.folder_length + 1..]).ok()?;
+    start::note(CStr::from_bytes_until_nul(&settings.beside(".starts")).ok()?, name)
 }
 
 /// A path that no recording has, and what its header will say.

@@ -75,23 +75,28 @@ pub(crate) fn leak<T: Zeroed>(count: usize) -> Option<&'static [T]> {
 
 /// The content of a file, mapped for reading; `None` for one that is not there or empty.
 pub(crate) fn file(path: &core::ffi::CStr) -> Option<&'static [u8]> {
-    let (start, length) = map(path, [libc::O_RDONLY, libc::PROT_READ, libc::MAP_PRIVATE])?;
+    file_in(bits(libc::AT_FDCWD), path)
+}
+
+/// The same, from an open folder.
+pub(crate) fn file_in(folder: usize, path: &core::ffi::CStr) -> Option<&'static [u8]> {
+    let (start, length) = map(folder, path, [libc::O_RDONLY, libc::PROT_READ, libc::MAP_PRIVATE])?;
     // SAFETY: mapped for reading, that long, never unmapped; the file is not changed once it is written.
     Some(unsafe { core::slice::from_raw_parts(core::ptr::with_exposed_provenance(start), length) })
 }
 
 /// The words of a file, shared with the other processes that map it.
 pub(crate) fn shared_words(path: &core::ffi::CStr) -> Option<&'static [AtomicU64]> {
-    let (start, length) = map(path, [libc::O_RDWR, libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED])?;
+    let (start, length) = map(bits(libc::AT_FDCWD), path, [libc::O_RDWR, libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED])?;
     // SAFETY: page-aligned, that long, never unmapped; all who map the file change it by atomic instructions only.
     Some(unsafe { core::slice::from_raw_parts(core::ptr::with_exposed_provenance(start), length / size_of::<u64>()) })
 }
 
 /// The address and length of a new mapping of a whole file.
-fn map(path: &core::ffi::CStr, [access, protection, sharing]: [libc::c_int; 3]) -> Option<(usize, usize)> {
+fn map(folder: usize, path: &core::ffi::CStr, [access, protection, sharing]: [libc::c_int; 3]) -> Option<(usize, usize)> {
     let flags = bits(access | libc::O_CLOEXEC);
     // SAFETY: `path` is a C string.
-    let file = unsafe { call(libc::SYS_open, [path.as_ptr().expose_provenance(), flags, 0, 0, 0, 0]) };
+    let file = unsafe { call(libc::SYS_openat, [folder, path.as_ptr().expose_provenance(), flags, 0, 0, 0]) };
     let file = usize::try_from(file).ok()?;
     // SAFETY: our own descriptor.
     let length = unsafe { call(libc::SYS_lseek, [file, 0, bits(libc::SEEK_END), 0, 0, 0]) };

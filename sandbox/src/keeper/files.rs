@@ -15,6 +15,7 @@ use rustix::mount::{MountFlags, UnmountFlags, mount, mount_bind, unmount};
 use rustix::process::fchdir;
 
 use super::folders;
+use crate::digest::Lines;
 use crate::layout::{Kind, Layout, Rights};
 use crate::sys::{self, Text};
 
@@ -140,6 +141,12 @@ impl Files {
         let has =
             |mount: &Mount| mount.changed().zip(mount.real.as_ref()).is_some_and(|(upper, real)| folders::adds_to(&upper.folder, real));
         self.mounts.iter().any(has)
+    }
+
+    /// The digest of those changes.
+    pub(super) fn digest(&self) -> u64 {
+        let of = |mount: &Mount| Some(folders::digest(&mount.changed()?.folder, Lines::of(mount.path.to_bytes())));
+        self.mounts.iter().filter_map(of).fold(0, u64::wrapping_add)
     }
 
     /// Makes the changes so far a layer of all later overlays.

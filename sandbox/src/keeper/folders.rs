@@ -5,7 +5,9 @@ use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, OwnedFd};
 
-use rustix::fs::{AtFlags, Mode, OFlags, RawDir, SeekFrom, openat, seek, unlinkat};
+use rustix::fs::{AtFlags, FileType, Mode, OFlags, RawDir, SeekFrom, openat, seek, statat, unlinkat};
+
+use crate::digest::Lines;
 
 /// Deeper folders are not entered, so that the stack and the descriptors suffice.
 const DEEPEST: u32 = 200;
@@ -59,4 +61,34 @@ fn adds_at(upper: &OwnedFd, lower: &OwnedFd, depth: u32) -> bool {
         (Ok(upper), Ok(lower)) if depth < DEEPEST => adds_at(&upper, &lower, depth + 1),
         _ => true,
     })
+}
+
+/// The digest of the names and contents of the files in a tree. What is no regular file, such as the mark of a removed one, has only its name.
+pub(super) fn digest(folder: &OwnedFd, seed: u64) -> u64 {
+    digest_at(folder, seed, 0)
+}
+
+fn digest_at(folder: &OwnedFd, seed: u64, depth: u32) -> u64 {
+    let mut sum = 0_u64;
+    each(folder, |name| {
+        let seed = Lines::new(seed).with(name.to_bytes()).digest();
+        sum = sum.wrapping_add(match open(folder, name) {
+            Ok(inner) if depth < DEEPEST => digest_at(&inner, seed, depth + 1),
+            _ => digest_of_file(folder, name, Lines::new(seed)),
+        });
+    });
+    sum
+}
+
+// Not inlined, so that its buffer is not in each frame of the walk.
+#[inline(never)]
+fn digest_of_file(folder: &OwnedFd, name: &CStr, mut lines: Lines) -> u64 {
+    let is_regular = statat(folder, name, AtFlags::SYMLINK_NOFOLLOW).is_ok_and(|file| FileType::from_raw_mode(file.st_mode).is_file());
+    if let Some(Ok(file)) = is_regular.then(|| openat(folder, name, OFlags::RDONLY, Mode::empty())) {
+        let mut buffer = [0; 1 << 14];
+        while let Ok(length @ 1..) = rustix::io::read(&file, &mut buffer) {
+            lines = lines.with(&buffer[..length]);
+        }
+    }
+    lines.digest()
 }

@@ -54,6 +54,9 @@ impl<'a> Keeper<'a> {
                 let mut byte = [0];
                 let Some(request) = (read(line, &mut byte) == Ok(1)).then(|| Request::from_byte(byte[0])).flatten() else { return };
                 let _ = write(line, &[self.answer(request).map_or(Answer::Failed, |()| Answer::Done) as u8]);
+                if request == Request::Digest {
+                    let _ = write(line, &self.files.digest().to_ne_bytes());
+                }
             }
         }
     }
@@ -69,6 +72,7 @@ impl<'a> Keeper<'a> {
 
     fn answer(&mut self, request: Request) -> io::Result<()> {
         match request {
+            Request::Digest => {}
             Request::Aside => self.objects.iter().for_each(Objects::expect_threads),
             Request::BeginForks | Request::BeginStarts => {
                 self.objects = Some(Objects::open()?);

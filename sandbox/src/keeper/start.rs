@@ -28,6 +28,7 @@ pub(crate) struct Plan {
     pub(crate) folder: CString,
     /// Whether it is an error if the program cannot write there.
     pub(crate) needs_folder: bool,
+    pub(crate) wants_digest: bool,
     pub(crate) report: Arc<Report>,
     /// The keeper's end of the gate's socket.
     pub(crate) line: Option<OwnedFd>,
@@ -110,6 +111,9 @@ fn keep(plan: &mut Plan, program: Pid, mut tell: PipeWriter) -> ! {
             .for_each(|status| plan.report.note_status(status)),
         // The program reports the error.
         Err(_) => _ = waitpid(Some(program), WaitOptions::empty()),
+    }
+    if plan.wants_digest {
+        plan.report.note_digest(plan.files.digest());
     }
     if plan.namespaces.contains(UnshareFlags::NEWNET) {
         plan.report.note_counters();

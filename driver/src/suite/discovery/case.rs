@@ -35,6 +35,8 @@ pub(crate) struct Case {
     pub(crate) fixtures: Fixtures,
     /// For a test that `cargo atomfix` built and replays: its target folder, which keeps the schedules.
     pub(crate) cargo_folder: Option<PathBuf>,
+    /// Whether it has had its real run, as a process of a profiled command.
+    pub(crate) has_run: bool,
 }
 
 /// The names of the fixtures that a test has to do with.
@@ -67,7 +69,18 @@ impl Case {
     /// The test that runs a program without arguments.
     pub(crate) fn of_program(name: String, program: PathBuf, surroundings: Surroundings) -> Self {
         let (arguments, fixtures, skip_status) = (Vec::new(), Fixtures::default(), SKIP_STATUS);
-        Self { name, program, arguments, surroundings, is_serial: false, skip_status, excluded: None, fixtures, cargo_folder: None }
+        Self {
+            name,
+            program,
+            arguments,
+            surroundings,
+            is_serial: false,
+            skip_status,
+            excluded: None,
+            fixtures,
+            cargo_folder: None,
+            has_run: false,
+        }
     }
 
     /// Sets a variable of its environment.
@@ -77,8 +90,7 @@ impl Case {
 
     /// A variable of its environment.
     pub(crate) fn variable(&self, name: &str) -> Option<OsString> {
-        let own = self.surroundings.variables.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.clone());
-        own.or_else(|| std::env::var_os(name))
+        self.surroundings.variable(name)
     }
 
     /// Its suite gives it up after so many seconds. A wake-up that is later than that is lost.

@@ -24,7 +24,7 @@ impl Trial<'_> {
                 surroundings.enter(|| stage(self).unwrap_or_else(|failure| failed(self, failure.what)))
             });
             drop(turn);
-            if found.leaves_files || self.never_passes {
+            if (found.leaves_files || self.never_passes) && !self.case.has_run {
                 neighborhood.owe(place, || self.case.surroundings.enter(|| PlainRun::new(&self.case.program, &self.case.arguments)));
             }
             let lacks_something = is_first && self.first_fails;

@@ -122,7 +122,7 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
     let mut run = |execute: fn(&Engine, &mut dyn Strategy, u64) -> Ended| judge_output(engine, execute(engine, strategy, limit));
     let ended = match driver {
         InUse::Fork => sandbox::around(engine, Request::BeginForks, || run(fork::execute)),
-        InUse::Restore => run(restore::execute),
+        InUse::Restore => sandbox::judge_files(engine, run(restore::execute), || 0),
         InUse::Exec => sandbox::around(engine, Request::BeginStarts, || run(exec::execute)),
         InUse::Debugged => run(run::execute),
     };

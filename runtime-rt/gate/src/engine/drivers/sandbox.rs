@@ -11,6 +11,7 @@ use model::report::FailureKind;
 use sandbox::protocol::{ENV_SIZE, Request};
 
 use crate::engine::execution::run::Ended;
+use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, keeper};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::sandboxed::{Obstacle, Opened, Start};
@@ -30,7 +31,7 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
         keeper::ask(begin);
         start
     });
-    let ended = execute();
+    let ended = judge_files(engine, execute(), keeper::digest);
     look_at_end(engine, &ended);
     if let (Some(obstacle), Ended::Failed(_)) = (state.obstacle.take(), &ended) {
         give_up(obstacle);
@@ -38,6 +39,16 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
     let has_ended = ended == Ended::Passed || matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit);
     keeper::ask(if has_ended { Request::Ended } else { Request::Cut });
     ended
+}
+
+/// How an execution has ended for a test whose files must be those of plain runs.
+pub(super) fn judge_files(engine: &Engine, ended: Ended, digest: fn() -> u64) -> Ended {
+    match engine.libraries.expected.borrow().files {
+        Some(plain) if ended == Ended::Passed && plain != digest() => {
+            Ended::Failed(Failed::new(FailureKind::OutputMismatch, None, None, "the files that it writes differ from those of plain runs"))
+        }
+        _ => ended,
+    }
 }
 
 fn named(descriptor: i32) -> Option<CString> {

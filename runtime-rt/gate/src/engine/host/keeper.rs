@@ -25,10 +25,24 @@ pub(crate) fn open() {
 
 /// Returns when the keeper has done it.
 pub(crate) fn ask(request: Request) {
-    let (socket, mut answer) = (SOCKET.load(Relaxed), [0]);
-    call::write(socket, &[request as u8]);
-    let read = core::iter::repeat_with(|| call::read(socket, &mut answer)).find(|read| *read != Err(Errno(libc::EINTR)));
-    if read != Some(Ok(1)) || answer != [Answer::Done as u8] {
-        control::unable("the sandbox cannot be renewed for the next execution", "free some memory, or pass --no-sandbox");
+    call::write(SOCKET.load(Relaxed), &[request as u8]);
+    if receive() != [Answer::Done as u8] {
+        give_up();
     }
+}
+
+/// The digest of the files that the execution has changed.
+pub(crate) fn digest() -> u64 {
+    ask(Request::Digest);
+    u64::from_ne_bytes(receive())
+}
+
+fn receive<const N: usize>() -> [u8; N] {
+    let mut bytes = [0; N];
+    let read = core::iter::repeat_with(|| call::read(SOCKET.load(Relaxed), &mut bytes)).find(|read| *read != Err(Errno(libc::EINTR)));
+    if read == Some(Ok(N)) { bytes } else { give_up() }
+}
+
+fn give_up() -> ! {
+    control::unable("the sandbox cannot be renewed for the next execution", "free some memory, or pass --no-sandbox")
 }

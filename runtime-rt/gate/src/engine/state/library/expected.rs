@@ -4,10 +4,11 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ffi::CStr;
 
-use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_TAP};
+use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_TAP};
 use regex_automata::nfa::thompson;
 use regex_automata::nfa::thompson::pikevm::PikeVM;
 use regex_automata::util::syntax;
+use sandbox::digest::Lines;
 
 use crate::engine::host::control;
 
@@ -17,6 +18,9 @@ pub(crate) struct Expected {
     required: Option<PikeVM>,
     forbidden: Option<PikeVM>,
     is_tap: bool,
+    /// The digests of what plain runs print and write.
+    output: Option<u64>,
+    pub(crate) files: Option<u64>,
 }
 
 /// Before any execution: the value of an environment variable.
@@ -38,7 +42,14 @@ fn pattern(name: &str) -> Option<PikeVM> {
 impl Expected {
     /// Before any execution: reads the environment.
     pub(crate) fn read() -> Self {
-        Self { required: pattern(ENV_MUST_PRINT), forbidden: pattern(ENV_MUST_NOT_PRINT), is_tap: variable(ENV_TAP).is_some() }
+        let [output, files] = [ENV_SAME_OUTPUT, ENV_SAME_FILES].map(|name| variable(name)?.parse().ok());
+        Self {
+            required: pattern(ENV_MUST_PRINT),
+            forbidden: pattern(ENV_MUST_NOT_PRINT),
+            is_tap: variable(ENV_TAP).is_some(),
+            output,
+            files,
+        }
     }
 
     /// Whether the output alone decides.
@@ -48,10 +59,13 @@ impl Expected {
 
     /// Why an output fails the test, if it does.
     pub(crate) fn fault(&self, output: impl FnOnce() -> Vec<u8>) -> Option<&'static str> {
-        if self.required.is_none() && self.forbidden.is_none() && !self.is_tap {
+        if self.required.is_none() && self.forbidden.is_none() && !self.is_tap && self.output.is_none() {
             return None;
         }
         let output = output();
+        if self.output.is_some_and(|plain| plain != Lines::of(&output)) {
+            return Some("the output differs from that of plain runs");
+        }
         let matches = |pattern: &PikeVM| pattern.is_match(&mut pattern.create_cache(), &output[..]);
         if self.forbidden.as_ref().is_some_and(matches) {
             return Some("the output matches the pattern that fails the test");

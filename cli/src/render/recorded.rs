@@ -1,0 +1,30 @@
+//! What `atomfix profile` says of the processes that it has explored one by one.
+
+use driver::fix::{Recorded, Repaired};
+use driver::wording::counted;
+
+use super::Detail;
+use super::test::plain;
+
+pub(super) fn show(recorded: &Recorded, detail: Detail) {
+    let Recorded { explored, compared, schedules, unexplored, failed, repaired: Repaired { added, unverified, left, .. }, .. } = recorded;
+    let all = counted(explored + unexplored.values().map(Vec::len).sum::<usize>(), "invocation");
+    let mut lines = vec![match explored {
+        0 => format!("explored: 0 of {all} whose threads shared data"),
+        _ => format!(
+            "explored: {explored} of {all} whose threads shared data, in {}; {compared} with the result of plain runs as a check",
+            counted(*schedules, "schedule")
+        ),
+    }];
+    for (why, commands) in unexplored {
+        let shown = if detail == Detail::Full { commands.len() } else { 1 };
+        let more = Some(commands.len() - shown).filter(|&more| more > 0).map(|more| format!(", and {more} more"));
+        lines.push(format!("  not explored: {}{}: {why}", commands[..shown].join("; "), more.unwrap_or_default()));
+    }
+    lines.extend(failed.iter().map(|(command, how)| format!("  fails: {command}: {how}")));
+    for (caveat, repairs) in [("", added), (", not verified by a search", unverified)] {
+        lines.extend(repairs.iter().map(|repair| format!("  repair{caveat}: {}, against {}", repair.summary, repair.failure)));
+    }
+    lines.extend(left.iter().map(|failure| format!("  not repaired: {failure}")));
+    lines.iter().for_each(|line| println!("{}", plain(line)));
+}

@@ -1,0 +1,49 @@
+//! `profile` explores the processes that a command has started, and holds them to the result of plain runs.
+
+use super::{Place, Who};
+use crate::check::sandbox::Said;
+
+const REPAIRED: &str = "1 repair, always on";
+
+fn profile(place: &Place, target: &str, script: &str) -> Said {
+    place.folder.write("test.sh", script);
+    place.shell(&format!("atomfix profile {target} --seed 1 --explore 100 -- sh -e test.sh; atomfix harden ./app -o hard"))
+}
+
+#[test]
+fn a_result_that_no_plain_run_gives_is_repaired_though_its_files_are_gone() {
+    for (script, differs) in [
+        ("printf ab | ./app -", "the output differs"),
+        ("printf ab >in; ./app - <in; rm in", "the output differs"),
+        ("printf ab >in; rm -f out; ./app in out; rm in", "the files that it writes differ"),
+        ("here=$PWD; cd $(mktemp -d); printf ab >in; $here/app in out; rm -r $PWD", "the files that it writes differ"),
+    ] {
+        let place = Place::with(Who::Own, "sum.c");
+        let said = profile(&place, "./app --swap", script);
+        said.has(0, &["explored: 1 of 1 invocation", "  fails: app ", differs, "against output-mismatch", REPAIRED]);
+        place.shell("printf ab >in; atomfix check ./hard --outcomes --json out.json -- in").has(0, &[]);
+        assert_eq!(crate::check::sandbox::report(&place.folder, "out.json").outcomes.len(), 1, "{script}");
+    }
+}
+
+#[test]
+fn a_result_that_varies_in_plain_runs_shows_nothing() {
+    let said = profile(&Place::with(Who::Own, "sum.c"), "./app --swap", "printf ab | NOISE=1 ./app -").has(0, &["explored: 1 of 1"]);
+    assert!(!said.out.contains("fails:") && !said.out.contains(REPAIRED), "{}", said.out);
+}
+
+#[test]
+fn the_repair_that_a_test_shows_reaches_the_other_programs_of_its_build_tree() {
+    let place = Place::new(Who::Own);
+    place.shell("atomfix cc -w -O1 -g -c sum.c; atomfix cc -pthread sum.o -o app; atomfix cc -pthread sum.o -o tester").has(0, &[]);
+    profile(&place, "--project .", "printf ab | ./tester -").has(0, &["explored: 1 of 1", "  fails: tester -", REPAIRED]);
+}
+
+#[test]
+fn what_cannot_be_started_again_is_named_with_the_reason() {
+    let place = Place::with(Who::Own, "sum.c");
+    let open_pipe = "rm -f pipe; mkfifo pipe; exec 3<>pipe; printf ab >&3; ./app - <pipe";
+    profile(&place, "./app --swap", open_pipe).has(0, &["explored: 0 of 1", "not explored: app -: the input could not be copied"]);
+    let place = Place::with(Who::Refused, "sum.c");
+    profile(&place, "./app --swap", "printf ab | ./app -").has(0, &["not explored: app -: there is no sandbox"]);
+}

@@ -1,0 +1,174 @@
+//! The experiments under a command: each process whose threads shared data is started again in the sandbox, explored as `test` does,
+//! and repaired as a stored failure is.
+//!
+//! Many tests check little. So where plain runs all give the same output or files, a schedule that gives others fails too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
+use explorer::strategy::config::Name;
+use explorer::target::setup::{End, Setup};
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Limits;
+use model::report::{Build, FailureKind};
+
+use super::stored::{Repaired, repair_stored};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::plain_run::PlainRun;
+use crate::build::gated::Subject;
+use crate::check::exploration::{self, Task, has_ended};
+use crate::check::isolation::sampling;
+use crate::infer;
+use crate::profile::{LEAST_RUNS, Options, Profiled};
+use crate::project::Project;
+use crate::project::invocations::{Invocation, Start};
+use crate::suite::{self, Case, Outcome, Status};
+
+/// One run of an invocation may take this part of the time. A longer one would get hardly a schedule.
+const RUN_PART: u32 = 10;
+
+/// The result of [`explore_recorded`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Recorded {
+    /// The invocations that were explored.
+    pub explored: usize,
+    /// Those of them whose output or files were compared with plain runs'.
+    pub compared: usize,
+    /// Their schedules.
+    pub schedules: u64,
+    /// The command lines of the others, by the reason.
+    pub unexplored: BTreeMap<String, Vec<String>>,
+    /// The command lines that a schedule fails, each with how.
+    pub failed: Vec<(String, String)>,
+    /// What became of those failures.
+    pub repaired: Repaired,
+}
+
+/// Explores the processes that the command of the last [`profile`](crate::profile()) has started, for `time`, and stores a repair for each failure.
+/// Preparing them takes up to as long again, and each repair has its own limit.
+///
+/// `None` if no command ran the program, or no threads shared data. `stop` is polled; `true` keeps what was shown so far.
+pub fn explore_recorded(
+    options: &Options,
+    profiled: &Profiled,
+    time: Duration,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<Option<Recorded>, Failure> {
+    let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
+    let (invocations, mut done) = (project.take_invocations(), Recorded::default());
+    if invocations.is_empty() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) || stop() {
+        return Ok(None);
+    }
+    // Profiling has given the warnings about these files.
+    let quiet = &|event: Event<'_>| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer);
+    let (begin, mut cases) = (Instant::now(), Vec::new());
+    for invocation in &invocations {
+        let case = match () {
+            () if !sandbox::is_on() => Err("there is no sandbox".to_owned()),
+            () if begin.elapsed() > time || stop() => Err("the time ran out".to_owned()),
+            () => case(invocation, Limits { whole: Some(time / RUN_PART), step: time / RUN_PART, stop }, quiet),
+        };
+        match case {
+            Ok(case) => cases.push(case),
+            Err(why) => done.unexplored.entry(why).or_default().push(invocation.shown.clone()),
+        }
+    }
+    let jobs = std::thread::available_parallelism().map_or(1, usize::from);
+    let tested = suite::test_cases(&suite::Options { timeout: time, jobs, stop, ..suite::Options::new("") }, &cases, quiet, &|_| ())?;
+    let failing = done.count(cases.iter().zip(&tested.outcomes));
+    for program in failing.iter().take_while(|_| !stop()) {
+        let (own, is_foreign) = (Project::of(program), !options.tree && !Project::of(program).is_profiled());
+        let profiles = Vec::from_iter(is_foreign.then(|| project.folder.clone()));
+        let known = own.constraints()?;
+        let Repaired { added, unverified, left } =
+            repair_stored(&infer::Options { profiles, ..infer::Options::new(program) }, stop, observer)?;
+        if options.tree {
+            share(&own, known.len(), &project)?;
+        }
+        done.repaired.added.extend(added);
+        done.repaired.unverified.extend(unverified);
+        done.repaired.left.extend(left);
+    }
+    Ok(Some(done))
+}
+
+impl Recorded {
+    /// Returns the programs that fail. Only the first invocation with each failure keeps its schedule, so that it is repaired once.
+    fn count<'a>(&mut self, tests: impl Iterator<Item = (&'a Case, &'a Outcome)>) -> BTreeSet<PathBuf> {
+        let mut seen = BTreeSet::new();
+        for (case, outcome) in tests {
+            let (Some(checked), Status::Passed | Status::Timing | Status::Failed) = (&outcome.checked, outcome.status) else {
+                self.unexplored.entry(outcome.summary.clone()).or_default().push(case.name.clone());
+                continue;
+            };
+            self.explored += 1;
+            // The digest of no files is 0.
+            self.compared +=
+                usize::from(case.variable(ENV_SAME_OUTPUT).is_some() || case.variable(ENV_SAME_FILES).is_some_and(|digest| digest != "0"));
+            self.schedules += checked.result.schedules;
+            for failure in checked.result.failures.iter().filter(|_| outcome.status == Status::Failed) {
+                if seen.insert((&case.program, failure.kind, &failure.location)) {
+                    let how = if failure.kind == FailureKind::OutputMismatch { &failure.message } else { &outcome.summary };
+                    self.failed.push((case.name.clone(), how.clone()));
+                } else {
+                    let _ = std::fs::remove_file(&failure.schedule);
+                }
+            }
+        }
+        seen.into_iter().map(|(program, ..)| program.clone()).collect()
+    }
+}
+
+/// The test that repeats an invocation, or why there is none.
+fn case(invocation: &Invocation, limits: Limits, observer: Observer<'_>) -> Result<Case, String> {
+    let program = Path::new(&invocation.program);
+    if capture::find::record_of(program).is_none() {
+        return Err("the program was not built with `atomfix cc`, or is gone".to_owned());
+    }
+    if invocation.starts.is_empty() {
+        return Err("the input could not be copied".to_owned());
+    }
+    let passing = |Start { folder, arguments }: &Start| {
+        let mut surroundings = Surroundings::default();
+        (surroundings.folder, surroundings.variables) = (Some(folder.into()), invocation.variables.clone());
+        let plain = surroundings.enter(|| PlainRun::new(program, arguments));
+        let result = plain.result(limits.step, limits.stop)?;
+        let case = Case::of_program(invocation.shown.clone(), program.to_owned(), surroundings);
+        Some((Case { arguments: arguments.clone(), has_run: true, ..case }, plain, result))
+    };
+    let (mut case, plain, first) = invocation.starts.iter().find_map(passing).ok_or("it does not pass soon when it runs alone")?;
+    let others: Vec<_> = (1..LEAST_RUNS).map(|_| plain.result(limits.step, limits.stop)).collect();
+    let subject = case.surroundings.enter(|| Subject::open(program, &case.arguments, observer)).map_err(|failure| failure.what)?;
+    let gated = subject.gated(Build::Original, observer).map_err(|failure| failure.what)?;
+    // Virtual time and the fixed process ID can change a result too, so the default schedule must give it.
+    let setup = Setup { end: End::FirstFailure, ..sampling(&exploration::replaying(Vec::new(), None, 0), Name::Pairs, 1) };
+    for (part, name) in [ENV_SAME_OUTPUT, ENV_SAME_FILES].into_iter().enumerate() {
+        if others.iter().all(|other| other.is_some_and(|other| other[part] == first[part])) {
+            let mut judged = case.surroundings.clone();
+            judged.variables.push((name.into(), first[part].to_string().into()));
+            let task = Task { subject: &subject, gated: &gated, arguments: &case.arguments, setup: &setup, limits, end: None, observer };
+            let run = judged.enter(|| exploration::run(&task)).map_err(|failure| failure.what)?;
+            if has_ended(&run) && run.found.failures.iter().all(|found| found.kind != FailureKind::OutputMismatch) {
+                case.surroundings = judged;
+            }
+        }
+    }
+    Ok(case)
+}
+
+/// Gives a build tree the constraints of a test program after its first `known`, for the other programs that link the same code.
+fn share(test: &Project, known: usize, tree: &Project) -> Result<(), Failure> {
+    let mut all = tree.constraints()?;
+    for new in test.constraints()?.into_iter().skip(known) {
+        tree.subfolder("schedules")?;
+        tree.store_text(&new.schedule, &std::fs::read_to_string(test.folder.join(&new.schedule)).unwrap_or_default())?;
+        all.push(new);
+        tree.store_constraints(&all)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,51 @@
+//! The processes of a profiled command whose threads shared data, each with what it takes to start it again.
+//!
+//! Copies of their input lie in `invocations/`, since stored schedules name them. The list of those that wait to be explored is a cache.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use super::Project;
+use crate::base::error::Failure;
+
+const LIST: &str = "build/invocations.json";
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Invocation {
+    pub(crate) program: OsString,
+    /// The ways to start it, the most faithful first. There is none if its input could not be copied.
+    pub(crate) starts: Vec<Start>,
+    /// Those that the command had set or changed, with the file of its input.
+    pub(crate) variables: Vec<(OsString, OsString)>,
+    /// Its command line, for people.
+    pub(crate) shown: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Start {
+    pub(crate) folder: OsString,
+    pub(crate) arguments: Vec<OsString>,
+}
+
+impl Project {
+    /// The absolute folder for the copies of the invocation with this hash. It may not exist yet.
+    pub(crate) fn copies_of(&self, invocation: u64) -> Result<PathBuf, Failure> {
+        let all = self.subfolder("invocations")?;
+        Ok(std::path::absolute(&all).unwrap_or(all).join(format!("{invocation:016x}")))
+    }
+
+    pub(crate) fn store_invocations(&self, invocations: &[Invocation]) -> Result<(), Failure> {
+        self.store_text(LIST, &serde_json::to_string(invocations).expect("strings have a JSON form")).map(drop)
+    }
+
+    /// Those of the last profile, once.
+    pub(crate) fn take_invocations(&self) -> Vec<Invocation> {
+        let path = self.folder.join(LIST);
+        let list = fs::read(&path).ok().and_then(|list| serde_json::from_slice(&list).ok());
+        let _ = fs::remove_file(path);
+        list.unwrap_or_default()
+    }
+}

@@ -83,6 +83,9 @@ pub(crate) fn with_fixtures<T>(
     observer: Observer<'_>,
     work: impl FnOnce() -> T,
 ) -> Result<T, Failure> {
+    if !discovery::may_have_fixtures(program) {
+        return Ok(work());
+    }
     let (suite, mut prepared) = (Suite::of(program, arguments, stop), Prepared::default());
     suite.own.iter().for_each(|case| prepared.prepare(case, &suite.helpers, stop));
     let result = match suite.own.iter().find_map(|case| prepared.lacks(case)) {

@@ -11,4 +11,4 @@ mod systems;
 pub(crate) use case::{Case, LISTING};
 pub(super) use frameworks::Framework;
 pub(super) use neighbors::{neighbors, suite_of};
-pub(super) use systems::commands;
+pub(super) use systems::{commands, may_have_fixtures};

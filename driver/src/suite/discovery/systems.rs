@@ -14,6 +14,11 @@ pub(super) fn is_build(folder: &Path) -> bool {
     folder.join(CTEST).is_file() || folder.join(meson::LISTING).is_file() || automake::is_build(folder)
 }
 
+/// Whether a program lies in a build directory of CTest, the only system with fixtures.
+pub(crate) fn may_have_fixtures(program: &Path) -> bool {
+    program.canonicalize().is_ok_and(|program| program.ancestors().any(|folder| folder.join(CTEST).is_file()))
+}
+
 /// The commands of a suite; of a program, that program alone.
 pub(crate) fn commands(options: &Options) -> Result<Vec<Case>, Failure> {
     let name = options.target.display();

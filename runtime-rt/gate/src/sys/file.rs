@@ -65,15 +65,18 @@ fn status_by(number: libc::c_long, file: usize) -> Result<libc::stat, Errno> {
     Ok(unsafe { status.assume_init() })
 }
 
-/// Whether a path lies in an overlay that has no room left.
-pub(crate) fn is_in_full_overlay(path: &CStr) -> bool {
+/// The room that is left in the sandbox, which all its overlays share.
+pub(crate) fn room() -> Option<libc::statfs> {
+    [c"/dev/shm", c"/tmp", c"."].into_iter().map(file_system).find(|status| status.f_type == libc::OVERLAYFS_SUPER_MAGIC)
+}
+
+fn file_system(path: &CStr) -> libc::statfs {
     let mut status = MaybeUninit::<libc::statfs>::zeroed();
     let arguments = [path.as_ptr().expose_provenance(), status.as_mut_ptr().expose_provenance(), 0, 0, 0, 0];
     // SAFETY: the kernel reads the path and writes at most a `statfs`.
     let _ = unsafe { system_call(libc::SYS_statfs, arguments) };
     // SAFETY: zeros are valid too.
-    let status = unsafe { status.assume_init() };
-    status.f_type == libc::OVERLAYFS_SUPER_MAGIC && (status.f_bfree == 0 || status.f_ffree == 0)
+    unsafe { status.assume_init() }
 }
 
 /// The flags that it was opened with, for `open`.

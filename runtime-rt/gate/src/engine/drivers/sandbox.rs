@@ -19,6 +19,9 @@ use crate::engine::syscalls::obstacles;
 use crate::sys::call::{self, Errno};
 use crate::sys::{file, path};
 
+/// The keeper resets the next process ID at least this often, so that it never wraps around to those of the program's threads.
+const MOST_UNRENEWED: u32 = 1000;
+
 /// Runs one execution. `begin` says what becomes of the constructors' files.
 pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> Ended) -> Ended {
     if !keeper::is_there() {
@@ -28,7 +31,8 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
     state.start.get_or_init(|| {
         let files = if begin == Request::BeginForks { (3..call::OWN_DESCRIPTORS).filter_map(opened).collect() } else { [].into() };
         let start = Start { folder: named(libc::AT_FDCWD), files };
-        keeper::ask(begin);
+        state.needs_keeper.set(state.needs_keeper.get() || begin == Request::BeginStarts);
+        renew(engine, begin);
         start
     });
     let ended = judge_files(engine, execute(), keeper::digest);
@@ -37,8 +41,24 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
         give_up(obstacle);
     }
     let has_ended = ended == Ended::Passed || matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit);
-    keeper::ask(if has_ended { Request::Ended } else { Request::Cut });
+    let (free, executions) = state.renewed.get();
+    let is_untouched = !state.needs_keeper.get() && !control::has_noted(Note::Forks) && free.is_some() && free == free_files();
+    if is_untouched && executions < MOST_UNRENEWED {
+        state.renewed.set((free, executions + 1));
+    } else {
+        renew(engine, if has_ended { Request::Ended } else { Request::Cut });
+    }
     ended
+}
+
+/// To change anything in an overlay takes a new file in its upper layer. Counting those is much quicker than asking the keeper.
+fn free_files() -> Option<u64> {
+    file::room().map(|room| room.f_ffree)
+}
+
+fn renew(engine: &Engine, request: Request) {
+    keeper::ask(request);
+    engine.syscalls.sandboxed.renewed.set((free_files(), 0));
 }
 
 /// How an execution has ended for a test whose files must be those of plain runs.
@@ -103,20 +123,17 @@ pub(super) fn aside<T>(engine: &Engine, create: impl FnOnce() -> T) -> T {
     let has_begun = engine.syscalls.sandboxed.start.get().is_some();
     has_begun.then(|| keeper::ask(Request::Aside));
     let created = create();
-    has_begun.then(|| keeper::ask(Request::Cut));
+    has_begun.then(|| renew(engine, Request::Cut));
     created
 }
 
+/// The remedy is part of the reason, since the line of a test has only that.
 fn give_up(obstacle: Obstacle) -> ! {
-    const WITHOUT: &str = "pass --no-sandbox, and let it work on copies of valuable files";
-    let (why, help) = match obstacle {
-        Obstacle::Full => ("the sandbox is full", format!("set {ENV_SIZE} to the mebibytes that the test writes, or {WITHOUT}")),
-        Obstacle::ReadOnly => (
-            "it writes to a folder that is read-only in the sandbox",
-            format!("name that folder in any environment variable, or {WITHOUT}"),
-        ),
-        Obstacle::Foreign => ("it changes a file of another owner or group, which the sandbox cannot do", WITHOUT.into()),
-        Obstacle::Apart => ("it links or exchanges files in a way that the sandbox cannot do", WITHOUT.into()),
+    let why = match obstacle {
+        Obstacle::Full => &format!("the sandbox is full; {ENV_SIZE} sets its size"),
+        Obstacle::ReadOnly => "it writes to a folder that is read-only in the sandbox; name that folder in any environment variable",
+        Obstacle::Foreign => "it changes a file of another owner or group, which needs --no-sandbox",
+        Obstacle::Apart => "it links or exchanges files in a way that needs --no-sandbox",
     };
-    control::unable(why, &help)
+    control::unable(why, "with --no-sandbox, let it work on copies of valuable files")
 }

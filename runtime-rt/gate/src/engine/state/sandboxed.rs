@@ -11,6 +11,22 @@ pub(crate) struct Sandboxed {
     pub(crate) start: OnceCell<Start>,
     /// What the current execution has met.
     pub(crate) obstacle: Cell<Option<Obstacle>>,
+    /// Whether some execution has needed the keeper for more than its files show. It is then asked after each.
+    pub(crate) needs_keeper: Cell<bool>,
+    /// How many more files fitted into the sandbox when it was last renewed, and the executions since.
+    pub(crate) renewed: Cell<(Option<u64>, u32)>,
+}
+
+impl Sandboxed {
+    /// Before a call. These make an IPC object, or can change the top folder of an overlay without adding a file to it.
+    pub(crate) fn see(&self, number: libc::c_long) {
+        const MAKE: [libc::c_long; 4] = [libc::SYS_msgget, libc::SYS_semget, libc::SYS_shmget, libc::SYS_mq_open];
+        const MODE: [libc::c_long; 4] = [libc::SYS_chmod, libc::SYS_fchmod, libc::SYS_fchmodat, libc::SYS_fchmodat2];
+        const OWNER: [libc::c_long; 4] = [libc::SYS_chown, libc::SYS_fchown, libc::SYS_lchown, libc::SYS_fchownat];
+        if [MAKE, MODE, OWNER].as_flattened().contains(&number) {
+            self.needs_keeper.set(true);
+        }
+    }
 }
 
 /// What the program has open when `main` begins. An execution opens it again, in its own overlays.

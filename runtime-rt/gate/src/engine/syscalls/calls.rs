@@ -81,6 +81,7 @@ impl Caller<'_> {
         unseen::before(self.engine, number, &arguments);
         undone::before(self.engine, number, &arguments);
         file_times::before(self.engine);
+        self.engine.syscalls.sandboxed.see(number);
         // SAFETY: the program's own call; where arguments differ from its own, they keep the kernel from waiting.
         let (result, is_broken) = broken_pipes::catch(self.engine, number, || unsafe { fault_actions::pass(number, arguments) });
         let result = result.or_else(|error| obstacles::meet(self.engine, number, &arguments, error));

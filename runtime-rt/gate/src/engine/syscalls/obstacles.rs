@@ -30,8 +30,7 @@ pub(super) fn meet(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]
 
 /// At the end of an execution that has failed. The write that fills the sandbox is only short, and a child's errors are not seen.
 pub(crate) fn look_for_room(engine: &Engine) {
-    // All overlays share their room.
-    if keeper::is_there() && [c"/dev/shm", c"/tmp", c"."].into_iter().any(file::is_in_full_overlay) {
+    if keeper::is_there() && file::room().is_some_and(|room| room.f_bfree == 0 || room.f_ffree == 0) {
         engine.syscalls.sandboxed.obstacle.set(Some(Obstacle::Full));
     }
 }

@@ -13,6 +13,7 @@ const FIXED: usize = 4_200_000;
 
 /// The ID that the program is told. Its threads have the following ones.
 pub(crate) fn read(engine: &Engine) -> usize {
+    engine.syscalls.sandboxed.needs_keeper.set(true);
     if engine.points.habits.has(Habit::FixedProcessId) { FIXED } else { process() }
 }
 

@@ -106,6 +106,7 @@ pub(crate) fn handle(engine: &Engine, number: libc::c_long, arguments: [usize; 6
         return Verdict::ByFiber;
     }
     irregular(engine, number, &arguments).unwrap_or_else(|| {
+        engine.syscalls.sandboxed.see(number);
         let result = pass(number, arguments);
         let told = usize::try_from(result).map_err(|_| Errno(i32::try_from(-result).unwrap_or(i32::MAX)));
         unseen::after(engine, number, &arguments, told);

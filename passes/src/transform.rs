@@ -16,8 +16,9 @@ use serde_bytes::ByteBuf;
 use crate::extract::{self, Body, Calls};
 use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
 use crate::instrument::{
-    Bare, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_suspensions, cover_ways_out, enter, inline_hooks,
-    instrument_nodes, look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals, unhook_locals, use_sized_hooks,
+    Bare, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions, cover_ways_out, enter,
+    inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals, unhook_locals,
+    use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -267,6 +268,9 @@ fn change<'m>(
         // Instrumentation may have replaced calls, and its own frames end on every way out.
         let spared = if hooks.is_none() { inject::calls_outside_regions(body, planned) } else { Vec::new() };
         let ways = WaysOut { leave: record, unwind: locks, locks: several };
+        if locks {
+            cover_jumps(body.function, frame, &builder, declared);
+        }
         cover_suspensions(body, ways, frame, &builder, declared);
         module.sparing(spared, || cover_ways_out(body.function, ways, frame, &builder, declared));
     }

@@ -55,6 +55,7 @@ mod rust;
 mod sandbox;
 mod seeds;
 mod settings;
+mod shipped;
 mod stored;
 mod suites;
 mod tasks;

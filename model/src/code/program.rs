@@ -103,7 +103,7 @@ pub struct Function {
     pub pointers: Pointers,
     /// Its loops that count, sorted.
     pub counted: Vec<Counted>,
-    /// Why no lock may be placed in it (callbr, naked, ifunc resolver, coroutine, setjmp), if so.
+    /// Why no lock may be placed in it (callbr, naked, ifunc resolver, vfork), if so.
     pub refused: Option<String>,
 }
 

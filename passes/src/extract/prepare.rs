@@ -6,6 +6,7 @@
 
 use std::collections::HashSet;
 
+use super::jumps::returns_twice_otherwise;
 use super::registers::{Statement, keeps_values};
 use crate::PassError;
 use crate::llvm::{Function, Module, Opcode, Value};
@@ -57,12 +58,8 @@ fn refusal<'m>(function: Function<'m>, resolvers: &HashSet<Value<'m>>) -> Option
     if resolvers.contains(&function.into()) {
         return harmed("it resolves an ifunc");
     }
-    if function.calls_returning_twice() {
-        return allows(if pushes_cleanup(function) {
-            "it uses `pthread_cleanup_push`, which is a setjmp in C that is compiled without -fexceptions"
-        } else {
-            "it calls a function that returns twice (setjmp)"
-        });
+    if returns_twice_otherwise(function) {
+        return allows("it calls a function that returns twice and is not setjmp");
     }
     let mut branches_indirectly = false;
     for instruction in function.instructions() {
@@ -79,25 +76,23 @@ fn refusal<'m>(function: Function<'m>, resolvers: &HashSet<Value<'m>>) -> Option
     if !function.name().starts_with("_R") && keeps_values(calls.filter_map(statement)) {
         return harmed("its assembly keeps values in registers without a word to the compiler");
     }
+    // Splitting would change the key that stored schedules have for a caller of `setjmp`.
+    if branches_indirectly && function.calls_returning_twice() {
+        return allows("it has both setjmp and a computed goto");
+    }
     if branches_indirectly && !function.split_indirect_edges() { allows("it has computed gotos with shared targets") } else { None }
-}
-
-/// Whether it has what the C library's macro becomes where C has no exceptions.
-fn pushes_cleanup(function: Function<'_>) -> bool {
-    let mut calls = function.instructions().filter(|instruction| instruction.opcode() == Opcode::LLVMCall);
-    calls.any(|call| call.called().name() == "__pthread_register_cancel")
 }
 
 fn statement(called: Value<'_>) -> Option<Statement> {
     Some(Statement { text: called.assembly()?, constraints: called.assembly_constraints()? })
 }
 
-/// Runs `sroa` on all functions but those that are left alone, and coroutines, whose keys in stored schedules would change.
+/// Runs `sroa` on all functions but those that are left alone, and coroutines and callers of `setjmp`, whose keys in stored schedules would change.
 /// LLVM passes over `optnone`, so these get it for the time.
 fn promote<'m>(module: Module<'m>, functions: &[Prepared<'m>]) -> Result<(), PassError> {
     let shielded: Vec<Function<'m>> = functions
         .iter()
-        .filter(|f| (f.refused.is_some() || f.function.is_coroutine()) && !f.function.has("optnone"))
+        .filter(|f| (f.refused.is_some() || f.function.is_coroutine() || f.function.calls_returning_twice()) && !f.function.has("optnone"))
         .map(|f| f.function)
         .collect();
     for function in &shielded {

@@ -8,7 +8,7 @@
 //! | release, `scope_close`, degrade | the frame's hold has that label |
 //! | `scope_lock`, `scope_pin`, `scope_take` | the lock is on |
 //! | glance | the lock is on, or the frame has a hold |
-//! | unwind | the frame has any hold |
+//! | unwind | the frame has any hold; always in a caller of `setjmp`, since a jump may bring back older values of the locals |
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -61,7 +61,8 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, plann
     let mut hooks: Vec<_> = calls.into_iter().filter_map(|call| Some((call, *hook_of(call)?))).collect();
     // A glance finds its other half in its own block, so it comes before that is split.
     hooks.sort_by_key(|&(_, hook)| hook != abi::LOCK_GLANCE);
-    for (call, hook) in hooks {
+    let may_jump_back = function.calls_returning_twice();
+    for (call, hook) in hooks.into_iter().filter(|&(_, hook)| !may_jump_back || hook != abi::LOCK_UNWIND) {
         builder.before(call);
         call.set_inline_cost(module, INLINE_COST);
         if hook == abi::LOCK_UNWIND {

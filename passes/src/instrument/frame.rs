@@ -5,7 +5,8 @@ use model::ids::FunctionKey;
 
 use super::hooks::Declared;
 use crate::PassError;
-use crate::llvm::{Block, Builder, Function, Opcode, Value};
+use crate::extract::jump_targets;
+use crate::llvm::{Block, Builder, Function, Odds, Opcode, Value};
 
 /// Adds the frame alloca at the start of a function.
 pub(crate) fn add_frame<'m>(function: Function<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Result<Value<'m>, PassError> {
@@ -47,6 +48,17 @@ pub(crate) struct WaysOut {
     pub(crate) unwind: bool,
     /// Say that it takes several locks no longer (`GATE_LOCKS_END`), by return or by exception.
     pub(crate) locks: bool,
+}
+
+/// Ends the activation's holds where a jump returns to it. The plan knows only the first return, so it would not release them.
+pub(crate) fn cover_jumps<'m>(function: Function<'m>, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+    for (call, next) in jump_targets(function).filter_map(|call| Some((call, call.next()?))).collect::<Vec<_>>() {
+        builder.before(next);
+        let has_jumped = builder.is_not_null(call.into());
+        if let Some(unwind) = builder.call(declared.hook(&abi::LOCK_UNWIND), &[frame]).as_instruction() {
+            unwind.only_if(unwind, has_jumped, Odds::Rarely);
+        }
+    }
 }
 
 /// Covers the ways out. Comes last: it turns calls into invokes.

@@ -24,7 +24,7 @@ mod suspensions;
 
 pub(crate) use access::{Bare, behind, instrument_nodes};
 pub(crate) use escape::private_addresses;
-pub(crate) use frame::{WaysOut, add_frame, begin_locks, cover_ways_out, enter};
+pub(crate) use frame::{WaysOut, add_frame, begin_locks, cover_jumps, cover_ways_out, enter};
 pub(crate) use hooks::{Declared, bind_hooks_early};
 pub(crate) use inline::inline_hooks;
 pub(crate) use locals::unhook_locals;

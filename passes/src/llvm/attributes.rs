@@ -92,6 +92,12 @@ impl<'m> Instruction<'m> {
         (!attribute.is_null()).then(|| Type::new(llvm!(core::LLVMGetTypeAttributeValue(attribute))))
     }
 
+    /// Whether a call may return twice, as it or its callee says.
+    pub(crate) fn returns_twice(self) -> bool {
+        !llvm!(core::LLVMGetCallSiteEnumAttribute(self.raw, LLVMAttributeFunctionIndex, kind("returns_twice"))).is_null()
+            || self.called().as_function().is_some_and(|callee| callee.has("returns_twice"))
+    }
+
     /// Has the inliner count this much for a call, whatever it calls. An ordinary instruction counts 5.
     pub(crate) fn set_inline_cost(self, module: Module<'_>, cost: i32) {
         let value = cost.to_string();

@@ -8,7 +8,7 @@ use passes::{PassError, Transform, Transformed, extract::extract, inject::lock_t
 use crate::passes::support::{bitcode_of, run};
 
 const PROGRAM: &str = "int x; int f(int n) { if (n) x = 1; return x; }\n\
-    #include <setjmp.h>\njmp_buf b; int odd(void) { return setjmp(b) ? x : 0; }";
+    #include <unistd.h>\nint odd(void) { return vfork() ? x : 0; }";
 
 fn planned(function: FunctionKey, at: At, id: LockId) -> Plan {
     let operations = vec![Operation { function, at, action: Action::Acquire(Mode::X, Label(0)), source: String::new() }];

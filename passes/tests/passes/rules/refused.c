@@ -2,23 +2,15 @@
 // RUN: record CHECK
 // RUN: gate GATE
 // RUN: extract EXTRACT
-#include <pthread.h>
-#include <setjmp.h>
-jmp_buf jump;
+#include <unistd.h>
 int x;
 
 int returns_twice(void) {
   int local = 1;
-  if (setjmp(jump))
+  if (vfork())
     return x + local;
   x = local;
   return 0;
-}
-static void clean(void *unused) {}
-void cleans_up(void) {
-  pthread_cleanup_push(clean, 0);
-  x = 1;
-  pthread_cleanup_pop(1);
 }
 int assembly_goto(void) {
   __asm__ goto("" : : : : out);
@@ -40,8 +32,6 @@ static void *resolve(void) { return x ? (void *)implementation : 0; }
 int resolved(void) __attribute__((ifunc("resolve")));
 // GATE-LABEL: define {{.*}} @returns_twice(
 // GATE:       call void @__atomfix_gate_access(ptr @x,
-// GATE-LABEL: define {{.*}} @cleans_up(
-// GATE:       call void @__atomfix_gate_access(ptr @x,
 // GATE-LABEL: define {{.*}} @assembly_goto(
 // GATE:       call void @__atomfix_gate_access(ptr @x,
 // GATE-LABEL: define {{.*}} @naked(
@@ -57,8 +47,6 @@ int resolved(void) __attribute__((ifunc("resolve")));
 // CHECK-LABEL: define {{.*}} @returns_twice(
 // CHECK:       alloca i32
 // CHECK-NOT:   @__atomfix
-// CHECK-LABEL: define {{.*}} @cleans_up(
-// CHECK-NOT:   @__atomfix
 // CHECK-LABEL: define {{.*}} @assembly_goto(
 // CHECK-NOT:   @__atomfix
 // CHECK-LABEL: define {{.*}} @naked(
@@ -71,11 +59,10 @@ int resolved(void) __attribute__((ifunc("resolve")));
 // CHECK-NOT:   @__atomfix
 // CHECK:       ret ptr
 
-// EXTRACT:     function returns_twice {{f[0-9a-f]+}} refused: it calls a function that returns twice (setjmp)
-// EXTRACT:     function cleans_up {{f[0-9a-f]+}} refused: it uses `pthread_cleanup_push`, which is a setjmp in C that is compiled without -fexceptions
+// EXTRACT:     function returns_twice {{f[0-9a-f]+}} refused: it calls a function that returns twice and is not setjmp
 // EXTRACT:     function assembly_goto {{f[0-9a-f]+}} refused: it has an asm goto
 // EXTRACT:     function naked {{f[0-9a-f]+}} refused: it is naked
 // EXTRACT:     function silent_registers {{f[0-9a-f]+}} refused: its assembly keeps values in registers without a word to the compiler
 // EXTRACT:     function tail {{f[0-9a-f]+}} refused: it has a call that must be a tail call
 // EXTRACT:     function resolve@refused.c {{f[0-9a-f]+}} refused: it resolves an ifunc
-// EXTRACT:     uncovered returns_twice: it calls a function that returns twice (setjmp)
+// EXTRACT:     uncovered returns_twice: it calls a function that returns twice and is not setjmp

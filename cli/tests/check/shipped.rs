@@ -1,0 +1,24 @@
+//! The file that `harden` writes with default flags is right and alive when it runs by itself. The programs are in `shipped/`.
+
+use crate::check::sandbox::Sandbox;
+
+const HARDEN: &str = "atomfix profile ./app --seed 1; atomfix harden ./app -o hard";
+
+fn built(name: &str, source: &str, flags: &[&str]) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.compile(name, source, &[&["-O2"], flags].concat());
+    sandbox
+}
+
+#[test]
+fn a_caller_of_setjmp_is_repaired_and_a_jump_ends_its_hold() {
+    for flags in [&[][..], &["-DCLEANUP"]] {
+        let sandbox = built("app.c", include_str!("shipped/jumping_worker.c"), flags);
+        assert!(!sandbox.shell(HARDEN).has(0, &["1 repair, always on"]).out.contains("not covered"));
+        sandbox.shell("atomfix check ./hard").has(0, &["1 failure gone"]);
+        sandbox.shell("./hard 100000").has(0, &[]);
+        // A hold that outlived the jump would be given up at the join.
+        let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 ./hard 1 jump").has(0, &["atomfix"]);
+        assert!(!said.err.contains("join"), "{}", said.err);
+    }
+}

@@ -1,0 +1,25 @@
+//! The calls of `setjmp` and its siblings, which return again after a jump. `pthread_cleanup_push` makes one in C without exceptions.
+//!
+//! Other functions that return twice, such as `vfork` and `getcontext`, do not tell the later return from the first, or share the frame.
+
+use crate::llvm::{Function, Instruction, Opcode, Value};
+
+/// The symbols of the C library that return 0 at first, and another value after each jump.
+const SETJMP: [&str; 4] = ["setjmp", "_setjmp", "sigsetjmp", "__sigsetjmp"];
+
+/// The calls of a function to which a jump may return.
+pub(crate) fn jump_targets(function: Function<'_>) -> impl Iterator<Item = Instruction<'_>> {
+    function.instructions().filter(|&call| is_setjmp(call))
+}
+
+/// Whether a function has a call that returns twice and is none of these.
+pub(super) fn returns_twice_otherwise(function: Function<'_>) -> bool {
+    function.instructions().any(|call| call.is_call() && call.returns_twice() && !is_setjmp(call))
+}
+
+fn is_setjmp(call: Instruction<'_>) -> bool {
+    call.opcode() == Opcode::LLVMCall
+        && call.returns_twice()
+        && SETJMP.contains(&call.called().name().as_str())
+        && Value::from(call).ty().integer_bits().is_some()
+}

@@ -22,3 +22,9 @@ fn a_caller_of_setjmp_is_repaired_and_a_jump_ends_its_hold() {
         assert!(!said.err.contains("join"), "{}", said.err);
     }
 }
+
+#[test]
+fn a_count_under_a_read_lock_and_one_of_several_stripes_races() {
+    let sandbox = built("app.c", include_str!("shipped/striped_table.c"), &[]);
+    sandbox.shell(&format!("{HARDEN}; ./hard 300000")).has(0, &["protects table.count, by an atomic instruction"]);
+}

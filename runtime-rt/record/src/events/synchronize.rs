@@ -10,6 +10,7 @@ use model::recording::Drop;
 
 use crate::events::recorder::Recorder;
 use crate::events::thread::Thread;
+use crate::memory::held::readers_of;
 use crate::memory::shadow::Address;
 use crate::output::mapping::Lock;
 use crate::output::table::{LockIndex, SetIndex, mix};
@@ -48,6 +49,9 @@ impl Recorder {
             return self.drop_count(thread, Drop::TableFull);
         };
         self.order.acquire(lock, &mut thread.clock, self.thread_count());
+        if holding == Holding::Exclusive {
+            self.order.acquire(readers_of(lock), &mut thread.clock, self.thread_count());
+        }
         if !thread.holds.acquire(lock, holding, name, now) {
             self.drop_count(thread, Drop::TooManyHolds);
         }
@@ -56,7 +60,7 @@ impl Recorder {
 
     /// A lock is given up.
     pub(crate) fn give_up(&self, thread: &mut Thread, lock: Address) {
-        self.release(thread, lock);
+        self.release(thread, thread.holds.side_of(lock));
         thread.holds.release(lock);
         thread.holds_changed = true;
     }

@@ -35,6 +35,14 @@ impl HeldSet {
     }
 }
 
+/// Marks the side of a lock's readers. No address of a process has this bit.
+const READERS: usize = 1 << (usize::BITS - 1);
+
+/// What stands for a lock that is held for reading. Readers neither exclude nor order each other.
+pub(crate) const fn readers_of(lock: Address) -> Address {
+    Address(lock.0 | READERS)
+}
+
 /// Instances in one set.
 const ROOM: usize = 7;
 /// Sets that are told apart.
@@ -88,14 +96,14 @@ impl HeldSets {
         self.0.intern(hash, is, fill).map_or(HeldSet::ANY, |number| HeldSet::new(number + 1))
     }
 
-    /// Whether one instance may be in both.
+    /// Whether one instance may be in both, and not for reading in both.
     pub(crate) fn meet(&self, a: HeldSet, b: HeldSet) -> bool {
         if a == HeldSet::NONE || b == HeldSet::NONE {
             return false;
         }
         let entry = |set: HeldSet| set.0.checked_sub(1).and_then(|number| self.0.get(number)).filter(|_| set != HeldSet::ANY);
         match (entry(a), entry(b)) {
-            (Some(a), Some(b)) => a.locks().any(|lock| b.has(lock)),
+            (Some(a), Some(b)) => a.locks().any(|one| b.locks().any(|other| (one ^ other) & !READERS == 0 && one & other & READERS == 0)),
             _ => true,
         }
     }
@@ -191,6 +199,13 @@ mod tests {
         assert_eq!(history.at(Serial::new(3)).number(), 7);
         history.restart();
         assert_eq!(history.at(Serial::new(4)), HeldSet::ANY);
+    }
+
+    #[test]
+    fn a_reader_meets_a_writer_and_no_other_reader() {
+        let sets = HeldSets::new().expect("memory");
+        let [reader, writer] = [readers_of(Address(8)), Address(8)].map(|side| sets.set([side].into_iter()));
+        assert!(sets.meet(reader, writer) && sets.meet(writer, reader) && !sets.meet(reader, reader));
     }
 
     #[test]

@@ -7,6 +7,7 @@
 use model::recording::SET_LOCKS;
 
 use crate::memory::frame::Serial;
+use crate::memory::held::readers_of;
 use crate::memory::shadow::Address;
 use crate::output::table::LockIndex;
 
@@ -33,6 +34,12 @@ struct Hold {
     since: Serial,
     holding: Holding,
     depth: u32,
+}
+
+impl Hold {
+    fn side(&self) -> Address {
+        if self.holding == Holding::Shared { readers_of(self.lock) } else { self.lock }
+    }
 }
 
 /// Locks that one thread may hold at once and have recorded.
@@ -84,9 +91,14 @@ impl Holds {
         self.count
     }
 
-    /// Every lock.
+    /// Every lock; for one that is held for reading, the side of its readers.
     pub(crate) fn locks(&self) -> impl Iterator<Item = Address> + Clone {
-        self.holds[..self.count].iter().map(|hold| hold.lock)
+        self.holds[..self.count].iter().map(Hold::side)
+    }
+
+    /// The side on which a lock is held: the lock itself, unless it is held for reading.
+    pub(crate) fn side_of(&self, lock: Address) -> Address {
+        self.holds[..self.count].iter().rfind(|hold| hold.lock == lock).map_or(lock, Hold::side)
     }
 
     /// Takes a lock (once more). `false` when there is no room to remember it.

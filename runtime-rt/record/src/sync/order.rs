@@ -2,7 +2,7 @@
 //! come between at all, or memory was merely handed over (created here, used there, freed here again).
 //!
 //! Vector clocks over the serials of `frame`: a release draws a serial, so what came before it has a smaller one. Edges:
-//! create, join, unlock to lock, signal, semaphores and barriers to the end of the wait. Accesses under a lock are taken as
+//! create, join, unlock to lock unless both are a reader's, signal, semaphores and barriers to the end of the wait. Accesses under a lock are taken as
 //! concurrent by the caller all the same, since locks order them only by chance.
 //!
 //! Not ordered, hence taken as concurrent: threads beyond the first `THREADS`, atomics unless operations are recorded, and objects for which the table has no
@@ -88,19 +88,29 @@ impl Order {
         }
     }
 
-    /// The thread learns what was published.
+    /// The thread learns what was published, if anything was.
     pub(crate) fn acquire(&self, object: Address, clock: &mut Clock, threads: usize) {
-        let Some(object) = self.object(object) else { return };
+        let Some(object) = self.known(object) else { return };
         let _taken = object.lock.take();
         for (own, known) in clock.0.iter_mut().zip(&object.clock).take(threads) {
             *own = known.load(Ordering::Relaxed).max(*own);
         }
     }
 
-    fn object(&self, address: Address) -> Option<&'static Object> {
+    fn probe(&self, address: Address) -> impl Iterator<Item = &'static Object> {
         let first = (address.0 >> 3).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (usize::BITS - OBJECTS.ilog2());
-        for n in 0..PROBES {
-            let object = &self.objects[(first + n) % OBJECTS];
+        let objects = self.objects;
+        (0..PROBES).map(move |n| &objects[(first + n) % OBJECTS])
+    }
+
+    fn known(&self, address: Address) -> Option<&'static Object> {
+        let mut taken = self.probe(address).take_while(|object| object.address.load(Ordering::Relaxed) != 0);
+        taken.find(|object| object.address.load(Ordering::Relaxed) == address.0)
+    }
+
+    /// The same, made if it is new.
+    fn object(&self, address: Address) -> Option<&'static Object> {
+        for object in self.probe(address) {
             let known = object.address.load(Ordering::Relaxed);
             let found = if known == 0 {
                 object.address.compare_exchange(0, address.0, Ordering::Relaxed, Ordering::Relaxed).unwrap_or_else(|other| other)

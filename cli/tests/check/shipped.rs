@@ -28,3 +28,27 @@ fn a_count_under_a_read_lock_and_one_of_several_stripes_races() {
     let sandbox = built("app.c", include_str!("shipped/striped_table.c"), &[]);
     sandbox.shell(&format!("{HARDEN}; ./hard 300000")).has(0, &["protects table.count, by an atomic instruction"]);
 }
+
+const POOL: &str = include_str!("shipped/pool.c");
+const TAKES: &str = "by taking the program's mutex";
+/// Races alone decide.
+const HARDEN_BY_RACES: &str = "atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard";
+
+#[test]
+fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {
+    for (flag, address) in [
+        ("-DEARLY", "offset = 0\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 24\n"),
+        ("-DLATE", "offset = 0\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 24\n"),
+        ("-DWRAPPED", "offset = 8\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 72\n"),
+        ("-DARRAY", "array = \"pools@app.c\"\noffset = 32\n"),
+    ] {
+        let sandbox = built("app.c", POOL, &[flag]);
+        sandbox.shell(&format!("{HARDEN_BY_RACES}; cat app.atomfix/plan.toml")).has(0, &[TAKES, address]);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 100000").has(0, &[]);
+    }
+}
+
+#[test]
+fn a_function_that_never_uses_the_pointer_does_not_follow_it() {
+    assert!(!built("app.c", POOL, &["-DNEVER"]).shell(HARDEN_BY_RACES).has(0, &["precaution"]).out.contains(TAKES));
+}

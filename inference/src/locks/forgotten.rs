@@ -1,6 +1,7 @@
 //! A mutex that most accesses of a variable hold and some forget. Those take it, and the others pay nothing.
 //!
-//! A mutex is known by its global or field, so the accesses that hold one are taken to hold that of the accessed object.
+//! A mutex is known by its global or field, so the accesses that hold one are taken to hold that of the accessed object,
+//! unless two of them raced: the stripes of a table are not one lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +9,7 @@ use model::address::Address;
 use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::operation::Effect;
+use model::pair::Meeting;
 use model::repair::Key;
 
 use super::group::Group;
@@ -47,7 +49,9 @@ impl<'a> Forgotten<'a> {
             mutexes.at(point).for_each(|mutex| _ = holders.entry(mutex).or_default().insert(point.0));
         }
         let mut ranked = Vec::from_iter(holders);
-        ranked.sort_by_key(|(mutex, functions)| (std::cmp::Reverse(functions.len()), matches!(mutex, Address::Global { .. })));
+        ranked.sort_by_key(|(mutex, functions)| {
+            (std::cmp::Reverse(functions.len()), matches!(mutex, Address::Behind { .. }), matches!(mutex, Address::Global { .. }))
+        });
         ranked.into_iter().map(|(address, _)| Self { nesting, candidates, group, mutexes, address: address.clone() }).collect()
     }
 
@@ -66,6 +70,9 @@ impl<'a> Forgotten<'a> {
     /// The lock with this mutex, unless some access can neither hold nor take it, or most would have to take it.
     pub(super) fn lock(&self, locates: Locates<'_>) -> Option<Group> {
         let (context, old) = (self.nesting.context, self.group);
+        if self.has_racing_holders() {
+            return None;
+        }
         let (inside, mut takers) = (self.nesting.held_on_arrival(old), BTreeSet::new());
         for point in old.accesses() {
             if self.is_guarded(point) && (self.ran_locked(point) || !locates(point)) {
@@ -104,6 +111,14 @@ impl<'a> Forgotten<'a> {
         let forgetful: BTreeSet<FunctionId> =
             takers.iter().filter(|&&point| context.execution.at(point).ran).map(|point| point.0).collect();
         (!takers.is_empty() && forgetful.len() <= holders.len()).then_some(new)
+    }
+
+    /// Whether two accesses raced although each held a mutex of this name. Then that is not the mutex of their data.
+    fn has_racing_holders(&self) -> bool {
+        let own: BTreeSet<Point> = self.group.accesses().collect();
+        let is_holder =
+            |site: &Site| own.contains(&site.point) && self.is_guarded(site.point) && self.nesting.context.totals.is_locked(site);
+        self.nesting.context.totals.conflicts.iter().any(|((a, b), meeting)| *meeting == Meeting::Unordered && is_holder(a) && is_holder(b))
     }
 
     /// Has each call of a function hold or take the mutex, or else the calls that lead to it.

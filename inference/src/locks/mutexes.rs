@@ -2,6 +2,9 @@
 //!
 //! A guard or a wrapper is given a pointer, so its lock often has no name of its own. Pointer analysis may even name it after an unrelated
 //! global that is locked through the same code. The arguments of the call that took it stand in; the passes tell which of them is a mutex.
+//!
+//! One that is reached through a pointer is also known by the global or field that holds the pointer. No type tells the passes what lies
+//! there, so such a name counts only if the runs locked a mutex by it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,9 +12,10 @@ use model::address::Address;
 use model::ids::{FunctionId, PointerId, SiteKey};
 use model::pair::Mode;
 use model::pointer::{Flow, Pointers};
-use model::program::Place;
+use model::program::{Callee, Place};
 
 use super::nesting::Nesting;
+use crate::context::Context;
 use crate::observed::code::Point;
 
 /// The mutexes that the user's functions hold.
@@ -20,6 +24,9 @@ pub(super) struct Mutexes(BTreeMap<Point, BTreeSet<Address>>);
 impl Mutexes {
     pub(super) fn of(nesting: &Nesting<'_>) -> Self {
         let (code, mut held) = (&nesting.context.code, BTreeMap::new());
+        let locks_mutex = |name: &str| ["pthread_mutex_lock", "mtx_lock"].contains(&name);
+        let locking = nesting.context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if locks_mutex(name)));
+        let pointed: BTreeSet<Address> = locking.into_iter().filter_map(|point| behind_pointer(nesting.context, point)).collect();
         for function in code.functions() {
             let mut taken: BTreeMap<_, Vec<Address>> = BTreeMap::new();
             for (&node, holds) in &nesting.locks.arriving[function.index()] {
@@ -30,7 +37,8 @@ impl Mutexes {
                         let is_field = |address: &Address| matches!(address, Address::Field { .. });
                         let mut found = if known.as_ref().is_some_and(is_field) { Vec::new() } else { given(nesting, function, call) };
                         found.retain(|address| known.is_none() || is_field(address));
-                        found.into_iter().chain(known).collect()
+                        let behind = behind_pointer(nesting.context, (function, since)).filter(|address| pointed.contains(address));
+                        found.into_iter().chain(known).chain(element(nesting.locks.name(lock))).chain(behind).collect()
                     };
                     all.extend(taken.entry((lock, since)).or_insert_with(named).iter().cloned());
                 }
@@ -44,6 +52,31 @@ impl Mutexes {
     pub(super) fn at(&self, point: Point) -> impl Iterator<Item = &Address> {
         self.0.get(&point).into_iter().flatten()
     }
+}
+
+fn element(lock: &Place) -> Option<Address> {
+    let Place::GlobalElement { name, offset } = lock else { return None };
+    Some(Address::Element { array: name.clone(), offset: *offset })
+}
+
+/// The lock of a call, if it lies behind a pointer that was loaded from a global or a field.
+fn behind_pointer(context: &Context<'_>, point: Point) -> Option<Address> {
+    let (pointers, site) = (&context.code.program.function(point.0).pointers, context.code.node(point).site?);
+    context.code.call(point)?.sync.as_ref()?;
+    let lock = if context.code.calls.is_defined(context.code.callee(point)?) {
+        // `pointers::wrapper` has noted which lock a wrapper takes.
+        pointers.behind.iter().find(|(place, _)| *place == Place::Pointer { site }).map(|&(_, pointer)| pointer)?
+    } else {
+        let first = |flow: &Flow| match flow {
+            Flow::Call { site: own, arguments, .. } if *own == Some(site) => arguments.first().copied().flatten(),
+            _ => None,
+        };
+        pointers.flows.iter().find_map(first)?
+    };
+    let (base, offset) = within(pointers, lock).unwrap_or((lock, 0));
+    let from =
+        pointers.flows.iter().find_map(|flow| if let Flow::Load { to, from } = *flow { (to == base).then_some(from) } else { None })?;
+    Some(Address::Behind { offset, pointer: Box::new(name(pointers, from)?) })
 }
 
 /// The globals and fields that a call is given.

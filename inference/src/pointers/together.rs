@@ -134,7 +134,7 @@ pub(crate) fn give_together(program: &mut Program, fillings: &Fillings) {
                     for &lock in locks {
                         let place = match behind(&origins, origins.through(lock, fillings), 0, &arrays) {
                             Behind::Named(place) => place,
-                            Behind::Value(value) => {
+                            Behind::Value(value, _) => {
                                 let place = Place::Pointer { site: call.site };
                                 pointed.push((place.clone(), value));
                                 place
@@ -184,7 +184,7 @@ fn calls(function: &Function) -> Option<Vec<Several>> {
 fn unlocked(function: &Function, origins: &Origins<'_>, lock: &Behind) -> Option<Place> {
     let is_it = |place: &Place| match lock {
         Behind::Named(name) => place == name,
-        Behind::Value(value) => {
+        Behind::Value(value, _) => {
             let mut behind = function.pointers.behind.iter().filter(|(of, _)| of == place);
             let origin = origins.of_pointer(*value);
             origin.is_some() && behind.any(|(_, pointer)| origins.of_pointer(*pointer) == origin)

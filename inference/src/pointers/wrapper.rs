@@ -208,8 +208,8 @@ fn lock_operation(call: &Call) -> Option<(SyncOp, &Place)> {
 pub(crate) enum Behind {
     /// This one.
     Named(Place),
-    /// What this value points to.
-    Value(PointerId),
+    /// It lies so far behind what this value points to.
+    Value(PointerId, i64),
     /// What a field behind this value points to.
     Field(PointerId, i64),
     /// Nobody knows.
@@ -240,7 +240,13 @@ fn give_to_calls(function: &mut Function, wrappers: &Wrappers, fillings: &Fillin
     }
     for (n, op, site, behind) in given {
         let pointer = match behind {
-            Behind::Value(value) => Some(value),
+            Behind::Value(value, 0) => Some(value),
+            Behind::Value(from, bytes) => {
+                let to = PointerId(function.pointers.count);
+                function.pointers.count += 1;
+                function.pointers.flows.push(Flow::Step { to, from, bytes });
+                Some(to)
+            }
             Behind::Field(object, bytes) => {
                 let [at, value] = [0, 1].map(|more| PointerId(function.pointers.count + more));
                 function.pointers.count += 2;
@@ -273,8 +279,8 @@ pub(crate) fn behind(origins: &Origins<'_>, (value, far): (Value<'_>, i64), offs
     let (name, more, otherwise) = match value {
         Value::Symbol(name) => (name, 0, Behind::Unknown),
         Value::Pointer(pointer) => match origins.of_pointer(pointer) {
-            Some((Root::Symbol(name), more)) => (name, more, Behind::Value(pointer)),
-            _ => return Behind::Value(pointer),
+            Some((Root::Symbol(name), more)) => (name, more, Behind::Value(pointer, far.wrapping_add(offset))),
+            _ => return Behind::Value(pointer, far.wrapping_add(offset)),
         },
     };
     let offset = far.checked_add(more).and_then(|far| u64::try_from(far.checked_add(offset)?).ok());

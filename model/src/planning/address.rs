@@ -1,5 +1,6 @@
 //! The address that a keyed lock takes at each of its accesses, where that is not the accessed address itself.
 
+use alloc::boxed::Box;
 use alloc::string::String;
 use core::fmt;
 
@@ -9,7 +10,7 @@ use crate::code::program::Place;
 
 /// With `by = "mutex"`, a mutex of the program. With `by = "object"`, the start of the record whose fields are accessed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(untagged, deny_unknown_fields, expecting = "a table with `global` or `record`, and `offset`")]
+#[serde(untagged, deny_unknown_fields, expecting = "a table with `global`, `record`, `array` or `pointer`, and `offset`")]
 #[non_exhaustive]
 pub enum Address {
     /// In a global variable.
@@ -25,6 +26,20 @@ pub enum Address {
         record: String,
         /// In bytes.
         offset: u64,
+    },
+    /// In the element of a global array through which the access goes.
+    Element {
+        /// The global, named as above.
+        array: String,
+        /// In bytes from the start of the global, with every computed index taken as 0.
+        offset: u64,
+    },
+    /// In what a pointer points to.
+    Behind {
+        /// In bytes.
+        offset: u64,
+        /// The global or field that holds the pointer.
+        pointer: Box<Self>,
     },
 }
 
@@ -45,6 +60,8 @@ impl fmt::Display for Address {
         match self {
             Self::Global { global, offset } => write!(f, "offset {offset} of {global}"),
             Self::Field { record, offset } => write!(f, "offset {offset} of a {record}"),
+            Self::Element { array, offset } => write!(f, "offset {offset} of an element of {array}"),
+            Self::Behind { offset, pointer } => write!(f, "offset {offset} behind the pointer at {pointer}"),
         }
     }
 }

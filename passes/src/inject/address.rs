@@ -1,18 +1,38 @@
 //! Finds, at a listed access, the address that its lock names (`model::address`).
 //!
 //! The runtime reads a mutex, so a plan is not trusted: the code must show that the object is alive, and its type that a mutex lies there.
+//! For a mutex behind a pointer, see `pointed`.
 
 use std::collections::HashSet;
 
 use model::address::Address;
 use model::ids::NodeId;
+use model::program::Place;
 use model::repair::Key;
 
+use super::pointed::{holder, spot};
 use crate::extract::{Act, Body, LONGEST_CHAIN, Places, record_name, resolve};
-use crate::llvm::{Function, Instruction, Module, Opcode, Type, Value};
+use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Type, Value};
 
-/// A pointer, and how many bytes behind it the address lies.
-pub(super) type Found<'m> = (Value<'m>, u32);
+/// How to compute an address.
+#[derive(Clone, Copy)]
+pub(super) struct Found<'m> {
+    base: Value<'m>,
+    /// How many bytes behind the base it lies, or the pointer that leads to it.
+    offset: u32,
+    /// How many bytes behind what that pointer points to, if there is one.
+    behind: Option<u32>,
+}
+
+impl<'m> Found<'m> {
+    /// Computes it. Behind a null pointer it is null, which the runtime does not take.
+    pub(super) fn build(self, module: Module<'m>, builder: &Builder<'m>) -> Value<'m> {
+        let place = builder.behind(self.base, self.offset);
+        let Some(offset) = self.behind else { return place };
+        let pointer = builder.load(module.pointer(), place).into();
+        builder.select(builder.is_not_null(pointer), builder.behind(pointer, offset), pointer)
+    }
+}
 
 /// The address at one node, or why it cannot be had there.
 pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Key, address: &Address) -> Result<Found<'m>, String> {
@@ -22,6 +42,7 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
         _ => return Err(format!("{node} is neither a memory access nor a call")),
     };
     let fits = |ty: Type<'m>, offset: u64| by != Key::Mutex || has_mutex(module, ty, offset);
+    let around = || pointers.iter().flat_map(|&pointer| objects(pointer, at));
     let found = match address {
         Address::Global { global, offset } => {
             let places = Places::new(module, module.source_name());
@@ -37,13 +58,37 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
                 let mut found = parameters_used_later(body.function, at).filter_map(within);
                 found.next().filter(|first| by == Key::Mutex && found.all(|other| other == *first))
             };
-            pointers.into_iter().flat_map(|pointer| objects(pointer, at)).find_map(within).or_else(only_parameter)
+            around().find_map(within).or_else(only_parameter)
         }
+        Address::Element { array, offset } => {
+            let places = Places::new(module, module.source_name());
+            around().find_map(|(object, ty)| match places.named(object)? {
+                Place::GlobalElement { name, offset: start } if name == *array => {
+                    offset.checked_sub(start).filter(|&offset| has_mutex(module, ty, offset)).map(|offset| (object, offset))
+                }
+                _ => None,
+            })
+        }
+        Address::Behind { pointer, offset } if by == Key::Mutex => holder(module, at, pointer, *offset).and_then(|(base, offset)| {
+            // The pointer must be that of the accessed object, and be at hand before the access.
+            let is_of_holder = |&(_, ty): &(Value<'m>, Type<'m>)| {
+                matches!(&**pointer, Address::Field { record, .. } if !parts_named(module, ty, record).is_empty())
+            };
+            let is_earlier = |made| std::iter::successors(at.previous(), |one| one.previous()).any(|one| one == made);
+            let is_own = match around().find(is_of_holder) {
+                Some((object, _)) => spot(module, object).0 == base,
+                None => base.as_instruction().is_none_or(is_earlier),
+            };
+            Some((base, u64::try_from(offset).ok()?)).filter(|_| is_own)
+        }),
         _ => None,
     };
     let what = if by == Key::Mutex { "mutex" } else { "object" };
+    let behind = if let Address::Behind { offset, .. } = address { Some(*offset) } else { None };
     found
-        .and_then(|(base, offset)| Some((base, u32::try_from(offset).ok()?)))
+        .and_then(|(base, offset)| {
+            Some(Found { base, offset: offset.try_into().ok()?, behind: behind.map(u32::try_from).transpose().ok()? })
+        })
         .ok_or_else(|| format!("{node} reaches no {what} at {address}"))
 }
 

@@ -18,7 +18,7 @@ use model::plan::{Action, At};
 use model::repair::{Key, Repair};
 
 use super::accesses::{Access, guard};
-use super::address::find;
+use super::address::{Found, find};
 use super::glance::{Operation, glance_at, single_reads};
 use super::place::{Rank, anchor, rank};
 use super::table::address_of;
@@ -147,9 +147,9 @@ pub(crate) fn anchored<'m>(module: Module<'m>, body: &Body<'m>, planned: &Planne
     let operations = planned.operations.iter().map(|&(at, lock, action)| Operation { at, before: anchors[&at], lock, action });
     let orders = planned.orders.iter().map(|&(role, order, at)| (anchors[&at], order, role)).collect();
     let builder = Builder::new(module, body.function);
-    let computed = |(access, before, (base, offset))| {
+    let computed = |(access, before, found): (Access, Instruction<'m>, Found<'m>)| {
         builder.before(before);
-        (access, builder.behind(base, offset))
+        (access, found.build(module, &builder))
     };
     Ok(Anchored { operations: operations.collect(), orders, addresses: found.into_iter().map(computed).collect() })
 }

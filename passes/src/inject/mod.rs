@@ -10,6 +10,7 @@ mod atomics;
 mod glance;
 mod memory_orders;
 mod place;
+mod pointed;
 mod reach;
 mod sequence;
 mod switches;

@@ -89,7 +89,7 @@ fn past_reservations(engine: &Engine, mutex: *mut Mutex, attempt: Ask) -> c_int 
 
 /// In a fiber: reserves a mutex for an injected lock, unless it is destroyed or its memory holds no mutex yet.
 pub(super) fn take(engine: &Engine, planned: u64, mutex: *mut Mutex) {
-    if peek(mutex, KIND_AT).cast_unsigned() & !model::abi::MUTEX_KINDS != 0 {
+    if mutex.is_null() || peek(mutex, KIND_AT).cast_unsigned() & !model::abi::MUTEX_KINDS != 0 {
         return;
     }
     stamps::verify_object(engine, storage(mutex));

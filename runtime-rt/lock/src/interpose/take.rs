@@ -24,10 +24,10 @@ use crate::{events, inspect, options, process, sys};
 /// `model::abi::SCOPE_TAKE`.
 ///
 /// # Safety
-/// `lock` is an entry of the table of locks. `address` is that of a mutex in an object that the thread is about to access.
+/// `lock` is an entry of the table of locks. `address` is null, or that of a mutex of an object that the thread is about to access.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usize) {
-    let Some(me) = process::me() else { return };
+    let Some(me) = process::me().filter(|_| address != 0) else { return };
     // SAFETY: the caller's mutex.
     let (mutex, scopes) = (unsafe { Mutex::at(address) }, &me.thread.scopes);
     let state = scopes.state();

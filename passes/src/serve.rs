@@ -10,6 +10,7 @@ use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
+use crate::instrument::Cancellation;
 use crate::llvm::{defined, symbols};
 use crate::transform::{finish_part, gate_in_parts, rewrite_unit};
 use crate::weave::{Survey, Weaver};
@@ -19,6 +20,12 @@ use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite, rust};
 fn own(units: &[&Bytes]) -> BTreeSet<String> {
     // One that cannot be read says so when it is transformed.
     units.par_iter().flat_map_iter(|unit| defined(unit).unwrap_or_default()).collect()
+}
+
+/// Where the threads of these units may be cancelled.
+fn cancellation(units: &[&Bytes]) -> Cancellation {
+    let imports: Vec<String> = units.par_iter().flat_map_iter(|unit| symbols(unit).unwrap_or_default().declared).collect();
+    Cancellation::of(imports.into_iter())
 }
 
 /// The answer to an order.
@@ -45,7 +52,7 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     if let Some(order) = order.strip_prefix(GATED) {
         let (own, units): (BTreeSet<String>, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
         let what = Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &own };
-        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None)).collect::<Vec<_>>())
+        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None, None)).collect::<Vec<_>>())
             .map_err(unwritable);
     }
     if let Some(units) = order.strip_prefix(PARTS) {
@@ -70,7 +77,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
             let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own(&units) } else { BTreeSet::new() };
             let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
             let table = plan.as_ref().map(|plan| inject::hardening_table(plan).map(ByteBuf::from));
-            Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), None)).collect(), table)
+            let cancellation = Some(cancellation(&units));
+            Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), None, cancellation)).collect(), table)
         }
     };
     postcard::to_stdvec(&answer).map_err(unwritable)
@@ -82,7 +90,7 @@ fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave:
     let (weaver, plan) = (Weaver::new(pointcuts, survey), parsed(plan)?);
     let own = own(&units.iter().chain(&neighbors).filter(|_| hooks.is_some()).map(|unit| Bytes::new(unit)).collect::<Vec<_>>());
     let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
-    let units = units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), Some(&weaver))).collect();
+    let units = units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), Some(&weaver), None)).collect();
     Ok(weave::Answer { units, code: rewrite(&code, &Rewrite { plan: None, ..what }), found: std::mem::take(&mut weaver.found()) })
 }
 

@@ -16,9 +16,9 @@ use serde_bytes::ByteBuf;
 use crate::extract::{self, Body, Calls};
 use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
 use crate::instrument::{
-    Bare, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions, cover_ways_out, enter,
-    inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals, unhook_locals,
-    use_sized_hooks,
+    Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
+    cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals,
+    unhook_locals, use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -65,7 +65,9 @@ pub fn harden(bitcode: &[u8], plan: &Hardening, hooks: Option<Hooks>) -> Result<
 
 /// `terms` is the whole of `what.plan`.
 fn rewrite_whole(bitcode: &[u8], what: &Rewrite<'_>, terms: Option<&Hardening>) -> Result<Transformed, PassError> {
-    with_module(bitcode, |module| transform_module(module, what, terms, None).map(|done| Transformed { bitcode: module.bitcode(), ..done }))
+    with_module(bitcode, |module| {
+        transform_module(module, what, terms, None, None).map(|done| Transformed { bitcode: module.bitcode(), ..done })
+    })
 }
 
 /// The same for a unit of a program that atomfix builds: with the events of properties, and without hooks that inlining makes needless.
@@ -74,12 +76,13 @@ pub(crate) fn rewrite_unit(
     what: &Rewrite<'_>,
     terms: Option<&Hardening>,
     weaver: Option<&Weaver>,
+    cancellation: Option<Cancellation>,
 ) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
         if what.hooks == Some(Hooks::Gate) {
             crate::rust::trim(module)?;
         }
-        let done = transform_module(module, what, terms, weaver)?;
+        let done = transform_module(module, what, terms, weaver, cancellation)?;
         if what.hooks == Some(Hooks::Gate) {
             finish_gated(module)?;
         }
@@ -91,7 +94,7 @@ pub(crate) fn rewrite_unit(
 pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Divided, PassError> {
     with_module(bitcode, |module| {
         let is_rust = crate::rust::trim(module)?;
-        let mut transformed = transform_module(module, &Rewrite { plan: None, hooks: Some(Hooks::Gate), own }, None, None)?;
+        let mut transformed = transform_module(module, &Rewrite { plan: None, hooks: Some(Hooks::Gate), own }, None, None, None)?;
         let parts: Vec<ByteBuf> = if is_rust { module.divide().into_iter().map(ByteBuf::from).collect() } else { Vec::new() };
         if parts.is_empty() {
             finish_gated(module)?;
@@ -113,14 +116,16 @@ fn finish_gated(module: Module<'_>) -> Result<(), PassError> {
     module.verify()
 }
 
-/// Transforms a live module; the result's bitcode is left empty.
+/// Transforms a live module; the result's bitcode is left empty. Without the `cancellation` of the whole program, its own counts.
 pub(crate) fn transform_module(
     module: Module<'_>,
     what: &Rewrite<'_>,
     terms: Option<&Hardening>,
     weaver: Option<&Weaver>,
+    cancellation: Option<Cancellation>,
 ) -> Result<Transformed, PassError> {
     let hooks = what.hooks;
+    let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
     let mut bodies = extract::bodies(module)?;
     let mut joins = weaver.map(|weaver| weaver.select(module, &bodies)).unwrap_or_default().into_iter();
     let strengthened: Vec<usize> = bodies.iter().map(|body| terms.map_or(0, |plan| inject::strengthen(module, body, plan))).collect();
@@ -159,6 +164,9 @@ pub(crate) fn transform_module(
         done.operations += (waits.len() + joins.len() + atomics.len()) as u64;
         if planned.len() + waits.len() + joins.len() + atomics.len() > 0 {
             locking.push(body.function);
+        }
+        if planned.needs_frame() || !joins.is_empty() || hooks.is_some_and(|hooks| open && hooks != Hooks::Gate) {
+            cancellation.prepare(module, body.function);
         }
         let events = Inserter::begin(module, body.function, &joins, hooks)?;
         let own_locals = OwnLocals::of(body.function);

@@ -52,3 +52,12 @@ fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {
 fn a_function_that_never_uses_the_pointer_does_not_follow_it() {
     assert!(!built("app.c", POOL, &["-DNEVER"]).shell(HARDEN_BY_RACES).has(0, &["precaution"]).out.contains(TAKES));
 }
+
+#[test]
+fn a_thread_can_still_be_cancelled_at_any_instruction() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .write("allow.cpp", "#include <pthread.h>\nvoid allow_cancellation() { pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, 0); }\n");
+    sandbox.compile("app.cpp", include_str!("shipped/cancelled.cpp"), &["-O2", "allow.cpp"]);
+    sandbox.shell(&format!("{HARDEN}; ./hard search")).has(0, &["1 repair, always on"]);
+}

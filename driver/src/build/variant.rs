@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
 use capture::{Capture, Hardened, Relink, Unit, relink_cached};
+use model::external::SETS_CANCEL_TYPE;
 use model::hardening::{Hardening, Mechanism};
 use model::ids::FunctionKey;
 use model::pass::Hooks;
-use model::program::{Gap, Uncovered};
+use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Uncovered};
 
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
@@ -78,7 +79,7 @@ fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, 
     Ok((request, changed.flatten().map(|done| done.operations).sum()))
 }
 
-/// The units that a plan may change.
+/// The units that a plan may change, and those that allow asynchronous cancellation, which the passes must know of.
 pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
     let all: Vec<&Unit> = capture.units.iter().collect();
     if !plan.blocking.is_empty() || !plan.endings.is_empty() {
@@ -87,10 +88,10 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &
     let strengthened = plan.memory_orders.iter().map(|entry| entry.function);
     let functions: BTreeSet<FunctionKey> = plan.locks.iter().flat_map(|lock| lock.functions()).chain(strengthened).collect();
     let modules = units::extract(&all, cache)?.into_iter().zip(all);
-    Ok(modules
-        .filter(|(module, _)| module.functions.iter().any(|function| functions.contains(&function.key)))
-        .map(|(_, unit)| unit)
-        .collect())
+    let sets_cancel_type =
+        |node: &Node| matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if name == SETS_CANCEL_TYPE);
+    let matters = |function: &Function| functions.contains(&function.key) || function.nodes.iter().any(sets_cancel_type);
+    Ok(modules.filter(|(module, _)| module.functions.iter().any(matters)).map(|(_, unit)| unit).collect())
 }
 
 /// Programs and libraries that get hooks together. The runtime and the table of locks are in the programs.

@@ -1,5 +1,5 @@
 //! Hooks into bodies, in the order of the work: `escape` finds accesses that need none, `quiet` such functions, `hooks`
-//! declares them, `frame` gives each activation its identity, `access` surrounds accesses and calls, `handed` finds what
+//! declares them, `frame` gives each activation its identity, `cancellation` keeps its cleanups harmless, `access` surrounds accesses and calls, `handed` finds what
 //! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `annotations` those of ThreadSanitizer, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
 //! for exploration, `several` knows functions that may try for ever, `locals` removes the gate's hooks where inlining shows that they are needless,
 //! `sized` makes the others cheaper, `suspensions` divides a coroutine into activations. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
@@ -7,6 +7,7 @@
 mod access;
 mod annotations;
 mod assembly;
+mod cancellation;
 mod escape;
 mod frame;
 mod handed;
@@ -23,6 +24,7 @@ mod spin;
 mod suspensions;
 
 pub(crate) use access::{Bare, behind, instrument_nodes};
+pub(crate) use cancellation::Cancellation;
 pub(crate) use escape::private_addresses;
 pub(crate) use frame::{WaysOut, add_frame, begin_locks, cover_jumps, cover_ways_out, enter};
 pub(crate) use hooks::{Declared, bind_hooks_early};

@@ -3,7 +3,9 @@
 use inkwell::llvm_sys::prelude::LLVMValueRef;
 use inkwell::llvm_sys::{LLVMLinkage, LLVMVisibility, core};
 
+use super::build::Signature;
 use super::handles::{Block, Function, Instruction, Type, Value};
+use super::module::Module;
 use super::shim::{self, push};
 
 impl<'m> Function<'m> {
@@ -90,6 +92,14 @@ impl<'m> Function<'m> {
     /// Splits the edges of its indirect branches; says whether each of them is a place now.
     pub(crate) fn split_indirect_edges(self) -> bool {
         llvm!(shim::atomfix_split_indirect_edges(self.raw)) != 0
+    }
+
+    /// Gives it this personality routine, unless it has one.
+    pub(crate) fn default_to_personality(self, module: Module<'m>, routine: &str) {
+        if llvm!(core::LLVMHasPersonalityFn(self.raw)) == 0 {
+            let routine = Signature::declare_variadic(module, routine, module.integer(32), &[]);
+            llvm!(core::LLVMSetPersonalityFn(self.raw, routine.function.raw));
+        }
     }
 
     /// Makes every way out by exception end in a `resume` and gives all `ret`s and `resume`s. Turns calls into invokes:

@@ -89,7 +89,7 @@ fn run(module: Module<'_>, name: &str) -> Result<(), String> {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
         }
     };
-    transform_module(module, &Rewrite { plan: plan.as_deref(), hooks, own: &OWN }, plan.as_ref(), None)
+    transform_module(module, &Rewrite { plan: plan.as_deref(), hooks, own: &OWN }, plan.as_ref(), None, None)
         .map(drop)
         .map_err(|error| error.to_string())
 }

@@ -21,3 +21,6 @@ pub use tables::conduct::{
 };
 pub use tables::effects::{gives_back, lookup};
 pub use tables::{formatted, handed, kept};
+
+/// The function by which a thread allows its cancellation at any instruction.
+pub const SETS_CANCEL_TYPE: &str = "pthread_setcanceltype";

@@ -61,3 +61,12 @@ fn a_thread_can_still_be_cancelled_at_any_instruction() {
     sandbox.compile("app.cpp", include_str!("shipped/cancelled.cpp"), &["-O2", "allow.cpp"]);
     sandbox.shell(&format!("{HARDEN}; ./hard search")).has(0, &["1 repair, always on"]);
 }
+
+#[test]
+fn no_repair_holds_a_thread_back_until_it_is_told_to_stop() {
+    let sandbox = built("app.c", include_str!("shipped/gauge.c"), &[]);
+    assert!(!sandbox.shell(HARDEN).has(0, &["a forced interleaving fails the test"]).out.contains("(main), against"));
+    // A lock from the start to the stop would be revoked, since its holder spins.
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1:max_overhead=0 ./hard wait").has(0, &["atomfix"]);
+    assert!(!said.err.contains("spinning"), "{}", said.err);
+}

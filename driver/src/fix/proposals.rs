@@ -27,23 +27,43 @@ pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>) -> Result<Vec<E
     original.passing(SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
 }
 
-/// The locks and the orders that would exclude a failure's schedule, each with the best first.
-pub(super) fn propose(
-    trial: &Trial<'_>,
-    code: &UserCode<'_>,
-    (found, habits): (&FoundFailure, u64),
-    passing: &[Execution],
-) -> Result<[Vec<Constraint>; 2], Failure> {
-    let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
-    let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-    let failing = Execution::of_records(code, &trace);
-    let continued = Execution::of_records(code, &continued(trial, steps(found), habits, trace)?);
-    let mut locks = [remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat();
-    let mut orders = remedy::orders([&failing, &continued], critical, passing);
-    // The best order costs less than a lock for each early start, if one counter for all threads will do.
-    let (at, list) = if orders.is_empty() { (locks.len(), &mut locks) } else { (1, &mut orders) };
-    list.splice(at..at, remedy::early_starts(&continued));
-    Ok([locks, orders])
+/// A failing schedule, analyzed.
+pub(super) struct Traced {
+    failing: Execution,
+    continued: Execution,
+    critical: u32,
+}
+
+impl Traced {
+    pub(super) fn of(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Self, Failure> {
+        let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+        let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
+        let failing = Execution::of_records(code, &trace);
+        Ok(Self { failing, continued: Execution::of_records(code, &continued(trial, steps(found), habits, trace)?), critical })
+    }
+
+    /// Whether [`Self::locks`] depends on passing executions.
+    pub(super) fn may_start_early(&self) -> bool {
+        !remedy::early_starts(&self.continued).is_empty()
+    }
+
+    /// The locks that would exclude it, the best first.
+    pub(super) fn locks(&self, passing: &[Execution]) -> Vec<Constraint> {
+        [self.exclusions(&[]), remedy::early_starts_unlike(&self.continued, passing)].concat()
+    }
+
+    /// The locks and the orders that would, each with the best first.
+    pub(super) fn locks_and_orders(&self, passing: &[Execution]) -> [Vec<Constraint>; 2] {
+        let (mut locks, mut orders) = (self.exclusions(passing), remedy::orders([&self.failing, &self.continued], self.critical, passing));
+        // The best order costs less than a lock for each early start, if one counter for all threads will do.
+        let (at, list) = if orders.is_empty() { (locks.len(), &mut locks) } else { (1, &mut orders) };
+        list.splice(at..at, remedy::early_starts_unlike(&self.continued, passing));
+        [locks, orders]
+    }
+
+    fn exclusions(&self, passing: &[Execution]) -> Vec<Constraint> {
+        [remedy::gates(&self.failing, passing), remedy::exclusions(&self.continued, self.critical)].concat()
+    }
 }
 
 /// The locks that would keep a thread of a deadlock from missing its signal.

@@ -18,7 +18,7 @@ use model::report::{Build, FailureKind};
 use super::forcing::Forcing;
 use super::options::Unrepaired;
 use super::parts::Part;
-use super::proposals;
+use super::proposals::{self, Traced};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -335,17 +335,19 @@ impl<'a> Search<'a> {
                     continue;
                 }
             }
-            let passing = match passing {
+            let traced = Traced::of(trial, code, (found, explored.habits))?;
+            let passing: &[Execution] = match passing {
                 Some(passing) => passing,
-                None if goal == Goal::Atomicity => passing.insert(Vec::new()),
+                None if goal == Goal::Atomicity && !traced.may_start_early() => &[],
                 None => passing.insert(proposals::passing(original, code)?),
             };
             if goal == Goal::Everything && passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
                 return Ok(Err(Unrepaired::AlwaysFails));
             }
-            let [own_locks, own_orders] = proposals::propose(trial, code, (found, explored.habits), passing)?;
+            let [own_locks, own_orders] =
+                if goal == Goal::Everything { traced.locks_and_orders(passing) } else { [traced.locks(passing), Vec::new()] };
             locks.push((n, own_locks));
-            orders.extend((goal == Goal::Everything).then_some((n, own_orders)));
+            orders.push((n, own_orders));
         }
         for (n, constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             let inputs = &parts[n].inputs;

@@ -24,11 +24,16 @@ pub fn wake_ups(failing: &Execution) -> Vec<Constraint> {
 /// that one lock covers a whole initialization.
 #[must_use]
 pub fn early_starts(failing: &Execution) -> Vec<Constraint> {
-    let gap = |&(used, write): &(Event, Event)| {
-        let (creator, at, epoch) = failing.threads.get(&used.thread)?.creator?;
-        (write.writes && !used.writes && (write.thread, write.epoch) == (creator, epoch)).then_some((used, at, write))
-    };
-    let gaps: Vec<(Event, Position, Event)> = failing.conflicts.iter().filter_map(gap).collect();
+    early_starts_unlike(failing, &[])
+}
+
+/// The same without the uses that come before their write in a passing execution too. Such a write initializes nothing: it may be the one
+/// that stops the thread, and then the lock would keep the thread from all its work.
+#[must_use]
+pub fn early_starts_unlike(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
+    let sites = |run: &Execution, (used, _, write): &(Event, Position, Event)| (run.site(used.at), run.site(write.at));
+    let harmless: BTreeSet<_> = passing.iter().flat_map(|run| early_uses(run).map(move |gap| sites(run, &gap))).collect();
+    let gaps: Vec<(Event, Position, Event)> = early_uses(failing).filter(|gap| !harmless.contains(&sites(failing, gap))).collect();
     let whole = gaps.iter().filter_map(|&(used, at, _)| {
         let same = || gaps.iter().filter(|(other, ..)| other.thread == used.thread);
         let (first, last) =
@@ -36,6 +41,14 @@ pub fn early_starts(failing: &Execution) -> Vec<Constraint> {
         apart(failing, (at, last.at), &first)
     });
     distinct(whole.chain(gaps.iter().filter_map(|&(used, at, write)| apart(failing, (at, write.at), &used))))
+}
+
+/// Each read of what the thread's creator wrote later, with the creation and that write.
+fn early_uses(run: &Execution) -> impl Iterator<Item = (Event, Position, Event)> {
+    run.conflicts.iter().filter_map(|&(used, write)| {
+        let (creator, at, epoch) = run.threads.get(&used.thread)?.creator?;
+        (write.writes && !used.writes && (write.thread, write.epoch) == (creator, epoch)).then_some((used, at, write))
+    })
 }
 
 /// One lock around the code between two positions of a thread, and around one access of another.

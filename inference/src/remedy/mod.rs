@@ -10,5 +10,5 @@ mod order;
 
 pub use exclusion::{exclusions, gates};
 pub use execution::{Execution, UserCode};
-pub use gap::{early_starts, wake_ups};
+pub use gap::{early_starts, early_starts_unlike, wake_ups};
 pub use order::orders;

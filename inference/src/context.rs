@@ -10,6 +10,7 @@ use model::program::{Call, Program};
 use crate::locate::{Locator, MutexCalls, NOWHERE};
 use crate::observed::code::{Code, Point};
 use crate::observed::execution::Execution;
+use crate::observed::foreign::foreign_waits;
 use crate::observed::operands::Operands;
 use crate::observed::shared::Shared;
 use crate::observed::totals::Totals;
@@ -28,6 +29,8 @@ pub(crate) struct Context<'a> {
     pub(crate) shared: Shared,
     /// The executed calls that run a callback, themselves or further down.
     pub(crate) callbacks: BTreeSet<Point>,
+    /// The calls of libraries that wait or work where the lock runtime does not see it, and the calls that lead to them.
+    pub(crate) foreign_waits: BTreeSet<Point>,
     /// A variable for each of the options' constraints.
     pub(crate) constrained: Vec<VariableId>,
 }
@@ -43,7 +46,9 @@ impl<'a> Context<'a> {
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
-        Self { options, locator: NOWHERE, mutex_calls: MutexCalls::Seen, code, totals, execution, operands, shared, callbacks, constrained }
+        let foreign_waits = foreign_waits(&code, &execution, &shared);
+        let (locator, mutex_calls) = (NOWHERE, MutexCalls::Seen);
+        Self { options, locator, mutex_calls, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

@@ -70,3 +70,15 @@ fn no_repair_holds_a_thread_back_until_it_is_told_to_stop() {
     let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1:max_overhead=0 ./hard wait").has(0, &["atomfix"]);
     assert!(!said.err.contains("spinning"), "{}", said.err);
 }
+
+#[test]
+fn no_lock_spans_a_call_in_which_a_library_waits_or_runs_handlers() {
+    let refused = "level, app.c:14 .. app.c:16 (work): the thread waits";
+    for (call, expected) in [("loop_run(handle)", refused), ("loop_wait()", refused), ("table_find(compare)", "protects level")] {
+        let sandbox = Sandbox::new();
+        sandbox.write("loop.c", include_str!("shipped/event_loop.c"));
+        sandbox.shell("clang-22 -O2 -fPIC -shared loop.c -o libloop.so").has(0, &[]);
+        sandbox.compile("app.c", include_str!("shipped/loop_user.c"), &[&format!("-DCALL={call}"), "./libloop.so"]);
+        sandbox.shell(HARDEN_BY_RACES).has(0, &[expected]);
+    }
+}

@@ -182,7 +182,8 @@ impl<'a> Forgotten<'a> {
     fn is_short(&self, call: Point) -> bool {
         let (context, node) = (self.nesting.context, self.nesting.context.execution.at(call));
         let is_open = context.code.program.function(call.0).refused.is_none();
-        is_open && node.waits == 0.0 && node.time <= LONGEST_REGION_NS && !context.callbacks.contains(&call)
+        let waits = node.waits > 0.0 || context.foreign_waits.contains(&call);
+        is_open && !waits && node.time <= LONGEST_REGION_NS && !context.callbacks.contains(&call)
     }
 }
 

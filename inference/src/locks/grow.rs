@@ -115,5 +115,6 @@ impl<'c> Locks<'c> {
 fn blocks(context: &Context<'_>, point: Point) -> bool {
     let node = context.execution.at(point);
     node.waits >= 0.5
+        || context.foreign_waits.contains(&point)
         || (!node.ran && context.code.call(point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor))))
 }

@@ -13,3 +13,5 @@ pub(super) mod operands;
 mod once;
 
 pub(super) mod shared;
+
+pub(crate) mod foreign;

@@ -74,6 +74,7 @@ pub(crate) fn regions(context: &Context<'_>, loops: &Loops, constraint: &Constra
         let of = |tail, span| loops.region(context, Frontier { function, head, tail }, span).ok();
         let found = match (function == other, head == tail, iterates) {
             (false, ..) => return None,
+            _ if context.foreign_waits.contains(&(function, head)) => return None,
             (_, true, false) => vec![single(context, (function, head))],
             (_, _, true) => vec![of(tail, Span::OwnLoop)?],
             _ => {

@@ -30,7 +30,12 @@ impl Loops {
     /// Whether a node waits as a rule.
     pub(crate) fn waits(&self, context: &Context<'_>, point: Point) -> bool {
         let is_wait = context.code.call(point).and_then(waits).is_some_and(|name| !name.starts_with("recv") && name != "syscall");
-        is_wait || self.spins.contains(&point) || context.execution.at(point).waits >= 0.5
+        is_wait || self.waits_unseen(context, point) || context.execution.at(point).waits >= 0.5
+    }
+
+    /// Whether a node waits without the runtime's knowledge. A lock would stay held, so it cannot even be an end of a region.
+    pub(crate) fn waits_unseen(&self, context: &Context<'_>, point: Point) -> bool {
+        self.spins.contains(&point) || context.foreign_waits.contains(&point)
     }
 
     /// The region of a pair.
@@ -38,7 +43,7 @@ impl Loops {
         let Frontier { function, head, tail } = frontier;
         let (flow, loops) = (context.code.flow(function), context.code.loops(function));
         let all = flow.between(head, tail, &Set::default()).ok_or(Refusal::SpansIterations)?;
-        if [head, tail].iter().any(|&end| self.spins.contains(&(function, end))) {
+        if [head, tail].iter().any(|&end| self.waits_unseen(context, (function, end))) {
             return Err(Refusal::Waits);
         }
         let own = context.code.loop_around(function, head, tail).filter(|_| span == Span::OwnLoop).map(|(header, _)| header);

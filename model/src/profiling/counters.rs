@@ -37,7 +37,7 @@ pub enum Event {
     Gap,
     /// (call or access): the thread waited in it.
     Waited,
-    /// (access): the thread spun on it.
+    /// (access or call): the thread spun on it, or polled descriptors in it.
     Spun,
     /// (pair): the thread waited between its accesses.
     PairWaited,

@@ -94,7 +94,7 @@ pub struct Activity {
     pub gap_ns: u64,
     /// Whether it ran after the first thread was created, or created one.
     pub threaded: bool,
-    /// Whether a thread spun on it.
+    /// Whether a thread spun on it, or polled descriptors in it.
     pub spun: bool,
 }
 

@@ -130,6 +130,14 @@ impl Recorder {
         self.note_stack(thread, Event::Waited, earlier);
     }
 
+    /// The innermost call under way is about to wait in a way that the lock runtime does not see in a library.
+    pub(crate) fn waits_unseen(&self, thread: &mut Thread) {
+        let is_recording = self.by_operation && thread.is_recording(self.pace.window());
+        if let Some(site) = thread.frames.call_above(0).filter(|_| is_recording).and_then(|(key, _)| self.call_site(thread, key)) {
+            self.note(thread, Event::Spun, [site]);
+        }
+    }
+
     /// The thread is about to create another. Code that was hot before the first one is worth recording again.
     pub(crate) fn creates_thread(&self, thread: &mut Thread) {
         self.note_stack(thread, Event::Threaded, None);

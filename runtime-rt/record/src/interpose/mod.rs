@@ -8,6 +8,7 @@ mod condition;
 mod heap;
 mod lock;
 mod meeting;
+mod poll;
 mod rust;
 mod thread;
 
@@ -34,9 +35,9 @@ macro_rules! weak_before {
             concat!(".weak ", stringify!($symbol)),
             concat!(".type ", stringify!($symbol), ",@function"),
             concat!(stringify!($symbol), ":"),
-            "push rdi", "push rsi", "push rdx", "push rcx", "sub rsp, 8",
+            "push rdi", "push rsi", "push rdx", "push rcx", "push r8", "push r9", "sub rsp, 8",
             "call {before}",
-            "add rsp, 8", "pop rcx", "pop rdx", "pop rsi", "pop rdi",
+            "add rsp, 8", "pop r9", "pop r8", "pop rcx", "pop rdx", "pop rsi", "pop rdi",
             "jmp rax",
             before = sym $before,
         );

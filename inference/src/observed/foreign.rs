@@ -1,0 +1,27 @@
+//! The calls of code without bitcode in which the runs saw a thread wait or do the program's work, as in an event loop.
+//!
+//! The lock runtime gives up a thread's holds before the waits that it sees. It sees none of these, so no lock may be held over one.
+
+use std::collections::BTreeSet;
+
+use model::external::is_of_libraries;
+use model::ids::FunctionId;
+use model::operation::is_standard_library;
+
+use super::code::{Code, Point};
+use super::execution::Execution;
+use super::shared::Shared;
+
+/// These calls, and those that lead to them.
+pub(crate) fn foreign_waits(code: &Code<'_>, execution: &Execution, shared: &Shared) -> BTreeSet<Point> {
+    let is_foreign = |point: Point| {
+        let is_unknown = |name: &str| !code.calls.is_defined(name) && !is_of_libraries(name) && !is_standard_library(name);
+        code.call(point).is_some_and(|call| call.calls_back.is_empty()) && code.callee(point).is_some_and(is_unknown)
+    };
+    // A comparison or a hash function is part of the call, and so is the program's own allocator.
+    let works = |&callee: &FunctionId| {
+        !is_of_libraries(&code.program.function(callee).name) && code.points(callee).any(|point| shared.writers.contains(&point))
+    };
+    let waits = |&point: &Point| (execution.at(point).spun || execution.at(point).callees.keys().any(works)) && is_foreign(point);
+    execution.with_callers(code.functions().flat_map(|function| code.points(function)).filter(waits))
+}

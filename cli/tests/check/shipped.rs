@@ -82,3 +82,13 @@ fn no_lock_spans_a_call_in_which_a_library_waits_or_runs_handlers() {
         sandbox.shell(HARDEN_BY_RACES).has(0, &[expected]);
     }
 }
+
+#[test]
+fn the_guides_command_removes_the_bitcode_and_the_paths_from_an_original() {
+    let guide = include_str!("../../../docs/guide.md");
+    let command = guide.lines().find(|line| line.starts_with("objcopy")).expect("a command");
+    let sandbox = built("app.c", "int main(void) { int a_name_in_the_source = 0; return a_name_in_the_source; }\n", &[]);
+    let traces = |file: &str| sandbox.shell(&format!("grep -a -c -F -e \"$PWD\" -e a_name_in_the_source -e app.c {file}")).code == 0;
+    sandbox.shell(&format!("strip app -o stripped; llvm-strip-22 app -o by_llvm; {command}; ./app.release")).has(0, &[]);
+    assert_eq!(["stripped", "by_llvm", "app.release"].map(traces), [true, false, false]);
+}

@@ -2,7 +2,7 @@
  *
  * Origin: mz-automation/lib60870 issue 134 (see ORIGIN.md).
  * Shared: the semaphores. A deadlock that is already there is not a violation of atomicity.
- * Expected: original deadlocks under some schedule; so does the hardened build (not repairable by atomicity); FIXED never.
+ * Expected: original deadlocks under some schedule; the hardened build, which has a gate lock, and FIXED never.
  */
 #include <pthread.h>
 #include <semaphore.h>

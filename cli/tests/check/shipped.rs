@@ -92,3 +92,12 @@ fn the_guides_command_removes_the_bitcode_and_the_paths_from_an_original() {
     sandbox.shell(&format!("strip app -o stripped; llvm-strip-22 app -o by_llvm; {command}; ./app.release")).has(0, &[]);
     assert_eq!(["stripped", "by_llvm", "app.release"].map(traces), [true, false, false]);
 }
+
+#[test]
+fn a_deadlock_that_the_experiments_or_check_find_is_repaired() {
+    for find in ["atomfix profile ./app --seed 1", "atomfix profile ./app --seed 1 --no-experiments; ! atomfix check ./app"] {
+        let sandbox = built("app.c", include_str!("shipped/crossed.c"), &[]);
+        sandbox.shell(&format!("{find}; atomfix harden ./app -o hard")).has(0, &["against deadlock-lock", "1 repair, always on"]);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 200000").has(0, &[]);
+    }
+}

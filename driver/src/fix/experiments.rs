@@ -54,9 +54,9 @@ pub struct Experiments {
     pub timed_out: bool,
 }
 
-/// Explores the profiled test, and stores a constraint for each atomicity violation that makes it fail.
+/// Explores the profiled test, and stores a constraint for each failure that one excludes.
 ///
-/// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or threads shared nothing.
+/// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or it had no threads.
 /// `stop` is polled; `true` ends the experiments and keeps what they have shown.
 pub fn experiment(
     options: &Options,
@@ -67,7 +67,9 @@ pub fn experiment(
     let tally = &profiled.tally;
     let runs = tally.runs();
     let is_direct = !options.swap && !options.tree && !options.paper && options.duration.is_none();
-    if !is_direct || runs < LEAST_RUNS || tally.conflicting.is_empty() || profiled.stored.is_err() || stop() {
+    // Threads that share nothing but locks may still deadlock.
+    let has_threads = tally.observations.runs.values().any(|run| run.activity.values().any(|activity| activity.threaded));
+    if !is_direct || runs < LEAST_RUNS || (tally.conflicting.is_empty() && !has_threads) || profiled.stored.is_err() || stop() {
         return Ok(None);
     }
     // Profiling has given the warnings about these files.

@@ -42,9 +42,9 @@ type Class = (FailureKind, String);
 /// Which failures a search takes on.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Goal {
-    /// Atomicity violations and lost wake-ups, by locks.
+    /// Atomicity violations and lost wake-ups, by locks. A failure that these leave is then taken on as by `Everything`.
     Atomicity,
-    /// Also order violations and deadlocks.
+    /// Also order violations and deadlocks, from the start.
     Everything,
 }
 
@@ -97,6 +97,8 @@ pub(super) struct Search<'a> {
     sources: Sources<'a>,
     tried: BTreeMap<Proposal, Class>,
     locks_in_a_row: usize,
+    /// The failures that the locks of [`Goal::Atomicity`] have left.
+    beyond_atomicity: BTreeSet<Class>,
     given_up: BTreeMap<Class, Unrepaired>,
     /// The memory orders that this search has strengthened.
     pub(super) memory_orders: Vec<Strengthened>,
@@ -132,8 +134,8 @@ impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
         let sources = Sources::of(&problem.original.subject, problem.conditions.observer);
-        let (tried, given_up, memory_orders, forcing) = Default::default();
-        Self { problem, code, sources, tried, locks_in_a_row: 0, given_up, memory_orders, forcing }
+        let (tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
+        Self { problem, code, sources, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
     }
 
     /// Why a failure of the last state is left.
@@ -297,8 +299,13 @@ impl<'a> Search<'a> {
     /// The best constraint not tried yet. If there is none, the failure is given up.
     fn next(&mut self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> Result<Option<Added>, Failure> {
         let against = self.class(found);
-        let (part, proposal) = match self.choose(trial, explored, found)? {
+        let goal = if self.beyond_atomicity.contains(&against) { Goal::Everything } else { self.problem.goal };
+        let (part, proposal) = match self.choose(goal, trial, explored, found)? {
             Ok(chosen) => chosen,
+            Err(_) if goal == Goal::Atomicity => {
+                self.beyond_atomicity.insert(against);
+                return self.next(trial, explored, found);
+            }
             Err(why) => {
                 self.given_up.extend((!self.is_stopped()).then_some((against, why)));
                 return Ok(None);
@@ -318,11 +325,12 @@ impl<'a> Search<'a> {
     /// A constraint and the part that it lies in. Libraries come first.
     fn choose(
         &mut self,
+        goal: Goal,
         trial: &Trial<'_>,
         explored: &Explored,
         found: &FoundFailure,
     ) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
-        let (Problem { goal, parts, original, before: (before, _), .. }, class) = (self.problem, self.class(found));
+        let (Problem { parts, original, before: (before, _), .. }, class) = (self.problem, self.class(found));
         let tried = self.tried.values().filter(|other| **other == class).count();
         if let Some(why) = goal.declines(found.kind).or((tried >= goal.most_tried()).then_some(Unrepaired::NoConstraint(tried))) {
             return Ok(Err(why));

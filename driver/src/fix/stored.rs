@@ -56,7 +56,7 @@ struct Test {
     failures: Vec<(StoredFailure, Schedule)>,
 }
 
-/// Stores a constraint for each atomicity violation that a stored schedule of the program shows, or one of a program whose profile the
+/// Stores a constraint for each failure that a stored schedule of the program shows, or one of a program whose profile the
 /// options name. This runs the program, once for each new failure and profile. Trouble with that is a warning, and the next call tries again.
 ///
 /// `stop` is polled; `true` ends the searches and keeps what they have shown.

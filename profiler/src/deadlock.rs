@@ -3,11 +3,15 @@
 //! Not detected: deadlocks beside a thread that still polls, sleeps or reads, and those of a process that expects a timer's signal.
 
 use std::fs;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 const SYS_WAIT4: &str = "61";
 const SYS_FUTEX: &str = "202";
 const FUTEX_PRIVATE: u64 = 128;
+const FUTEX_REALTIME: u64 = 256;
+const FUTEX_WAIT_BITSET: u64 = 9;
 const SIGALRM: u32 = 14;
 
 /// Watches one process group.
@@ -18,21 +22,25 @@ pub(crate) struct Watchdog {
 }
 
 impl Watchdog {
-    /// Whether every thread has been in a wait without a time limit since the last call.
-    pub(crate) fn is_deadlocked(&mut self, group: u32) -> bool {
-        let earlier = std::mem::replace(&mut self.blocked, blocked(group));
+    /// Whether every thread has been in a wait since the last call, and none of these ends by itself while the run has time `left`.
+    pub(crate) fn is_deadlocked(&mut self, group: u32, left: Option<Duration>) -> bool {
+        let earlier = std::mem::replace(&mut self.blocked, blocked(group, left));
         earlier.is_some() && earlier == self.blocked
     }
 }
 
-fn blocked(group: u32) -> Option<String> {
+fn blocked(group: u32, left: Option<Duration>) -> Option<String> {
     let (mut switches, mut any_private) = (String::new(), false);
     for process in folders(Path::new("/proc")).filter(|process| group_of(process) == Some(group)) {
         for thread in folders(&process.join("task")) {
             let (call, status) = (fs::read_to_string(thread.join("syscall")).ok()?, fs::read_to_string(thread.join("status")).ok()?);
             match call.split(' ').collect::<Vec<_>>()[..] {
-                [SYS_FUTEX, _, operation, _, "0x0", ..] if !expects_timer(&process, &status)? => {
-                    any_private |= hex(operation)? & FUTEX_PRIVATE != 0
+                [SYS_FUTEX, _, operation, _, timeout, ..] if !expects_timer(&process, &status)? => {
+                    let (operation, timeout) = (hex(operation)?, hex(timeout)?);
+                    if timeout != 0 && time_to_wait(&process, operation, timeout)? <= left? {
+                        return None;
+                    }
+                    any_private |= operation & FUTEX_PRIVATE != 0;
                 }
                 [SYS_WAIT4, ..] => {}
                 _ => return None,
@@ -41,6 +49,22 @@ fn blocked(group: u32) -> Option<String> {
         }
     }
     any_private.then_some(switches)
+}
+
+/// For how long a futex wait goes on at least, by the `timespec` at this address of its process.
+fn time_to_wait(process: &Path, operation: u64, address: u64) -> Option<Duration> {
+    let mut seconds = [0; 8];
+    fs::File::open(process.join("mem")).ok()?.read_exact_at(&mut seconds, address).ok()?;
+    let now = match (operation & !(FUTEX_PRIVATE | FUTEX_REALTIME), operation & FUTEX_REALTIME) {
+        (FUTEX_WAIT_BITSET, FUTEX_REALTIME) => SystemTime::UNIX_EPOCH.elapsed().ok()?,
+        // The monotonic clock is not ahead of the time since boot.
+        (FUTEX_WAIT_BITSET, _) => {
+            Duration::try_from_secs_f64(fs::read_to_string("/proc/uptime").ok()?.split(' ').next()?.parse().ok()?).ok()?
+        }
+        // Its time is relative to a start that is not known.
+        _ => return None,
+    };
+    Some(Duration::from_secs(u64::from_ne_bytes(seconds)).saturating_sub(now))
 }
 
 fn folders(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {

@@ -201,7 +201,8 @@ fn wait(child: Child, execution: &Execution<'_>, stop: Stop) -> Result<Timed, Pr
             break Some(Ending::Interrupted);
         }
         // An idle server may wait for nothing but its signal.
-        deadlocked = duration.is_none() && watchdog.is_deadlocked(child.id());
+        deadlocked =
+            duration.is_none() && watchdog.is_deadlocked(child.id(), execution.limit.map(|limit| limit.saturating_sub(begun.elapsed())));
         if deadlocked || execution.limit.is_some_and(|limit| begun.elapsed() >= limit) {
             break Some(Ending::TimedOut);
         }

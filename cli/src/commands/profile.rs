@@ -59,7 +59,7 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "Runs", long)]
     paper: bool,
 
-    /// Fail each run that takes longer than this [default: 60; none with --swap]
+    /// Fail each run that takes longer than this [default: 60, less once a short run has passed; none with --swap]
     #[arg(help_heading = "Pass or fail", long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
     timeout: Option<u64>,
     /// Fail a run whose standard output differs from this file

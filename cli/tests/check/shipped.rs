@@ -101,3 +101,24 @@ fn a_deadlock_that_the_experiments_or_check_find_is_repaired() {
         sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 200000").has(0, &[]);
     }
 }
+
+#[test]
+fn a_run_that_hangs_is_ended_long_before_its_minute() {
+    // The first run passes. In the others the thread waits for a day, or polls for ever.
+    let source = "#include <pthread.h>\n#include <sys/stat.h>\n#include <time.h>\n#include <unistd.h>
+int runs;
+int main(void) {
+  runs++;
+  static pthread_mutex_t mutex;
+  static pthread_cond_t never;
+  struct timespec tomorrow = {time(0) + 86400};
+  if (mkdir(\"ran\", 0700) == 0) return 0;
+  pthread_mutex_lock(&mutex);
+  for (;;) WAIT;
+}\n";
+    // Both would exceed the time limit of the sandbox.
+    let profile = "atomfix profile ./app --seed 1 --no-experiments";
+    let waiting = built("app.c", source, &["-DWAIT=pthread_cond_timedwait(&never, &mutex, &tomorrow)"]);
+    waiting.shell(&format!("{profile} --runs 2 --timeout 3600")).has(0, &["1 deadlocked"]);
+    built("app.c", source, &["-DWAIT=usleep(1000)"]).shell(&format!("{profile} --runs 4")).has(0, &["3 time limit"]);
+}

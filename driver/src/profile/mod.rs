@@ -8,6 +8,7 @@ mod force;
 mod fuzz;
 mod narrow;
 mod options;
+mod patience;
 mod positions;
 mod results;
 mod runs;

@@ -23,6 +23,7 @@ use profiler::wanted::{Search, unseen};
 
 use super::correlation::{self, Steps};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options};
+use super::patience::Patience;
 use super::tally::Tally;
 use super::target::{Shape, Target};
 use crate::base::error::Failure;
@@ -107,6 +108,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     let runs = steps.counting + steps.watching;
     let mut tally = Tally::default();
     let mut adaptation = Adaptation::default();
+    let mut patience = Patience::default();
     let mut watching = Watching::Nothing;
     let mut search = Search::default();
     let subject = (steps.watching > 0).then(|| Subject::of(task.known.0));
@@ -133,7 +135,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         if !task.options.paper {
             setting.push(format!(":operations=1:delay={}", delays as u64));
         }
-        let Timed { finished, deadlocked, shut_down, .. } = run_once(task, setting)?;
+        let Timed { finished, time, deadlocked, shut_down } = run_once(task, setting, patience)?;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
         let has_passed = finished.ending == Ending::Passed;
         let observed = |outcome| observe(task.recordings, task.symbols, task.frees, outcome);
@@ -144,7 +146,9 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
             (false, false) if task.target.is_in_place() => tally.observe_suite(observed(passing)?, finished.ending),
             (false, false) => tally.observe(observed(Outcome::Failed)?, finished.ending),
         };
-        if !has_passed {
+        if has_passed {
+            patience.passed_in(Duration::from_nanos(time.wall_ns));
+        } else {
             tally.complaint = finished.complaint;
         }
         tally.shut_down += u32::from(shut_down);
@@ -155,7 +159,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         collect::discard(task.recordings)?;
     }
     if tally.shut_down == 0 && !task.is_given_up(&tally) && !task.options.interrupt.requested() {
-        tally.set_baseline(baseline(task, runs)?);
+        tally.set_baseline(baseline(task, runs, patience)?);
     }
     stdin::unread().into_iter().for_each(|warning| (task.observer)(Event::Warning(warning)));
     Ok(tally)
@@ -174,26 +178,36 @@ pub(super) fn frees(program: &Program) -> BTreeSet<SiteKey> {
 }
 
 /// Times one uninstrumented run, unless that would add much to a few runs, or a command's time would count for the program's.
-fn baseline(task: &Task<'_>, runs: u32) -> Result<Option<Baseline>, Failure> {
+fn baseline(task: &Task<'_>, runs: u32, patience: Patience) -> Result<Option<Baseline>, Failure> {
     if task.options.paper || task.target.shape != Shape::Direct || runs < 3 {
         return Ok(None);
     }
-    let timed = run_plain(task.options, task.statuses(), task.scratch)?;
+    let timed = run_plain_within(task.options, task.statuses(), task.scratch, patience)?;
     Ok((timed.finished.ending == Ending::Passed).then_some(timed.time))
 }
 
 /// Runs the uninstrumented program once.
 pub(crate) fn run_plain(options: &Options, statuses: Statuses, scratch: &Path) -> Result<Timed, Failure> {
-    let program = Path::new(".").join(&options.program);
-    Ok(execute_timed(&execution(options, Shape::Direct, statuses, scratch, &program), stdin::for_run()?, Stop::Kill)?)
+    run_plain_within(options, statuses, scratch, Patience::default())
 }
 
-fn execution<'a>(options: &'a Options, shape: Shape, statuses: Statuses, scratch: &'a Path, program: &'a Path) -> Execution<'a> {
+fn run_plain_within(options: &Options, statuses: Statuses, scratch: &Path, patience: Patience) -> Result<Timed, Failure> {
+    let program = Path::new(".").join(&options.program);
+    Ok(execute_timed(&execution(options, (Shape::Direct, patience), statuses, scratch, &program), stdin::for_run()?, Stop::Kill)?)
+}
+
+fn execution<'a>(
+    options: &'a Options,
+    (shape, patience): (Shape, Patience),
+    statuses: Statuses,
+    scratch: &'a Path,
+    program: &'a Path,
+) -> Execution<'a> {
     Execution {
         program,
         arguments: &options.arguments,
         environment: &[],
-        limit: options.timeout.or((shape == Shape::Direct && options.duration.is_none()).then_some(Duration::from_secs(60))),
+        limit: options.timeout.or((shape == Shape::Direct && options.duration.is_none()).then_some(patience.limit())),
         statuses,
         output: Output::Keep { folder: scratch, expected: options.expected.as_deref() },
         interrupt: &options.interrupt,
@@ -204,13 +218,13 @@ fn execution<'a>(options: &'a Options, shape: Shape, statuses: Statuses, scratch
 pub(super) fn run_steered(task: &Task<'_>, seed: Seed, steering: &str) -> Result<(Ending, Observations), Failure> {
     let mut setting = record_setting(task.recordings, seed, Watching::Nothing, &[]);
     setting.push(format!(":operations=1:delay=0{steering}"));
-    let (ending, mut own) = (run_once(task, setting)?.finished.ending, Tally::default());
+    let (ending, mut own) = (run_once(task, setting, Patience::default())?.finished.ending, Tally::default());
     let ending = own.observe(observe(task.recordings, task.symbols, task.frees, Outcome::Failed)?, ending);
     collect::discard(task.recordings)?;
     Ok((ending, own.observations))
 }
 
-fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
+fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Timed, Failure> {
     let mut environment = vec![(ENV_RECORD, setting.clone())];
     if let Some(recorder) = &task.preload {
         let libraries = [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()];
@@ -218,8 +232,10 @@ fn run_once(task: &Task<'_>, setting: OsString) -> Result<Timed, Failure> {
     }
     let (input, stop) = (stdin::for_run()?, Stop::ShutDown(task.options.duration));
     let program = task.builds.last().expect("a target has a file");
-    let mut execution =
-        Execution { environment: &environment, ..execution(task.options, task.target.shape, task.statuses(), task.scratch, program) };
+    let mut execution = Execution {
+        environment: &environment,
+        ..execution(task.options, (task.target.shape, patience), task.statuses(), task.scratch, program)
+    };
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
         return Ok(execute_timed(&execution, input, stop)?);
     };

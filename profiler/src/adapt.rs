@@ -1,4 +1,4 @@
-//! Chooses the delays of each run: every fourth run has none, and the others get weaker ones while runs fail.
+//! Chooses the delays of each run: every fourth run has none, and the others get weaker ones while runs fail, down to serial runs.
 
 use model::delays::Delays;
 
@@ -12,6 +12,8 @@ const LEVELS: [Delays; 4] = [Delays::Full, Delays::Starts, Delays::None, Delays:
 pub struct Adaptation {
     runs: u32,
     any_passed: bool,
+    /// Whether a head start for each thread did not suffice, before any run had passed.
+    needs_serial: bool,
     /// By `Delays`: failures minus passes.
     excess: [i64; 4],
 }
@@ -30,9 +32,16 @@ impl Adaptation {
         LEVELS[strongest..].iter().chain(&LEVELS).copied().find(is_usable).unwrap_or(LEVELS[self.runs as usize % LEVELS.len()])
     }
 
+    /// Whether in the next run each new thread goes on alone until it ends or waits.
+    #[must_use]
+    pub fn is_serial(&self) -> bool {
+        self.needs_serial && self.delays() == Delays::Staggered
+    }
+
     /// The next run has ended.
     pub fn record(&mut self, ending: Ending) {
         let passed = ending == Ending::Passed;
+        self.needs_serial |= !passed && !self.any_passed && self.delays() == Delays::Staggered;
         self.excess[self.delays() as usize] += if passed { -1 } else { 1 };
         self.any_passed |= passed;
         self.runs += 1;
@@ -53,6 +62,18 @@ mod tests {
         };
         let all: Vec<Delays> = (0..20).map(run).collect();
         LEVELS.map(|level| all.iter().filter(|delays| **delays == level).count())
+    }
+
+    #[test]
+    fn runs_are_serial_once_a_head_start_has_failed_too() {
+        let mut adaptation = Adaptation::default();
+        let run = |_| {
+            let is_serial = adaptation.is_serial();
+            adaptation.record(if is_serial { Ending::Passed } else { Ending::Status(1) });
+            is_serial
+        };
+        let serial: Vec<bool> = (0..20).map(run).collect();
+        assert_eq!((serial.iter().position(|&one| one), serial.iter().filter(|&&one| one).count()), (Some(3), 10));
     }
 
     #[test]

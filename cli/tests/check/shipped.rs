@@ -122,3 +122,19 @@ int main(void) {
     waiting.shell(&format!("{profile} --runs 2 --timeout 3600")).has(0, &["1 deadlocked"]);
     built("app.c", source, &["-DWAIT=usleep(1000)"]).shell(&format!("{profile} --runs 4")).has(0, &["3 time limit"]);
 }
+
+#[test]
+fn a_test_that_fails_whenever_its_threads_overlap_is_learned_from_serial_runs() {
+    // Each thread works for longer than a head start lasts.
+    let source = "#include <pthread.h>\n#include <time.h>
+static int inside, overlaps;
+static void *work(void *p) {
+  overlaps += inside++;
+  for (struct timespec used = {0}; used.tv_nsec < 50000000;) clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  inside--;
+  return p;
+}
+int main(void) { pthread_t t[2]; for (int i = 0; i < 2; i++) pthread_create(&t[i], 0, work, 0); pthread_join(t[0], 0); pthread_join(t[1], 0); return overlaps; }\n";
+    let script = "atomfix profile ./app --seed 1 --runs 6 --no-experiments; atomfix harden ./app -o hard";
+    built("app.c", source, &[]).shell(script).has(0, &["protects inside"]);
+}

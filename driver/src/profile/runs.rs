@@ -133,7 +133,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         let mut setting = record_setting(task.recordings, seed, watching, &orders);
         let delays = adaptation.delays();
         if !task.options.paper {
-            setting.push(format!(":operations=1:delay={}", delays as u64));
+            setting.push(format!(":operations=1:delay={}:serial={}", delays as u64, u8::from(adaptation.is_serial())));
         }
         let Timed { finished, time, deadlocked, shut_down } = run_once(task, setting, patience)?;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };

@@ -3,6 +3,7 @@
 pub(crate) mod pace;
 pub(crate) mod pauses;
 pub(crate) mod perturb;
+pub(crate) mod serial;
 pub(crate) mod settings;
 mod slot;
 pub(crate) mod trap;

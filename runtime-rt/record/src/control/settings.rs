@@ -18,6 +18,8 @@ pub(crate) struct Settings {
     pub(crate) folder_length: usize,
     pub(crate) seed: u64,
     pub(crate) delay: Delays,
+    /// Whether each new thread runs before its creator goes on.
+    pub(crate) serial: bool,
     /// Whether to record by operation.
     pub(crate) operations: bool,
     /// Whether the watch list beside the folder is to be watched.
@@ -84,6 +86,7 @@ fn parse(text: &[u8]) -> Option<Settings> {
         folder_length: 0,
         seed: 0,
         delay: Delays::Full,
+        serial: false,
         operations: false,
         sets: false,
         pauses: false,
@@ -98,6 +101,8 @@ fn parse(text: &[u8]) -> Option<Settings> {
             settings.seed = seed;
         } else if let Some(delay) = option.strip_prefix(b"delay=").and_then(number) {
             settings.delay = Delays::from_number(delay);
+        } else if let Some(serial) = option.strip_prefix(b"serial=").and_then(number) {
+            settings.serial = serial != 0;
         } else if let Some(operations) = option.strip_prefix(b"operations=").and_then(number) {
             settings.operations = operations != 0;
         } else if let Some(sets) = option.strip_prefix(b"sets=").and_then(number) {

@@ -9,6 +9,7 @@ use core::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use super::{Next, weak, weak_before};
 use crate::control::perturb::Delay;
+use crate::control::serial;
 use crate::memory::shadow::Address;
 use crate::process::{perturb, perturb_creation, with};
 use crate::sync::order::Clock;
@@ -68,6 +69,7 @@ extern "C" fn arrive(departure: *mut c_void) -> Onward {
         (recorder.by_operation && thread.number.0 < 16).then(|| thread.perturbation.at_start()).flatten()
     });
     delay.flatten().into_iter().for_each(Delay::wait);
+    serial::arrive();
     Onward { start: content.start, argument: content.argument }
 }
 
@@ -118,7 +120,7 @@ fn start_thread(start: *const c_void, argument: *mut c_void, create: impl FnOnce
         }
         None => (start, argument),
     };
-    let result = create(start, argument);
+    let result = serial::create(|| create(start, argument));
     if let Some((_, departure)) = departure.filter(|_| result != 0) {
         departure.taken.store(false, Ordering::Release);
     }

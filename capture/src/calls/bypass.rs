@@ -39,6 +39,8 @@ pub enum Route {
     Library,
     /// This input is bitcode that the linker compiles, so its calls are not known.
     Bitcode(String),
+    /// This input asks for one version of the function, with `.symver`. A stand-in would call another.
+    Versioned(String),
 }
 
 /// The functions of C11, each with that of POSIX on which a program may build its own.
@@ -74,6 +76,7 @@ impl fmt::Display for Bypass {
             Route::Pointer => write!(f, "{function} is called through a pointer"),
             Route::Library => write!(f, "a shared library calls {function}"),
             Route::Bitcode(input) => write!(f, "{input} is compiled by the linker, and may call {function}"),
+            Route::Versioned(input) => write!(f, "{input} calls a fixed version of {function}"),
         }
     }
 }
@@ -85,6 +88,9 @@ pub(crate) fn bypasses(inputs: &[PathBuf], output: OutputKind, linked: Option<&P
     let mut found = Vec::new();
     for member in survey.statics.values().flat_map(|file| &file.members) {
         if let Some(mut object) = Object::parse(&member.content) {
+            let versioned = |import: &str| MUTEX_CALLS.into_iter().find(|&function| import.split_once('@').unzip().0 == Some(function));
+            let functions = object.imports().filter_map(|(_, import)| versioned(import));
+            found.extend(functions.map(|function| Bypass { function, route: Route::Versioned(member.name.clone()) }));
             survey.callers.addresses.extend(redirect(&mut object, &names, STAND_IN, Extent::Calls).addresses);
         } else if member.content.starts_with(MAGIC) {
             found.push(Bypass { function: MUTEX_CALLS[0], route: Route::Bitcode(member.name.clone()) });

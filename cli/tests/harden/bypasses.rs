@@ -68,3 +68,10 @@ fn the_calls_that_get_past_are_found_in_the_inputs() {
     );
     assert_eq!(link("clang-22 -c -DPORTABLE checked_lock.c", "split_main.c checked_lock.o"), none);
 }
+
+#[test]
+fn a_program_that_fixes_the_version_of_its_lock_calls_gets_another_mechanism() {
+    let text = r#"for f in lock unlock; do echo "__asm__(\".symver pthread_mutex_$f,pthread_mutex_$f@GLIBC_2.2.5\");"; done > versions.h
+build -include versions.h; by_mutex app; grep -c '^class = "repair"' app.atomfix/plan.toml; ./app.hard 300000"#;
+    assert_eq!(said(text), "0\n1\n");
+}

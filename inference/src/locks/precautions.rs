@@ -1,11 +1,11 @@
 //! The locks of the pairs that are no repairs. The running program pauses those that cost too much.
 //!
-//! It can only pause a whole lock, and a paused lock still tests its switch. Hence a harmful data race shares no lock with weaker
+//! It can only pause a whole lock, and a paused lock still tests its switch. Hence a data race shares no lock with weaker
 //! evidence, and no lock grows beyond the budget: by a weaker pair, by a merge or by a hoist.
 
 use std::collections::BTreeSet;
 
-use model::repair::Key;
+use model::repair::{Key, Risk};
 
 use super::group::{Allowance, Group};
 use super::grow::Locks;
@@ -22,6 +22,8 @@ use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
 enum Rank {
     /// Harmful data races and their chains. They get a lock however hot they are.
     Harmful,
+    /// The other data races that runs have shown.
+    Race,
     Weak,
 }
 
@@ -43,7 +45,8 @@ pub(super) fn precautions(
         }
     }
     let (mut ordered, mut keys) = (repairs.locks.clone(), keys.to_vec());
-    for (rank, wanted) in [(Rank::Harmful, harmful), (Rank::Weak, left.clone())] {
+    let races = left.iter().copied().filter(|&n| candidates[n].risk == Risk::Race).collect();
+    for (rank, wanted) in [(Rank::Harmful, harmful), (Rank::Race, races), (Rank::Weak, left.clone())] {
         // A keyed lock cannot be hoisted above a lock by type that is taken within it.
         let typed = nesting.with_callers(ordered.iter().filter(|group| group.key == Key::Type).flat_map(Group::acquirers));
         for &n in left.iter().filter(|&&n| candidates[n].region.iter().flat_map(Region::points).any(|point| typed.contains(&point))) {
@@ -73,7 +76,7 @@ fn locks_of(
         let (mut locks, mut hot) = (Locks::new(context, candidates, keys), Vec::new());
         match rank {
             Rank::Harmful => locks.add(&(wanted & left), left.iter().copied()),
-            Rank::Weak => hot = locks.add_within(&(wanted & left), allowance),
+            Rank::Race | Rank::Weak => hot = locks.add_within(&(wanted & left), allowance),
         }
         let groups = resolve(nesting, locks.into_groups(), inner, allowance);
         // Any contention would leave these unprotected, because their lock could not be hoisted above their own mutex.

@@ -4,13 +4,12 @@
 //! own and leaves that alone. When the holder next looks at the entry it sees the mark: its releases and degrades do nothing,
 //! a new acquire takes the lock afresh. A tenure that ended by itself since it was seen is not counted as revoked.
 
-use crate::events;
 use crate::protocol::domain::Domain;
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::lock::{Cause, Lock, Obstructor};
 use crate::protocol::wait;
 use crate::protocol::word::{READERS, Word};
-use crate::sys;
+use crate::{budget, events, sys};
 
 /// Ends this tenure.
 #[cold]
@@ -38,6 +37,7 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
     if ended {
         lock.count(cause);
         events::note(lock, label, cause);
+        budget::live::revoked(lock);
     }
     wait::wake(domain, lock);
 }
@@ -51,6 +51,7 @@ pub fn revoke_entry(domain: &'static Domain, blocker: Blocker, cause: Cause) {
     if blocker.replace(domain, Entry(0)).is_some() {
         lock.count(cause);
         events::note(lock, label, cause);
+        budget::live::revoked(lock);
         sys::futex::wake_all(blocker.cell(domain));
     }
 }

@@ -13,7 +13,7 @@ use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
 
 use super::account::Account;
 use super::meter::{Meter, OFF, ON, Precaution};
-use crate::protocol::lock::Lock;
+use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::PRECAUTION;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::table;
@@ -27,6 +27,9 @@ const SAMPLE: u32 = 128;
 const LONGEST: u64 = 20_000;
 /// The least that a call of a hook costs, in nanoseconds. The clock's own time hides so little.
 const SHORTEST: u64 = 3;
+
+/// A precaution that has stalled the program so often is switched off. Each stall lasts an inspection, which a trial cannot afford.
+const STALLS: u32 = 3;
 
 static ACCOUNT: Account = Account::new();
 /// In millionths.
@@ -156,6 +159,16 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
     let ended = now();
     one.charge_wait(began.0, ended.0);
     review(ended);
+}
+
+/// After a waiter has revoked a hold of `lock`.
+#[cold]
+pub(crate) fn revoked(lock: &Lock) {
+    let is_stall = |cause: &Cause| matches!(cause, Cause::Blocked | Cause::Spinning | Cause::Timeout);
+    let stalls: u32 = Cause::ALL.iter().zip(lock.counts()).filter(|(cause, _)| is_stall(cause)).map(|(_, count)| u32::from(count)).sum();
+    if let Some(one) = of(lock).filter(|_| stalls >= STALLS && BUDGET.load(Relaxed) != UNLIMITED) {
+        one.retire(now().0);
+    }
 }
 
 /// Before an interposed call that may wait: counts it, and leaves the clock to the `tick` after it.

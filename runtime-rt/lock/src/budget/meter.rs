@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `ON` | hardened code calls the hooks |
 //! | `PAUSED` | it does not, until the account resumes it |
-//! | `OFF` | it never does: an option says so |
+//! | `OFF` | it never does: an option says so, or it has stalled too often |
 //!
 //! All accesses are relaxed. A lost update only makes a figure a little wrong.
 
@@ -82,7 +82,7 @@ impl Precaution<'_> {
         let end = match self.switch.load(Relaxed) {
             ON => now,
             PAUSED => self.meter.since.load(Relaxed),
-            _ => start,
+            _ => self.meter.since.load(Relaxed).max(start),
         };
         end.saturating_sub(start).saturating_sub(self.meter.paused.load(Relaxed))
     }
@@ -126,6 +126,12 @@ impl Precaution<'_> {
             self.meter.doublings.store(if again { DOUBLINGS.min(self.meter.doublings.load(Relaxed) + 1) } else { 0 }, Relaxed);
             self.meter.since.store(now, Relaxed);
         }
+    }
+
+    /// Switches it off for good.
+    pub(super) fn retire(self, now: u64) {
+        self.pause(now);
+        self.switch.store(OFF, Relaxed);
     }
 
     pub(super) fn resume(self, now: u64) {

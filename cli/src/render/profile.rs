@@ -1,9 +1,10 @@
 //! The output of `atomfix profile`.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::PathBuf;
 
 use driver::fix::Experiments;
-use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally};
+use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally, concerned};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
 use model::ids::SiteKey;
@@ -46,8 +47,10 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, experiments: Option<&
     }
     experiments.into_iter().for_each(|experiments| show_experiments(options, experiments));
     forced.into_iter().for_each(show_forced);
-    let next = if options.tree { "harden TARGET -o OUT".to_owned() } else { format!("harden {} -o OUT", pasted(&options.program)) };
-    println!("The profile has {}. Next: atomfix {next}", counted(processes, "process"));
+    let named = |file: &PathBuf| if *file == options.program { pasted(file) } else { relative(&pasted(file)) };
+    let files = if options.tree { vec!["TARGET".to_owned()] } else { concerned(options, profiled).iter().map(named).collect() };
+    let commands: Vec<String> = files.iter().map(|file| format!("atomfix harden {file} -o OUT")).collect();
+    println!("The profile has {}. Next: {}", counted(processes, "process"), commands.join("\nThen: "));
 }
 
 fn show_experiments(options: &Options, experiments: &Experiments) {

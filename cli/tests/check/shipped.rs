@@ -138,3 +138,17 @@ int main(void) { pthread_t t[2]; for (int i = 0; i < 2; i++) pthread_create(&t[i
     let script = "atomfix profile ./app --seed 1 --runs 6 --no-experiments; atomfix harden ./app -o hard";
     built("app.c", source, &[]).shell(script).has(0, &["protects inside"]);
 }
+
+#[test]
+fn the_next_command_names_the_library_that_has_the_bug() {
+    let sandbox = Sandbox::new();
+    sandbox.write("ticket.c", "static int last;\nint next_ticket(void) { return ++last; }\n");
+    sandbox.shell("atomfix cc -g -O2 -fPIC -shared ticket.c -o libticket.so").has(0, &[]);
+    let source = "#include <pthread.h>\nint next_ticket(void);\nstatic void *draw(void *p) { next_ticket(); return p; }
+int main(void) { pthread_t t; pthread_create(&t, 0, draw, 0); draw(0); pthread_join(t, 0); return next_ticket() != 3; }\n";
+    sandbox.compile("app.c", source, &["-L.", "-lticket", "-Wl,-rpath,$ORIGIN"]);
+    let said = sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
+    let (_, next) = said.out.split_once("Next: ").expect("a next command");
+    assert_eq!(next.lines().count(), 1, "{next}");
+    sandbox.shell(next).has(0, &["1 repair, always on", "protects last"]);
+}

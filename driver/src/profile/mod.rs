@@ -3,6 +3,7 @@
 //! Either the program itself is run `--runs` times, each run judged by its own ending; or, with `--swap`, a command is run with the
 //! recording build in the program's place, and the command's exit status judges all processes that it ran.
 
+mod concerned;
 mod correlation;
 mod force;
 mod fuzz;
@@ -16,6 +17,7 @@ mod stage;
 mod tally;
 mod target;
 
+pub use concerned::concerned;
 pub use correlation::Steps;
 pub use force::Forced;
 pub use fuzz::Fuzzed;

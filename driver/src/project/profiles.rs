@@ -27,6 +27,11 @@ impl Project {
         self.profile_path().exists() || self.tree_profile().is_some()
     }
 
+    /// Whether its own profile shows two accesses that conflict.
+    pub(crate) fn has_conflicts(&self) -> bool {
+        read(&self.profile_path()).is_ok_and(|profile| profile.runs.values().any(|observed| !observed.run.met.is_empty()))
+    }
+
     /// The nearest folder around the program that `profile --project` has recorded.
     fn tree(&self) -> Option<Self> {
         self.program.canonicalize().ok()?.ancestors().skip(1).map(Self::of_tree).find(|tree| tree.profile_path().is_file())

@@ -13,7 +13,7 @@ use model::hardening::{Hardening, Mechanism};
 use model::ids::{LockId, SiteKey};
 use model::observation::{Observations, Outcome};
 use model::program::{Call, Callee, Node, NodeKind, Program, Uncovered};
-use model::repair::Repair;
+use model::repair::{Repair, Risk};
 use model::site::Position;
 
 use crate::base::error::Failure;
@@ -105,6 +105,15 @@ pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failu
 /// The plan in a plan file or in a hardened program, with the class and the mechanism of each lock.
 pub fn plan_in(path: &Path) -> Result<Hardening, Failure> {
     project::plan_in(path)
+}
+
+/// The failures that the stored constraints of a program were made against, if its inferred plan enforces all of these.
+#[must_use]
+pub fn repaired_failures(program: &Path, inferred: &Inferred) -> Vec<String> {
+    let plan = &inferred.plan;
+    let lacks_one = plan.refused.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
+    let stored = Project::of(program).constraints().ok().filter(|_| inferred.unused.is_empty() && !lacks_one);
+    stored.into_iter().flatten().map(|known| known.failure).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// Explains what inference makes of the accesses at `place`: `FILE:LINE`, `FILE:LINE:COLUMN` or a site key. Stores no plan.

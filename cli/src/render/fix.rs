@@ -35,7 +35,7 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: D
         println!("\n{}: not repaired: {why}", path.display());
     }
     println!();
-    fixed.hardened.inferred.iter().for_each(|inferred| say(&infer::summary(inferred, plan, detail)));
+    fixed.hardened.inferred.iter().for_each(|inferred| say(&infer::summary(&options.infer.program, inferred, plan, detail)));
     if !fixed.added.is_empty() {
         println!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));
     }

@@ -10,7 +10,7 @@ use super::{Detail, infer};
 /// Prints what was inferred and injected.
 pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Hardening, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
-        print!("{}", infer::summary(inferred, plan, detail));
+        print!("{}", infer::summary(&options.infer.program, inferred, plan, detail));
     }
     for (n, overhead) in hardened.measured.iter().enumerate() {
         let verdict = match (

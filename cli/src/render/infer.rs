@@ -1,10 +1,11 @@
-//! The output of `atomfix infer`: the share protected, the repairs, the precautions, and what is left unprotected.
+//! The output of `atomfix infer`: what was gained, the repairs, the precautions, what is left unprotected, and the totals.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use driver::fix::Repaired;
-use driver::infer::{Inferred, Options, Planned};
+use driver::infer::{Inferred, Options, Planned, repaired_failures};
 use driver::wording::{counted, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
@@ -12,6 +13,7 @@ use model::plan::confidence;
 use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
 
 use super::Detail;
+use super::gains::gains;
 
 /// Entries of each list that are shown without `-v`.
 const SHOWN: usize = 3;
@@ -20,7 +22,7 @@ const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
 pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detail: Detail) {
-    print!("{}", summary(&planned.inferred, plan, detail));
+    print!("{}", summary(&options.program, &planned.inferred, plan, detail));
     let hardened = format!("{}.hard", options.program.display());
     println!(
         "The plan is in {}. Next: atomfix harden {} -o {}",
@@ -43,12 +45,9 @@ pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, lef
 }
 
 /// What was inferred. The plan has it in full.
-pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
-    let mut lines: Vec<String> = unexplained(plan).into_iter().collect();
-    // A repair of memory orders alone needs no pair.
-    lines.extend((plan.memory_orders.is_empty() || !plan.locks.is_empty() || !plan.refused.is_empty()).then(|| headline(plan)));
-    lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
-    lines.extend(overhead(plan));
+pub(crate) fn summary(program: &Path, inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
+    let mut lines = gains(&repaired_failures(program, inferred), plan);
+    lines.extend(unexplained(plan));
     for class in [Class::Repair, Class::Precaution] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();
         locks.sort_by_key(|lock| (lock.pairs.iter().filter_map(|pair| pair.risk).min(), Reverse(lock.predicted_ns)));
@@ -68,6 +67,9 @@ pub(crate) fn summary(inferred: &Inferred, plan: &Hardening, detail: Detail) -> 
         lines.extend(listed(plan.refused.iter().map(refusal_line), "    ", "more pair", detail));
     }
     lines.extend(not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")));
+    lines.extend(tiers(plan));
+    lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
+    lines.extend(overhead(plan));
     lines.extend(inferred.findings.iter().map(|finding| format!("note: {finding}")));
     lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
     if detail == Detail::Full {
@@ -94,23 +96,12 @@ fn at_risk(share: &Share) -> u64 {
     share.enforced + share.over_budget + share.other
 }
 
-fn headline(plan: &Repair) -> String {
+/// The pairs that have a lock, by the checker's verdict.
+fn tiers(plan: &Repair) -> Option<String> {
     let pairs = || plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| &lock.pairs);
     let (enforced, certified) = (pairs().count(), pairs().filter(|pair| pair.tier == Tier::Certified).count());
-    let all = enforced + plan.refused.len();
-    let orders = plan.locks.iter().filter(|lock| lock.enabled && !lock.order.is_empty()).count();
-    match (enforced, all) {
-        (0, _) if orders > 0 => format!("enforced {}, and no pair", counted(orders, "order")),
-        (_, 0) => "NOTHING IS PROTECTED: the profile shows no pair of accesses that another thread could interleave".to_owned(),
-        (0, _) => format!("NOTHING IS PROTECTED: 0 of {} that can be interleaved", counted(all, "pair")),
-        _ => format!(
-            "protected {enforced} of {} that can be interleaved ({}%) with {}: {certified} certified, {} guarded",
-            counted(all, "pair"),
-            enforced * 100 / all,
-            counted(plan.locks.len(), "lock"),
-            enforced - certified
-        ),
-    }
+    let (pairs, locks) = (counted(enforced, "pair"), counted(plan.locks.len(), "lock"));
+    (enforced > 0).then(|| format!("in all, {pairs} with {locks}: {certified} certified, {} guarded", enforced - certified))
 }
 
 fn share_line(share: &Share) -> String {
@@ -201,10 +192,5 @@ mod tests {
         assert_eq!(lines(4, Detail::Brief), ["0", "1", "2", "3"]);
         assert_eq!(lines(9, Detail::Brief), ["0", "1", "2", "… and 6 more locks (-v)"]);
         assert_eq!(lines(9, Detail::Full).len(), 9);
-    }
-
-    #[test]
-    fn a_plan_without_locks_says_so_first() {
-        assert!(headline(&Repair::default()).starts_with("NOTHING IS PROTECTED"));
     }
 }

@@ -8,6 +8,7 @@ mod excerpt;
 mod failure;
 pub(crate) mod fix;
 pub(crate) mod fuzzed;
+mod gains;
 pub(crate) mod harden;
 pub(crate) mod infer;
 pub(crate) mod json;

@@ -152,3 +152,15 @@ int main(void) { pthread_t t; pthread_create(&t, 0, draw, 0); draw(0); pthread_j
     assert_eq!(next.lines().count(), 1, "{next}");
     sandbox.shell(next).has(0, &["1 repair, always on", "protects last"]);
 }
+
+#[test]
+fn the_summary_begins_with_the_failure_that_was_repaired() {
+    let sandbox = built("app.c", include_str!("shipped/jumping_worker.c"), &[]);
+    let summary = || sandbox.shell("atomfix harden ./app -o hard").has(0, &[]).out;
+    sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
+    let said = summary();
+    assert!(said.starts_with("repaired: assert at app.c:47\nprotected under any load: 1 pair behind a failure or a rule"), "{said}");
+    sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"next_job\"\n");
+    let said = summary();
+    assert!(said.starts_with("NOTHING IS PROTECTED\nnot protected: "), "{said}");
+}

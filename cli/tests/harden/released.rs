@@ -101,3 +101,17 @@ fn a_constraint_of_an_experiment_is_still_a_repair() {
     assert!(succeed(folder, "harden ./app -o hard --max-overhead 0").contains("implicated by failing runs"));
     assert_repaired(folder);
 }
+
+/// This plan is for `golden/forgotten.c`.
+#[test]
+fn a_plan_that_takes_a_mutex_is_applied_unchanged() {
+    let project = tempfile::tempdir().expect("a temporary folder");
+    let folder = project.path();
+    fs::write(folder.join("main.c"), include_str!("golden/forgotten.c")).expect("a file");
+    succeed(folder, "cc -g main.c -o app -pthread");
+    let text = for_build(folder, include_str!("golden/plan-3-address.toml"));
+    fs::write(folder.join("old.toml"), &text).expect("a file");
+    succeed(folder, "harden ./app -o hard --plan old.toml");
+    assert_eq!(capture::open(&folder.join("hard")).expect("a program").record.hardened.expect("a plan").plan, text);
+    assert_repaired(folder);
+}

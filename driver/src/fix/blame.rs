@@ -8,7 +8,7 @@ use model::hardening::Class;
 use model::ids::SiteKey;
 
 use super::parts::Part;
-use super::proposals::{self, Traced};
+use super::proposals::{self, Passing, Traced};
 use super::search::{Goal, schedule_name};
 use super::trial::Trial;
 use crate::base::error::Failure;
@@ -30,7 +30,7 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
     let found = &replayed.found.failures[0];
     for part in parts.iter().filter(|_| Goal::Atomicity.declines(found.kind).is_none()) {
         let (code, stored) = (UserCode::of(&part.inputs.program), part.project.constraints()?);
-        let locks = Traced::of(original, &code, (found, replayed.habits))?.locks(&[]);
+        let locks = Traced::of(original, &code, (found, replayed.habits))?.locks(Passing::UNKNOWN);
         let proposals = part.inputs.proposals(locks);
         if proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint)) {
             return Ok(Blame::Repaired);

@@ -15,7 +15,7 @@ use model::trace::Record;
 
 use super::budget::Bound;
 use super::memory_orders::{Classes, Strengthening};
-use super::proposals::Traced;
+use super::proposals::{Passing, Traced};
 use super::trial::{Conditions, Trial, steps};
 use crate::base::error::Failure;
 use crate::build::gated::{Gated, Subject};
@@ -134,7 +134,7 @@ impl<'a> Probe<'a> {
 
     /// The locks that would exclude a failure's schedule, the best first.
     pub(crate) fn exclusions(&self, program: &Program, found: &FoundFailure, habits: u64) -> Result<Vec<Constraint>, Failure> {
-        Ok(Traced::of(&self.trial, &UserCode::of(program), (found, habits))?.locks(&[]))
+        Ok(Traced::of(&self.trial, &UserCode::of(program), (found, habits))?.locks(Passing::UNKNOWN))
     }
 }
 

@@ -6,6 +6,8 @@ use explorer::target::found::{FoundFailure, TakenStep};
 use inference::remedy::{self, Execution, UserCode};
 use model::constraint::{Constraint, Region};
 use model::event::EventKind;
+use model::ids::SiteKey;
+use model::observation::{Observations, Outcome};
 use model::trace::Record;
 
 use super::trial::{Trial, steps};
@@ -25,6 +27,23 @@ const MOST_LISTED: usize = 5;
 /// Random executions that pass.
 pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
     original.passing(SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
+}
+
+/// What is known of executions that pass.
+#[derive(Clone, Copy)]
+pub(super) struct Passing<'a> {
+    /// Random ones of the original.
+    pub(super) samples: &'a [Execution],
+    pub(super) profile: Option<&'a Observations>,
+}
+
+impl Passing<'_> {
+    pub(super) const UNKNOWN: Self = Self { samples: &[], profile: None };
+
+    fn has_run(self, site: SiteKey) -> bool {
+        let mut runs = self.profile.into_iter().flat_map(|profile| profile.runs.values()).filter(|run| run.outcome != Outcome::Failed);
+        runs.any(|run| run.activity.contains_key(&site) || run.run.sites.contains_key(&site))
+    }
 }
 
 /// A failing schedule, analyzed.
@@ -48,17 +67,28 @@ impl Traced {
     }
 
     /// The locks that would exclude it, the best first.
-    pub(super) fn locks(&self, passing: &[Execution]) -> Vec<Constraint> {
-        [self.exclusions(&[]), remedy::early_starts_unlike(&self.continued, passing)].concat()
+    pub(super) fn locks(&self, passing: Passing<'_>) -> Vec<Constraint> {
+        [self.exclusions(&[]), self.early_starts(passing)].concat()
     }
 
     /// The locks and the orders that would, each with the best first.
-    pub(super) fn locks_and_orders(&self, passing: &[Execution]) -> [Vec<Constraint>; 2] {
-        let (mut locks, mut orders) = (self.exclusions(passing), remedy::orders([&self.failing, &self.continued], self.critical, passing));
+    pub(super) fn locks_and_orders(&self, passing: Passing<'_>) -> [Vec<Constraint>; 2] {
+        let orders = remedy::orders([&self.failing, &self.continued], self.critical, passing.samples);
+        let (mut locks, mut orders) = (self.exclusions(passing.samples), self.leaving_work(orders, passing));
         // The best order costs less than a lock for each early start, if one counter for all threads will do.
         let (at, list) = if orders.is_empty() { (locks.len(), &mut locks) } else { (1, &mut orders) };
-        list.splice(at..at, remedy::early_starts_unlike(&self.continued, passing));
+        list.splice(at..at, self.early_starts(passing));
         [locks, orders]
+    }
+
+    fn early_starts(&self, passing: Passing<'_>) -> Vec<Constraint> {
+        self.leaving_work(remedy::early_starts_unlike(&self.continued, passing.samples), passing)
+    }
+
+    /// Of constraints that hold a thread back, those after which it still does its work.
+    fn leaving_work(&self, mut constraints: Vec<Constraint>, passing: Passing<'_>) -> Vec<Constraint> {
+        constraints.retain(|one| !remedy::skips_work(one, &self.continued, passing.samples, &|site| passing.has_run(site)));
+        constraints
     }
 
     fn exclusions(&self, passing: &[Execution]) -> Vec<Constraint> {

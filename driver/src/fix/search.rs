@@ -18,7 +18,7 @@ use model::report::{Build, FailureKind};
 use super::forcing::Forcing;
 use super::options::Unrepaired;
 use super::parts::Part;
-use super::proposals::{self, Traced};
+use super::proposals::{self, Passing, Traced};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -352,6 +352,7 @@ impl<'a> Search<'a> {
             if goal == Goal::Everything && passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
                 return Ok(Err(Unrepaired::AlwaysFails));
             }
+            let passing = Passing { samples: passing, profile: Some(&parts[n].inputs.observations) };
             let [own_locks, own_orders] =
                 if goal == Goal::Everything { traced.locks_and_orders(passing) } else { [traced.locks(passing), Vec::new()] };
             locks.push((n, own_locks));

@@ -8,7 +8,10 @@ mod gap;
 
 mod order;
 
+mod work;
+
 pub use exclusion::{exclusions, gates};
 pub use execution::{Execution, UserCode};
 pub use gap::{early_starts, early_starts_unlike, wake_ups};
 pub use order::orders;
+pub use work::skips_work;

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
-use explorer::target::surroundings::Surroundings;
 use model::hardening::{Class, Hardening};
 use model::ids::SiteKey;
 use model::observation::Observations;
@@ -55,9 +54,9 @@ pub struct Experiments {
     pub timed_out: bool,
 }
 
-/// Explores the profiled test, and stores a constraint for each atomicity violation that makes it fail.
+/// Explores the profiled test, and stores a constraint for each failure that one excludes.
 ///
-/// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or threads shared nothing.
+/// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or it had no threads.
 /// `stop` is polled; `true` ends the experiments and keeps what they have shown.
 pub fn experiment(
     options: &Options,
@@ -68,7 +67,9 @@ pub fn experiment(
     let tally = &profiled.tally;
     let runs = tally.runs();
     let is_direct = !options.swap && !options.tree && !options.paper && options.duration.is_none();
-    if !is_direct || runs < LEAST_RUNS || tally.conflicting.is_empty() || profiled.stored.is_err() || stop() {
+    // Threads that share nothing but locks may still deadlock.
+    let has_threads = tally.observations.runs.values().any(|run| run.activity.values().any(|activity| activity.threaded));
+    if !is_direct || runs < LEAST_RUNS || (tally.conflicting.is_empty() && !has_threads) || profiled.stored.is_err() || stop() {
         return Ok(None);
     }
     // Profiling has given the warnings about these files.
@@ -87,7 +88,7 @@ pub fn experiment(
     let done = explore(options, subject, &tally.observations, conditions);
     let done = done.map(|done| Experiments { timed_out: budget.has_timed_out(), ..done });
     // Without a sandbox, an abandoned execution leaves the files that the program writes incomplete. One plain run writes them again.
-    let plain = |folder: tempfile::TempDir| run_plain(options, Statuses::Judged, folder.path(), &Surroundings::current());
+    let plain = |folder: tempfile::TempDir| run_plain(options, Statuses::Judged, folder.path());
     let last = if stop() || sandbox::is_on() { Ok(()) } else { scratch().and_then(plain).map(drop) };
     done.and_then(|done| last.map(|()| Some(done)))
 }

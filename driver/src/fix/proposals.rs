@@ -6,6 +6,8 @@ use explorer::target::found::{FoundFailure, TakenStep};
 use inference::remedy::{self, Execution, UserCode};
 use model::constraint::{Constraint, Region};
 use model::event::EventKind;
+use model::ids::SiteKey;
+use model::observation::{Observations, Outcome};
 use model::trace::Record;
 
 use super::trial::{Trial, steps};
@@ -27,23 +29,71 @@ pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>) -> Result<Vec<E
     original.passing(SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
 }
 
-/// The locks and the orders that would exclude a failure's schedule, each with the best first.
-pub(super) fn propose(
-    trial: &Trial<'_>,
-    code: &UserCode<'_>,
-    (found, habits): (&FoundFailure, u64),
-    passing: &[Execution],
-) -> Result<[Vec<Constraint>; 2], Failure> {
-    let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
-    let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-    let failing = Execution::of_records(code, &trace);
-    let continued = Execution::of_records(code, &continued(trial, steps(found), habits, trace)?);
-    let mut locks = [remedy::gates(&failing, passing), remedy::exclusions(&continued, critical)].concat();
-    let mut orders = remedy::orders([&failing, &continued], critical, passing);
-    // The best order costs less than a lock for each early start, if one counter for all threads will do.
-    let (at, list) = if orders.is_empty() { (locks.len(), &mut locks) } else { (1, &mut orders) };
-    list.splice(at..at, remedy::early_starts(&continued));
-    Ok([locks, orders])
+/// What is known of executions that pass.
+#[derive(Clone, Copy)]
+pub(super) struct Passing<'a> {
+    /// Random ones of the original.
+    pub(super) samples: &'a [Execution],
+    pub(super) profile: Option<&'a Observations>,
+}
+
+impl Passing<'_> {
+    pub(super) const UNKNOWN: Self = Self { samples: &[], profile: None };
+
+    fn has_run(self, site: SiteKey) -> bool {
+        let mut runs = self.profile.into_iter().flat_map(|profile| profile.runs.values()).filter(|run| run.outcome != Outcome::Failed);
+        runs.any(|run| run.activity.contains_key(&site) || run.run.sites.contains_key(&site))
+    }
+}
+
+/// A failing schedule, analyzed.
+pub(super) struct Traced {
+    failing: Execution,
+    continued: Execution,
+    critical: u32,
+}
+
+impl Traced {
+    pub(super) fn of(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Self, Failure> {
+        let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+        let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
+        let failing = Execution::of_records(code, &trace);
+        Ok(Self { failing, continued: Execution::of_records(code, &continued(trial, steps(found), habits, trace)?), critical })
+    }
+
+    /// Whether [`Self::locks`] depends on passing executions.
+    pub(super) fn may_start_early(&self) -> bool {
+        !remedy::early_starts(&self.continued).is_empty()
+    }
+
+    /// The locks that would exclude it, the best first.
+    pub(super) fn locks(&self, passing: Passing<'_>) -> Vec<Constraint> {
+        [self.exclusions(&[]), self.early_starts(passing)].concat()
+    }
+
+    /// The locks and the orders that would, each with the best first.
+    pub(super) fn locks_and_orders(&self, passing: Passing<'_>) -> [Vec<Constraint>; 2] {
+        let orders = remedy::orders([&self.failing, &self.continued], self.critical, passing.samples);
+        let (mut locks, mut orders) = (self.exclusions(passing.samples), self.leaving_work(orders, passing));
+        // The best order costs less than a lock for each early start, if one counter for all threads will do.
+        let (at, list) = if orders.is_empty() { (locks.len(), &mut locks) } else { (1, &mut orders) };
+        list.splice(at..at, self.early_starts(passing));
+        [locks, orders]
+    }
+
+    fn early_starts(&self, passing: Passing<'_>) -> Vec<Constraint> {
+        self.leaving_work(remedy::early_starts_unlike(&self.continued, passing.samples), passing)
+    }
+
+    /// Of constraints that hold a thread back, those after which it still does its work.
+    fn leaving_work(&self, mut constraints: Vec<Constraint>, passing: Passing<'_>) -> Vec<Constraint> {
+        constraints.retain(|one| !remedy::skips_work(one, &self.continued, passing.samples, &|site| passing.has_run(site)));
+        constraints
+    }
+
+    fn exclusions(&self, passing: &[Execution]) -> Vec<Constraint> {
+        [remedy::gates(&self.failing, passing), remedy::exclusions(&self.continued, self.critical)].concat()
+    }
 }
 
 /// The locks that would keep a thread of a deadlock from missing its signal.

@@ -3,11 +3,13 @@
 //! Either the program itself is run `--runs` times, each run judged by its own ending; or, with `--swap`, a command is run with the
 //! recording build in the program's place, and the command's exit status judges all processes that it ran.
 
+mod concerned;
 mod correlation;
 mod force;
 mod fuzz;
 mod narrow;
 mod options;
+mod patience;
 mod positions;
 mod results;
 mod runs;
@@ -16,6 +18,7 @@ mod starts;
 mod tally;
 mod target;
 
+pub use concerned::concerned;
 pub use correlation::Steps;
 pub use force::Forced;
 pub use fuzz::Fuzzed;

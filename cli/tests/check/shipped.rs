@@ -1,0 +1,166 @@
+//! The file that `harden` writes with default flags is right and alive when it runs by itself. The programs are in `shipped/`.
+
+use crate::check::sandbox::Sandbox;
+
+const HARDEN: &str = "atomfix profile ./app --seed 1; atomfix harden ./app -o hard";
+
+fn built(name: &str, source: &str, flags: &[&str]) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.compile(name, source, &[&["-O2"], flags].concat());
+    sandbox
+}
+
+#[test]
+fn a_caller_of_setjmp_is_repaired_and_a_jump_ends_its_hold() {
+    for flags in [&[][..], &["-DCLEANUP"]] {
+        let sandbox = built("app.c", include_str!("shipped/jumping_worker.c"), flags);
+        assert!(!sandbox.shell(HARDEN).has(0, &["1 repair, always on"]).out.contains("not covered"));
+        sandbox.shell("atomfix check ./hard").has(0, &["1 failure gone"]);
+        sandbox.shell("./hard 100000").has(0, &[]);
+        // A hold that outlived the jump would be given up at the join.
+        let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 ./hard 1 jump").has(0, &["atomfix"]);
+        assert!(!said.err.contains("join"), "{}", said.err);
+    }
+}
+
+#[test]
+fn a_count_under_a_read_lock_and_one_of_several_stripes_races() {
+    let sandbox = built("app.c", include_str!("shipped/striped_table.c"), &[]);
+    sandbox.shell(&format!("{HARDEN}; ./hard 300000")).has(0, &["protects table.count, by an atomic instruction"]);
+}
+
+const POOL: &str = include_str!("shipped/pool.c");
+const TAKES: &str = "by taking the program's mutex";
+/// Races alone decide.
+const HARDEN_BY_RACES: &str = "atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard";
+
+#[test]
+fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {
+    for (flag, address) in [
+        ("-DEARLY", "offset = 0\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 24\n"),
+        ("-DLATE", "offset = 0\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 24\n"),
+        ("-DWRAPPED", "offset = 8\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 72\n"),
+        ("-DARRAY", "array = \"pools@app.c\"\noffset = 32\n"),
+    ] {
+        let sandbox = built("app.c", POOL, &[flag]);
+        sandbox.shell(&format!("{HARDEN_BY_RACES}; cat app.atomfix/plan.toml")).has(0, &[TAKES, address]);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 100000").has(0, &[]);
+    }
+}
+
+#[test]
+fn a_function_that_never_uses_the_pointer_does_not_follow_it() {
+    assert!(!built("app.c", POOL, &["-DNEVER"]).shell(HARDEN_BY_RACES).has(0, &["precaution"]).out.contains(TAKES));
+}
+
+#[test]
+fn a_thread_can_still_be_cancelled_at_any_instruction() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .write("allow.cpp", "#include <pthread.h>\nvoid allow_cancellation() { pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, 0); }\n");
+    sandbox.compile("app.cpp", include_str!("shipped/cancelled.cpp"), &["-O2", "allow.cpp"]);
+    sandbox.shell(&format!("{HARDEN}; ./hard search")).has(0, &["1 repair, always on"]);
+}
+
+#[test]
+fn no_repair_holds_a_thread_back_until_it_is_told_to_stop() {
+    let sandbox = built("app.c", include_str!("shipped/gauge.c"), &[]);
+    assert!(!sandbox.shell(HARDEN).has(0, &["a forced interleaving fails the test"]).out.contains("(main), against"));
+    // A lock from the start to the stop would be revoked, since its holder spins.
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1:max_overhead=0 ./hard wait").has(0, &["atomfix"]);
+    assert!(!said.err.contains("spinning"), "{}", said.err);
+}
+
+#[test]
+fn no_lock_spans_a_call_in_which_a_library_waits_or_runs_handlers() {
+    let refused = "level, app.c:14 .. app.c:16 (work): the thread waits";
+    for (call, expected) in [("loop_run(handle)", refused), ("loop_wait()", refused), ("table_find(compare)", "protects level")] {
+        let sandbox = Sandbox::new();
+        sandbox.write("loop.c", include_str!("shipped/event_loop.c"));
+        sandbox.shell("clang-22 -O2 -fPIC -shared loop.c -o libloop.so").has(0, &[]);
+        sandbox.compile("app.c", include_str!("shipped/loop_user.c"), &[&format!("-DCALL={call}"), "./libloop.so"]);
+        sandbox.shell(HARDEN_BY_RACES).has(0, &[expected]);
+    }
+}
+
+#[test]
+fn the_guides_command_removes_the_bitcode_and_the_paths_from_an_original() {
+    let guide = include_str!("../../../docs/guide.md");
+    let command = guide.lines().find(|line| line.starts_with("objcopy")).expect("a command");
+    let sandbox = built("app.c", "int main(void) { int a_name_in_the_source = 0; return a_name_in_the_source; }\n", &[]);
+    let traces = |file: &str| sandbox.shell(&format!("grep -a -c -F -e \"$PWD\" -e a_name_in_the_source -e app.c {file}")).code == 0;
+    sandbox.shell(&format!("strip app -o stripped; llvm-strip-22 app -o by_llvm; {command}; ./app.release")).has(0, &[]);
+    assert_eq!(["stripped", "by_llvm", "app.release"].map(traces), [true, false, false]);
+}
+
+#[test]
+fn a_deadlock_that_the_experiments_or_check_find_is_repaired() {
+    for find in ["atomfix profile ./app --seed 1", "atomfix profile ./app --seed 1 --no-experiments; ! atomfix check ./app"] {
+        let sandbox = built("app.c", include_str!("shipped/crossed.c"), &[]);
+        sandbox.shell(&format!("{find}; atomfix harden ./app -o hard")).has(0, &["against deadlock-lock", "1 repair, always on"]);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 200000").has(0, &[]);
+    }
+}
+
+#[test]
+fn a_run_that_hangs_is_ended_long_before_its_minute() {
+    // The first run passes. In the others the thread waits for a day, or polls for ever.
+    let source = "#include <pthread.h>\n#include <sys/stat.h>\n#include <time.h>\n#include <unistd.h>
+int runs;
+int main(void) {
+  runs++;
+  static pthread_mutex_t mutex;
+  static pthread_cond_t never;
+  struct timespec tomorrow = {time(0) + 86400};
+  if (mkdir(\"ran\", 0700) == 0) return 0;
+  pthread_mutex_lock(&mutex);
+  for (;;) WAIT;
+}\n";
+    // Both would exceed the time limit of the sandbox.
+    let profile = "atomfix profile ./app --seed 1 --no-experiments";
+    let waiting = built("app.c", source, &["-DWAIT=pthread_cond_timedwait(&never, &mutex, &tomorrow)"]);
+    waiting.shell(&format!("{profile} --runs 2 --timeout 3600")).has(0, &["1 deadlocked"]);
+    built("app.c", source, &["-DWAIT=usleep(1000)"]).shell(&format!("{profile} --runs 4")).has(0, &["3 time limit"]);
+}
+
+#[test]
+fn a_test_that_fails_whenever_its_threads_overlap_is_learned_from_serial_runs() {
+    // Each thread works for longer than a head start lasts.
+    let source = "#include <pthread.h>\n#include <time.h>
+static int inside, overlaps;
+static void *work(void *p) {
+  overlaps += inside++;
+  for (struct timespec used = {0}; used.tv_nsec < 50000000;) clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  inside--;
+  return p;
+}
+int main(void) { pthread_t t[2]; for (int i = 0; i < 2; i++) pthread_create(&t[i], 0, work, 0); pthread_join(t[0], 0); pthread_join(t[1], 0); return overlaps; }\n";
+    let script = "atomfix profile ./app --seed 1 --runs 6 --no-experiments; atomfix harden ./app -o hard";
+    built("app.c", source, &[]).shell(script).has(0, &["protects inside"]);
+}
+
+#[test]
+fn the_next_command_names_the_library_that_has_the_bug() {
+    let sandbox = Sandbox::new();
+    sandbox.write("ticket.c", "static int last;\nint next_ticket(void) { return ++last; }\n");
+    sandbox.shell("atomfix cc -g -O2 -fPIC -shared ticket.c -o libticket.so").has(0, &[]);
+    let source = "#include <pthread.h>\nint next_ticket(void);\nstatic void *draw(void *p) { next_ticket(); return p; }
+int main(void) { pthread_t t; pthread_create(&t, 0, draw, 0); draw(0); pthread_join(t, 0); return next_ticket() != 3; }\n";
+    sandbox.compile("app.c", source, &["-L.", "-lticket", "-Wl,-rpath,$ORIGIN"]);
+    let said = sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
+    let (_, next) = said.out.split_once("Next: ").expect("a next command");
+    assert_eq!(next.lines().count(), 1, "{next}");
+    sandbox.shell(next).has(0, &["1 repair, always on", "protects last"]);
+}
+
+#[test]
+fn the_summary_begins_with_the_failure_that_was_repaired() {
+    let sandbox = built("app.c", include_str!("shipped/jumping_worker.c"), &[]);
+    let summary = || sandbox.shell("atomfix harden ./app -o hard").has(0, &[]).out;
+    sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
+    let said = summary();
+    assert!(said.starts_with("repaired: assert at app.c:47\nprotected under any load: 1 pair behind a failure or a rule"), "{said}");
+    sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"next_job\"\n");
+    let said = summary();
+    assert!(said.starts_with("NOTHING IS PROTECTED\nnot protected: "), "{said}");
+}

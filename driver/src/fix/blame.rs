@@ -3,6 +3,7 @@
 //! Only the best proposal counts, and only if it is a pair of the profile: one that is open at the critical step, in a cycle of conflicts.
 
 use explorer::target::watch::Explored;
+use inference::decide::Proposal;
 use inference::remedy::UserCode;
 use model::hardening::Class;
 use model::ids::SiteKey;
@@ -30,11 +31,7 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
     let found = &replayed.found.failures[0];
     for part in parts.iter().filter(|_| Goal::Atomicity.declines(found.kind).is_none()) {
         let (code, stored) = (UserCode::of(&part.inputs.program), part.project.constraints()?);
-        let locks = Traced::of(original, &code, (found, replayed.habits))?.locks(Passing::UNKNOWN);
-        let proposals = part.inputs.proposals(locks);
-        if proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint)) {
-            return Ok(Blame::Repaired);
-        }
+        let Some(proposals) = untried(original, part, &code, replayed)? else { return Ok(Blame::Repaired) };
         let Some(best) = proposals.into_iter().next().filter(|best| !best.pairs.is_empty()) else { continue };
         let repaired = repaired_pairs(part, &stored)?;
         if best.pairs.iter().all(|pair| repaired.contains(pair)) {
@@ -47,6 +44,24 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
         return Ok(Blame::Stored(entry));
     }
     Ok(Blame::NoPair)
+}
+
+/// Whether a stored constraint excludes the schedule of a replay.
+pub(super) fn is_excluded(original: &Trial<'_>, parts: &[Part], replayed: &Explored) -> Result<bool, Failure> {
+    for part in parts {
+        if untried(original, part, &UserCode::of(&part.inputs.program), replayed)?.is_none() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The locks that would exclude the schedule of a replay, best first. `None` if one of them is stored.
+fn untried(original: &Trial<'_>, part: &Part, code: &UserCode<'_>, replayed: &Explored) -> Result<Option<Vec<Proposal>>, Failure> {
+    let locks = Traced::of(original, code, (&replayed.found.failures[0], replayed.habits))?.locks(Passing::UNKNOWN);
+    let (proposals, stored) = (part.inputs.proposals(locks), part.project.constraints()?);
+    let is_stored = proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint));
+    Ok((!is_stored).then_some(proposals))
 }
 
 /// The frontiers of the pairs that are repairs with these constraints.

@@ -15,7 +15,7 @@ use explorer::target::watch::Explored;
 use model::report::{Build, FailureKind};
 use model::schedule::Schedule;
 
-use super::blame::{Blame, blame};
+use super::blame::{Blame, blame, is_excluded};
 use super::budget::Budget;
 use super::parts::{Part, parts};
 use super::search::{Goal, Problem, Search};
@@ -145,7 +145,12 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
             ))),
         }
     }
-    if !replayed.is_empty() {
+    // One bug often fails several tests. A repair that a search has just verified needs no further search.
+    let mut is_open = !replayed.is_empty() && done.added.is_empty();
+    for replayed in &replayed {
+        is_open = is_open || !is_excluded(&original, &parts, replayed)?;
+    }
+    if is_open {
         exclude(&original, &parts, &replayed, done)?;
     }
     if budget.has_timed_out() {

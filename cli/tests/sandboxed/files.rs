@@ -119,6 +119,7 @@ fn a_full_sandbox_is_an_error_and_no_failure() {
 fn a_test_that_fails_only_in_the_sandbox_is_inconclusive() {
     let place = Place::with(Who::Own, "uses.c");
     place.shell("atomfix test ./app -- unsandboxed").has(4, &["INCONCLUSIVE", "try --no-sandbox"]);
+    place.shell("atomfix test ./app -- refuses").has(4, &["INCONCLUSIVE", "try --no-sandbox"]);
     place.shell("atomfix test ./app --no-sandbox -- unsandboxed").has(0, &["PASS"]);
 }
 

@@ -80,11 +80,12 @@ int main(int n, char **words) {
     assert(!connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local));
   }
   CASE(consumes) assert(!access("runs", R_OK));
-  CASE(unsandboxed) assert(!getenv("ATOMFIX_IN_SANDBOX"));
+  CASE(refuses) assert(!getenv("ATOMFIX_IN_SANDBOX"));
   pthread_t thread;
   pthread_create(&thread, 0, add, 0);
   add(0);
   pthread_join(thread, 0);
+  CASE(unsandboxed) assert(!getenv("ATOMFIX_IN_SANDBOX"));
   CASE(writes) append("runs", "run\n");
   CASE(checks) append("runs", count == 2 ? "right\n" : "wrong\n"), assert(count == 2);
 }

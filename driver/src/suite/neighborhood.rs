@@ -1,7 +1,7 @@
 //! What the tests of one run share although each has its sandbox: the host's network, and the files that they leave.
 //!
-//! A test that writes files gets one real run when it has its verdict. If another test's first run fails before that, it may need those
-//! files, so the real runs that are due are made at once.
+//! A test that writes files gets one real run after all searches, so that a slow one takes no time from them. If a later test's first run
+//! fails, it may need those files, so the real runs before it are made at once, as far as they are short.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -37,6 +37,8 @@ pub(super) struct Neighborhood {
 
 enum RealRun {
     Due(PlainRun),
+    /// Due, and too long to be made between searches.
+    Long(PlainRun),
     Made(Left),
 }
 
@@ -55,24 +57,30 @@ impl Neighborhood {
         locked(&self.runs).entry(test).or_insert_with(|| RealRun::Due(run()));
     }
 
-    /// Makes a test's real run, if one is due. Returns what came of it, now or earlier.
+    /// Makes a test's real run, if one is due. Returns what came of it, now or earlier. One that does not end in time stays due.
     pub(super) fn settle(&self, test: Resident, limit: Duration, stop: fn() -> bool) -> Option<Left> {
         locked(&self.runs).get(&test)?;
         let _turn = self.turn();
         let due = match locked(&self.runs).get(&test)? {
-            RealRun::Due(run) => run.clone(),
+            RealRun::Due(run) | RealRun::Long(run) => run.clone(),
             RealRun::Made(left) => return Some(*left),
         };
         let left = due.leave_files(limit, stop);
-        locked(&self.runs).insert(test, RealRun::Made(left));
+        locked(&self.runs).insert(test, if left == Left::Nothing { RealRun::Long(due) } else { RealRun::Made(left) });
         Some(left)
     }
 
-    /// Makes the real runs of the tests before this one. Returns whether any was due.
+    /// Makes the short real runs of the tests before this one. Returns whether it has made any.
     pub(super) fn settle_before(&self, test: Resident, limit: Duration, stop: fn() -> bool) -> bool {
         let is_due = |(&other, run): (&Resident, &RealRun)| matches!(run, RealRun::Due(_)).then_some(other);
         let due: Vec<Resident> = locked(&self.runs).range(..test).filter_map(is_due).collect();
-        due.iter().for_each(|&other| _ = self.settle(other, limit, stop));
-        !due.is_empty()
+        due.into_iter().filter(|&other| self.settle(other, limit, stop) != Some(Left::Nothing)).count() > 0
+    }
+
+    /// Makes all real runs that are still due, in the order of the suite.
+    pub(super) fn settle_rest(&self, limit: Duration, stop: fn() -> bool) -> Vec<(Resident, Left)> {
+        let is_open = |(&test, run): (&Resident, &RealRun)| (!matches!(run, RealRun::Made(_))).then_some(test);
+        let open: Vec<Resident> = locked(&self.runs).iter().filter_map(is_open).collect();
+        open.into_iter().filter_map(|test| Some((test, self.settle(test, limit, stop)?))).collect()
     }
 }

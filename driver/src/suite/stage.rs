@@ -24,6 +24,7 @@ use super::reports;
 use super::trial::{Trial, Trials};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
+use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
 use crate::check::stage::with_overtime;
 use crate::project::Project;
@@ -146,6 +147,14 @@ fn run(
             Ok(())
         }
     };
+    for (index, left) in neighborhood.settle_rest(options.step_timeout, options.stop) {
+        let warning = match left {
+            Left::Nothing => NOT_WRITTEN,
+            Left::PassesOnlyOutside if outcomes.get(&index).is_some_and(|outcome| outcome.status == Status::Inconclusive) => ONLY_OUTSIDE,
+            _ => continue,
+        };
+        observer(Event::Warning(&format!("{}: {warning}", cases[index].name)));
+    }
     let outcomes: Vec<Outcome> = outcomes.into_values().collect();
     let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, time: begin.elapsed(), finished: Ok(()) };
     tested.finished = if job.is_some() { explored } else { explored.and(reports::write(options, &tested)) };

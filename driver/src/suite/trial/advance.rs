@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use explorer::target::surroundings::observe;
 
 use super::{Judged, LEAST_RUN, Trial};
-use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE, PlainRun};
+use crate::base::plain_run::{Left, ONLY_OUTSIDE, PlainRun};
 use crate::check::isolation::with_own_network;
 use crate::suite::neighborhood::Ports;
 use crate::suite::outcome::{Outcome, Status};
@@ -31,7 +31,7 @@ impl Trial<'_> {
             let has_failed = outcome.as_ref().is_some_and(|outcome| outcome.status == Status::Failed);
             if self.ports == Ports::Own && (lacks_something || found.reaches_out && (is_first || has_failed)) {
                 self.ports = Ports::InTurn;
-            } else if !(lacks_something && neighborhood.settle_before(place, self.plain_limit(), self.options.stop)) {
+            } else if !(lacks_something && neighborhood.settle_before(place, LEAST_RUN, self.options.stop)) {
                 break outcome;
             }
         };
@@ -40,21 +40,15 @@ impl Trial<'_> {
         outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
     }
 
-    /// The verdict, after the test's real run.
+    /// A failure of every run is no verdict if the test passes outside the sandbox.
     fn settled(&self, outcome: Outcome) -> Outcome {
-        match self.home.0.settle(self.home.1, self.plain_limit(), self.options.stop) {
-            Some(Left::Nothing) => Outcome { summary: format!("{}; {NOT_WRITTEN}", outcome.summary), ..outcome },
-            Some(Left::PassesOnlyOutside) if self.never_passes => {
-                // Its schedules would fail the next run at once.
-                outcome.checked.iter().flat_map(|checked| &checked.result.failures).for_each(|one| _ = std::fs::remove_file(&one.schedule));
-                self.outcome(Status::Inconclusive, ONLY_OUTSIDE, None)
-            }
-            _ => outcome,
-        }
-    }
-
-    fn plain_limit(&self) -> Duration {
         let left = self.end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
-        self.options.step_timeout.min(left).max(LEAST_RUN)
+        let real_run = || self.home.0.settle(self.home.1, self.options.step_timeout.min(left).max(LEAST_RUN), self.options.stop);
+        if !(self.never_passes && outcome.status == Status::Failed && real_run() == Some(Left::PassesOnlyOutside)) {
+            return outcome;
+        }
+        // Its schedules would fail the next run at once.
+        outcome.checked.iter().flat_map(|checked| &checked.result.failures).for_each(|one| _ = std::fs::remove_file(&one.schedule));
+        self.outcome(Status::Inconclusive, ONLY_OUTSIDE, None)
     }
 }

@@ -43,11 +43,11 @@ test-lock-memory:
 
 bench: build
 	"$(RELEASE)/atomfix-bench" check-speed
-	"$(RELEASE)/atomfix-bench" sandbox
 	"$(RELEASE)/atomfix-bench" scale
 	"$(RELEASE)/atomfix-bench" migration
 	"$(RELEASE)/atomfix-bench" properties
 	"$(RELEASE)/atomfix-bench" kernels
+	"$(RELEASE)/atomfix-bench" sandbox
 
 # What hardening costs. PROGRAMS="leveldb zstd" selects among the real programs.
 bench-real: build

@@ -70,7 +70,7 @@ impl<'a> Forgotten<'a> {
     /// The lock with this mutex, unless some access can neither hold nor take it, or most would have to take it.
     pub(super) fn lock(&self, locates: Locates<'_>) -> Option<Group> {
         let (context, old) = (self.nesting.context, self.group);
-        if self.has_racing_holders() {
+        if self.has_racing_holders() || self.was_missing() {
             return None;
         }
         let (inside, mut takers) = (self.nesting.held_on_arrival(old), BTreeSet::new());
@@ -119,6 +119,12 @@ impl<'a> Forgotten<'a> {
         let is_holder =
             |site: &Site| own.contains(&site.point) && self.is_guarded(site.point) && self.nesting.context.totals.is_locked(site);
         self.nesting.context.totals.conflicts.iter().any(|((a, b), meeting)| *meeting == Meeting::Unordered && is_holder(a) && is_holder(b))
+    }
+
+    /// Whether code that locks through the pointer ran unlocked. The pointer then led to no mutex, or to one that was destroyed.
+    fn was_missing(&self) -> bool {
+        matches!(self.address, Address::Behind { .. })
+            && self.group.accesses().any(|point| self.is_guarded(point) && !self.ran_locked(point))
     }
 
     /// Has each call of a function hold or take the mutex, or else the calls that lead to it.

@@ -1,4 +1,4 @@
-//! Every kernel that hardening repairs has a short verified patch.
+//! Every kernel that hardening repairs has a short verified patch, or `fix` says that it has none.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,18 @@ fn check(name: &str) {
     assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
 }
 
+/// Hardening repairs these with an order or a gate lock that no kind of patch expresses.
+const UNPATCHED: [&str; 3] = ["crossed_locks", "late_options", "queue_teardown"];
+
+#[test]
+fn a_bug_that_only_hardening_repairs_is_called_not_patched() {
+    for kernel in expect::named(&UNPATCHED.map(str::to_owned)).expect("well-formed kernels") {
+        let sandbox = Sandbox::new();
+        sandbox.compile("app.c", &std::fs::read_to_string(&kernel.source).expect("a source"), &[]);
+        sandbox.shell("atomfix fix ./app --patch app.patch").has(1, &["not patched"]);
+    }
+}
+
 macro_rules! kernels {
     ($($name:ident,)*) => {
         $(#[test] fn $name() { check(stringify!($name)); })*
@@ -22,7 +34,8 @@ macro_rules! kernels {
         #[test]
         fn every_kernel_that_hardening_repairs_is_tested() {
             let repaired = expect::kernels().expect("kernels").into_iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed);
-            assert_eq!(BTreeSet::from([$(stringify!($name).to_owned()),*]), repaired.map(|kernel| kernel.name).collect());
+            let tested: BTreeSet<String> = [$(stringify!($name)),*].into_iter().chain(UNPATCHED).map(str::to_owned).collect();
+            assert_eq!(tested, repaired.map(|kernel| kernel.name).collect());
         }
     };
 }
@@ -39,6 +52,7 @@ kernels! {
     frame_stamps,
     freed_behind_lock,
     freed_in_use,
+    freed_slots,
     guarded_field,
     late_bandwidth,
     log_buffer,

@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -80,6 +80,10 @@ bench-suites: build
 # Planted bugs, beside ThreadSanitizer.
 bench-planted: build
 	"$(RELEASE)/atomfix-bench" planted $(PROGRAMS)
+
+# Planted bugs under load, in files that were hardened by their packages' own tests. PROGRAMS="libuv memcached" selects among them.
+bench-shipped: build
+	"$(RELEASE)/atomfix-bench" shipped --held-out $(PROGRAMS)
 
 # `atomfix api` on ten libraries of Debian. PROGRAMS="critnib xenium" selects among them.
 bench-api: build

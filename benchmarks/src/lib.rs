@@ -32,6 +32,7 @@ pub mod scale;
 pub mod score;
 pub mod sct;
 pub mod searches;
+pub mod shipped;
 pub mod speed;
 pub mod table;
 pub mod verdict;

@@ -114,6 +114,8 @@ enum Command {
     Mutants(mutation::score::Options),
     /// Plant bugs in Debian's source packages, and compare `atomfix test` with ThreadSanitizer on their own tests
     Planted(mutation::planted::Options),
+    /// Plant bugs in Debian's source packages, harden each by the package's own tests, and count those that are gone under load
+    Shipped(benchmarks::shipped::Options),
     /// Build pbzip2 with atomfix from Debian's source package, make data for it, and print the folder
     PreparePbzip2,
     /// Measure what injected locks cost beside others
@@ -308,6 +310,12 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
             let (table, problems) = mutation::planted::run(&environment, options, &|line| println!("{line}"))?;
             print!("\n{table}");
+            Ok(problems)
+        }
+        Command::Shipped(options) => {
+            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
+            let (report, problems) = benchmarks::shipped::run(&environment, options, &|line| println!("{line}"))?;
+            print!("\n{report}");
             Ok(problems)
         }
         Command::PreparePbzip2 => {

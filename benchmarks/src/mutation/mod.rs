@@ -6,10 +6,10 @@
 
 mod build;
 mod long;
-mod operators;
+pub(crate) mod operators;
 mod patch;
 pub mod planted;
 pub mod score;
-mod screen;
+pub(crate) mod screen;
 mod subject;
 mod trial;

@@ -7,14 +7,14 @@ use std::fmt::Write;
 
 /// One edit of one critical section. Lines count from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Mutation {
+pub(crate) struct Mutation {
     /// The line of the lock statement.
     pub section: usize,
     pub operator: Operator,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Operator {
+pub(crate) enum Operator {
     /// Delete the lock statement and the unlock statements in these lines.
     Remove { unlocks: Vec<usize> },
     /// After a line, unlock and lock again by these statements.
@@ -42,7 +42,7 @@ pub(super) fn mutations(source: &str) -> Vec<Mutation> {
 }
 
 /// The file with one mutation.
-pub(super) fn apply(source: &str, mutation: &Mutation) -> String {
+pub(crate) fn apply(source: &str, mutation: &Mutation) -> String {
     let mut lines: Vec<String> = source.lines().map(str::to_owned).collect();
     let code = code_lines(source);
     match &mutation.operator {
@@ -193,12 +193,13 @@ fn lock_of(text: &str) -> String {
     Guard::of(text).map_or_else(|| text.to_owned(), |guard| guard.statements()[0].clone())
 }
 
-/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);` or `x.Lock();`.
+/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);`, `X_ACQUIRE_LOCK(...);` or `x.Lock();`.
 fn unlock_of(lock: &str) -> Option<String> {
     let (callee, arguments) = lock.split_once('(').filter(|(callee, rest)| !callee.trim_end().contains(' ') && rest.ends_with(");"))?;
     let callee = normalized(callee);
     let stem = callee.strip_suffix("lock").filter(|stem| stem.ends_with(['_', '.', '>']))?;
-    Some(format!("{stem}unlock({}", normalized(arguments)))
+    let unlock = stem.strip_suffix("acquire_").map_or_else(|| format!("{stem}unlock"), |stem| format!("{stem}release_lock"));
+    Some(format!("{unlock}({}", normalized(arguments)))
 }
 
 fn normalized(text: &str) -> String {
@@ -246,6 +247,11 @@ mod tests {
                 "m_lock(a);|if (x) {|m_unlock(a);|f();|return;|} m_unlock(a); m_lock(a); // done|y++;|m_unlock(a);|}",
             ],
         );
+    }
+
+    #[test]
+    fn a_lock_that_is_acquired_is_released() {
+        check("B_ACQUIRE_LOCK(b, m);|x++;|B_RELEASE_LOCK(b, m);|}", &[";|x++;|;|}"]);
     }
 
     #[test]

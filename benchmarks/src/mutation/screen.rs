@@ -24,7 +24,7 @@ const PLAIN_LIMIT: Duration = Duration::from_secs(5);
 
 /// A mutation of one of a subject's files.
 #[derive(Clone, Debug)]
-pub(super) struct Candidate {
+pub(crate) struct Candidate {
     pub name: String,
     pub file: &'static str,
     pub mutation: Mutation,
@@ -54,7 +54,7 @@ pub(super) fn candidates(tree: &Tree<'_>, seed: u64) -> Result<Vec<Candidate>> {
 }
 
 /// The same for some files, in the order of the seed, with so many splits of a section.
-pub(super) fn candidates_in(files: &'static str, read: &dyn Fn(&str) -> Result<String>, seed: u64, most: usize) -> Result<Vec<Candidate>> {
+pub(crate) fn candidates_in(files: &'static str, read: &dyn Fn(&str) -> Result<String>, seed: u64, most: usize) -> Result<Vec<Candidate>> {
     let mut all = Vec::new();
     for file in files.split_whitespace() {
         for mutation in operators::mutations(&read(file)?) {
@@ -96,7 +96,7 @@ pub(super) fn selectable(tree: &Tree<'_>, candidates: &[Candidate]) -> Result<Ve
 }
 
 /// The text of one file, with those of the candidates that belong to it.
-pub(super) fn with_candidates(file: &str, text: &str, candidates: &[Candidate]) -> String {
+pub(crate) fn with_candidates(file: &str, text: &str, candidates: &[Candidate]) -> String {
     let own = candidates.iter().enumerate().filter(|(_, candidate)| candidate.file == file);
     operators::apply_selectable(text, own.map(|(number, own)| (number, &own.mutation)))
 }

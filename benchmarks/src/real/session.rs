@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use model::repair::Repair;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::Environment;
 use super::outcome::Outcome;
@@ -25,6 +27,16 @@ pub fn atomfix(environment: &Environment, folder: &Path, command: &str) -> Child
 #[must_use]
 pub fn shell(environment: &Environment, folder: &Path, script: &str) -> Child {
     Child::new("bash", LIMIT).within(folder).env("ATOMFIX", &environment.atomfix).args(["-O", "extglob", "-ec", script])
+}
+
+/// What an earlier run left in this file, or else a new result.
+pub(crate) fn kept<T: Serialize + DeserializeOwned>(file: &Path, measure: impl FnOnce() -> Result<T>) -> Result<T> {
+    if let Ok(text) = fs::read(file) {
+        return serde_json::from_slice(&text).with_context(|| file.display().to_string());
+    }
+    let result = measure()?;
+    fs::write(file, serde_json::to_vec_pretty(&result)?)?;
+    Ok(result)
 }
 
 /// Deletes the profile and plan of a program, if it has any.

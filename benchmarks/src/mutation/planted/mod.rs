@@ -7,15 +7,13 @@ mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use self::catalog::{PACKAGES, Package};
 use self::tools::{Builds, Reports};
 use super::screen::candidates_in;
+use crate::real::session::kept;
 use crate::real::{Environment, source};
 use crate::table::Table;
 
@@ -110,16 +108,6 @@ fn drop_common_reports(bugs: &mut [Compared], tools: fn(&mut Compared) -> [&mut 
     for [own, _] in bugs.iter_mut().map(tools).filter(|[_, other]| other.is_empty()) {
         [&mut own.races, &mut own.failures].into_iter().for_each(|reports| reports.retain(|report| files[report].len() == 1));
     }
-}
-
-/// What an earlier run left in this file, or else a new result.
-fn kept<T: Serialize + DeserializeOwned>(file: &Path, measure: impl FnOnce() -> Result<T>) -> Result<T> {
-    if let Ok(text) = fs::read(file) {
-        return serde_json::from_slice(&text).with_context(|| file.display().to_string());
-    }
-    let result = measure()?;
-    fs::write(file, serde_json::to_vec_pretty(&result)?)?;
-    Ok(result)
 }
 
 fn told(reports: &Reports) -> String {

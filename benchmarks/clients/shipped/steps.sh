@@ -1,0 +1,44 @@
+# bash commands.sh [STEP...]; without a step, `plant hardened`. All variants of a package share its tree, so `plant` comes first.
+set -e
+here=$(dirname "$(realpath "$0")")
+name=$(basename "$shipped")
+TEST_TMPDIR=$(mktemp -d -p /dev/shm)
+export TEST_TMPDIR
+trap 'rm -rf "$TEST_TMPDIR"' EXIT
+unset ATOMFIX_OPTIONS
+cd "$package/tree"
+
+plant() {
+    for file in $mutated; do cmp -s "$source/$file" "$file" || cp "$source/$file" "$file"; done
+    patch -p1 <"$here/mutant.diff"
+    bash -e ../build.sh
+    install -D "$shipped" "$here/original/$name"
+}
+
+tests() {
+    bash -e ../tests.sh
+}
+
+# harden_into FOLDER FLAG...
+harden_into() {
+    local out=$here/$1
+    shift
+    rm -rf "$out"
+    mkdir "$out"
+    # With WARM=1 the build cache of earlier variants stays, as it does for a developer after an edit.
+    find . -path '*.atomfix/*' -prune ${WARM:+! -name build} -exec rm -r {} +
+    "$ATOMFIX" profile $recorded "$@" -- bash -e ../tests.sh >"$out/profile.log" 2>&1
+    "$ATOMFIX" harden "$shipped" "$@" -o "$out/$name" >"$out/harden.log" 2>&1
+    find "$(realpath "$shipped").atomfix" -maxdepth 1 -name plan.toml -exec cp {} "$out" \;
+}
+hardened() { harden_into hardened; }
+paper() { harden_into paper --paper; }
+
+# One run of the load, on the build in the folder $BUILD (default: hardened).
+load() {
+    local build=$here/${BUILD:-hardened}
+    (cd "$(mktemp -d -p "$TEST_TMPDIR")" && LD_LIBRARY_PATH=$build timeout 60 "$package/load" "$build/$name")
+}
+
+[ $# -gt 0 ] || set -- plant hardened
+for step; do "$step"; done

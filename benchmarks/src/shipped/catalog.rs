@@ -1,0 +1,82 @@
+//! The packages whose results may guide work on atomfix. The others are in `held_out`.
+
+pub(super) struct Package {
+    pub(super) name: &'static str,
+    pub(super) source: (&'static str, &'static str),
+    /// The files whose critical sections are mutated.
+    pub(super) mutated: &'static str,
+    /// A script that follows the `PRELUDE`, and runs once in a fresh tree.
+    pub(super) configure: &'static str,
+    /// A script that follows the `PRELUDE`, and brings the shipped file and the tests up to date.
+    pub(super) build: &'static str,
+    /// The program, or the library under its soname.
+    pub(super) shipped: &'static str,
+    /// A script that runs a part of the package's own tests.
+    pub(super) tests: &'static str,
+    /// The arguments of `atomfix profile` that say what to record.
+    pub(super) recorded: &'static str,
+    /// The command that compiles the load, from `$LOADS` and without atomfix.
+    pub(super) load: &'static str,
+}
+
+/// `RelWithDebInfo` is `-O2 -g -DNDEBUG`.
+pub(super) const PRELUDE: &str = r#"export CC="$ATOMFIX cc" CXX="$ATOMFIX c++" CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-2}
+configure() { cmake -G Ninja -B out -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_C{,XX}_FLAGS=-w "$@"; }
+build() { cmake --build out --target "$@"; }"#;
+
+pub(super) const VISIBLE: [Package; 4] = [
+    Package {
+        name: "libuv",
+        source: ("libuv1", "1.44.2"),
+        mutated: "src/threadpool.c",
+        configure: "configure",
+        build: "build uv_run_tests",
+        shipped: "out/libuv.so.1",
+        tests:
+            "for test in threadpool_{queue_work_simple,multiple_event_loops,cancel_{work,single,random,fs}} fs_{file_async,async_dir}; do
+                    UV_RUN_AS_ROOT=1 out/uv_run_tests $test $test
+                done",
+        recorded: "--project out",
+        load: "clang-22 $LOADS/libuv.c -Iinclude out/libuv.so.1",
+    },
+    Package {
+        name: "memcached",
+        source: ("memcached", "1.6.18"),
+        mutated: "items.c slabs.c thread.c memcached.c cache.c proto_text.c",
+        // The suite starts `memcached-debug`, with an option that only that build has.
+        configure: "./configure --disable-coverage CFLAGS='-O2 -g -w'; cc timedrun.c -o timedrun
+                    ln -s memcached memcached-debug; sed -i 's/-o relaxed_privileges//' t/lib/MemcachedTest.pm",
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL memcached ACLOCAL=: AUTOCONF=: AUTOMAKE=: AUTOHEADER=:",
+        shipped: "memcached",
+        tests: "prove -j 4 t/{cas,dash-M,flags,getset,incrdecr,lru,multiversioning,noreply,stats}.t",
+        recorded: "./memcached --swap",
+        load: "clang-22 $LOADS/memcached.c",
+    },
+    Package {
+        name: "leveldb",
+        source: ("leveldb", "1.23"),
+        mutated: "db/db_impl.cc util/cache.cc util/env_posix.cc",
+        // Upstream builds `db_test` only with the static library, because the shared one hides its internals.
+        // `MultiThreaded` would run for ten seconds with each of four sets of options.
+        configure: r#"sed -i 's/kTestSeconds \* 1000/100/' db/db_test.cc
+            sed -i '/-fvisibility=hidden/d; s/^  if(NOT BUILD_SHARED_LIBS)/if(TRUE)/' CMakeLists.txt
+            configure -DBUILD_SHARED_LIBS=ON -DLEVELDB_BUILD_BENCHMARKS=OFF"#,
+        build: "build db_test",
+        shipped: "out/libleveldb.so.1d",
+        tests: "BENCHMARK_FILTER=none out/db_test \
+                --gtest_filter='*.MultiThreaded:*.GetFrom*:*.GetSnapshot:*.GetMemUsage:*.IterMulti:*.Snapshot:*.MinorCompactionsHappen'",
+        recorded: "--project out",
+        load: "clang++-22 $LOADS/leveldb.cc -Iinclude out/libleveldb.so.1d",
+    },
+    Package {
+        name: "libevent",
+        source: ("libevent", "2.1.12"),
+        mutated: "buffer.c event.c",
+        configure: "configure -DEVENT__DISABLE_OPENSSL=ON -DEVENT__LIBRARY_TYPE=SHARED",
+        build: "build regress",
+        shipped: "out/lib/libevent_core-2.1.so.7",
+        tests: "out/bin/regress thread/{basic,conditions_simple} main/del_{wait,notify} evbuffer/..",
+        recorded: "--project out",
+        load: "clang-22 $LOADS/libevent.c -Iinclude -Iout/include out/lib/libevent_{core,pthreads}.so -Wl,-rpath,$PWD/out/lib",
+    },
+];

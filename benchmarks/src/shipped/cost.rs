@@ -1,0 +1,29 @@
+//! What hardening costs a package without a planted bug, under its load. Timings are never stored, so each ratio comes from one run.
+
+use anyhow::Result;
+
+use super::load::Load;
+use super::screen::Baseline;
+use super::tree::Tree;
+use super::trial::{self, Flags};
+use crate::measure::{alternate, ratio};
+
+/// A hardened build beside its original, by their medians.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Overhead {
+    /// The ratio of wall times.
+    pub(super) time: f64,
+    /// The peak memory of the original and of the hardened build, in bytes.
+    pub(super) memory: [u64; 2],
+}
+
+/// The overhead, or why there is no working build to measure.
+pub(super) fn overhead(tree: &Tree<'_>, baseline: Baseline, flags: Flags, rounds: usize) -> Result<Result<Overhead, String>> {
+    let unmutated = tree.unmutated()?;
+    let Some(build) = trial::hardened(&unmutated, flags)? else { return Ok(Err("profile or harden failed".to_owned())) };
+    let [original, hardened] = [unmutated.original(), build].map(|build| Load::new(tree, &build, trial::hang_limit(baseline)));
+    Ok(match alternate(rounds, &mut [&mut || original.cost(), &mut || hardened.cost()]) {
+        Ok(costs) => Ok(Overhead { time: ratio(costs[1].wall, costs[0].wall), memory: [costs[0].memory, costs[1].memory] }),
+        Err(error) => Err(format!("{error:#}")),
+    })
+}

@@ -1,0 +1,17 @@
+//! Whether the file that a user ships is protected: bugs that pass a package's own tests are hardened by those tests, and then get a load.
+//!
+//! `catalog` and `held_out` list the packages, `tree` builds their variants, `load` runs one, `screen` selects the bugs, `trial` hardens
+//! one and judges it, `cost` times the program without a bug, `summary` counts, and `run` takes the packages through these stages.
+//! atomfix never sees a load, and the selection of bugs never sees a result of atomfix.
+
+mod catalog;
+mod cost;
+mod held_out;
+mod load;
+mod run;
+mod screen;
+mod summary;
+mod tree;
+mod trial;
+
+pub use run::{Options, run};

@@ -1,0 +1,95 @@
+//! The command: takes each package through screening, the trials of its bugs, and timing.
+
+use anyhow::{Result, bail};
+
+use super::catalog::{Package, VISIBLE};
+use super::held_out::HELD_OUT;
+use super::summary::{self, Column, Scored};
+use super::tree::Tree;
+use super::trial::{self, Flags};
+use super::{cost, screen};
+use crate::real::Environment;
+use crate::table::Table;
+
+/// So that no package outweighs the others.
+const MOST_BUGS: usize = 10;
+
+/// The arguments of `shipped`.
+#[derive(clap::Args)]
+pub struct Options {
+    /// Take the first so many bugs of each package
+    #[arg(long, default_value_t = MOST_BUGS)]
+    most: usize,
+    /// Select the bugs, and harden nothing
+    #[arg(long)]
+    screen_only: bool,
+    /// Profile and harden again, without screening again
+    #[arg(long, conflicts_with = "screen_only")]
+    again: bool,
+    /// Leave out the comparison with --paper
+    #[arg(long)]
+    no_paper: bool,
+    /// Time each package without a bug in this many rounds; 0 leaves that out
+    #[arg(long, default_value_t = 21)]
+    rounds: usize,
+    /// Take the held-out packages too, if none is named
+    #[arg(long)]
+    held_out: bool,
+    /// Packages to take; libuv, memcached, leveldb and libevent if none is named
+    names: Vec<String>,
+}
+
+/// The table, and the goals that are missed. `progress` gets a line for each mutant.
+pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
+    let packages = || VISIBLE.iter().chain(&HELD_OUT);
+    if let Some(unknown) = options.names.iter().find(|name| packages().all(|package| package.name != **name)) {
+        bail!("there is no package '{unknown}'");
+    }
+    let is_taken = |package: &&Package| match &options.names[..] {
+        [] => options.held_out || !is_held_out(package),
+        names => names.iter().any(|name| name == package.name),
+    };
+    let (mut all, mut problems) = (Vec::new(), Vec::new());
+    for package in packages().filter(is_taken) {
+        match score(environment, package, options, &|line| progress(&format!("{} {line}", package.name))) {
+            Ok(scored) => all.push(scored),
+            Err(error) => problems.push(format!("{}: {error:#}", package.name)),
+        }
+    }
+    problems.extend(summary::missed(&all));
+    if all.len() == packages().count() && options.most >= MOST_BUGS {
+        problems.extend(summary::too_few_bugs(&all));
+    }
+    Ok((summary::table(&all), problems))
+}
+
+fn score(environment: &Environment, package: &Package, options: &Options, progress: &dyn Fn(&str)) -> Result<Scored> {
+    let tree = Tree::open(environment, package)?;
+    let baseline = screen::baseline(&tree)?;
+    let bugs = screen::bugs(&tree, baseline, options.most, progress)?;
+    let column = |flags: Flags| {
+        if options.screen_only || options.no_paper && flags == Flags::Paper {
+            return Ok(Column::default());
+        }
+        if options.again {
+            bugs.iter().map(|bug| &bug.variant).chain([&tree.unmutated()?]).try_for_each(|variant| trial::forget(variant, flags))?;
+        }
+        let mut trials = Vec::new();
+        for bug in &bugs {
+            let trial = trial::trial(&tree, baseline, &bug.variant, flags)?;
+            progress(&format!("{}, {}: {trial}", bug.name, flags.name()));
+            trials.push(trial);
+        }
+        let overhead = (options.rounds > 0).then(|| cost::overhead(&tree, baseline, flags, options.rounds)).transpose()?;
+        if let Some(Err(why)) = &overhead {
+            progress(&format!("without a bug, {}: {why}", flags.name()));
+        }
+        anyhow::Ok(Column { trials, overhead })
+    };
+    let (default, paper) = (column(Flags::Default)?, column(Flags::Paper)?);
+    Ok(Scored { name: package.name, is_held_out: is_held_out(package), bugs: bugs.len(), default, paper })
+}
+
+fn is_held_out(package: &Package) -> bool {
+    HELD_OUT.iter().any(|held_out| held_out.name == package.name)
+}

@@ -1,0 +1,120 @@
+//! Profiles a variant under its package's own tests, hardens it, and sees whether its bug is gone under load. Nothing is retried.
+
+use std::path::PathBuf;
+use std::time::Duration;
+use std::{fmt, fs};
+
+use anyhow::Result;
+use serde::{Deserialize, Serialize};
+
+use super::load::{Load, Rate};
+use super::screen::Baseline;
+use super::tree::{Tree, Variant};
+use crate::real::session::{LIMIT, kept};
+
+/// The rate of a bug is measured until one of these is reached.
+const MEASURED: Rate = Rate { wrong: 5, runs: 50 };
+
+/// The flags of `profile` and `harden`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Flags {
+    Default,
+    Paper,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Trial {
+    pub(super) verdict: Verdict,
+    /// Of the bug without hardening, just before.
+    pub(super) original: Rate,
+    /// The wall time of `profile` and `harden`, if they succeeded.
+    pub(super) took: Option<Duration>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Verdict {
+    /// The original no longer fails the load, so it is not hardened and not counted.
+    Unconfirmed,
+    /// `profile` or `harden` failed.
+    NotHardened,
+    Left {
+        in_run: u32,
+    },
+    Gone {
+        runs: u32,
+    },
+}
+
+impl Flags {
+    /// The step of `commands.sh`, and the folder that it fills.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Default => "hardened",
+            Self::Paper => "paper",
+        }
+    }
+
+    pub(super) fn build(self, variant: &Variant) -> PathBuf {
+        variant.folder.join(self.name())
+    }
+
+    fn result(self, variant: &Variant) -> PathBuf {
+        self.build(variant).with_extension("json")
+    }
+}
+
+/// The stored trial of a bug, or else a new one.
+pub(super) fn trial(tree: &Tree<'_>, baseline: Baseline, bug: &Variant, flags: Flags) -> Result<Trial> {
+    kept(&flags.result(bug), || {
+        bug.plant()?;
+        let original = Load::new(tree, &bug.original(), hang_limit(baseline)).rate(MEASURED)?;
+        let Some(runs) = original.runs_needed() else { return Ok(Trial { verdict: Verdict::Unconfirmed, original, took: None }) };
+        let took = harden(bug, flags)?;
+        let verdict =
+            match took.map(|_| Load::new(tree, &flags.build(bug), hang_limit(baseline)).rate(Rate { wrong: 1, runs })).transpose()? {
+                None => Verdict::NotHardened,
+                Some(Rate { wrong: 0, runs }) => Verdict::Gone { runs },
+                Some(Rate { runs, .. }) => Verdict::Left { in_run: runs },
+            };
+        Ok(Trial { verdict, original, took })
+    })
+}
+
+/// The folder of a hardened build of a variant without a bug, unless atomfix failed. It is made only once.
+pub(super) fn hardened(variant: &Variant, flags: Flags) -> Result<Option<PathBuf>> {
+    let took = kept(&flags.result(variant), || variant.plant().and_then(|()| harden(variant, flags)))?;
+    Ok(took.map(|_| flags.build(variant)))
+}
+
+/// Deletes the stored result, so that the variant is hardened again.
+pub(super) fn forget(variant: &Variant, flags: Flags) -> Result<()> {
+    let result = flags.result(variant);
+    if result.exists() {
+        fs::remove_file(result)?;
+    }
+    Ok(())
+}
+
+/// Wide, so that a slow build does not pass for one that hangs.
+pub(super) fn hang_limit(baseline: Baseline) -> Duration {
+    baseline.load * 20 + Duration::from_secs(2)
+}
+
+fn harden(variant: &Variant, flags: Flags) -> Result<Option<Duration>> {
+    let end = variant.step(flags.name(), LIMIT)?;
+    Ok(end.status.success().then_some(end.wall))
+}
+
+impl fmt::Display for Trial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.verdict {
+            Verdict::Unconfirmed => write!(f, "not counted"),
+            Verdict::NotHardened => write!(f, "profile or harden failed"),
+            Verdict::Left { in_run } => write!(f, "left, wrong in run {in_run}"),
+            Verdict::Gone { runs } => write!(f, "gone in {runs} runs"),
+        }?;
+        write!(f, "; the original was wrong in {} of {}", self.original.wrong, self.original.runs)?;
+        self.took.map_or(Ok(()), |took| write!(f, "; profile and harden took {:.0} s", took.as_secs_f64()))
+    }
+}

@@ -16,14 +16,18 @@ static _Atomic long sum, once;
 static void answer(evutil_socket_t fd, short what, void *semaphore) { sem_post(semaphore); }
 static void count(evutil_socket_t fd, short what, void *unused) { once++; }
 static void never(evutil_socket_t fd, short what, void *unused) { CHECK(!"a deleted timer fired"); }
+static void release(const void *data, size_t length, void *unused) { free((void *)data); }
 
 static void produce(struct evbuffer *own, int step) {
   char record[RECORD + 1];
   snprintf(record, sizeof record, "%015d %015d\n", step, step);
-  switch (step % 4) {
+  switch (step % 7) {
     case 0: CHECK(evbuffer_add(queue, record, RECORD) == 0); break;
     case 1: CHECK(evbuffer_prepend(queue, record, RECORD) == 0); break;
     case 2: CHECK(evbuffer_add_printf(queue, "%s", record) == RECORD); break;
+    case 3: CHECK(evbuffer_add_reference(queue, strdup(record), RECORD, release, NULL) == 0); break;
+    case 4: CHECK(evbuffer_add_iovec(queue, (struct evbuffer_iovec[]){{record, 16}, {record + 16, 16}}, 2) == RECORD); break;
+    case 5: CHECK(evbuffer_add(own, record, RECORD) == 0 && evbuffer_prepend_buffer(queue, own) == 0); break;
     default: CHECK(evbuffer_add(own, record, RECORD) == 0 && evbuffer_add_buffer(queue, own) == 0);
   }
 }
@@ -36,6 +40,8 @@ static int number_of(const char *record) {
 static void consume(struct evbuffer *own, int step) {
   char record[RECORD], *line;
   CHECK(evbuffer_copyout(queue, record, RECORD) == RECORD && number_of(record) < STEPS);
+  if (step % 2) CHECK(evbuffer_search(queue, "\n", 1, NULL).pos == RECORD - 1);
+  if (step % 5 == 0) CHECK(evbuffer_pullup(queue, RECORD));
   switch (step % 3) {
     case 0: CHECK(evbuffer_remove(queue, record, RECORD) == RECORD); break;
     case 1: CHECK(evbuffer_remove_buffer(queue, own, RECORD) == RECORD && evbuffer_remove(own, record, RECORD) == RECORD); break;

@@ -8,7 +8,7 @@
 
 #include "load.h"
 
-enum { STEPS = 1500 };
+enum { STEPS = 3000 };
 
 static nng_socket push, pull, request, reply;
 static _Atomic long sum;

@@ -72,7 +72,9 @@ pub(super) const VISIBLE: [Package; 4] = [
         name: "libevent",
         source: ("libevent", "2.1.12"),
         mutated: "buffer.c event.c",
-        configure: "configure -DEVENT__DISABLE_OPENSSL=ON -DEVENT__LIBRARY_TYPE=SHARED",
+        // Debian's patches add tests of functions that the library would hide.
+        configure: "sed -i 's/-fvisibility=hidden/-fvisibility=default/' CMakeLists.txt
+            configure -DEVENT__DISABLE_OPENSSL=ON -DEVENT__LIBRARY_TYPE=SHARED",
         build: "build regress",
         shipped: "out/lib/libevent_core-2.1.so.7",
         tests: "out/bin/regress thread/{basic,conditions_simple} main/del_{wait,notify} evbuffer/..",

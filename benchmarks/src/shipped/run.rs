@@ -12,7 +12,7 @@ use crate::real::Environment;
 use crate::table::Table;
 
 /// So that no package outweighs the others.
-const MOST_BUGS: usize = 10;
+const MOST_BUGS: usize = 12;
 
 /// The arguments of `shipped`.
 #[derive(clap::Args)]

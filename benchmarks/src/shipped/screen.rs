@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::load::{Load, Rate};
 use super::tree::{Tree, Variant};
 use crate::measure::alternate;
-use crate::mutation::operators;
+use crate::mutation::operators::{self, Operator};
 use crate::mutation::screen::{Candidate, candidates_in, with_candidates};
 use crate::real::session::{LIMIT, kept};
 
@@ -20,10 +20,8 @@ const SEED: u64 = 1;
 const SPLITS_OF_A_SECTION: usize = 2;
 const SELECTOR: &str = include_str!("../../clients/shipped/selector.h");
 const UNMUTATED_RUNS: usize = 20;
-/// A candidate is built by itself if it fails so often behind the selector,
-const SUSPECT: Rate = Rate { wrong: 1, runs: 3 };
-/// and must then fail so often,
-const FAILING: Rate = Rate { wrong: 3, runs: 10 };
+/// A candidate that fails behind the selector is built by itself. It must then fail so often,
+const FAILING: Rate = Rate { wrong: 3, runs: 15 };
 /// and pass its own tests so often in a row.
 const TEST_RUNS: usize = 3;
 
@@ -77,8 +75,10 @@ pub(super) fn bugs(tree: &Tree<'_>, baseline: Baseline, most: usize, progress: &
             continue;
         }
         let screened = kept(&all.folder.join(format!("{name}.json")), || {
-            let rate = Load::new(tree, &all.original(), hang_limit(baseline.load)).with_mutant(number).rate(SUSPECT)?;
-            let screened = if rate.wrong < SUSPECT.wrong { Screened::PassesLoad } else { confirm(tree, baseline, candidate)? };
+            // Few splits can fail at all, so they get fewer runs.
+            let runs = if matches!(mutation.operator, Operator::Split { .. }) { 3 } else { 8 };
+            let rate = Load::new(tree, &all.original(), hang_limit(baseline.load)).with_mutant(number).rate(Rate { wrong: 1, runs })?;
+            let screened = if rate.wrong == 0 { Screened::PassesLoad } else { confirm(tree, baseline, candidate)? };
             progress(&format!("screened {name}: {screened:?}"));
             Ok(screened)
         })?;

@@ -98,7 +98,7 @@ pub(super) fn forget(variant: &Variant, flags: Flags) -> Result<()> {
 
 /// Wide, so that a slow build does not pass for one that hangs.
 pub(super) fn hang_limit(baseline: Baseline) -> Duration {
-    baseline.load * 20 + Duration::from_secs(2)
+    baseline.load * 10 + Duration::from_secs(2)
 }
 
 fn harden(variant: &Variant, flags: Flags) -> Result<Option<Duration>> {

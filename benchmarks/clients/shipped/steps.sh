@@ -19,7 +19,7 @@ tests() {
     bash -e ../tests.sh
 }
 
-# harden_into FOLDER FLAG...
+# harden_into FOLDER HARDEN_FLAG...
 harden_into() {
     local out=$here/$1
     shift
@@ -27,12 +27,16 @@ harden_into() {
     mkdir "$out"
     # With WARM=1 the build cache of earlier variants stays, as it does for a developer after an edit.
     find . -path '*.atomfix/*' -prune ${WARM:+! -name build} -exec rm -r {} +
-    "$ATOMFIX" profile $recorded "$@" -- bash -e ../tests.sh >"$out/profile.log" 2>&1
+    "$ATOMFIX" profile $recorded -- bash -e ../tests.sh >"$out/profile.log" 2>&1
     "$ATOMFIX" harden "$shipped" "$@" -o "$out/$name" >"$out/harden.log" 2>&1
     find "$(realpath "$shipped").atomfix" -maxdepth 1 -name plan.toml -exec cp {} "$out" \;
 }
 hardened() { harden_into hardened; }
-paper() { harden_into paper --paper; }
+paper() {
+    # `profile --paper` refuses libraries, so they get the paper's rules on an ordinary profile.
+    local recorded=${recorded/--swap/--swap --paper}
+    harden_into paper --paper
+}
 
 # One run of the load, on the build in the folder $BUILD (default: hardened).
 load() {

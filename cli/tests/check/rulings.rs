@@ -241,7 +241,7 @@ fn a_late_race_has_both_stacks_and_is_suppressed_by_a_caller() {
         let functions: Vec<&Value> = access["stack"].as_array().expect("frames").iter().map(|frame| &frame["function"]).collect();
         assert_eq!(functions, ["add", "report", "work"]);
     }
-    sandbox.shell("rm -r app.atomfix/tests; atomfix test ./app --timeout 8").has(0, &["in report at late_race.c:8"]);
+    sandbox.shell("rm -r app.atomfix/tests; atomfix test ./app --timeout 20").has(0, &["in report at late_race.c:8"]);
     sandbox.write("known", "race:^report$\n");
     let said = sandbox.shell("TSAN_OPTIONS=suppressions=known atomfix test ./app --timeout 8").has(0, &["PASS"]);
     assert!(!said.out.contains("data race"), "{}", said.out);

@@ -201,6 +201,9 @@ pub(crate) fn transform_module(
     if what.hooks == Some(Hooks::RecordInline) {
         inline_hooks(module)?;
     }
+    if let Some(plan) = terms.filter(|plan| hooks.is_none() && weaver.is_none() && inject::has_switches(plan)) {
+        inject::merge_sections(module, &bodies.iter().map(|body| (body.key, body.function)).collect(), plan)?;
+    }
     module.verify()?;
     Ok(done)
 }

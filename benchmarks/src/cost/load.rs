@@ -16,8 +16,18 @@ use crate::real::{Environment, session};
 use crate::table::Table;
 
 /// Each source file, with the size of its test and of its load.
-const PROGRAMS: [(&str, &str, &str); 3] =
-    [("task_pool.cpp", "50", "300000"), ("sharded_cache.c", "100", "2000000"), ("session_table.cpp", "50", "2000000")];
+const PROGRAMS: [(&str, &str, &str); 10] = [
+    ("task_pool.cpp", "50", "300000"),
+    ("sharded_cache.c", "100", "2000000"),
+    ("session_table.cpp", "50", "2000000"),
+    ("split_ledger.c", "20", "5000000"),
+    ("split_accessors.cpp", "20", "5000000"),
+    ("forgotten_stack.c", "20", "2000000"),
+    ("forgotten_registry.cpp", "20", "2000000"),
+    ("unlocked_accounts.c", "20", "5000000"),
+    ("unlocked_log.cpp", "20", "2000000"),
+    ("ring_cursor.c", "20", "5000000"),
+];
 
 /// How to read the table.
 pub const LEGEND: &str = "\

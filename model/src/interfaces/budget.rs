@@ -6,7 +6,7 @@
 //! |---|---|
 //! | 1 | word 0: 1. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
 //! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
-//! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the *weight* of a precaution, which its cost is divided by when one must pause |
+//! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the *weight* of a precaution, which its cost is divided by when one must pause. Word 1 of a repair: a byte for each [`Pending`] |
 
 use super::abi::{self, Archive, Hook};
 
@@ -36,6 +36,36 @@ pub const METERED: [(Hook, Hook); 7] = [
 
 const fn metered(hook: Hook, name: &'static str) -> (Hook, Hook) {
     (hook, Hook { name, archives: &[Archive::Lock], ..hook })
+}
+
+/// What a repair has yet to do in this process. Each is a byte of its meter that is 1 until then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Pending {
+    /// To be acquired. Hardened code clears it.
+    Entry = 8,
+    /// To keep a mutex of the program between two critical sections. Whatever keeps it clears it.
+    Reservation = 9,
+}
+
+impl Pending {
+    /// All of them, in the order in which they happen.
+    pub const ALL: [Self; 2] = [Self::Entry, Self::Reservation];
+
+    /// Its word in statistics.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Entry => "never-entered",
+            Self::Reservation => "never-reserved",
+        }
+    }
+
+    /// Where its byte is for one of so many locks.
+    #[must_use]
+    pub const fn place(self, lock: usize, locks: usize) -> usize {
+        meters(locks) + lock * LINE + self as usize
+    }
 }
 
 /// Where the meter of the first lock is, in bytes.

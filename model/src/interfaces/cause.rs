@@ -63,6 +63,9 @@ impl Cause {
         Self::Nested,
     ];
 
+    /// Those for which other threads had to wait until an inspection.
+    pub const STALLS: [Self; 3] = [Self::Blocked, Self::Spinning, Self::Timeout];
+
     /// The cause of this number.
     #[must_use]
     pub fn from_number(number: u64) -> Option<Self> {

@@ -1,6 +1,6 @@
 //! A plan's locks into a module: `place` turns the plan's places into instructions, `apply` inserts the operations, `glance`
 //! makes those cheap that guard one load, `accesses` adds the hooks of keyed locks and `address` finds what they take, `reach` says what can stay as it was,
-//! `switches` lets locks pause, `table` makes the module that defines the locks. `atomics`, `update` and `sequence` make atomic instructions in
+//! `switches` lets locks pause, `merge` makes one critical section of a split one, `table` makes the module that defines the locks. `atomics`, `update` and `sequence` make atomic instructions in
 //! the place of a lock, and `memory_orders` strengthens those that there are.
 
 mod accesses;
@@ -9,6 +9,7 @@ mod apply;
 mod atomics;
 mod glance;
 mod memory_orders;
+mod merge;
 mod place;
 mod pointed;
 mod reach;
@@ -23,6 +24,7 @@ pub(crate) use apply::{
 };
 pub(crate) use atomics::{Atomics, beside_atomics};
 pub(crate) use memory_orders::strengthen;
+pub(crate) use merge::merge_sections;
 pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};
 pub(crate) use switches::{add_switches, has_switches};
 pub use table::{hardening_table, lock_table};

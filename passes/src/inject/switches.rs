@@ -9,16 +9,18 @@
 //! | `scope_lock`, `scope_pin`, `scope_take` | the lock is on |
 //! | glance | the lock is on, or the frame has a hold |
 //! | unwind | the frame has any hold; always in a caller of `setjmp`, since a jump may bring back older values of the locals |
+//!
+//! The scopes of a repair that joins critical sections open and close without a test, so that `merge` can follow them. The runtime tests the switch.
 
 use std::collections::{BTreeMap, HashMap};
 
 use model::abi::{self, Hook};
-use model::budget::{METERED, SWITCHES, TABLE};
+use model::budget::{METERED, Pending, SWITCHES, TABLE};
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::LockId;
 
 use super::apply::PlannedBody;
-use super::table::address_of;
+use super::table::{address_of, count, joins_sections};
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
 
@@ -35,6 +37,7 @@ pub(crate) fn has_switches(plan: &Hardening) -> bool {
 struct Switched<'a, 'm> {
     id: LockId,
     class: Class,
+    plan: &'a Hardening,
     /// A local: the label of the frame's hold plus one, or 0.
     held: Value<'m>,
     builder: &'a Builder<'m>,
@@ -54,7 +57,7 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, plann
         let held = builder.alloca(module.integer(64));
         builder.before(start);
         builder.store(declared.u64(0), held);
-        locks.insert(id, Switched { id, class: plan.class(id), held, builder, declared });
+        locks.insert(id, Switched { id, class: plan.class(id), plan, held, builder, declared });
     }
     let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
     let hook_of = |call: Instruction<'m>| Some(call.called().name()).and_then(|name| abi::HOOKS.iter().find(|hook| hook.name == name));
@@ -74,9 +77,44 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, plann
     }
 }
 
+/// Builds the test of a lock's switch.
+pub(super) fn is_on<'m>(module: Module<'m>, builder: &Builder<'m>, lock: LockId) -> Value<'m> {
+    builder.equals(load(module, builder, SWITCHES + lock.index()), module.zero(module.integer(8)))
+}
+
+/// Notes before an instruction that a repair has done something. Only the first time writes, so the line stays shared.
+pub(super) fn clear<'m>(declared: Declared<'m>, builder: &Builder<'m>, before: Instruction<'m>, plan: &Hardening, what: (LockId, Pending)) {
+    let (module, place) = (declared.module(), what.1.place(what.0.index(), count(plan) as usize));
+    builder.before(before);
+    let is_pending = builder.is_not_null(load(module, builder, place));
+    builder.store(module.zero(module.integer(8)), byte(module, place));
+    let store = before.previous().expect("it was just built");
+    store.set_ordering(Ordering::LLVMAtomicOrderingUnordered);
+    store.only_if(store, is_pending, Odds::Rarely);
+    builder.before(before);
+}
+
+fn load<'m>(module: Module<'m>, builder: &Builder<'m>, place: usize) -> Value<'m> {
+    let load = builder.load(module.integer(8), byte(module, place));
+    load.set_ordering(Ordering::LLVMAtomicOrderingUnordered);
+    load.into()
+}
+
+fn byte(module: Module<'_>, place: usize) -> Value<'_> {
+    let table = module.global(TABLE, module.array(module.integer(8), 0));
+    module.hide(table);
+    module.constant_address(table, place as u64)
+}
+
 impl<'m> Switched<'_, 'm> {
     fn guard(self, call: Instruction<'m>, hook: Hook) {
+        if self.class == Class::Repair && [abi::LOCK_ACQUIRE, abi::LOCK_GLANCE, abi::SCOPE_OPEN].contains(&hook) {
+            clear(self.declared, self.builder, call, self.plan, (self.id, Pending::Entry));
+        }
+        let joins = self.plan.locks.iter().any(|lock| lock.id == self.id && joins_sections(self.plan, lock));
         match hook {
+            abi::SCOPE_OPEN if joins => _ = self.note(call, self.mark(call, 2)),
+            abi::SCOPE_CLOSE if joins => {}
             abi::LOCK_ACQUIRE => self.acquire(call, abi::LOCK_RELEASE),
             abi::SCOPE_OPEN => self.acquire(call, abi::SCOPE_CLOSE),
             abi::LOCK_RELEASE | abi::SCOPE_CLOSE => {
@@ -116,12 +154,7 @@ impl<'m> Switched<'_, 'm> {
     }
 
     fn is_on(self) -> Value<'m> {
-        let module = self.declared.module();
-        let table = module.global(TABLE, module.array(module.integer(8), 0));
-        module.hide(table);
-        let switch = self.builder.load(module.integer(8), module.constant_address(table, (SWITCHES + self.id.index()) as u64));
-        switch.set_ordering(Ordering::LLVMAtomicOrderingUnordered);
-        self.builder.equals(switch.into(), module.zero(module.integer(8)))
+        is_on(self.declared.module(), self.builder, self.id)
     }
 
     fn held(self) -> Value<'m> {

@@ -1,11 +1,11 @@
 //! The module that defines a plan's locks: the table, their number, their names for statistics, and their switches and meters.
 
 use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE};
-use model::budget;
-use model::hardening::{Class, Hardening};
+use model::budget::{self, Pending};
+use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
 use model::plan::Plan;
-use model::repair::{Repair, Risk};
+use model::repair::{Key, Lock, Repair, Risk};
 
 use super::switches::has_switches;
 use crate::PassError;
@@ -24,7 +24,7 @@ pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
 
 /// The same for modules that went through [`crate::harden`]: it also defines what lets their locks pause.
 pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
-    let count = plan.locks.iter().map(|lock| lock.id.0 + 1).max().unwrap_or(0);
+    let count = count(plan);
     with_new_module("atomfix-locks", |module| {
         let bytes = module.array(module.integer(8), u64::from(count.max(1)) * LOCK_BYTES as u64);
         let table = module.global(LOCK_TABLE, bytes);
@@ -56,6 +56,20 @@ pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
     })
 }
 
+/// The length of the table.
+pub(super) fn count(plan: &Hardening) -> u32 {
+    plan.locks.iter().map(|lock| lock.id.0 + 1).max().unwrap_or(0)
+}
+
+/// Whether a lock is a repair that keeps the program's mutex between critical sections.
+pub(super) fn joins_sections(plan: &Hardening, lock: &Lock) -> bool {
+    lock.by == Key::Mutex && plan.address(lock.id).is_none() && is_injected_repair(plan, lock)
+}
+
+fn is_injected_repair(plan: &Hardening, lock: &Lock) -> bool {
+    lock.enabled && !lock.operations.is_empty() && plan.class(lock.id) == Class::Repair && plan.mechanism(lock.id) == Mechanism::Lock
+}
+
 fn define_budget(module: Module<'_>, plan: &Hardening, count: usize) {
     const WORD: usize = size_of::<u64>();
     let meter = |number: usize| (budget::meters(count) + number * budget::LINE) / WORD;
@@ -64,6 +78,12 @@ fn define_budget(module: Module<'_>, plan: &Hardening, count: usize) {
     for lock in plan.of_class(Class::Precaution) {
         let risk = lock.pairs.iter().filter_map(|pair| pair.risk).min().unwrap_or(Risk::Opportunity);
         words[meter(lock.id.index())] = weight(risk);
+    }
+    for lock in plan.locks.iter().filter(|lock| is_injected_repair(plan, lock)) {
+        for what in [Pending::Entry].into_iter().chain(joins_sections(plan, lock).then_some(Pending::Reservation)) {
+            let place = what.place(lock.id.index(), count);
+            words[place / WORD] |= 1 << (8 * (place % WORD));
+        }
     }
     let word = module.integer(64);
     let array = module.constant_array(word, &words.into_iter().map(|value| module.constant(word, value)).collect::<Vec<_>>());

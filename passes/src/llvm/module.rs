@@ -164,10 +164,18 @@ impl<'m> Module<'m> {
 
     /// Runs a pipeline as `opt -passes=` names it. Functions marked `optnone` are passed over.
     pub(crate) fn run_passes(self, pipeline: &str) -> Result<(), PassError> {
+        self.run_passes_on(None, pipeline)
+    }
+
+    /// The same, or with a function a pipeline of function passes on that alone.
+    pub(crate) fn run_passes_on(self, function: Option<Function<'m>>, pipeline: &str) -> Result<(), PassError> {
         let text = CString::new(pipeline).map_err(|_| PassError::Internal { what: "a zero in a pipeline".to_owned() })?;
         // SAFETY: makes fresh options.
         let options = unsafe { pass_builder::LLVMCreatePassBuilderOptions() };
-        let failure = llvm!(pass_builder::LLVMRunPasses(self.raw, text.as_ptr(), std::ptr::null_mut(), options));
+        let failure = match function {
+            Some(function) => llvm!(pass_builder::LLVMRunPassesOnFunction(function.raw, text.as_ptr(), std::ptr::null_mut(), options)),
+            None => llvm!(pass_builder::LLVMRunPasses(self.raw, text.as_ptr(), std::ptr::null_mut(), options)),
+        };
         // SAFETY: made above, used no more.
         unsafe { pass_builder::LLVMDisposePassBuilderOptions(options) };
         if failure.is_null() {

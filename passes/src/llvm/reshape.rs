@@ -99,6 +99,11 @@ impl<'m> Instruction<'m> {
         llvm!(shim::atomfix_only_if(self.raw, last.raw, condition.raw, (odds == Odds::Rarely).into()));
     }
 
+    /// Replaces a call by its callee's body, if that is allowed. The handle is then dead.
+    pub(crate) fn inline(self) -> bool {
+        llvm!(shim::atomfix_inline(self.raw)) != 0
+    }
+
     /// Repeats what stands between this atomic load and `before` until a compare-and-swap has replaced the loaded value by `next`.
     /// Nothing is written if a `condition` is false.
     pub(crate) fn swap_in_loop(self, next: Value<'m>, condition: Option<Value<'m>>, before: Self) {

@@ -4,6 +4,7 @@
 
 #include "llvm-c/Core.h"
 #include "llvm/Analysis/CaptureTracking.h"
+#include "llvm/Analysis/InlineCost.h"
 #include "llvm/Analysis/TargetLibraryInfo.h"
 #include "llvm/Analysis/ValueTracking.h"
 #include "llvm/Demangle/Demangle.h"
@@ -20,6 +21,7 @@
 #include "llvm/IR/Module.h"
 #include "llvm/IR/Operator.h"
 #include "llvm/Transforms/Utils/BasicBlockUtils.h"
+#include "llvm/Transforms/Utils/Cloning.h"
 #include "llvm/Transforms/Utils/EscapeEnumerator.h"
 
 using namespace llvm;
@@ -317,6 +319,18 @@ void atomfix_only_if(LLVMValueRef firstRef, LLVMValueRef lastRef, LLVMValueRef c
   last->replaceAllUsesWith(result);
   result->addIncoming(Constant::getNullValue(last->getType()), head);
   result->addIncoming(last, end->getParent());
+}
+
+/// Replaces a call by its callee's body, unless the optimizer may not do that either. Returns whether it did.
+LLVMBool atomfix_inline(LLVMValueRef callRef) {
+  auto *call = unwrap<CallBase>(callRef);
+  Function *caller = call->getFunction(), *callee = call->getCalledFunction();
+  if (!callee || callee == caller || callee->isDeclaration() || callee->isInterposable() || callee->isPresplitCoroutine() ||
+      call->isNoInline() || caller->hasOptNone() || !AttributeFuncs::areInlineCompatible(*caller, *callee) ||
+      caller->getFnAttribute("target-features") != callee->getFnAttribute("target-features") || !isInlineViable(*callee).isSuccess())
+    return false;
+  InlineFunctionInfo info;
+  return InlineFunction(*call, info, /*MergeAttributes=*/true).isSuccess();
 }
 
 /// Repeats what stands between an atomic load and `before` until a compare-and-swap has replaced the loaded value by `next`. The

@@ -92,6 +92,7 @@ unsafe extern "C" {
         offset: u64,
     );
     pub(super) fn atomfix_only_if(first: LLVMValueRef, last: LLVMValueRef, condition: LLVMValueRef, rarely: LLVMBool);
+    pub(super) fn atomfix_inline(call: LLVMValueRef) -> LLVMBool;
     pub(super) fn atomfix_swap_in_loop(load: LLVMValueRef, next: LLVMValueRef, condition: LLVMValueRef, before: LLVMValueRef);
     pub(super) fn atomfix_edge(from: LLVMBasicBlockRef, to: LLVMBasicBlockRef) -> LLVMValueRef;
     pub(super) fn atomfix_ways_out(function: LLVMValueRef, report: Report, context: *mut c_void);

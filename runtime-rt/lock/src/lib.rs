@@ -33,6 +33,8 @@ mod budget;
 #[cfg(not(feature = "loom"))]
 mod deadlock;
 #[cfg(not(feature = "loom"))]
+mod engaged;
+#[cfg(not(feature = "loom"))]
 mod held;
 #[cfg(not(feature = "loom"))]
 mod inspect;

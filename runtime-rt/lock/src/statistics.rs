@@ -1,5 +1,5 @@
-//! What `stats=1` prints at exit: one line in all, one a lock and cause, one a place (a label of the plan) and cause, and one
-//! a precaution.
+//! What `stats=1` prints at exit: one line in all, one a lock and cause, one a place (a label of the plan) and cause, one a
+//! precaution, and one a repair that has not engaged.
 //!
 //! The log is opened before `main`, since servers give up their rights and change their folder. One that closes every descriptor
 //! may have its number in use for something else at the end: then the log is opened by its name again.
@@ -10,6 +10,7 @@ use core::ffi::c_int;
 use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use crate::budget::live;
+use crate::engaged;
 use crate::events;
 use crate::options;
 use crate::sys;
@@ -131,6 +132,10 @@ fn write(to: c_int) {
         let (line, on) = (Line::new().number(pid).text(b": precaution lock").number(number), live::share_on(one));
         let line = line.text(b" on=").number(on / 10).text(b".").number(on % 10).text(b"% pauses=").number(u64::from(one.pauses()));
         line.text(b" cost_us=").number(one.cost() / 1000).text(b" (").text(name(number)).text(b")").write(to);
+    }
+    for (number, what) in (0_u64..).zip(0..table::locks().len()).filter_map(|(number, index)| Some((number, engaged::pending(index)?))) {
+        let line = Line::new().number(pid).text(b": repair lock").number(number).text(b" ").text(what.name().as_bytes());
+        line.text(b" (").text(name(number)).text(b")").write(to);
     }
 }
 

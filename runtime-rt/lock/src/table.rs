@@ -25,6 +25,11 @@ pub fn locks() -> &'static [Lock] {
     &[]
 }
 
+/// Where a lock is among them; beyond their end if it is none of them.
+pub(crate) fn number(lock: &Lock) -> usize {
+    lock.address().wrapping_sub(locks().as_ptr().addr()) / size_of::<Lock>()
+}
+
 /// Their names, in the same order; none where the array ends early.
 #[cfg(panic = "abort")]
 pub fn names() -> impl Iterator<Item = &'static CStr> {

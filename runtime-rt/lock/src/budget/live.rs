@@ -100,7 +100,7 @@ pub(crate) fn numbered(number: usize) -> Option<Precaution<'static>> {
 }
 
 fn of(lock: &Lock) -> Option<Precaution<'static>> {
-    numbered(lock.address().wrapping_sub(table::locks().as_ptr().addr()) / size_of::<Lock>())
+    numbered(table::number(lock))
 }
 
 fn precautions() -> impl Iterator<Item = Precaution<'static>> + Clone {
@@ -164,7 +164,7 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
 /// After a waiter has revoked a hold of `lock`.
 #[cold]
 pub(crate) fn revoked(lock: &Lock) {
-    let is_stall = |cause: &Cause| matches!(cause, Cause::Blocked | Cause::Spinning | Cause::Timeout);
+    let is_stall = |cause: &Cause| Cause::STALLS.contains(cause);
     let stalls: u32 = Cause::ALL.iter().zip(lock.counts()).filter(|(cause, _)| is_stall(cause)).map(|(_, count)| u32::from(count)).sum();
     if let Some(one) = of(lock).filter(|_| stalls >= STALLS && BUDGET.load(Relaxed) != UNLIMITED) {
         one.retire(now().0);

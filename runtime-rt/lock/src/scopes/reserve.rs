@@ -10,13 +10,13 @@
 use core::sync::atomic::Ordering;
 
 use super::{stuck, takers};
-use crate::held;
 use crate::process::{self, DOMAIN};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Slot;
 use crate::protocol::lock::Me;
 use crate::protocol::pins::Tick;
 use crate::sys::mutex::Mutex;
+use crate::{engaged, held, options};
 
 /// The bit of a hint that a library's runtime wrote. Its calls pass through a hardened executable's, which must leave the hint alone.
 const OF_LIBRARY: u16 = 1 << 15;
@@ -139,6 +139,9 @@ pub(crate) fn before_unlock(me: Me, mutex: Mutex) {
             scopes.cell(index).store(wanted.0, Ordering::Release);
         }
         leave_hint(me, mutex);
+        if options::statistics() {
+            engaged::reserved(lock);
+        }
     }
     scopes.commit(state);
 }
@@ -146,7 +149,7 @@ pub(crate) fn before_unlock(me: Me, mutex: Mutex) {
 /// The same without a loop or a call, in the common case. Returns whether it was that.
 #[inline(always)]
 pub(crate) fn before_simple_unlock(me: Me, mutex: Mutex) -> bool {
-    let is_pinned = me.thread.scopes.unlocking_only(mutex.address());
+    let is_pinned = if options::statistics() { None } else { me.thread.scopes.unlocking_only(mutex.address()) };
     if is_pinned == Some(true) {
         leave_hint(me, mutex);
     }

@@ -1,0 +1,117 @@
+//! Inlines the calls within a scope, and puts off each unlock that has a gap until the scope ends. A lock in between then does nothing.
+//!
+//! A local holds the mutex whose unlock is put off, or null. LLVM folds it away. While the lock is switched off, nothing is put off.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use model::abi;
+use model::budget::Pending;
+use model::hardening::Hardening;
+use model::ids::{FunctionKey, LockId};
+
+use super::gap::{Gap, is_unlock, suffice};
+use super::scope::{Scopes, calls, reachable};
+use crate::PassError;
+use crate::inject::switches::{clear, is_on};
+use crate::inject::table::{address_of, joins_sections};
+use crate::instrument::Declared;
+use crate::llvm::{Builder, Function, Instruction, Module, Odds, Value};
+
+/// The instructions that inlining may add to a function for one lock.
+const MOST_INLINED: usize = 2000;
+/// Makes one value of a mutex's address, wherever guards and wrappers kept it.
+const SIMPLIFY: &str = "sroa,early-cse,simplifycfg,sroa,early-cse";
+
+/// Merges what it can of a plan's split sections. Comes last: all handles of instructions are dead afterwards.
+pub(crate) fn merge_sections<'m>(
+    module: Module<'m>,
+    functions: &BTreeMap<FunctionKey, Function<'m>>,
+    plan: &Hardening,
+) -> Result<(), PassError> {
+    for lock in plan.locks.iter().filter(|lock| joins_sections(plan, lock)) {
+        let (address, keys) = (address_of(module, lock.id), lock.operations.iter().map(|one| one.function).collect::<BTreeSet<_>>());
+        for &function in keys.iter().filter_map(|key| functions.get(key)) {
+            if function.is_coroutine() || function.calls_returning_twice() || !inline_unlocks(function, address) {
+                continue;
+            }
+            module.run_passes_on(Some(function), SIMPLIFY)?;
+            let Some(scopes) = Scopes::of(function, address) else { continue };
+            let gaps: Vec<Gap<'m>> = inside(function, &scopes).filter_map(|one| Gap::after(one, &scopes)).collect();
+            let mut needless = Vec::new();
+            if !gaps.is_empty() && suffice(&gaps, &scopes) {
+                // A scope in a caller would need the pins.
+                let is_pin = |one: &Instruction<'m>| keys.len() == 1 && calls(*one, abi::SCOPE_PIN) && one.argument(0) == Some(address);
+                needless.extend(inside(function, &scopes).filter(is_pin).chain(scopes.hooks.iter().copied()));
+            }
+            defer(module, function, &gaps, (plan, lock.id));
+            needless.into_iter().for_each(Instruction::erase);
+        }
+    }
+    Ok(())
+}
+
+/// In the order of the code, so that the result is always the same.
+fn inside<'a, 'm>(function: Function<'m>, scopes: &'a Scopes<'m>) -> impl Iterator<Item = Instruction<'m>> + 'a {
+    function.instructions().filter(|one| scopes.inside.contains(one))
+}
+
+/// Inlines the calls in a function's scopes, first those that unlock. False, with no change, if this module shows no unlock in them.
+fn inline_unlocks<'m>(function: Function<'m>, lock: Value<'m>) -> bool {
+    let body = |call: Instruction<'m>| call.called().as_function().into_iter().flat_map(Function::instructions);
+    let unlocks = |call| reachable(vec![call], |call| body(call).filter(|one| one.is_call()).collect()).into_iter().any(is_unlock);
+    let (mut room, mut has_unlock) = (MOST_INLINED, false);
+    while let Some(scopes) = Scopes::of(function, lock) {
+        let (first, others): (Vec<_>, Vec<_>) = inside(function, &scopes).filter(|one| one.is_call()).partition(|&call| unlocks(call));
+        has_unlock |= !first.is_empty();
+        let before = room;
+        for call in first.into_iter().chain(others).filter(|_| has_unlock) {
+            let size = body(call).count();
+            if size <= room && call.inline() {
+                room -= size;
+            }
+        }
+        if room == before {
+            break;
+        }
+    }
+    has_unlock
+}
+
+fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan, lock): (&Hardening, LockId)) {
+    let (builder, null) = (&Builder::new(module, function), module.zero(module.pointer()));
+    // One local for each function that unlocks, since an exit calls it.
+    for family in gaps.iter().enumerate().filter(|(n, gap)| gaps[..*n].iter().all(|other| other.unlock.called() != gap.unlock.called())) {
+        let model = family.1.unlock;
+        let gaps = || gaps.iter().filter(|gap| gap.unlock.called() == model.called());
+        let Some(first) = function.instructions().next() else { return };
+        builder.before(first);
+        let kept = builder.alloca(module.pointer());
+        builder.before(function.blocks().next().and_then(|entry| entry.start()).unwrap_or(first));
+        builder.store(null, kept);
+        let take = |before: Instruction<'m>| {
+            builder.before(before);
+            let mutex: Value<'m> = builder.load(module.pointer(), kept).into();
+            builder.store(null, kept);
+            mutex
+        };
+        let mut seen = HashSet::new();
+        for &exit in gaps().flat_map(|gap| &gap.exits).filter(|&&exit| seen.insert(exit)) {
+            let mutex = take(exit);
+            let is_kept = builder.is_not_null(mutex);
+            let unlock = builder.copy(model, |operand| if Some(operand) == model.argument(0) { mutex } else { operand });
+            unlock.as_instruction().into_iter().for_each(|unlock| unlock.only_if(unlock, is_kept, Odds::Unknown));
+        }
+        for &relock in gaps().flat_map(|gap| &gap.relocks) {
+            if seen.insert(relock) {
+                let is_free = builder.equals(take(relock), null);
+                relock.only_if(relock, is_free, Odds::Rarely);
+            }
+        }
+        for unlock in gaps().map(|gap| gap.unlock) {
+            clear(Declared::new(module), builder, unlock, plan, (lock, Pending::Reservation));
+            let is_on = is_on(module, builder, lock);
+            builder.store(builder.select(is_on, unlock.argument(0).unwrap_or(null), null), kept);
+            unlock.only_if(unlock, builder.not(is_on), Odds::Rarely);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! The code between an unlock and the next lock of the same mutex, or else the end of the scope, and whether the mutex can stay locked in it.
+//!
+//! | a gap must not | since another thread could then |
+//! |---|---|
+//! | call, but for hooks; access atomically or as `volatile` | be waited for |
+//! | loop, or lead back to its unlock | be polled for |
+//! | write shared memory on a path that does not lock again | take that as leave to destroy the mutex |
+
+use std::collections::HashSet;
+
+use model::abi;
+use model::budget::{METERED, TABLE};
+
+use super::scope::{Scopes, calls, following, reachable, reaching};
+use crate::llvm::{Instruction, Opcode, Value};
+
+/// The functions that lock and unlock each family of mutexes.
+const FAMILIES: [[&str; 2]; 2] = [["pthread_mutex_lock", "pthread_mutex_unlock"], ["mtx_lock", "mtx_unlock"]];
+
+pub(super) struct Gap<'m> {
+    pub(super) unlock: Instruction<'m>,
+    /// The calls that lock again.
+    pub(super) relocks: Vec<Instruction<'m>>,
+    /// The first instructions outside the scope.
+    pub(super) exits: Vec<Instruction<'m>>,
+}
+
+impl<'m> Gap<'m> {
+    /// That of an unlock, if the mutex can stay locked in it.
+    pub(super) fn after(unlock: Instruction<'m>, scopes: &Scopes<'m>) -> Option<Self> {
+        let [lock, _] = FAMILIES.into_iter().find(|[_, name]| is_call_of(unlock, name))?;
+        let is_relock =
+            |one: Instruction<'m>| scopes.inside.contains(&one) && is_call_of(one, lock) && one.argument(0) == unlock.argument(0);
+        let within = |one: Instruction<'m>| if scopes.inside.contains(&one) { following(one) } else { Vec::new() };
+        let onward = |one: Instruction<'m>| if is_relock(one) { Vec::new() } else { within(one) };
+        let all = reachable(following(unlock), onward);
+        let exits: Vec<_> = all.iter().copied().filter(|one| !scopes.inside.contains(one)).collect();
+        let (relocks, code): (Vec<Instruction<'m>>, Vec<_>) =
+            all.iter().filter(|one| scopes.inside.contains(one)).partition(|&&one| is_relock(one));
+        let leaving = reaching(&all, exits.clone(), onward);
+        let loops = code.iter().any(|&one| one.is_terminator() && reachable(onward(one), onward).contains(&one));
+        let is_harmless = |&one: &Instruction<'m>| is_quiet(one) && !(leaving.contains(&one) && writes_shared(one));
+        let repeats = reachable(following(unlock), within).contains(&unlock);
+        (!loops && !repeats && code.iter().all(is_harmless)).then_some(Self { unlock, relocks, exits })
+    }
+}
+
+/// Whether the gaps do all that the scopes are for: no other call in them could unlock a mutex, or mark one as needed.
+pub(super) fn suffice(gaps: &[Gap<'_>], scopes: &Scopes<'_>) -> bool {
+    let merged: HashSet<_> = gaps.iter().map(|gap| gap.unlock).collect();
+    let is_known = |one: Instruction<'_>| !one.is_call() || is_quiet(one) || FAMILIES.iter().any(|[lock, _]| is_call_of(one, lock));
+    scopes.inside.iter().all(|&one| is_known(one) || merged.contains(&one))
+}
+
+pub(super) fn is_unlock(one: Instruction<'_>) -> bool {
+    FAMILIES.iter().any(|[_, unlock]| is_call_of(one, unlock))
+}
+
+/// A program's own function of that name may do anything.
+fn is_call_of(one: Instruction<'_>, name: &str) -> bool {
+    one.opcode() == Opcode::LLVMCall && one.called().as_function().is_some_and(|callee| !callee.is_defined() && callee.name() == name)
+}
+
+/// Whether it synchronizes with no thread. An injected lock may wait, but the runtime breaks a cycle through it; not so an injected order.
+fn is_quiet(one: Instruction<'_>) -> bool {
+    match one.opcode() {
+        Opcode::LLVMLoad | Opcode::LLVMStore => !one.is_volatile() && (!one.is_atomic() || accessed(one).is_some_and(is_private)),
+        Opcode::LLVMAtomicRMW | Opcode::LLVMAtomicCmpXchg | Opcode::LLVMFence | Opcode::LLVMVAArg => false,
+        _ if one.is_call() => {
+            let is_hook = METERED.iter().any(|&(plain, metered)| calls(one, plain) || calls(one, metered));
+            let is_other_hook = [abi::SCOPE_TAKE, abi::LOCK_DEGRADE, abi::LOCK_DEGRADE_TO_UPDATE].into_iter().any(|hook| calls(one, hook));
+            is_hook || is_other_hook || is_note(one) || is_copy(one)
+        }
+        _ => true,
+    }
+}
+
+/// An intrinsic that computes a value, or says something to the optimizer.
+fn is_note(call: Instruction<'_>) -> bool {
+    let name = call.called().name();
+    let is_pure = call.called().as_function().is_some_and(|callee| callee.is_intrinsic() && callee.has("speculatable"));
+    is_pure || ["llvm.lifetime.", "llvm.expect.", "llvm.assume", "llvm.experimental.noalias."].iter().any(|start| name.starts_with(start))
+}
+
+fn is_copy(call: Instruction<'_>) -> bool {
+    ["llvm.memcpy.", "llvm.memmove.", "llvm.memset."].iter().any(|start| call.called().name().starts_with(start))
+}
+
+fn writes_shared(one: Instruction<'_>) -> bool {
+    (one.opcode() == Opcode::LLVMStore || (one.is_call() && is_copy(one))) && !accessed(one).is_some_and(is_private)
+}
+
+/// The address that a load reads, or that a store or a copy writes.
+fn accessed(one: Instruction<'_>) -> Option<Value<'_>> {
+    Value::from(one).operand(u32::from(one.opcode() == Opcode::LLVMStore))
+}
+
+/// Whether an address lies in the table of switches, or in a local that no other thread knows.
+fn is_private(address: Value<'_>) -> bool {
+    let is_local = |object: Value<'_>| object.as_instruction().is_some_and(|one| one.opcode() == Opcode::LLVMAlloca);
+    address.underlying_objects().into_iter().all(|object| object.name() == TABLE || (is_local(object) && !object.may_be_captured()))
+}

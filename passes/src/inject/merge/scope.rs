@@ -1,0 +1,70 @@
+//! The instructions of a function that run in a scope of one lock.
+//!
+//! A scope ends at the close with its label and frame. Paths that never get there, such as those of exceptions, count as outside.
+
+use std::collections::{HashMap, HashSet};
+use std::hash::Hash;
+
+use model::abi::{self, Hook};
+
+use crate::llvm::{Function, Instruction, Value};
+
+/// A label and a frame.
+type Origin<'m> = [Option<Value<'m>>; 2];
+
+pub(super) struct Scopes<'m> {
+    /// The calls that open and close them.
+    pub(super) hooks: Vec<Instruction<'m>>,
+    /// What runs after an open and before its close.
+    pub(super) inside: HashSet<Instruction<'m>>,
+}
+
+impl<'m> Scopes<'m> {
+    /// `None` if the function has none, or if one never closes or has a close within it that ends another.
+    pub(super) fn of(function: Function<'m>, lock: Value<'m>) -> Option<Self> {
+        let is = |one: Instruction<'m>, hook: Hook| calls(one, hook) && one.argument(0) == Some(lock);
+        let opened = |open: Instruction<'m>| [open.argument(2), open.argument(3)];
+        let ends = |(at, origin): (Instruction<'m>, Origin<'m>)| is(at, abi::SCOPE_CLOSE) && [at.argument(1), at.argument(2)] == origin;
+        let hooks: Vec<_> = function.instructions().filter(|&one| is(one, abi::SCOPE_OPEN) || is(one, abi::SCOPE_CLOSE)).collect();
+        let opens: Vec<_> = hooks.iter().filter(|&&one| is(one, abi::SCOPE_OPEN)).map(|&open| (open, opened(open))).collect();
+        let onward = |(at, origin): (Instruction<'m>, Origin<'m>)| {
+            let origin = if is(at, abi::SCOPE_OPEN) && opened(at)[1] == origin[1] { opened(at) } else { origin };
+            if ends((at, origin)) { Vec::new() } else { following(at).into_iter().map(|next| (next, origin)).collect() }
+        };
+        let reached = reachable(opens.clone(), onward);
+        let closes: Vec<_> = reached.iter().copied().filter(|&state| ends(state)).collect();
+        let closing = reaching(&reached, closes.clone(), onward);
+        let inside: HashSet<_> = closing.iter().filter(|&&state| !ends(state)).map(|&(at, _)| at).collect();
+        let is_plain = opens.iter().all(|open| closing.contains(open)) && closes.iter().all(|(close, _)| !inside.contains(close));
+        (is_plain && !opens.is_empty()).then_some(Self { hooks, inside })
+    }
+}
+
+pub(super) fn calls(one: Instruction<'_>, hook: Hook) -> bool {
+    one.is_call() && one.called().name() == hook.name
+}
+
+/// The instructions that may run next.
+pub(super) fn following(one: Instruction<'_>) -> Vec<Instruction<'_>> {
+    one.next().into_iter().chain(one.successors().into_iter().filter_map(|block| block.start())).collect()
+}
+
+/// The states that `onward` leads to, with the first ones.
+pub(super) fn reachable<T: Copy + Eq + Hash>(mut work: Vec<T>, onward: impl Fn(T) -> Vec<T>) -> Vec<T> {
+    let (mut seen, mut found): (HashSet<T>, _) = (work.iter().copied().collect(), work.clone());
+    while let Some(state) = work.pop() {
+        let new: Vec<T> = onward(state).into_iter().filter(|&next| seen.insert(next)).collect();
+        found.extend(&new);
+        work.extend(new);
+    }
+    found
+}
+
+/// Those of `all` from which `onward` leads to one of `goals`, with these.
+pub(super) fn reaching<T: Copy + Eq + Hash>(all: &[T], goals: Vec<T>, onward: impl Fn(T) -> Vec<T>) -> HashSet<T> {
+    let mut before: HashMap<T, Vec<T>> = HashMap::new();
+    for &state in all {
+        onward(state).into_iter().for_each(|next| before.entry(next).or_default().push(state));
+    }
+    reachable(goals, |state| before.get(&state).cloned().unwrap_or_default()).into_iter().collect()
+}

@@ -178,6 +178,6 @@ fn with_locks<T>(
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);
     let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);
-    let locks = select(&context, &program_locks, &mut candidates);
+    let locks = select(&context, &program_locks, &loops, &mut candidates);
     report(&context, &loops, &locks, &candidates)
 }

@@ -31,10 +31,15 @@ fn expect(case: &Case, runs: &[Observed], expected: &[&str]) -> Repair {
     plan
 }
 
-/// Two critical sections with an access each, and two rival writes under the same mutex.
+/// Two critical sections with an access each and a call between them, and two rival writes under the same mutex.
 fn sections(first: &str, second: &str, more: &str) -> Case {
+    sections_around("call h", first, second, more)
+}
+
+fn sections_around(between: &str, first: &str, second: &str, more: &str) -> Case {
     parse(&format!(
-        "fn f\n1: lock m -> 2\n2: {first} x -> 3\n3: unlock m -> 4\n4: lock m -> 5\n5: {second} x -> 6\n6: unlock m -> 7\n7: return
+        "fn f\n1: lock m -> 2\n2: {first} x -> 3\n3: unlock m -> 8\n4: lock m -> 5\n5: {second} x -> 6\n6: unlock m -> 7\n7: return
+         8: {between} -> 4\nfn h\n1: return
          fn g\n1: lock m -> 2\n2: write x -> 3\n3: write x -> 4\n4: unlock m -> 5\n5: return
          held f 2 m\nheld f 5 m\nheld g 2 m\nheld g 3 m\npair f 2 5 X\n{more}"
     ))
@@ -330,6 +335,14 @@ fn an_experiment_makes_a_pair_a_repair_with_the_same_mechanism() {
     let options =
         Options { constraints: vec![pair.constraint.clone()], implicated: pair.pairs.iter().copied().collect(), ..Options::default() };
     assert_eq!(classes(&case, &options), ["repair Lock Mutex: 2..5 certified"]);
+}
+
+#[test]
+fn a_gap_with_no_call_is_a_repair_unless_passing_runs_excuse_it() {
+    let case = sections_around("-", "read", "read", "");
+    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Mutex: 2..5 certified", "repair Lock Mutex: 3..4 certified"]);
+    let runs = [2, 3].map(|node| interleaved(&case, Undisturbed, key("f", 2, 5), ("g", node), 1000));
+    expect(&case, &runs, &["x: it was interleaved without harm"]);
 }
 
 #[test]

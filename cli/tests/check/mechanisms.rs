@@ -152,7 +152,10 @@ fn a_member_mutex_is_not_mistaken_for_a_global_of_its_type() {
         &LIST.replace("    List list;", "    static std::mutex other_use;\n    other_use.lock();\n    List list;"),
         &[],
     );
-    sandbox.shell(FIX).has(0, &["1 repair, always on", TAKES]);
+    // Without failing runs, only the race speaks for a mutex.
+    sandbox.shell("atomfix profile ./app --runs 4 --seed 2 --no-experiments && atomfix infer ./app").has(0, &[TAKES]);
+    assert!(sandbox.read("app.atomfix/plan.toml").contains("record = \"List\""));
+    sandbox.shell(&format!("rm -r app.atomfix; {FIX}")).has(0, &["1 repair, always on", TAKES]);
     assert!(sandbox.read("app.atomfix/plan.toml").contains("record = \"List\""));
 }
 

@@ -53,7 +53,7 @@ fn one_object(context: &Context<'_>, candidates: &[Candidate], group: &Group) ->
     };
     let [Some(record)] = Vec::from_iter(group.accesses().map(record).collect::<BTreeSet<_>>())[..] else { return None };
     let fits = |candidate: &Candidate| match candidate.unit {
-        Unit::Walk | Unit::Constraint => false,
+        Unit::Walk | Unit::Constraint | Unit::Discipline => false,
         _ if crosses_mutex(context, candidate) => false,
         Unit::Link => has_one_object(context, candidate, record),
         Unit::Address | Unit::Call => true,

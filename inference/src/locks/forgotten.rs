@@ -10,11 +10,13 @@ use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::operation::Effect;
 use model::pair::Meeting;
+use model::profile::LockName;
 use model::repair::Key;
 
 use super::group::Group;
 use super::mutexes::Mutexes;
 use super::nesting::Nesting;
+use crate::context::Context;
 use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::{Candidate, Region, Unit};
@@ -70,7 +72,8 @@ impl<'a> Forgotten<'a> {
     /// The lock with this mutex, unless some access can neither hold nor take it, or most would have to take it.
     pub(super) fn lock(&self, locates: Locates<'_>) -> Option<Group> {
         let (context, old) = (self.nesting.context, self.group);
-        if self.has_racing_holders() || self.was_missing() {
+        let guarded = old.accesses().filter(|&point| self.is_guarded(point));
+        if self.has_racing_holders() || self.was_missing() || is_misnamed(context, &self.address, guarded) {
             return None;
         }
         let (inside, mut takers) = (self.nesting.held_on_arrival(old), BTreeSet::new());
@@ -191,6 +194,15 @@ impl<'a> Forgotten<'a> {
         let waits = node.waits > 0.0 || context.foreign_waits.contains(&call);
         is_open && !waits && node.time <= LONGEST_REGION_NS && !context.callbacks.contains(&call)
     }
+}
+
+/// Whether accesses that seem to hold a global mutex ran under other locks. Pointer analysis names a mutex after any global that is locked
+/// through the same code.
+pub(super) fn is_misnamed(context: &Context<'_>, mutex: &Address, guarded: impl Iterator<Item = Point>) -> bool {
+    let Address::Global { global, offset } = mutex else { return false };
+    let own = LockName::Global { symbol: global.split('@').next().unwrap_or(global).to_owned(), offset: *offset };
+    let held = |point| Effect::ALL.map(|effect| context.totals.sites.get(&Site { point, effect })?.locks.as_ref());
+    guarded.flat_map(held).flatten().any(|locks| !locks.is_empty() && !locks.contains(&own))
 }
 
 fn head(region: &Region) -> Point {

@@ -22,6 +22,8 @@ pub(crate) enum Rivals {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
     pub(crate) key: Key,
+    /// What it protects, if that is not its variables.
+    pub(crate) title: Option<String>,
     /// What its accesses take, if not the accessed address or the mutexes that they hold.
     pub(crate) address: Option<Address>,
     /// Its candidates that need no operation: they lie in critical sections of the mutex at that address.
@@ -70,6 +72,7 @@ impl Group {
             std::mem::swap(self, &mut other);
         }
         self.key = self.key.min(other.key);
+        self.title = self.title.take().or(other.title);
         for (id, rivals) in other.variables {
             self.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);
         }

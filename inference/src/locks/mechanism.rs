@@ -22,10 +22,7 @@ pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> 
     let other_locks = context.executed_calls(
         |call| matches!(&call.callee, Callee::Direct(name) if name.starts_with("pthread_rwlock") || name.starts_with("pthread_spin")),
     );
-    // Rust's mutex has no room for a reservation.
-    let is_rust = |name: &String| name.starts_with(model::rust::PRIMITIVE);
-    let can_reserve = context.mutex_calls == MutexCalls::Seen
-        && context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if is_rust(name))).is_empty();
+    let can_reserve = can_reserve(context);
     let key = |candidate: &Candidate| match candidate.unit {
         Unit::Constraint => Key::Type,
         _ if can_reserve && splits_critical_section(context, candidate, &other_locks) => Key::Mutex,
@@ -33,6 +30,13 @@ pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> 
         _ => Key::Type,
     };
     candidates.iter().map(key).collect()
+}
+
+/// Whether the runtime can keep or take the program's mutexes. Rust's mutex has no room for a reservation.
+pub(super) fn can_reserve(context: &Context<'_>) -> bool {
+    let is_rust = |name: &String| name.starts_with(model::rust::PRIMITIVE);
+    context.mutex_calls == MutexCalls::Seen
+        && context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if is_rust(name))).is_empty()
 }
 
 /// Whether a region takes a mutex under which its own variables are accessed. Unless its lock is hoisted, any contention is a cycle.

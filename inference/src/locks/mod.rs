@@ -16,6 +16,8 @@ mod forgotten;
 
 mod addressed;
 
+mod discipline;
+
 mod order;
 
 mod place;

@@ -59,20 +59,25 @@ fn element(lock: &Place) -> Option<Address> {
     Some(Address::Element { array: name.clone(), offset: *offset })
 }
 
-/// The lock of a call, if it lies behind a pointer that was loaded from a global or a field.
-fn behind_pointer(context: &Context<'_>, point: Point) -> Option<Address> {
+/// The pointer to the lock of a call. A wrapper's has none if the lock is a global.
+pub(super) fn lock_pointer(context: &Context<'_>, point: Point) -> Option<PointerId> {
     let (pointers, site) = (&context.code.program.function(point.0).pointers, context.code.node(point).site?);
     context.code.call(point)?.sync.as_ref()?;
-    let lock = if context.code.calls.is_defined(context.code.callee(point)?) {
+    if context.code.calls.is_defined(context.code.callee(point)?) {
         // `pointers::wrapper` has noted which lock a wrapper takes.
-        pointers.behind.iter().find(|(place, _)| *place == Place::Pointer { site }).map(|&(_, pointer)| pointer)?
+        pointers.behind.iter().find(|(place, _)| *place == Place::Pointer { site }).map(|&(_, pointer)| pointer)
     } else {
         let first = |flow: &Flow| match flow {
             Flow::Call { site: own, arguments, .. } if *own == Some(site) => arguments.first().copied().flatten(),
             _ => None,
         };
-        pointers.flows.iter().find_map(first)?
-    };
+        pointers.flows.iter().find_map(first)
+    }
+}
+
+/// The lock of a call, if it lies behind a pointer that was loaded from a global or a field.
+fn behind_pointer(context: &Context<'_>, point: Point) -> Option<Address> {
+    let (pointers, lock) = (&context.code.program.function(point.0).pointers, lock_pointer(context, point)?);
     let (base, offset) = within(pointers, lock).unwrap_or((lock, 0));
     let from =
         pointers.flows.iter().find_map(|flow| if let Flow::Load { to, from } = *flow { (to == base).then_some(from) } else { None })?;

@@ -8,18 +8,21 @@ use std::collections::BTreeMap;
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
 
-use super::group::Group;
+use super::discipline::{Holds, gaps, unguarded};
+use super::group::{Allowance, Group};
 use super::mechanism::keys;
 use super::nesting::{Nesting, Paths};
+use super::order::resolve;
 use super::place::placements;
 use super::precautions::precautions;
-use super::repairs::repairs;
+use super::repairs::{Repairs, repairs};
 use super::sequences::{cover, sequences};
 use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::pairs::candidate::{Candidate, Refusal};
 use crate::pairs::chains::chains;
+use crate::pairs::loops::Loops;
 use crate::place::operation::Placement;
 
 /// One lock of the plan.
@@ -31,11 +34,16 @@ pub(crate) struct Chosen {
 }
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
-pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candidates: &mut [Candidate]) -> Vec<Chosen> {
+pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Chosen> {
     let [possible, executed] = [Paths::Possible, Paths::Executed].map(|paths| Nesting::of(context, program_locks, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let repairs = repairs(&possible, candidates, &keys, &chains);
-    let mut precautions = precautions(&executed, candidates, &keys, &chains, &repairs);
+    let holds = Holds::of(&executed);
+    let mut deviations = unguarded(&holds, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
+    deviations.extend(gaps(&holds, candidates, &repairs.locks));
+    let deviations = resolve(&executed, deviations, &repairs.locks, Allowance::UNLIMITED);
+    let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&deviations[..], &repairs.locks].concat() };
+    let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     if context.options.max_overhead <= 0.0 {
         precautions.drain(..).flat_map(|group| group.candidates).for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
     }
@@ -47,13 +55,14 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, candid
     let mut chosen = Vec::new();
     for (groups, nesting, class, mechanism) in [
         (precautions, &executed, Class::Precaution, Mechanism::Lock),
+        (deviations, &executed, Class::Repair, Mechanism::Lock),
         (repairs.locks, &possible, Class::Repair, Mechanism::Lock),
         (repairs.atomic, &possible, Class::Repair, Mechanism::Atomic),
     ] {
         chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, class, mechanism }));
     }
     for n in 0..chosen.len() {
-        if chosen[n].class == Class::Repair && is_one_swap(context, &chosen, n) {
+        if chosen[n].class == Class::Repair && chosen[n].group.title.is_none() && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;
         }
     }

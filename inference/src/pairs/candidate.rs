@@ -27,6 +27,8 @@ pub(crate) enum Unit {
     Link,
     /// A region that a failing schedule asks for.
     Constraint,
+    /// Code that lacks the lock which the program holds before and after it, or elsewhere.
+    Discipline,
 }
 
 /// The code over which a lock is held.

@@ -10,7 +10,7 @@ use crate::observed::totals::Frontier;
 use crate::rules::{Rule, Selector, matches_end, matches_owner, matches_variable};
 
 /// Refuses or requires a candidate if a rule says so.
-pub(super) fn apply(context: &Context<'_>, candidate: &mut Candidate) {
+pub(crate) fn apply(context: &Context<'_>, candidate: &mut Candidate) {
     for rule in &context.options.rules.list {
         match rule {
             _ if !selects(context, rule, candidate) => {}

@@ -11,7 +11,7 @@ use super::orders::order;
 use crate::context::Context;
 use crate::locks::cost::INTERPOSED_NS;
 use crate::locks::select::Chosen;
-use crate::pairs::candidate::{Candidate, Refusal, Region};
+use crate::pairs::candidate::{Candidate, Refusal, Region, Unit};
 use crate::pairs::verdict::unexplained_failures;
 use crate::place::actions::{Labels, operations_of};
 
@@ -40,7 +40,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         Lock {
             id: LockId::new(n),
             enabled: true,
-            variable: name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables)),
+            variable: group.title.clone().unwrap_or_else(|| name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables))),
             by: group.key,
             resumes: !group.hoists.is_empty(),
             cost: whole(group.load.acquisitions()),
@@ -112,7 +112,7 @@ fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
         tail: candidate.frontier.tail,
         atomicity: if candidate.excludes_readers(context) { Atomicity::Exclusive } else { Atomicity::Read },
         tier: Tier::Guarded,
-        risk: Some(candidate.risk),
+        risk: Some(candidate.risk).filter(|&risk| candidate.unit != Unit::Discipline || risk.ignores_budget()),
         seen: counts.seen,
         near: counts.near,
         threads: counts.threads,
@@ -146,7 +146,7 @@ fn is_not_atomic(refusal: &Refusal) -> bool {
 
 fn shares(candidates: &[Candidate]) -> Vec<Share> {
     let mut shares: BTreeMap<Risk, Share> = BTreeMap::new();
-    for &Candidate { risk, ref region, .. } in candidates {
+    for &Candidate { risk, ref region, .. } in candidates.iter().filter(|candidate| candidate.unit != Unit::Discipline) {
         let share = shares.entry(risk).or_insert(Share { risk, enforced: 0, over_budget: 0, waiting: 0, not_atomic: 0, other: 0 });
         *match region {
             Ok(_) => &mut share.enforced,

@@ -167,7 +167,7 @@ fn inferred_plans_keep_their_pairs_and_only_guarded_locks_are_revoked() {
 #[test]
 fn the_checker_accepts_no_broken_mutant() {
     let (mut explored, mut rejected) = (Explored::default(), Vec::new());
-    for subject in subjects(15) {
+    for subject in subjects(30) {
         for plan in subject.with_each_key(subject.inferred()) {
             for mutant in mutated(&subject, &plan) {
                 if subject.is_accepted(&mutant) {

@@ -56,9 +56,13 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if options.plan.is_none() {
         arguments.stored.repair(&options.infer)?;
     }
-    let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
+    let (hardened, tried) = progress::shown(|observer| match arguments.stored.no_experiments {
+        true => driver::harden(&options, observer).map(|hardened| (hardened, None)),
+        false => driver::harden::harden_and_try(&options, observer),
+    })
+    .map_err(interruption::explain)?;
     let plan = driver::infer::plan_in(&options.output)?;
-    arguments.json.write(|| render::json::hardened(&options, &hardened, &plan))?;
-    render::harden::show(&options, &hardened, &plan, detail);
+    arguments.json.write(|| render::json::hardened(&options, &hardened, tried.as_ref(), &plan))?;
+    render::harden::show(&options, &hardened, tried.as_ref(), &plan, detail);
     Ok(Exit::Clean.into())
 }

@@ -6,9 +6,9 @@ use crate::terminal::progress;
 /// The option that turns it off.
 #[derive(clap::Args)]
 pub(crate) struct Stored {
-    /// Do not run the program to repair the failures that `check` and `test` have stored
+    /// Do not run the program: neither to repair the failures that `check` and `test` have stored, nor to try the hardened file
     #[arg(long)]
-    no_experiments: bool,
+    pub(super) no_experiments: bool,
 }
 
 impl Stored {

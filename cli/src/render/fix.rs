@@ -35,7 +35,9 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: D
         println!("\n{}: not repaired: {why}", path.display());
     }
     println!();
-    fixed.hardened.inferred.iter().for_each(|inferred| say(&infer::summary(&options.infer.program, inferred, plan, detail)));
+    if let Some(inferred) = &fixed.hardened.inferred {
+        say(&infer::summary(&driver::infer::repaired_failures(&options.infer.program, inferred), inferred, plan, detail));
+    }
     if !fixed.added.is_empty() {
         println!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));
     }

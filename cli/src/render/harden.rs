@@ -1,16 +1,21 @@
 //! The output of `atomfix harden`.
 
-use driver::harden::{Hardened, Options};
+use driver::harden::{Hardened, Options, Tried};
+use driver::infer::repaired_failures;
 use driver::wording::{counted, pasted};
 use model::hardening::Hardening;
 
 use super::paths::relative;
-use super::{Detail, infer};
+use super::{Detail, hardened_run, infer};
 
 /// Prints what was inferred and injected.
-pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Hardening, detail: Detail) {
+pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Hardening, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
-        print!("{}", infer::summary(&options.infer.program, inferred, plan, detail));
+        let mut failures = repaired_failures(&options.infer.program, inferred);
+        if tried.is_some_and(|tried| hardened_run::puts_repairs_in_doubt(tried, plan)) {
+            failures.drain(..).for_each(|failure| println!("not confirmed by a run of the file (see below): {failure}"));
+        }
+        print!("{}", infer::summary(&failures, inferred, plan, detail));
     }
     for (n, overhead) in hardened.measured.iter().enumerate() {
         let verdict = match (
@@ -27,6 +32,7 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Hardening, det
     let (locks, operations) = (counted(enabled, "lock"), counted(hardened.operations, "operation"));
     println!("{}: {locks}, {operations} injected", options.output.display());
     println!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display());
+    tried.into_iter().flat_map(|tried| hardened_run::lines(tried, plan)).for_each(|line| println!("{line}"));
     for library in &hardened.unhardened {
         println!("note: a library is hardened by itself: atomfix harden {} -o OUT", relative(&pasted(library)));
     }

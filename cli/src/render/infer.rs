@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use driver::fix::Repaired;
 use driver::infer::{Inferred, Options, Planned, repaired_failures};
@@ -22,7 +21,7 @@ const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
 pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detail: Detail) {
-    print!("{}", summary(&options.program, &planned.inferred, plan, detail));
+    print!("{}", summary(&repaired_failures(&options.program, &planned.inferred), &planned.inferred, plan, detail));
     let hardened = format!("{}.hard", options.program.display());
     println!(
         "The plan is in {}. Next: atomfix harden {} -o {}",
@@ -44,9 +43,9 @@ pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, lef
     }
 }
 
-/// What was inferred. The plan has it in full.
-pub(crate) fn summary(program: &Path, inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
-    let mut lines = gains(&repaired_failures(program, inferred), plan);
+/// What was inferred. The plan has it in full, and `failures` are those that it repairs.
+pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
+    let mut lines = gains(failures, plan);
     lines.extend(unexplained(plan));
     for class in [Class::Repair, Class::Precaution] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();
@@ -168,7 +167,8 @@ fn pair_line(pair: &Pair, detail: Detail) -> String {
         parts.push(format!("interleaving opportunities: {}; confidence {}%", pair.near, confidence(pair.near)));
     }
     parts.extend(pair.except.iter().map(|what| format!("not on paths through {what}")));
-    format!("{}: {}", span(&pair.from, &pair.to), parts.join("; "))
+    let colon = if parts.is_empty() { "" } else { ": " };
+    format!("{}{colon}{}", span(&pair.from, &pair.to), parts.join("; "))
 }
 
 fn refusal_line(pair: &RefusedPair) -> String {

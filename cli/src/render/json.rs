@@ -1,6 +1,6 @@
 //! The results of `profile`, `infer` and `harden` as JSON. `docs/schemas` describes them; fields may be added, never changed.
 
-use driver::harden::{self, Hardened};
+use driver::harden::{self, Hardened, Tried};
 use driver::infer::{self, Inferred, Planned};
 use driver::profile::{self, Profiled};
 use driver::wording::readable;
@@ -57,11 +57,12 @@ pub(crate) fn planned(options: &infer::Options, planned: &Planned, stored: &Hard
     result
 }
 
-pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, applied: &Hardening) -> Value {
+pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, tried: Option<&Tried>, applied: &Hardening) -> Value {
     let mut result = plan(&options.infer, applied, hardened.inferred.as_ref());
     result["output"] = json!(options.output.to_string_lossy());
     result["certificate"] = json!(hardened.certificate_hash);
     result["measured_overhead"] = json!(hardened.measured.last().map(|overhead| json!({ "wall": overhead.wall, "cpu": overhead.cpu })));
+    result["tried"] = json!(tried.map(super::hardened_run::json));
     result
 }
 

@@ -41,6 +41,7 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Reading => spinner.set_message("reading bitcode and profiles"),
         Event::Inferring => spinner.set_message("inferring locks"),
         Event::Measuring => spinner.set_message("timing both builds"),
+        Event::Running => spinner.set_message("trying the hardened file"),
         Event::Building => spinner.set_message("building"),
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),
         Event::Forcing { run } => spinner.set_message(format!("forcing interleavings, run {run}")),

@@ -37,7 +37,7 @@ pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) ->
 }
 
 /// The same with the command's own streams. `None` if it was killed at the limit, or on request.
-pub(super) fn wait(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Option<ExitStatus>> {
+pub(crate) fn wait(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Option<ExitStatus>> {
     let mut child = command.process_group(0).spawn()?;
     let (group, begin) = (Pid::from_child(&child), Instant::now());
     // It is reaped only after its group is killed, so that the group's number is still its own.

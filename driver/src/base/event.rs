@@ -60,4 +60,11 @@ pub enum Event<'a> {
         /// The counts so far.
         progress: Progress,
     },
+    /// The hardened file runs under the profiled command.
+    Running,
+}
+
+/// An observer that passes on all but warnings, for files that another stage warns of.
+pub(crate) fn without_warnings<'a>(observer: Observer<'a>) -> impl Fn(Event<'_>) + 'a {
+    move |event| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer)
 }

@@ -20,7 +20,7 @@ use super::parts::{Part, parts};
 use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
+use crate::base::event::{Observer, without_warnings};
 use crate::base::input::scratch;
 use crate::build::gated::Subject;
 use crate::check::exploration::fails;
@@ -73,7 +73,7 @@ pub fn experiment(
         return Ok(None);
     }
     // Profiling has given the warnings about these files.
-    let observer = &|event: Event<'_>| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer);
+    let observer = &without_warnings(observer);
     let subject = Subject::open_any(&options.program, &options.arguments, observer)?;
     if subject.own().is_library() || subject.own().capture.record.hardened.is_some() {
         return Ok(None);

@@ -16,7 +16,7 @@ use model::report::{Build, FailureKind};
 
 use super::stored::{Repaired, repair_stored};
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
+use crate::base::event::{Observer, without_warnings};
 use crate::base::plain_run::PlainRun;
 use crate::build::gated::Subject;
 use crate::check::exploration::{self, Task, has_ended};
@@ -65,7 +65,7 @@ pub fn explore_recorded(
         return Ok(None);
     }
     // Profiling has given the warnings about these files.
-    let quiet = &|event: Event<'_>| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer);
+    let quiet = &without_warnings(observer);
     let (begin, mut cases) = (Instant::now(), Vec::new());
     for invocation in &invocations {
         let case = match () {

@@ -21,7 +21,7 @@ use super::parts::{Part, parts};
 use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer};
+use crate::base::event::{Event, Observer, without_warnings};
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::exploration::{self, is_failure};
@@ -119,7 +119,7 @@ fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure
 
 fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: Observer<'_>, done: &mut Repaired) -> Result<(), Failure> {
     // Inference gives the warnings about these files.
-    let quiet = &|event: Event<'_>| Some(event).filter(|event| !matches!(event, Event::Warning(_))).map_or((), observer);
+    let quiet = &without_warnings(observer);
     let absolute = test.surroundings.folder.as_ref().and_then(|_| std::path::absolute(&options.program).ok());
     let program = absolute.as_ref().unwrap_or(&options.program);
     let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();

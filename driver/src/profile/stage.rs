@@ -133,6 +133,7 @@ fn profile_then<T>(
         Shape::Direct => project.store_arguments(&options.arguments).map(|()| processes),
         _ => Ok(processes),
     });
+    let stored = stored.and_then(|processes| target.store_command(options, time).map(|()| processes));
     let more = stored.is_ok().then(|| then(&task, &tally, time));
     let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
     Ok((Profiled { seed, statuses, steps, tally, fuzzed, program, libraries, path: project.profile_path(), stored }, more))

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use model::ids::SiteKey;
 use model::observation::Observations;
@@ -15,6 +16,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::pasted;
 use crate::build::extracted::extracted;
+use crate::project::command::ProfiledCommand;
 use crate::project::linked::{self, Linked};
 use crate::project::{Project, profiles};
 
@@ -142,6 +144,18 @@ impl Target {
             }
         }
         Ok(())
+    }
+
+    /// Stores the command beside each profile. A server that atomfix shuts down has clients which it does not know.
+    pub(super) fn store_command(&self, options: &Options, time: Duration) -> Result<(), Failure> {
+        let Some(folder) = std::env::current_dir().ok().filter(|_| options.duration.is_none()) else { return Ok(()) };
+        let program = (self.shape == Shape::Direct).then(|| Path::new(".").join(&options.program).into());
+        let command =
+            ProfiledCommand { folder: folder.into(), words: program.into_iter().chain(options.arguments.clone()).collect(), time };
+        let libraries = self.linked.iter().filter(|linked| linked.is_library() && !self.has_one_profile());
+        // An installed library's folder may not be ours to write.
+        libraries.map(|linked| Project::of(&linked.path)).filter(Project::is_profiled).for_each(|own| drop(own.store_command(&command)));
+        self.project.store_command(&command)
     }
 
     /// Adds runs to the stored profiles. Returns the largest number of processes.

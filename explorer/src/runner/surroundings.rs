@@ -36,6 +36,12 @@ impl Default for Surroundings {
 pub struct Prepared(pub(super) Option<Enclosed>);
 
 impl Prepared {
+    /// Whether the run has a sandbox.
+    #[must_use]
+    pub fn is_enclosed(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// After the run: the digest of the files that it has changed, if its sandbox was to make one.
     #[must_use]
     pub fn digest(&self) -> Option<u64> {

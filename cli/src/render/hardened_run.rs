@@ -1,0 +1,66 @@
+//! What the run of a hardened file under the profiled command has shown.
+
+use driver::harden::{Doubt, Ending, Tried};
+use driver::wording::counted;
+use model::hardening::Hardening;
+use model::ids::LockId;
+use model::repair::Risk;
+use serde_json::{Value, json};
+
+/// Whether a failure that exploration no longer finds may still be in the file.
+pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Hardening) -> bool {
+    let is_against_failure = |lock: LockId| {
+        let lock = &plan.locks[lock.index()];
+        !lock.order.is_empty() || lock.pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget))
+    };
+    tried.ending == Ending::Failed || tried.doubts.iter().any(|&(lock, _)| is_against_failure(lock))
+}
+
+pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
+    let named = |lock: LockId| format!("{lock} ({})", plan.locks[lock.index()].variable);
+    let ending = match tried.ending {
+        Ending::Passed if tried.processes == 0 => "passes, but no process of the file ended with `exit`, so its locks were not counted",
+        Ending::Passed => "passes",
+        Ending::Failed => "FAILS, and passes with the original; do not ship this file before `atomfix check` or your tests have shown why",
+        _ => "passes with neither file in the sandbox, so the file is untried",
+    };
+    let doubts = tried.doubts.iter().map(|&(lock, doubt)| match doubt {
+        Doubt::Stalled(count) => {
+            format!("  {} stalled other threads and was revoked {}; fix that code in the source", named(lock), counted(count, "time"))
+        }
+        Doubt::NeverReserved => format!("  {} never kept a mutex: that path did not run, or its unlock gets past the runtime", named(lock)),
+        _ => format!("  {} was never acquired: its code did not run", named(lock)),
+    });
+    let off = tried.switched_off.iter().map(|&lock| format!("  precaution {} stalled other threads, and is now switched off", named(lock)));
+    let dearest = tried.dearest.map(|(lock, time)| {
+        format!(
+            "  {} causes most of the {:.1} s that it takes longer; `atomfix fix --patch` may do better",
+            named(lock),
+            time.as_secs_f64()
+        )
+    });
+    [format!("tried under the profiled command: {ending}")].into_iter().chain(doubts).chain(off).chain(dearest).collect()
+}
+
+pub(super) fn json(tried: &Tried) -> Value {
+    let doubt = |&(lock, doubt): &(LockId, Doubt)| {
+        let why = match doubt {
+            Doubt::Stalled(_) => "stalled",
+            Doubt::NeverReserved => "never-reserved",
+            _ => "never-entered",
+        };
+        json!({ "lock": lock.0, "why": why })
+    };
+    let ending = match tried.ending {
+        Ending::Passed => "passed",
+        Ending::Failed => "failed",
+        _ => "unknown",
+    };
+    json!({
+        "ending": ending,
+        "processes": tried.processes,
+        "doubts": tried.doubts.iter().map(doubt).collect::<Value>(),
+        "switched_off": tried.switched_off.iter().map(|lock| lock.0).collect::<Value>(),
+        "dearest": tried.dearest.map(|(lock, _)| lock.0),
+    })
+}

@@ -1,0 +1,80 @@
+//! `harden` runs the file that it wrote under the profiled command.
+
+use serde_json::Value;
+
+use crate::check::sandbox::Sandbox;
+
+/// Appends to `runs`. Its threads lose an update, unless the file `idle` exists; it fails if `picky` does and its code has locks.
+const PROGRAM: &str = "#include <pthread.h>
+#include <stdio.h>
+#include <unistd.h>
+extern char __atomfix_locks[] __attribute__((weak));
+static struct __attribute__((packed)) { char tag; long count; } totals;
+static void *work(void *unused) { totals.count++; return unused; }
+int main(void) {
+    FILE *runs = fopen(\"runs\", \"a\");
+    fputs(\"ran\\n\", runs), fclose(runs);
+    if (!access(\"picky\", F_OK)) return __atomfix_locks != 0;
+    if (!access(\"idle\", F_OK)) return 0;
+    pthread_t other;
+    pthread_create(&other, 0, work, 0);
+    work(0);
+    pthread_join(other, 0);
+    return totals.count != 2;
+}
+";
+
+fn profiled(command: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", PROGRAM, &[]);
+    sandbox.shell(&format!("atomfix profile ./app --seed 1 {command}; cp app original; cp runs before")).has(0, &[]);
+    sandbox
+}
+
+fn tried(sandbox: &Sandbox) -> Value {
+    serde_json::from_str::<Value>(&sandbox.read("out.json")).expect("JSON")["results"][0]["tried"].clone()
+}
+
+#[test]
+fn the_file_runs_in_the_place_of_its_original_and_changes_nothing() {
+    let sandbox = profiled("--swap --runs 5 -- sh -c './app; ./app; true'");
+    sandbox.shell("atomfix harden ./app -o app.hard --json out.json").has(0, &["tried under the profiled command: passes\n"]);
+    assert_eq!(tried(&sandbox)["processes"], 2);
+    sandbox.shell("cmp app original; cmp runs before; [ ! -e app.hardened ]").has(0, &[]);
+    for flag in ["--no-experiments", "--no-sandbox"] {
+        sandbox.shell(&format!("atomfix harden ./app -o app.hard --json out.json {flag}")).has(0, &[]);
+        assert_eq!(tried(&sandbox), Value::Null, "{flag}");
+    }
+}
+
+#[test]
+fn a_repair_that_is_never_acquired_or_a_file_that_fails_is_not_called_repaired() {
+    let sandbox = profiled("");
+    sandbox.shell("atomfix harden ./app -o app.hard").has(0, &["repaired: exit-status"]);
+    for (file, says) in [("idle", "was never acquired"), ("picky", "FAILS, and passes with the original")] {
+        let said = sandbox.shell(&format!("touch {file}; atomfix harden ./app -o app.hard")).has(0, &[says, "not confirmed"]);
+        assert!(!said.out.contains("repaired:"), "{}", said.out);
+    }
+}
+
+#[test]
+fn a_precaution_around_a_barrier_that_spins_in_a_library_is_switched_off() {
+    let sandbox = Sandbox::new();
+    sandbox.write("barrier.c", "static _Atomic int arrived;\nvoid meet(int times) { arrived++; while (arrived < 2 * times) {} }\n");
+    let program = "#include <pthread.h>
+        void meet(int);
+        static long phase;
+        static void *work(void *unused) {
+            long seen = phase;
+            meet(1);
+            phase = seen + 1;
+            return 0;
+        }
+        int main(void) { pthread_t t; pthread_create(&t, 0, work, 0); work(0); pthread_join(t, 0); }";
+    sandbox.write("app.c", program);
+    let build = "cc -O1 -shared -fPIC barrier.c -o libbarrier.so; atomfix cc -g -O1 -pthread app.c -L. -lbarrier -Wl,-rpath,$PWD -o app";
+    sandbox.shell(&format!("{build}; atomfix profile ./app --runs 4 --no-experiments")).has(0, &[]);
+    sandbox.shell("atomfix harden ./app -o app.hard").has(0, &["stalled other threads, and is now switched off"]);
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 ./app.hard").has(0, &[]);
+    assert!(!said.err.contains("spinning") && sandbox.read("app.atomfix/plan.toml").contains("enabled = false"), "{}", said.err);
+}

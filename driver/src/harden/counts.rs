@@ -1,0 +1,66 @@
+//! Reads what hardened processes print under `stats=1`.
+
+use std::collections::BTreeMap;
+
+use model::budget::Pending;
+use model::cause::Cause;
+use model::hardening::Hardening;
+use model::ids::LockId;
+
+/// Of all processes of one run.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Counts {
+    /// Those that reported, which takes an `exit`.
+    pub(super) processes: usize,
+    /// The locks that were revoked because their holder kept others waiting, each with how often.
+    pub(super) stalls: BTreeMap<LockId, u64>,
+    /// The repairs that no process has engaged, each with how far the best one got.
+    pub(super) idle: BTreeMap<LockId, Pending>,
+}
+
+impl Counts {
+    /// Other hardened files may write to the same log. A line counts if its number and its name are those of a lock of the plan.
+    pub(super) fn read(log: &str, plan: &Hardening) -> Self {
+        let (mut counts, mut pending) = (Self::default(), BTreeMap::<LockId, Vec<Pending>>::new());
+        for line in log.lines().filter_map(|line| Some(line.strip_prefix("atomfix: ")?.split_once(": ")?.1)) {
+            counts.processes += usize::from(line.split_once(" lock").is_some_and(|(locks, _)| locks.parse() == Ok(plan.locks.len())));
+            for lock in &plan.locks {
+                let (id, name) = (lock.id, &lock.variable);
+                let event = line.strip_prefix(&format!("{id} {name}: ")).and_then(|event| event.split_once(' '));
+                if let Some((_, count)) = event.filter(|(cause, _)| Cause::STALLS.iter().any(|stall| stall.name() == *cause)) {
+                    *counts.stalls.entry(id).or_default() += count.parse().unwrap_or(1);
+                }
+                let what = Pending::ALL.into_iter().find(|what| line == format!("repair {id} {} ({name})", what.name()));
+                what.into_iter().for_each(|what| pending.entry(id).or_default().push(what));
+            }
+        }
+        let in_all = pending.into_iter().filter(|(_, each)| each.len() >= counts.processes);
+        counts.idle = in_all.filter_map(|(id, each)| Some((id, each.into_iter().max()?))).collect();
+        counts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::repair::{Key, Lock};
+
+    use super::*;
+
+    #[test]
+    fn a_repair_is_idle_only_if_no_process_engaged_it_and_only_waits_are_stalls() {
+        let mut plan = Hardening::default();
+        plan.locks = (0..3).map(|n| Lock { variable: format!("a::v{n}"), ..Lock::empty(LockId::new(n), Key::Mutex) }).collect();
+        let log = "atomfix: 7: 3 locks, 6 events\n\
+                   atomfix: 7: lock0 a::v0: blocked 2\n\
+                   atomfix: 7: lock0 a::v0: condition 4\n\
+                   atomfix: 7: lock0 at l1: blocked 2\n\
+                   atomfix: 7: repair lock1 never-entered (a::v1)\n\
+                   atomfix: 7: repair lock2 never-entered (a::v2)\n\
+                   atomfix: 8: 3 locks, 0 events\n\
+                   atomfix: 8: repair lock2 never-reserved (a::v2)\n\
+                   atomfix: 8: 1 lock, 1 event\n\
+                   atomfix: 8: lock0 other: timeout 1\n";
+        let (stalls, idle) = ([(LockId::new(0), 2)].into(), [(LockId::new(2), Pending::Reservation)].into());
+        assert_eq!(Counts::read(log, &plan), Counts { processes: 2, stalls, idle });
+    }
+}

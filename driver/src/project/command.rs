@@ -1,0 +1,32 @@
+//! The command under which a file was last profiled. `harden` tries its output under it. It is a cache, which may be missing.
+
+use std::ffi::OsString;
+use std::fs;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::Project;
+use crate::base::error::Failure;
+
+const FILE: &str = "build/command.json";
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct ProfiledCommand {
+    pub(crate) folder: OsString,
+    /// The program and its arguments.
+    pub(crate) words: Vec<OsString>,
+    /// Of one profiled run.
+    pub(crate) time: Duration,
+}
+
+impl Project {
+    pub(crate) fn store_command(&self, command: &ProfiledCommand) -> Result<(), Failure> {
+        self.subfolder("build")?;
+        self.store_text(FILE, &serde_json::to_string(command).expect("strings have a JSON form")).map(drop)
+    }
+
+    pub(crate) fn profiled_command(&self) -> Option<ProfiledCommand> {
+        serde_json::from_slice(&fs::read(self.folder.join(FILE)).ok()?).ok()
+    }
+}

@@ -138,7 +138,9 @@ int main() { std::thread one(work), other(work); one.join(); other.join(); asser
 /// A server whose counter is updated in two critical sections, and a test of it that ends with `check`.
 fn served(check: &str) -> Sandbox {
     let sandbox = Sandbox::new();
-    sandbox.compile("app.c", include_str!("predicted/server.c"), &[]);
+    // With nothing between its sections, they would be joined without any evidence.
+    let source = include_str!("predicted/server.c");
+    sandbox.compile("app.c", &source.replacen("pthread_mutex_unlock(", "UNLOCK(", 1), &["-DUNLOCK(m)=pthread_mutex_unlock(m), getpid()"]);
     let clients = "for i in 1 2 3 4; do printf x >&3; sleep 0.01; printf x >&4; sleep 0.01; done 3>a 4>b";
     sandbox.write("test.sh", format!("rm -f a b; mkfifo a b; ./app >count & {clients}; wait; echo tested; {check}"));
     sandbox

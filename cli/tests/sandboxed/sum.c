@@ -12,12 +12,15 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int sum;
 static char text[2];
 
+static int value_of(char byte) { return byte; }
+
 static void *add(void *byte) {
   pthread_mutex_lock(&mutex);
   int seen = sum;
   pthread_mutex_unlock(&mutex);
+  int more = value_of(*(char *)byte);
   pthread_mutex_lock(&mutex);
-  sum = seen + *(char *)byte;
+  sum = seen + more;
   pthread_mutex_unlock(&mutex);
   return byte;
 }

@@ -15,6 +15,7 @@ use model::pointer::{Flow, Pointers};
 use model::program::{Callee, Place};
 
 use super::nesting::Nesting;
+use crate::calls::program_lock::ProgramLockId;
 use crate::context::Context;
 use crate::observed::code::Point;
 
@@ -52,6 +53,13 @@ impl Mutexes {
     pub(super) fn at(&self, point: Point) -> impl Iterator<Item = &Address> {
         self.0.get(&point).into_iter().flatten()
     }
+}
+
+/// The field that a call locks, if its class or one of its arguments names one.
+pub(super) fn field(nesting: &Nesting<'_>, lock: ProgramLockId, call: Point) -> Option<Address> {
+    let given = || given(nesting, call.0, nesting.context.code.node(call).site);
+    let is_field = |address: &Address| matches!(address, Address::Field { .. });
+    Address::of(nesting.locks.name(lock)).filter(is_field).or_else(|| given().into_iter().find(is_field))
 }
 
 fn element(lock: &Place) -> Option<Address> {

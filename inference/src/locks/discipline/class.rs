@@ -1,18 +1,20 @@
-//! Where one class of the program's locks is held: by a function itself, or by some of its callers.
+//! Where one guard is held: by a function itself, or by some of its callers.
 
 use std::collections::BTreeSet;
 
 use model::ids::{FunctionId, NodeId};
 
-use super::holds::Holds;
+use super::holds::{Guard, Holds};
 use crate::base::sets::Set;
 use crate::calls::program_lock::ProgramLockId;
 use crate::observed::code::Point;
 
-/// One class.
+/// One guard.
 pub(super) struct Held<'a> {
-    holds: &'a Holds<'a>,
-    lock: ProgramLockId,
+    pub(super) holds: &'a Holds<'a>,
+    guard: Guard,
+    /// The classes that it is taken and released under.
+    pub(super) locks: BTreeSet<ProgramLockId>,
     /// The functions that are called with it, at least sometimes.
     under: Set<FunctionId>,
     /// Their nodes that run after they have released their caller's hold.
@@ -30,9 +32,9 @@ pub(super) struct Contexts {
 
 impl<'a> Held<'a> {
     /// `calls` has the calls in each function, with their callees.
-    pub(super) fn of(holds: &'a Holds<'a>, lock: ProgramLockId, calls: &[Vec<(NodeId, FunctionId)>]) -> Self {
+    pub(super) fn of(holds: &'a Holds<'a>, (guard, locks): (Guard, BTreeSet<ProgramLockId>), calls: &[Vec<(NodeId, FunctionId)>]) -> Self {
         let nesting = holds.nesting;
-        let mut held = Self { holds, lock, under: Set::default(), released: BTreeSet::new() };
+        let mut held = Self { holds, guard, locks, under: Set::default(), released: BTreeSet::new() };
         let of = |function: FunctionId| calls[function.index()].iter().map(move |&(node, callee)| ((function, node), callee));
         let mut work: Vec<_> = nesting.context.code.functions().flat_map(of).filter(|&(call, _)| held.holds(call)).collect();
         while let Some((call, callee)) = work.pop() {
@@ -45,8 +47,8 @@ impl<'a> Held<'a> {
     }
 
     /// Whether a node's own function holds the lock there.
-    pub(super) fn holds(&self, point: Point) -> bool {
-        self.holds.has(self.lock, point)
+    fn holds(&self, point: Point) -> bool {
+        self.holds.may_hold(self.guard, &self.locks, point)
     }
 
     /// Whether neither it nor any caller does.
@@ -72,14 +74,16 @@ impl<'a> Held<'a> {
 
     fn after_release(&self, function: FunctionId) -> Vec<Point> {
         let (code, locks) = (&self.holds.nesting.context.code, self.holds.nesting.locks);
-        if !locks.summaries[function.index()].releases.contains(&self.lock) {
+        if locks.summaries[function.index()].releases.is_empty() {
             return Vec::new();
         }
-        let is_release = |&point: &Point| !self.holds(point) && self.holds.releases(self.lock, point);
+        let is_release = |&point: &Point| {
+            !self.holds.is_locked(point) && locks.summaries[function.index()].releases.iter().any(|&lock| self.holds.releases(lock, point))
+        };
         let (mut work, mut seen): (Vec<Point>, Set<NodeId>) = (code.points(function).filter(is_release).collect(), Set::default());
         while let Some((_, node)) = work.pop() {
             let next = code.flow(function).successors(node).iter().map(|&next| (function, next));
-            work.extend(next.filter(|&next| !self.holds(next) && seen.insert(next.1)));
+            work.extend(next.filter(|&next| !self.holds.is_locked(next) && seen.insert(next.1)));
         }
         seen.iter().map(|node| (function, node)).collect()
     }

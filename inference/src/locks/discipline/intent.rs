@@ -1,5 +1,7 @@
 //! Code that is meant to run without the lock of its data.
 
+use std::collections::BTreeSet;
+
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 
@@ -11,15 +13,18 @@ use crate::observed::code::Point;
 
 /// Whether a node runs while its object is built or destroyed, or its function has chosen a lock for it: another one, or none, by
 /// unlocking for it and locking again.
-pub(super) fn is_meant(holds: &Holds<'_>, lock: ProgramLockId, (function, node): Point) -> bool {
+pub(super) fn is_meant(holds: &Holds<'_>, classes: &BTreeSet<ProgramLockId>, (function, node): Point) -> bool {
     let code = &holds.nesting.context.code;
     let flow = code.flow(function);
     let of =
         |test: &dyn Fn(Point) -> bool| Set::<NodeId>::from_iter(code.points(function).filter(|&point| test(point)).map(|point| point.1));
-    let (unlocks, locks) = (of(&|point| holds.releases(lock, point)), of(&|point| holds.acquires(lock, point)));
+    let (unlocks, locks) = (
+        of(&|point| classes.iter().any(|&lock| holds.releases(lock, point))),
+        of(&|point| classes.iter().any(|&lock| holds.acquires(lock, point))),
+    );
     let leads = |from: NodeId, to: NodeId| flow.between(from, to, &Set::default()).is_some() && flow.rank(from) < flow.rank(to);
     let is_bracketed = unlocks.iter().any(|unlock| leads(unlock, node)) && locks.iter().any(|relock| leads(node, relock));
-    is_bracketed || holds.at((function, node)).next().is_some() || builds(holds, function, &mut Set::default())
+    is_bracketed || holds.is_locked((function, node)) || builds(holds, function, &mut Set::default())
 }
 
 /// Whether a function builds or destroys an object, or only such functions call it.

@@ -14,9 +14,8 @@ use model::program::{NodeKind, Place};
 use model::repair::{Key, Risk};
 
 use super::class::Held;
-use super::holds::Holds;
+use super::holds::{Guard, Holds};
 use super::intent::is_meant;
-use crate::calls::program_lock::ProgramLockId;
 use crate::context::Context;
 use crate::locate::Sought;
 use crate::locks::forgotten::is_misnamed;
@@ -61,15 +60,14 @@ pub(crate) fn unguarded(holds: &Holds<'_>, loops: &Loops, candidates: &mut Vec<C
         nesting.known_callers(callee).for_each(|(caller, node)| calls[caller.index()].push((node, callee)));
     }
     let is_covered = |&point: &Point| is_within(nesting, known, point, &mut BTreeSet::new());
-    let classes: Vec<Held<'_>> =
-        (0..).map(ProgramLockId).take(nesting.locks.names.len()).map(|lock| Held::of(holds, lock, &calls)).collect();
+    let classes: BTreeMap<Guard, Held<'_>> = holds.guards().into_iter().map(|each| (each.0, Held::of(holds, each, &calls))).collect();
     let mut found = deviations(holds, &classes, &uses);
     found.retain(|_, one| !one.faulty.iter().all(is_covered));
     if found.is_empty() {
         return Vec::new();
     }
     let mutexes = Mutexes::of(nesting);
-    found.iter().filter_map(|(&(class, _), one)| lock(context, loops, (one, &classes[class]), &mutexes, candidates)).collect()
+    found.iter().filter_map(|(&(class, _), one)| lock(context, loops, (one, &classes[&class]), &mutexes, candidates)).collect()
 }
 
 /// Whether a node, or each call that leads to it, runs under one of these locks.
@@ -112,7 +110,7 @@ fn uses(context: &Context<'_>) -> Vec<Uses> {
 }
 
 /// By class and function. Memory shows a deviation if only one function lacks its guard. Where several do, that is the design.
-fn deviations(holds: &Holds<'_>, classes: &[Held<'_>], uses: &[Uses]) -> BTreeMap<(usize, FunctionId), Deviation> {
+fn deviations(holds: &Holds<'_>, classes: &BTreeMap<Guard, Held<'_>>, uses: &[Uses]) -> BTreeMap<(Guard, FunctionId), Deviation> {
     let mut found = BTreeMap::<_, Deviation>::new();
     let guarded: Vec<_> = uses.iter().filter_map(|uses| Some((uses, guard(holds, classes, uses)?))).collect();
     for (uses, (class, faulty)) in &guarded {
@@ -122,13 +120,14 @@ fn deviations(holds: &Holds<'_>, classes: &[Held<'_>], uses: &[Uses]) -> BTreeMa
             deviation.faulty.extend(faulty);
         }
     }
-    let suspected: BTreeSet<usize> = found.keys().map(|&(class, _)| class).collect();
+    let suspected: BTreeSet<Guard> = found.keys().map(|&(class, _)| class).collect();
     for (uses, (class, _)) in guarded.iter().filter(|(_, (class, _))| suspected.contains(class)) {
-        let contexts = classes[*class].contexts(uses.all.iter().map(|site| site.point));
-        for point in &contexts.bare {
+        let contexts = classes[class].contexts(uses.all.iter().map(|site| site.point));
+        for point in contexts.bare.iter().filter(|&&point| !holds.is_locked(point)) {
             if let Some(deviation) = found.get_mut(&(*class, point.0)) {
                 deviation.bare.insert(*point);
-                deviation.holding.extend(&contexts.holding);
+                // A section that reaches the mutex through a pointer seems to hold another class.
+                deviation.holding.extend(contexts.holding.iter().chain(contexts.bare.iter().filter(|&&other| holds.is_locked(other))));
             }
         }
     }
@@ -137,15 +136,16 @@ fn deviations(holds: &Holds<'_>, classes: &[Held<'_>], uses: &[Uses]) -> BTreeMa
 
 /// The class that guards some memory, with the executed nodes that update it without: of those that are taken closest to its writes,
 /// the one that the fewest functions lack.
-fn guard(holds: &Holds<'_>, classes: &[Held<'_>], uses: &Uses) -> Option<(usize, BTreeSet<Point>)> {
+fn guard(holds: &Holds<'_>, classes: &BTreeMap<Guard, Held<'_>>, uses: &Uses) -> Option<(Guard, BTreeSet<Point>)> {
     let (context, writes) = (holds.nesting.context, uses.all.iter().filter(|site| site.effect.writes()).map(|site| site.point));
     let rated = holds.closest(writes).into_iter().map(|lock| {
-        let held = &classes[lock.0 as usize];
+        let held = &classes[&lock];
         let contexts = held.contexts(uses.updates.iter().map(|site| site.point));
-        let is_faulty =
-            |&point: &Point| context.execution.at(point).ran && !is_apart(context, held, uses, point) && !is_meant(holds, lock, point);
+        let is_faulty = |&point: &Point| {
+            context.execution.at(point).ran && !is_apart(context, held, uses, point) && !is_meant(holds, &held.locks, point)
+        };
         let faulty: BTreeSet<Point> = contexts.bare.into_iter().filter(is_faulty).collect();
-        (functions(&faulty).len(), lock.0 as usize, faulty, functions(&contexts.holding).len())
+        (functions(&faulty).len(), lock, faulty, functions(&contexts.holding).len())
     });
     let (lacking, class, faulty, holding) = rated.min()?;
     (lacking <= holding).then_some((class, faulty))
@@ -195,7 +195,7 @@ fn lock(
         takers.into_iter().for_each(|point| group.add_access(context, Site { point, effect: Effect::Write }));
         return Some(Group { key: Key::Mutex, address: Some(address), ..group });
     }
-    for region in spanning(context, loops, &deviation.holding, &|point| held.holds(point)) {
+    for region in spanning(context, loops, &deviation.holding, &|point| held.holds.is_locked(point)) {
         group.add_region(context, &region, |_| false);
         group.regions.push(region);
     }
@@ -221,13 +221,13 @@ fn spanning(context: &Context<'_>, loops: &Loops, points: &BTreeSet<Point>, is_a
     regions
 }
 
-/// The mutex that all the critical sections hold, and the nodes that take it, if each node of the lock can or comes after one that does.
+/// The mutex that most of the critical sections name, and the nodes that take it, if each node of the lock can or comes after one that does.
 fn mutex(context: &Context<'_>, deviation: &Deviation, mutexes: &Mutexes, group: &Group) -> Option<(Address, Vec<Point>)> {
-    let named = deviation.holding.iter().map(|&point| mutexes.at(point).collect::<BTreeSet<_>>()).reduce(|all, own| &all & &own)?;
+    let mut votes: BTreeMap<&Address, Vec<Point>> = BTreeMap::new();
+    deviation.holding.iter().for_each(|&point| mutexes.at(point).for_each(|address| votes.entry(address).or_default().push(point)));
+    votes.retain(|address, holders| 2 * holders.len() > deviation.holding.len() && !is_misnamed(context, address, holders.iter().copied()));
     let points: Vec<Point> = deviation.bare.iter().copied().filter(|point| group.usage.contains_key(point)).collect();
-    let guarded = || deviation.holding.iter().copied();
-    let mut named: Vec<&Address> =
-        named.into_iter().filter(|address| can_reserve(context) && !is_misnamed(context, address, guarded())).collect();
+    let mut named: Vec<&Address> = votes.into_keys().filter(|_| can_reserve(context)).collect();
     named.sort_by_key(|address| matches!(address, Address::Global { .. }));
     named.into_iter().find_map(|address| {
         let sought = |&(function, node): &Point| Sought {

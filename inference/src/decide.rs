@@ -15,6 +15,7 @@ use crate::check::judge_hardening;
 use crate::context::Context;
 pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
 use crate::locks::select::{Chosen, select};
+use crate::observed::lock_callbacks::with_lock_callbacks;
 pub use crate::options::Options;
 use crate::pairs::candidate::Candidate;
 use crate::pairs::loops::Loops;
@@ -60,9 +61,9 @@ pub fn infer(program: &Program, observations: &Observations, build: &str, option
 /// The same for a build in which some mechanisms may not work.
 #[must_use]
 pub fn infer_for(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
-    with_locks(program, observations, (options, target), |context, loops, locks, candidates| {
+    with_locks(program, observations, (options, target), |analyzed, context, loops, locks, candidates| {
         let mut plan = emit::plan(context, locks, candidates, build);
-        let certificate = certify(context.code.program, &mut plan);
+        let certificate = certify(analyzed, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
         let (findings, unused_rules) = (emit::covered_callbacks(context, locks), ruled::unused(context, candidates));
         Decided { plan, certificate, findings, unused_rules, unenforced }
@@ -120,7 +121,7 @@ pub fn explain(program: &Program, observations: &Observations, options: &Options
 /// The same for the plan of [`infer_for`].
 #[must_use]
 pub fn explain_for(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
-    with_locks(program, observations, (options, target), |context, _, locks, candidates| {
+    with_locks(program, observations, (options, target), |_, context, _, locks, candidates| {
         sites.iter().map(|&site| crate::plan::explain::explain(context, locks, candidates, site)).collect()
     })
 }
@@ -171,13 +172,20 @@ fn with_locks<T>(
     program: &Program,
     observations: &Observations,
     (options, Target { locator, mutex_calls }): (&Options, Target<'_>),
-    report: impl FnOnce(&Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
+    report: impl FnOnce(&Program, &Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
 ) -> T {
     let (program, points_to) = analyzed(program);
-    let context = Context { locator, mutex_calls, ..Context::of(&program, &points_to, observations, options) };
+    let plain = Context { locator, mutex_calls, ..Context::of(&program, &points_to, observations, options) };
+    let marked = with_lock_callbacks(&plain.code, &plain.totals, &plain.execution);
+    // The runtime does not see what a callback locks.
+    let context = marked.as_ref().map_or(plain, |marked| Context {
+        locator,
+        mutex_calls: MutexCalls::Unseen,
+        ..Context::of(marked, &points_to, observations, options)
+    });
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);
-    let program_locks = ProgramLocks::of(&program, &context.code.calls, &context.code.flows);
+    let program_locks = ProgramLocks::of(context.code.program, &context.code.calls, &context.code.flows);
     let locks = select(&context, &program_locks, &loops, &mut candidates);
-    report(&context, &loops, &locks, &candidates)
+    report(&program, &context, &loops, &locks, &candidates)
 }

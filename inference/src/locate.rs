@@ -33,6 +33,9 @@ pub enum MutexCalls {
     Seen,
     /// Some may not, so no lock keeps or takes a mutex.
     Unseen,
+    /// The file's own do, and those of the libraries that it links may not. Only repairs of the locking discipline, which is read from the
+    /// file's own code, keep or take a mutex.
+    OwnSeen,
 }
 
 /// What the passes and the link can do for a plan.

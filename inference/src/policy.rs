@@ -30,5 +30,8 @@ pub(crate) const ITERATES: f64 = 1.2;
 /// No region of a constraint is longer, in nanoseconds. A lock around whole threads would exclude any failure, and all parallelism.
 pub(crate) const LONGEST_REGION_NS: f64 = 2_000_000.0;
 
+/// What it takes to hand a contended mutex to another thread, in nanoseconds. To keep it over a quicker call costs less.
+pub(crate) const HANDOVER_NS: f64 = 5_000.0;
+
 /// The bytes of an access that one atomic instruction, or the lock of one cache line, covers.
 pub(crate) const SCALAR_BYTES: u32 = 8;

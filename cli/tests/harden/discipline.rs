@@ -118,3 +118,112 @@ fn a_gap_in_which_a_loop_waits_for_another_thread_stays_open() {
         sandbox.shell("./app.hard 2 3").has(0, &[]);
     }
 }
+
+/// A mutex behind two wrappers, whose error path calls a function that is not declared `noreturn`, and a list that serves several members.
+const WRAPPED: &str = "#include <stdio.h>
+struct lock { pthread_mutex_t mutex; };
+struct list { long length, sum; };
+static struct queue { struct list free, ready; struct lock lock; } *queue = &(struct queue){.lock = {PTHREAD_MUTEX_INITIALIZER}};
+static void panic(const char *what) { fputs(what, stderr); abort(); }
+static void enter(struct lock *lock) { if (pthread_mutex_lock(&lock->mutex)) panic(\"lock\"); }
+static void leave(struct lock *lock) { if (pthread_mutex_unlock(&lock->mutex)) panic(\"unlock\"); }
+static void lock(struct lock *lock) { enter(lock); }
+static void unlock(struct lock *lock) { leave(lock); }
+static void add(struct list *list, long by) { list->length += by; list->sum += by; }
+static long length(struct list *list) { return list->length; }
+static void take(struct queue *queue) { lock(&queue->lock); add(&queue->ready, -1); add(&queue->free, 1); unlock(&queue->lock); }
+static void give(struct queue *queue) { GIVE }
+static void operation(long round) { struct list own = {0}; add(&own, 1); give(queue); take(queue); }
+static int is_right(long n) { return length(&queue->ready) == 0 && queue->ready.sum == 0 && length(&queue->free) == n; }";
+
+#[test]
+fn a_member_that_a_shared_container_changes_gets_the_mutex_of_its_record() {
+    is_repaired(&WRAPPED.replace("GIVE", "add(&queue->ready, 1);"), "which is locked elsewhere, by taking the program's mutex");
+}
+
+#[test]
+fn a_gap_between_nested_wrappers_is_closed() {
+    let give = "lock(&queue->lock); long seen = length(&queue->ready); unlock(&queue->lock);
+        lock(&queue->lock); queue->ready.length = seen + 1; queue->ready.sum++; unlock(&queue->lock);";
+    is_repaired(&WRAPPED.replace("GIVE", give), "a split critical section, by keeping the program's mutex");
+}
+
+#[test]
+fn wrappers_and_a_container_that_are_used_rightly_get_no_repair() {
+    let (_, summary) = hardened(&WRAPPED.replace("GIVE", "lock(&queue->lock); add(&queue->ready, 1); unlock(&queue->lock);"));
+    assert!(!summary.contains("always on"), "{summary}");
+}
+
+#[test]
+fn a_reader_of_two_fields_takes_the_mutex_of_their_object() {
+    let code = "static struct span { pthread_mutex_t mutex; long from, to; } *span = &(struct span){PTHREAD_MUTEX_INITIALIZER};
+        static void move(struct span *span) { pthread_mutex_lock(&span->mutex); span->from++; span->to++; pthread_mutex_unlock(&span->mutex); }
+        static long start(struct span *span) { pthread_mutex_lock(&span->mutex); long at = span->from; pthread_mutex_unlock(&span->mutex); return at; }
+        static long width(struct span *span) { return span->to - span->from; }
+        static void operation(long round) { move(span); if (width(span)) abort(); }
+        static int is_right(long operations) { return start(span) == operations; }";
+    is_repaired(code, "span.from, which is locked elsewhere, by taking the program's mutex");
+}
+
+/// The library locks through its host's callbacks, and only where the host has asked for it. Its test uses one thread.
+#[test]
+fn a_library_that_locks_through_callbacks_is_repaired_by_a_test_without_threads() {
+    let library = "struct hooks { void (*lock)(void *), (*unlock)(void *); } hooks;
+        struct counter { void *mutex; long value, changes; };
+        #define LOCK(c) if (c->mutex) hooks.lock(c->mutex)
+        #define UNLOCK(c) if (c->mutex) hooks.unlock(c->mutex)
+        void down(struct counter *c) { LOCK(c); c->value--; c->changes++; UNLOCK(c); }
+        void up(struct counter *c) { UP }";
+    let host = "#include <pthread.h>
+        #include <stdlib.h>
+        extern struct hooks { void (*lock)(void *), (*unlock)(void *); } hooks;
+        static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+        static struct counter { void *mutex; long value, changes; } counter = {&mutex};
+        void up(struct counter *), down(struct counter *);
+        static void lock(void *mutex) { pthread_mutex_lock(mutex); }
+        static void unlock(void *mutex) { pthread_mutex_unlock(mutex); }
+        static void *work(void *rounds) { for (long n = 0; n < (long)rounds; n++) up(&counter), down(&counter); return 0; }
+        int main(int count, char **words) {
+            pthread_t other;
+            hooks = (struct hooks){lock, unlock};
+            if (count == 1) return work((void *)3) != 0;
+            pthread_create(&other, 0, work, (void *)200000), work((void *)200000), pthread_join(other, 0);
+            return counter.value != 0 || counter.changes != 800000;
+        }";
+    let split = "LOCK(c); long seen = c->value; UNLOCK(c); LOCK(c); c->value = seen + 1; c->changes++; UNLOCK(c);";
+    for (up, repair) in [("c->value++; c->changes++;", "which is locked elsewhere"), (split, "a split critical section")] {
+        let sandbox = Sandbox::new();
+        sandbox.write("counter.c", &library.replace("UP", up));
+        sandbox.write("host.c", host);
+        let build = "atomfix cc -g -O1 -shared -fPIC counter.c -o libcounter.so && cc -pthread host.c -L. -lcounter -o host && mkdir hard";
+        let harden = "LD_LIBRARY_PATH=. atomfix profile libcounter.so --no-experiments -- ./host &&
+            atomfix harden libcounter.so --no-experiments -o hard/libcounter.so";
+        sandbox.shell(&format!("{build} && {harden}")).has(0, &[repair, "1 repair, always on"]);
+        sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    }
+}
+
+#[test]
+fn what_the_seventieth_thread_hands_over_under_a_mutex_is_no_race() {
+    let program = "#include <pthread.h>
+        #include <stdlib.h>
+        static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+        static long *slot;
+        static void *make(void *unused) {
+            long *made = malloc(sizeof *made);
+            *made = 1;
+            pthread_mutex_lock(&mutex), slot = made, pthread_mutex_unlock(&mutex);
+            return unused;
+        }
+        int main(void) {
+            for (int n = 0; n < 70; n++) {
+                pthread_t maker;
+                pthread_create(&maker, 0, make, 0), pthread_join(maker, 0);
+                if (++*slot != 2) return 1;
+            }
+        }";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", program, &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 2 --no-experiments && atomfix infer ./app -v").has(0, &[]);
+    assert!(!said.out.contains("data race"), "{}", said.out);
+}

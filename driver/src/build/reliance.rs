@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use capture::{Bypass, Capture};
+use capture::{Bypass, Capture, Route};
 use inference::decide::MutexCalls;
 use model::hardening::Hardening;
 use model::repair::{Key, Lock};
@@ -14,7 +14,11 @@ use crate::base::event::{Event, Observer};
 
 /// Whether a plan for this program can rely on these calls.
 pub(crate) fn mutex_calls(capture: &Capture) -> Result<MutexCalls, Failure> {
-    Ok(if capture::bypasses(capture, None)?.is_empty() { MutexCalls::Seen } else { MutexCalls::Unseen })
+    Ok(match capture::bypasses(capture, None)? {
+        none if none.is_empty() => MutexCalls::Seen,
+        all if all.iter().all(|bypass| bypass.route == Route::Library) => MutexCalls::OwnSeen,
+        _ => MutexCalls::Unseen,
+    })
 }
 
 /// Refuses a plan that would be void in a hardened build of `program`.
@@ -37,7 +41,12 @@ fn judge(
     if relying.is_empty() {
         return Ok(());
     }
-    let missed = |bypass: Bypass| Some((*relying.iter().find(|lock| lock.by == Key::Mutex || bypass.is_wait())?, bypass));
+    // Pairs without a risk class come from the locking discipline, which concerns the file's own calls only.
+    let is_of_discipline = |lock: &Lock| !lock.pairs.is_empty() && lock.pairs.iter().all(|pair| pair.risk.is_none());
+    let missed = |bypass: Bypass| {
+        let mut concerned = relying.iter().filter(|lock| bypass.route != Route::Library || !is_of_discipline(lock));
+        Some((*concerned.find(|lock| lock.by == Key::Mutex || bypass.is_wait())?, bypass))
+    };
     let Some((lock, bypass)) = bypasses()?.into_iter().filter_map(missed).min_by_key(|(_, bypass)| !bypass.is_own()) else { return Ok(()) };
     let what = format!("{}: {} ({}) relies on calls that the lock runtime does not see: {bypass}", file.display(), lock.id, lock.variable);
     if !bypass.is_own() {

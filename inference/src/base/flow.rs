@@ -81,6 +81,17 @@ impl Flow {
         (direct || !inside.is_empty()).then_some(inside)
     }
 
+    /// The node after an `if` without `else` whose straight body has this node, and no other that `counts`.
+    pub(crate) fn after_optional(&self, node: NodeId, counts: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+        let is_straight = |node: NodeId| self.predecessors(node).len() == 1 && self.successors(node).len() == 1;
+        let end = |edges: &[Vec<NodeId>]| {
+            let way = std::iter::successors(edges[node.index()].first(), |next| edges[next.index()].first());
+            way.take(self.size()).copied().find(|&other| !is_straight(other) || counts(other))
+        };
+        let (branch, join) = end(&self.predecessors).zip(end(&self.successors)).filter(|_| is_straight(node))?;
+        self.successors(branch).contains(&join).then_some(join)
+    }
+
     /// The largest sets of nodes of `within` between which control may go round, over edges that are `open`.
     #[must_use]
     pub fn cycles(&self, within: &Set<NodeId>, open: impl Fn(NodeId, NodeId) -> bool) -> Vec<Set<NodeId>> {

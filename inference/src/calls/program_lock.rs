@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use model::pair::Mode;
-use model::program::{Node, NodeKind, Place, Program};
+use model::program::{Callee, Node, NodeKind, Place, Program};
 
 use super::graph::Calls;
 use crate::base::flow::Flow;
@@ -121,6 +121,12 @@ impl ProgramLocks {
         let mut summary = self.summaries[function.index()].clone();
         let mut arriving: BTreeMap<NodeId, Held> = BTreeMap::new();
         let Some(entry) = flow.nodes().next() else { return (summary, arriving) };
+        // A callback is called only where the host has installed one, so the same condition guards its lock.
+        let own = &self.steps[function.index()];
+        let is_callback = |node: NodeId| matches!(&body.node(node).kind, NodeKind::Call(call) if !matches!(call.callee, Callee::Direct(_)));
+        let optional = own.iter().filter(|(node, _)| is_callback(**node));
+        let joins: BTreeMap<NodeId, &Vec<LockStep>> =
+            optional.filter_map(|(&node, steps)| Some((flow.after_optional(node, |other| own.contains_key(&other))?, steps))).collect();
         let mut seen = BTreeSet::from([entry]);
         let mut work = BTreeSet::from([(flow.rank(entry), entry)]);
         while let Some((_, node)) = work.pop_first() {
@@ -135,7 +141,8 @@ impl ProgramLocks {
             for &to in flow.successors(node) {
                 let into = arriving.entry(to).or_default();
                 let before = into.len();
-                into.extend(held.iter().map(|(&lock, &mode)| (lock, mode)));
+                let goes_on = |lock: ProgramLockId| joins.get(&to).is_none_or(|steps| !steps.contains(&LockStep::Drop(lock)));
+                into.extend(held.iter().filter(|((lock, _), _)| goes_on(*lock)).map(|(&lock, &mode)| (lock, mode)));
                 if into.len() != before || seen.insert(to) {
                     work.insert((flow.rank(to), to));
                 }

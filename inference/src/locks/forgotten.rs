@@ -198,7 +198,7 @@ impl<'a> Forgotten<'a> {
 
 /// Whether accesses that seem to hold a global mutex ran under other locks. Pointer analysis names a mutex after any global that is locked
 /// through the same code.
-pub(super) fn is_misnamed(context: &Context<'_>, mutex: &Address, guarded: impl Iterator<Item = Point>) -> bool {
+fn is_misnamed(context: &Context<'_>, mutex: &Address, guarded: impl Iterator<Item = Point>) -> bool {
     let Address::Global { global, offset } = mutex else { return false };
     let own = LockName::Global { symbol: global.split('@').next().unwrap_or(global).to_owned(), offset: *offset };
     let held = |point| Effect::ALL.map(|effect| context.totals.sites.get(&Site { point, effect })?.locks.as_ref());

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use model::ids::NodeId;
 use model::operation::Effect;
 use model::pair::Rw;
-use model::program::{Access, Callee, NodeKind, Place};
+use model::program::{Access, Call, Callee, NodeKind, Place};
 use model::repair::{Key, Risk};
 
 use super::group::Group;
@@ -19,10 +19,8 @@ use crate::policy::SCALAR_BYTES;
 
 /// The key of each candidate's lock.
 pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> {
-    let other_locks = context.executed_calls(
-        |call| matches!(&call.callee, Callee::Direct(name) if name.starts_with("pthread_rwlock") || name.starts_with("pthread_spin")),
-    );
-    let can_reserve = can_reserve(context);
+    let other_locks = context.executed_calls(is_other_lock);
+    let can_reserve = context.mutex_calls == MutexCalls::Seen && can_reserve(context);
     let key = |candidate: &Candidate| match candidate.unit {
         Unit::Constraint => Key::Type,
         _ if can_reserve && splits_critical_section(context, candidate, &other_locks) => Key::Mutex,
@@ -32,10 +30,15 @@ pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> 
     candidates.iter().map(key).collect()
 }
 
-/// Whether the runtime can keep or take the program's mutexes. Rust's mutex has no room for a reservation.
+/// Whether a call is on a lock that has no reservations.
+pub(super) fn is_other_lock(call: &Call) -> bool {
+    matches!(&call.callee, Callee::Direct(name) if name.starts_with("pthread_rwlock") || name.starts_with("pthread_spin"))
+}
+
+/// Whether the runtime can keep or take the mutexes that the file locks itself. Rust's mutex has no room for a reservation.
 pub(super) fn can_reserve(context: &Context<'_>) -> bool {
     let is_rust = |name: &String| name.starts_with(model::rust::PRIMITIVE);
-    context.mutex_calls == MutexCalls::Seen
+    context.mutex_calls != MutexCalls::Unseen
         && context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if is_rust(name))).is_empty()
 }
 

@@ -15,7 +15,6 @@ use model::pointer::{Flow, Pointers};
 use model::program::{Callee, Place};
 
 use super::nesting::Nesting;
-use crate::calls::program_lock::ProgramLockId;
 use crate::context::Context;
 use crate::observed::code::Point;
 
@@ -55,13 +54,6 @@ impl Mutexes {
     }
 }
 
-/// The field that a call locks, if its class or one of its arguments names one.
-pub(super) fn field(nesting: &Nesting<'_>, lock: ProgramLockId, call: Point) -> Option<Address> {
-    let given = || given(nesting, call.0, nesting.context.code.node(call).site);
-    let is_field = |address: &Address| matches!(address, Address::Field { .. });
-    Address::of(nesting.locks.name(lock)).filter(is_field).or_else(|| given().into_iter().find(is_field))
-}
-
 fn element(lock: &Place) -> Option<Address> {
     let Place::GlobalElement { name, offset } = lock else { return None };
     Some(Address::Element { array: name.clone(), offset: *offset })
@@ -71,12 +63,12 @@ fn element(lock: &Place) -> Option<Address> {
 pub(super) fn lock_pointer(context: &Context<'_>, point: Point) -> Option<PointerId> {
     let (pointers, site) = (&context.code.program.function(point.0).pointers, context.code.node(point).site?);
     context.code.call(point)?.sync.as_ref()?;
-    if context.code.calls.is_defined(context.code.callee(point)?) {
+    if context.code.callee(point).is_some_and(|name| context.code.calls.is_defined(name)) {
         // `pointers::wrapper` has noted which lock a wrapper takes.
         pointers.behind.iter().find(|(place, _)| *place == Place::Pointer { site }).map(|&(_, pointer)| pointer)
     } else {
         let first = |flow: &Flow| match flow {
-            Flow::Call { site: own, arguments, .. } if *own == Some(site) => arguments.first().copied().flatten(),
+            Flow::Call { site: own, arguments, .. } if *own == Some(site) => arguments.iter().find_map(|&argument| argument),
             _ => None,
         };
         pointers.flows.iter().find_map(first)

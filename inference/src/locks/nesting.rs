@@ -56,7 +56,8 @@ impl<'a> Nesting<'a> {
     /// The calls of a function that ran, and those in the user's code that name it.
     pub(super) fn known_callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
         let (code, ran) = (&self.context.code, self.context.execution.callers(function));
-        let is_direct = move |call: &Point| code.callee(*call).is_some() && !code.is_library(call.0) && !ran.contains(call);
+        let is_named = move |call: Point| code.callee(call).is_some_and(|name| code.calls.is_defined(name));
+        let is_direct = move |call: &Point| is_named(*call) && !code.is_library(call.0) && !ran.contains(call);
         ran.iter().copied().chain(self.callers[function.index()].iter().copied().filter(is_direct))
     }
 

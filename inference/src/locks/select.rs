@@ -38,7 +38,7 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let [possible, executed] = [Paths::Possible, Paths::Executed].map(|paths| Nesting::of(context, program_locks, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let repairs = repairs(&possible, candidates, &keys, &chains);
-    let holds = Holds::of(&executed);
+    let holds = Holds::of(&possible);
     let mut deviations = unguarded(&holds, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
     deviations.extend(gaps(&holds, candidates, &repairs.locks));
     let deviations = resolve(&executed, deviations, &repairs.locks, Allowance::UNLIMITED);

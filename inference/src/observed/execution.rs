@@ -59,6 +59,10 @@ pub(crate) struct Execution {
     /// By function and node. Node 0 also stands for the entry.
     nodes: Vec<Vec<Behavior>>,
     callers: Vec<Vec<Point>>,
+    /// The exported functions that were mostly entered by other calls than this program's. Sampling alone leaves a few unexplained.
+    from_outside: Set<FunctionId>,
+    /// Whether it is a library, or a program whose `main` was not profiled.
+    is_open: bool,
     pub(crate) cpu_ns: f64,
     /// How many processes a run of the workload has. All other figures are of an average process.
     pub(crate) processes: f64,
@@ -75,8 +79,9 @@ impl Execution {
         let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
         let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).collect();
         let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
+        let (callers, from_outside) = (vec![Vec::new(); code.flows.len()], Set::default());
         let mut execution =
-            Self { nodes, callers: vec![Vec::new(); code.flows.len()], cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
+            Self { nodes, callers, from_outside, is_open: false, cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
         let entries: BTreeMap<SiteKey, Point> =
             code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
         let work = execution.count(code, &entries, &passing);
@@ -102,10 +107,21 @@ impl Execution {
         &self.callers[function.index()]
     }
 
+    /// Whether a node can run beside another thread under any load. A library's callers may have threads where its tests have none.
+    pub(crate) fn may_have_rivals(&self, point: Point) -> bool {
+        self.is_open || self.at(point).threaded
+    }
+
+    /// Whether code of another linked file has called a function.
+    pub(crate) fn is_called_from_outside(&self, function: FunctionId) -> bool {
+        self.from_outside.contains(function)
+    }
+
     /// Sets what the recorder counted. Returns the accesses that each execution of a library call makes.
     fn count(&mut self, code: &Code<'_>, entries: &BTreeMap<SiteKey, Point>, passing: &[&Observed]) -> BTreeMap<Point, f64> {
         let point = |key: &SiteKey| entries.get(key).copied().or_else(|| code.point(*key));
         let mut sums: BTreeMap<Point, Sum> = BTreeMap::new();
+        let mut called: BTreeMap<FunctionId, u64> = BTreeMap::new();
         for run in passing {
             for (point, more) in run.activity.iter().filter_map(|(key, activity)| Some((point(key)?, activity))) {
                 let Sum { activity, least_gap, .. } = sums.entry(point).or_default();
@@ -118,11 +134,16 @@ impl Execution {
             for ((call, entry), &count) in &run.calls {
                 if let Some((call, (callee, _))) = code.point(*call).zip(point(entry)) {
                     *self.at_mut(call).callees.entry(callee).or_default() += count as f64;
+                    *called.entry(callee).or_default() += count;
                 }
             }
         }
         let mut work = BTreeMap::new();
         for (point, Sum { activity, accesses, least_gap }) in sums {
+            let is_exported = point.1.index() == 0 && !code.program.function(point.0).local;
+            if is_exported && activity.ran > 2 * called.get(&point.0).copied().unwrap_or(0) {
+                self.from_outside.insert(point.0);
+            }
             let recorded = if activity.ran > 0 { activity.ran } else { accesses };
             let each = |count: u64| count as f64 / recorded.max(1) as f64;
             work.insert(point, each(accesses));
@@ -236,6 +257,7 @@ impl Execution {
         let entry = |function: FunctionId| code.points(function).next();
         let is_main = |&f: &FunctionId| code.program.function(f).name == "main";
         let is_open = !code.functions().filter(is_main).filter_map(entry).any(|point| self.at(point).ran);
+        self.is_open = is_open;
         let is_exported = |f: FunctionId| is_open && !code.program.function(f).local && !code.is_library(f);
         let taken =
             code.calls.functions().filter(|&f| is_exported(f) || code.program.taken.contains(&code.program.function(f).call_name()));

@@ -6,7 +6,7 @@ pub(super) mod totals;
 
 pub(super) mod execution;
 
-mod mutation;
+pub(crate) mod mutation;
 
 pub(super) mod operands;
 
@@ -15,3 +15,4 @@ mod once;
 pub(super) mod shared;
 
 pub(crate) mod foreign;
+pub(crate) mod lock_callbacks;

@@ -1,12 +1,13 @@
-//! Whether a function of the C++ library writes the object that a parameter points to, by its bitcode.
+//! What a function does to the object that a parameter points to, by its bitcode.
 //!
 //! Only the object's own bytes count, not what it points to: an insertion changes a container's size, and a lookup changes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::PointerId;
+use model::pair::Rw;
 use model::pointer::{Called, Flow};
-use model::program::{Function, Program};
+use model::program::{Call, Function, NodeKind, Program};
 
 /// How a pointer leads to the object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,26 +20,40 @@ enum Reach {
 
 /// What a function does with the object.
 #[derive(Clone, Debug, Default)]
-struct Use {
-    writes: bool,
+pub(crate) struct Use {
+    pub(crate) reads: bool,
+    pub(crate) writes: bool,
+    /// Whether it accesses it atomically, or uses a lock or a condition in it.
+    pub(crate) synchronizes: bool,
     returns: BTreeSet<Reach>,
     /// The parameters whose memory holds a pointer to it afterwards.
     holders: Vec<usize>,
 }
 
 /// The answers so far, by linkage name and position.
-pub(super) struct Mutation<'a> {
+pub(crate) struct Mutation<'a> {
     functions: BTreeMap<String, &'a Function>,
     known: BTreeMap<(&'a str, usize, Reach), Use>,
+    /// Whether all that is loaded from an object which holds the pointer counts as that pointer.
+    follows_holders: bool,
 }
 
 impl<'a> Mutation<'a> {
-    pub(super) fn of(program: &'a Program) -> Self {
-        Self { functions: program.functions.iter().map(|function| (function.call_name(), function)).collect(), known: BTreeMap::new() }
+    pub(crate) fn of(program: &'a Program) -> Self {
+        Self {
+            functions: program.functions.iter().map(|function| (function.call_name(), function)).collect(),
+            known: BTreeMap::new(),
+            follows_holders: true,
+        }
     }
 
-    pub(super) fn writes(&mut self, callee: &'a str, position: usize) -> bool {
-        self.use_of(callee, position, Reach::Direct).writes
+    /// For the user's functions. They keep a pointer in objects with many others, so it is followed only through the same field in the same function.
+    pub(crate) fn of_own_code(program: &'a Program) -> Self {
+        Self { follows_holders: false, ..Self::of(program) }
+    }
+
+    pub(crate) fn use_by(&mut self, callee: &'a str, position: usize) -> Use {
+        self.use_of(callee, position, Reach::Direct)
     }
 
     fn use_of(&mut self, callee: &'a str, position: usize, reach: Reach) -> Use {
@@ -62,19 +77,34 @@ impl<'a> Mutation<'a> {
         loop {
             let before = leads.len();
             function.pointers.flows.iter().for_each(|flow| self.step(flow, &mut leads, &mut found));
+            if !self.follows_holders {
+                leads.extend(reloaded(function, &leads));
+            }
             if leads.len() == before {
                 break;
             }
         }
         let is_within =
             |place| function.pointers.behind.iter().any(|(known, pointer)| known == place && leads.contains(&(*pointer, Reach::Direct)));
-        found.writes |= function.nodes.iter().flat_map(|node| node.accesses()).any(|access| access.rw.writes() && is_within(&access.place));
+        // A function that copies an object accesses the same field of two.
+        let is_direct = |pointer: &PointerId| leads.contains(&(*pointer, Reach::Direct));
+        let is_only = |place| function.pointers.behind.iter().all(|(known, pointer)| known != place || is_direct(pointer));
+        let stores = function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Store { at, .. } if is_direct(at)));
+        for node in &function.nodes {
+            for access in node.accesses().iter().filter(|access| is_within(&access.place)) {
+                found.reads |= access.rw != Rw::Write;
+                found.writes |= access.rw.writes() && (self.follows_holders || is_only(&access.place) || stores);
+                found.synchronizes |= access.atomic;
+            }
+            found.synchronizes |=
+                matches!(&node.kind, NodeKind::Call(Call { sync: Some((_, objects)), .. }) if objects.iter().any(is_within));
+        }
         found.holders = (0..function.pointers.parameters as usize).filter(|&n| leads.contains(&(PointerId::new(n), Reach::Held))).collect();
         found
     }
 
     fn step(&mut self, flow: &'a Flow, leads: &mut BTreeSet<(PointerId, Reach)>, found: &mut Use) {
-        for reach in [Reach::Direct, Reach::Held] {
+        for reach in [Reach::Direct].into_iter().chain(self.follows_holders.then_some(Reach::Held)) {
             let is = |pointer: &PointerId| leads.contains(&(*pointer, reach));
             match (flow, reach) {
                 (Flow::Copy { to, from } | Flow::Step { to, from, .. }, _) if is(from) => leads.extend([(*to, reach)]),
@@ -85,13 +115,44 @@ impl<'a> Mutation<'a> {
                 (Flow::Call { callee: Called::Named(callee), arguments, result, .. }, _) => {
                     for n in Vec::from_iter((0..arguments.len()).filter(|&n| arguments[n].as_ref().is_some_and(is))) {
                         let inner = self.use_of(callee, n, reach);
+                        found.reads |= inner.reads;
                         found.writes |= inner.writes;
+                        found.synchronizes |= inner.synchronizes;
                         leads.extend(result.iter().flat_map(|&result| inner.returns.iter().map(move |&reach| (result, reach))));
-                        leads.extend(inner.holders.iter().filter_map(|&holder| Some(((*arguments.get(holder)?)?, Reach::Held))));
+                        leads.extend(
+                            inner
+                                .holders
+                                .iter()
+                                .filter(|_| self.follows_holders)
+                                .filter_map(|&holder| Some(((*arguments.get(holder)?)?, Reach::Held))),
+                        );
                     }
                 }
                 _ => {}
             }
         }
     }
+}
+
+/// The values that a function loads from the very field in which it has stored a pointer into the object.
+fn reloaded(function: &Function, leads: &BTreeSet<(PointerId, Reach)>) -> Vec<(PointerId, Reach)> {
+    let flows = &function.pointers.flows;
+    let field = |pointer: PointerId| {
+        let back = |&(pointer, offset): &(PointerId, i64)| {
+            flows.iter().find_map(|flow| match *flow {
+                Flow::Step { to, from, bytes } if to == pointer => Some((from, offset.wrapping_add(bytes))),
+                _ => None,
+            })
+        };
+        std::iter::successors(Some((pointer, 0)), back).take(flows.len()).last()
+    };
+    let is_stored = |value: PointerId| leads.contains(&(value, Reach::Direct));
+    let stored =
+        flows.iter().filter_map(|flow| if let Flow::Store { at, value } = *flow { field(is_stored(value).then_some(at)?) } else { None });
+    let stored: BTreeSet<(PointerId, i64)> = stored.collect();
+    let loaded = flows.iter().filter(|_| !stored.is_empty()).filter_map(|flow| match *flow {
+        Flow::Load { to, from } if stored.contains(&field(from)?) => Some((to, Reach::Direct)),
+        _ => None,
+    });
+    loaded.collect()
 }

@@ -44,9 +44,11 @@ impl<'a> Operands<'a> {
             let named: BTreeMap<PointerId, &Place> = named.map(|(place, pointer)| (*pointer, place)).collect();
             for flow in &pointers.flows {
                 let Flow::Call { site: Some(site), callee: Called::Named(name), arguments, .. } = flow else { continue };
+                let Some(point) = code.point(*site).filter(|_| is_standard_library(name)) else { continue };
                 let places = arguments.iter().enumerate().filter_map(|(n, argument)| Some((n, *named.get(argument.as_ref()?)?)));
-                let places = places.map(|(n, place)| (n, place, if mutation.writes(name, n) { Effect::Write } else { Effect::Read }));
-                objects.extend(code.point(*site).filter(|_| is_standard_library(name)).map(|point| (point, places.collect())));
+                let places =
+                    places.map(|(n, place)| (n, place, if mutation.use_by(name, n).writes { Effect::Write } else { Effect::Read }));
+                objects.insert(point, places.collect());
             }
         }
         Self { variables: Variables::of(code.program, &evidence, points_to), objects }
@@ -94,12 +96,17 @@ impl<'a> Operands<'a> {
             place.into_iter().for_each(|place| *votes.entry(place).or_default() += 1);
         }
         if let Some((place, _)) = votes.into_iter().rev().max_by_key(|&(_, votes)| votes) {
-            let name = code.program.name_of(place);
-            // The module of a static variable, and members within a library object, tell the user nothing.
-            let end = ["@", "._M_", ".__", ".c._M_"].iter().filter_map(|mark| name.find(mark)).min();
-            return name[..end.unwrap_or(name.len())].replace("(anonymous namespace)::", "");
+            return source_name(code, place);
         }
         let site = sites.iter().find(|site| site.effect.writes()).or(sites.first());
         site.map_or_else(String::new, |site| format!("memory at {}", code.node(site.point).source))
     }
+}
+
+/// What the source calls a global or a field.
+pub(crate) fn source_name(code: &Code<'_>, place: &Place) -> String {
+    let name = code.program.name_of(place);
+    // The module of a static variable, and members within a library object, tell the user nothing.
+    let end = ["@", "._M_", ".__", ".c._M_"].iter().filter_map(|mark| name.find(mark)).min();
+    name[..end.unwrap_or(name.len())].replace("(anonymous namespace)::", "")
 }

@@ -1,7 +1,8 @@
 //! Pointer analysis: what a pointer may point to, which function an indirect call reaches, and which lock a wrapper takes.
 
+mod endless;
 pub mod indirect;
-mod origin;
+pub(crate) mod origin;
 pub mod points_to;
 mod together;
 pub mod wrapper;

@@ -106,6 +106,17 @@ impl<'a> Origins<'a> {
         Self { function, sources }
     }
 
+    /// The flow that makes a value, if there is just one.
+    pub(crate) fn source(&self, pointer: PointerId) -> Option<&'a Flow> {
+        self.sources.get(&pointer).copied().flatten()
+    }
+
+    /// Whether a pointer lies at a computed distance from its object, as an element of an array does.
+    pub(crate) fn is_computed(&self, pointer: PointerId) -> bool {
+        let back = |&flow: &&Flow| if let Flow::Step { from, .. } = flow { self.source(*from) } else { None };
+        std::iter::successors(self.source(pointer), back).take(STEPS).any(|flow| matches!(flow, Flow::Copy { .. }))
+    }
+
     /// The one root of a pointer, where it is nothing but a step or several from there.
     pub(crate) fn of_pointer(&self, mut pointer: PointerId) -> Option<Origin<'a>> {
         let mut offset = 0_i64;
@@ -113,7 +124,7 @@ impl<'a> Origins<'a> {
             if pointer.0 < self.function.pointers.parameters {
                 return Some((Root::Parameter(pointer.index()), offset));
             }
-            match self.sources.get(&pointer).copied().flatten()? {
+            match self.source(pointer)? {
                 Flow::Symbol { name, .. } => return Some((Root::Symbol(name), offset)),
                 Flow::Fresh { .. } => return Some((Root::Local(pointer), offset)),
                 Flow::Load { from, .. } => return Some((Root::Loaded(*from), offset)),
@@ -246,7 +257,7 @@ impl<'a> Origins<'a> {
         let mut found = Vec::new();
         for flow in &self.function.pointers.flows {
             match flow {
-                Flow::Store { at, value } => {
+                Flow::Store { at, value } if !self.is_computed(*at) => {
                     found.extend(parameter(*at).map(|(object, field)| Filling { object, field, value: stored(*value) }));
                 }
                 Flow::Call { callee: Called::Named(name), arguments, .. } => {

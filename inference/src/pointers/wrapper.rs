@@ -4,7 +4,7 @@
 //! `safe_mutex_lock(&a)` and `std::mutex::lock` are called for every lock of a program, so without context all of these are one class, and
 //! no order between them is seen. A *wrapper* does one lock operation, on what a parameter of its points to, and nothing else that matters: it
 //! accesses no shared memory before, so no region of its own can be held then, and calls nothing but code outside the program and functions
-//! that do nothing. Its operation becomes one of each of its calls, on the argument.
+//! that do nothing. What it does before it ends the program or throws does not count. Its operation becomes one of each of its calls, on the argument.
 //!
 //! The lock may also be the one whose address a field behind the parameter holds: so guards (`std::lock_guard`, `std::unique_lock`,
 //! `std::scoped_lock` of one mutex) unlock, where they end, the mutex that they were made with (`origin`). What they remember of themselves lies in
@@ -23,6 +23,7 @@ use model::ids::{FunctionKey, NodeId, PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 
+use super::endless::{never_returning, returning};
 use super::origin::{Fillings, Origins, Root, Value};
 use super::together::{give_together, parts};
 
@@ -46,9 +47,9 @@ struct Wrapper {
 #[must_use]
 pub fn unwrapped(program: &Program) -> Program {
     let mut program = program.clone();
-    let fillings = Fillings::of(&program);
+    let (fillings, endless) = (Fillings::of(&program), never_returning(&program));
     for _ in 0..LEVELS {
-        let found = wrappers(&program, &fillings);
+        let found = wrappers(&program, &fillings, &endless);
         if found.is_empty() {
             break;
         }
@@ -72,7 +73,7 @@ pub fn unwrapped(program: &Program) -> Program {
 type Wrappers = BTreeMap<String, (Wrapper, Vec<(FunctionKey, NodeId)>)>;
 
 /// All wrappers that are only called by name, by the name that calls use.
-fn wrappers(program: &Program, fillings: &Fillings) -> Wrappers {
+fn wrappers(program: &Program, fillings: &Fillings, endless: &BTreeSet<String>) -> Wrappers {
     let mut bodies: BTreeMap<String, Vec<&Function>> = BTreeMap::new();
     for function in &program.functions {
         bodies.entry(function.call_name()).or_default().push(function);
@@ -83,7 +84,8 @@ fn wrappers(program: &Program, fillings: &Fillings) -> Wrappers {
     let defined = |name: &str| !outside(name) && !idle.contains(name);
     let mut found = Wrappers::new();
     for (name, bodies) in bodies.iter().filter(|(name, _)| !program.taken.contains(*name)) {
-        let all: Option<Vec<_>> = bodies.iter().map(|body| wrapper(body, &defined, fillings).map(|found| (body.key, found))).collect();
+        let all: Option<Vec<_>> =
+            bodies.iter().map(|body| wrapper(body, &defined, fillings, endless).map(|found| (body.key, found))).collect();
         let Some(all) = all.filter(|all| all.windows(2).all(|two| two[0].1.0 == two[1].1.0)) else { continue };
         if let Some((_, (wrapper, _))) = all.first() {
             found.insert(name.clone(), (wrapper.clone(), all.iter().map(|(key, (_, node))| (*key, *node)).collect()));
@@ -131,9 +133,15 @@ fn handed_strangers(program: &Program, found: &Wrappers) -> BTreeSet<String> {
     strangers
 }
 
-fn wrapper(function: &Function, defined: &impl Fn(&str) -> bool, fillings: &Fillings) -> Option<(Wrapper, NodeId)> {
-    let (mut found, mut accesses) = (None, Vec::new());
-    for (n, node) in function.nodes.iter().enumerate() {
+fn wrapper(
+    function: &Function,
+    defined: &impl Fn(&str) -> bool,
+    fillings: &Fillings,
+    endless: &BTreeSet<String>,
+) -> Option<(Wrapper, NodeId)> {
+    function.nodes.iter().find(|node| matches!(&node.kind, NodeKind::Call(call) if lock_operation(call).is_some()))?;
+    let (mut found, mut accesses, returning) = (None, Vec::new(), returning(function, endless));
+    for (n, node) in function.nodes.iter().enumerate().filter(|&(n, _)| returning[n]) {
         match &node.kind {
             NodeKind::Access(access) => accesses.push((NodeId::new(n), access)),
             NodeKind::Call(call) => match lock_operation(call) {

@@ -98,9 +98,9 @@ fn node<'m>(body: &Body<'m>, point: &Point<'m>, places: &Places<'m>, flows: &mut
     Node { kind, site: point.site, source: source_of(at, body.function), successors: point.successors.clone() }
 }
 
-/// Notes which globals and fields the user's code passes to the C++ library: they name the objects that such a call accesses.
+/// Notes which globals and fields the user's code passes to a call: they name the containers that it accesses, and the mutexes that it locks.
 fn name_operands<'m>(body: &Body<'m>, call: Instruction<'m>, places: &Places<'m>, flows: &mut Flows<'_, 'm>) {
-    if !is_standard_library(&resolve(call.called()).name()) || is_standard_library(&body.function.name()) {
+    if is_standard_library(&body.function.name()) {
         return;
     }
     for argument in call.arguments().into_iter().filter(|argument| argument.ty().is_plain_pointer()) {

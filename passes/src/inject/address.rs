@@ -22,12 +22,17 @@ pub(super) struct Found<'m> {
     offset: u32,
     /// How many bytes behind what that pointer points to, if there is one.
     behind: Option<u32>,
+    /// Whether the base may be null.
+    is_optional: bool,
 }
 
 impl<'m> Found<'m> {
     /// Computes it. Behind a null pointer it is null, which the runtime does not take.
     pub(super) fn build(self, module: Module<'m>, builder: &Builder<'m>) -> Value<'m> {
         let place = builder.behind(self.base, self.offset);
+        if self.is_optional {
+            return builder.select(builder.is_not_null(self.base), place, self.base);
+        }
         let Some(offset) = self.behind else { return place };
         let pointer = builder.load(module.pointer(), place).into();
         builder.select(builder.is_not_null(pointer), builder.behind(pointer, offset), pointer)
@@ -43,6 +48,7 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
     };
     let fits = |ty: Type<'m>, offset: u64| by != Key::Mutex || has_mutex(module, ty, offset);
     let around = || pointers.iter().flat_map(|&pointer| objects(pointer, at));
+    let mut is_optional = false;
     let found = match address {
         Address::Global { global, offset } => {
             let places = Places::new(module, module.source_name());
@@ -58,7 +64,8 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
                 let mut found = parameters_used_later(body.function, at).filter_map(within);
                 found.next().filter(|first| by == Key::Mutex && found.all(|other| other == *first))
             };
-            around().find_map(within).or_else(only_parameter)
+            let passed = || passed_objects(at).filter(|_| by == Key::Mutex).find_map(within).inspect(|_| is_optional = true);
+            around().find_map(within).or_else(only_parameter).or_else(passed)
         }
         Address::Element { array, offset } => {
             let places = Places::new(module, module.source_name());
@@ -87,7 +94,7 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
     let behind = if let Address::Behind { offset, .. } = address { Some(*offset) } else { None };
     found
         .and_then(|(base, offset)| {
-            Some(Found { base, offset: offset.try_into().ok()?, behind: behind.map(u32::try_from).transpose().ok()? })
+            Some(Found { base, offset: offset.try_into().ok()?, behind: behind.map(u32::try_from).transpose().ok()?, is_optional })
         })
         .ok_or_else(|| format!("{node} reaches no {what} at {address}"))
 }
@@ -118,6 +125,16 @@ fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> imp
     let is_reference =
         move |object| parameters.iter().position(|&one| one == object).is_some_and(|n| function.parameter_has(n, "dereferenceable"));
     later.into_iter().filter_map(object_of_field).filter(move |&(object, _)| is_reference(object))
+}
+
+/// The arguments of a call whose fields its callee uses, with their types. They are alive there, or null.
+fn passed_objects(call: Instruction<'_>) -> impl Iterator<Item = (Value<'_>, Type<'_>)> {
+    let callee = call.is_call().then(|| resolve(call.called()).as_function()).flatten();
+    callee.into_iter().flat_map(move |callee| {
+        let parameters = callee.parameters();
+        let argument = move |object| call.arguments().get(parameters.iter().position(|&one| one == object)?).copied();
+        callee.instructions().filter_map(object_of_field).filter_map(move |(object, ty)| Some((argument(object)?, ty)))
+    })
 }
 
 /// The object and its type, if an instruction computes the address of a field.

@@ -1,109 +1,205 @@
-//! What each function has locked at each of its nodes.
+//! What each function has locked at each of its nodes, by access path.
 //!
-//! Paths are not told apart, so a function in which a `trylock` can fail seems to return with the lock. Here only a function that never
-//! releases a lock takes it for its caller.
+//! A lock that is held on some path counts as held. An unlock that is the only lock operation of an `if` without `else` counts on both
+//! paths, since the lock then has the same condition. A function that unlocks what it has not locked holds that from its entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
-use model::pair::Mode;
+use model::program::{NodeKind, Place};
+use petgraph::graph::{DiGraph, NodeIndex};
+use petgraph::visit::DfsPostOrder;
 
+use super::paths::{Path, Paths, Root, name};
 use crate::base::sets::Set;
-use crate::calls::program_lock::{LockStep, ProgramLockId};
-use crate::locks::mutexes::{field, lock_pointer, within};
+use crate::context::Context;
+use crate::locks::mutexes::lock_pointer;
 use crate::locks::nesting::Nesting;
 use crate::observed::code::Point;
 
-/// The locks that may guard the same data: those in one field, or else those of one class. A class may span the fields of several
-/// types if one wrapper locks them all.
+const ENTRY: NodeId = NodeId(0);
+
+/// What a node does to a mutex, itself or in a callee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Guard(usize);
+pub(super) enum Operation {
+    Unlock,
+    /// It waits for it and does nothing before.
+    Lock,
+    /// It gets it otherwise: as a reader, by trying, or after other work.
+    Get,
+    /// A callee returns with it on some paths and unlocks it on others. This counts if the caller unlocks it.
+    MayGet,
+    /// It initializes or destroys it.
+    Manage,
+}
+
+type Steps = Vec<(Operation, Path)>;
+
+/// One function.
+#[derive(Default)]
+struct Locking {
+    steps: BTreeMap<NodeId, Steps>,
+    /// Each acquisition with its node.
+    holds: Vec<(NodeId, Path)>,
+    /// Those on arrival at a node, by number.
+    arriving: BTreeMap<NodeId, BTreeSet<usize>>,
+    /// What a call of it does.
+    summary: Steps,
+}
 
 pub(crate) struct Holds<'a> {
     pub(super) nesting: &'a Nesting<'a>,
-    /// The functions that take a lock for their callers.
-    takers: BTreeSet<(FunctionId, ProgramLockId)>,
-    /// That of each acquisition.
-    guards: BTreeMap<(ProgramLockId, Point), Guard>,
+    pub(super) paths: Vec<Paths<'a>>,
+    functions: Vec<Locking>,
+    /// The records whose fields each module accesses.
+    records: BTreeSet<(&'a str, &'a str)>,
 }
 
 impl<'a> Holds<'a> {
     pub(crate) fn of(nesting: &'a Nesting<'a>) -> Self {
-        let (code, mut holds) = (&nesting.context.code, Self { nesting, takers: BTreeSet::new(), guards: BTreeMap::new() });
-        // Callees come first.
-        for &function in code.calls.components().iter().flatten() {
-            for &lock in nesting.locks.summaries[function.index()].leaves.keys() {
-                let any = |test: &dyn Fn(Point) -> bool| code.points(function).any(test);
-                if any(&|point| holds.acquires(lock, point)) && !any(&|point| holds.releases(lock, point)) {
-                    holds.takers.insert((function, lock));
-                }
-            }
+        let (context, all) = (nesting.context, &nesting.context.code.program.functions);
+        let mut records = BTreeSet::new();
+        for function in context.code.functions().map(|function| &all[function.index()]) {
+            let fields = function.nodes.iter().flat_map(|node| node.accesses()).filter_map(|access| match &access.place {
+                Place::Field { record, .. } => Some((function.module.as_str(), record.as_str())),
+                _ => None,
+            });
+            records.extend(fields);
         }
-        holds.guards = holds.name_guards();
+        let functions = all.iter().map(|_| Locking::default()).collect();
+        let mut holds = Self { nesting, paths: Paths::of_all(all), functions, records };
+        // One more vertex calls all functions, so that one search has callees before their callers.
+        let (top, functions) = (NodeIndex::new(all.len()), || context.code.calls.functions());
+        let calls = functions().flat_map(|function| context.code.points(function));
+        let calls = calls.flat_map(|call| callees(context, call).into_iter().map(move |callee| (NodeIndex::new(call.0.index()), callee)));
+        let edges = calls.chain(functions().map(|function| (top, function))).map(|(from, to)| (from, NodeIndex::new(to.index())));
+        let graph = DiGraph::<(), ()>::from_edges(edges.chain([(top, top)]));
+        let mut order = DfsPostOrder::new(&graph, top);
+        while let Some(function) = order.next(&graph).filter(|&vertex| vertex != top) {
+            holds.functions[function.index()] = holds.locking(FunctionId::new(function.index()));
+        }
         holds
     }
 
-    /// A function that accesses no field of its object names none. It then locks the field at that offset which others in its module
-    /// lock. If there is none while its class has fields, the acquisition has no guard, and may be of any.
-    fn name_guards(&self) -> BTreeMap<(ProgramLockId, Point), Guard> {
-        let (context, mut fields) = (self.nesting.context, BTreeMap::new());
-        for function in context.code.functions() {
-            let taken: BTreeSet<_> = self.nesting.locks.arriving[function.index()].values().flat_map(|held| held.keys().copied()).collect();
-            let calls = taken.into_iter().map(|(lock, since)| (lock, (function, since))).filter(|&(lock, call)| self.acquires(lock, call));
-            fields.extend(calls.map(|(lock, call)| ((lock, call), field(self.nesting, lock, call))));
+    fn locking(&self, function: FunctionId) -> Locking {
+        let code = &self.nesting.context.code;
+        let mut steps: BTreeMap<NodeId, Steps> = code.points(function).map(|point| (point.1, self.steps_of(point))).collect();
+        let unlocked: Vec<Path> = steps.values().flatten().filter(|step| step.0 == Operation::Unlock).map(|step| step.1.clone()).collect();
+        let is_unlocked = |mutex: &Path| unlocked.iter().any(|other| is_alike(mutex, other) || is_vague(other));
+        steps.retain(|_, own| {
+            own.retain(|(operation, mutex)| *operation != Operation::MayGet || is_unlocked(mutex));
+            !own.is_empty()
+        });
+        let mut locking = Locking { steps, ..Locking::default() };
+        if locking.steps.is_empty() {
+            return locking;
         }
-        let (function, mut numbers) = (|call: Point| context.code.program.function(call.0), BTreeMap::new());
-        let name = |(&(lock, call), own): (&(ProgramLockId, Point), &Option<Address>)| {
-            let named =
-                || fields.iter().filter(move |((other, _), _)| *other == lock).filter_map(|((_, at), name)| Some((*at, name.as_ref()?)));
-            let offset = || Some(within(&function(call).pointers, lock_pointer(context, call)?)?.1);
-            let is_alike = |(at, name): &(Point, &Address)| {
-                function(*at).module == function(call).module
-                    && matches!(name, Address::Field { offset: own, .. } if Some(*own) == offset())
+        let inherited = locking.follow(self.nesting.context, function, Vec::new());
+        if !inherited.is_empty() {
+            locking.follow(self.nesting.context, function, inherited.clone());
+        }
+        let returns = code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
+        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flatten().copied().collect();
+        let left = || left.iter().map(|&n| &locking.holds[n]);
+        let is_first = |node: NodeId| straight(self.nesting.context, (function, ENTRY)).1.contains(node);
+        let mut summary = Steps::new();
+        for (node, mutex) in left().filter(|(_, mutex)| !inherited.iter().any(|other| is_alike(mutex, other))) {
+            let operation = match locking.steps[node][..] {
+                _ if is_unlocked(mutex) => Operation::MayGet,
+                [(Operation::Lock, _)] if is_first(*node) => Operation::Lock,
+                _ => Operation::Get,
             };
-            let key = own.clone().or_else(|| named().find(is_alike).map(|(_, name)| name.clone())).ok_or(lock);
-            let next = Guard(numbers.len());
-            (key.is_ok() || named().next().is_none()).then(|| ((lock, call), *numbers.entry(key).or_insert(next)))
-        };
-        fields.iter().filter_map(name).collect()
-    }
-
-    /// Whether a function holds a guard at a node, or a lock of one of its `classes` that may be it.
-    pub(super) fn may_hold(&self, guard: Guard, classes: &BTreeSet<ProgramLockId>, point: Point) -> bool {
-        self.at(point).any(|(lock, since)| self.guards.get(&(lock, (point.0, since))).map_or(classes.contains(&lock), |&own| own == guard))
-    }
-
-    /// The exclusive holds on arrival at a node, each with the node that took it.
-    fn at(&self, (function, node): Point) -> impl Iterator<Item = (ProgramLockId, NodeId)> {
-        let held = self.nesting.locks.arriving[function.index()].get(&node).into_iter().flatten().filter(|(_, mode)| **mode == Mode::X);
-        held.filter_map(move |(&(lock, since), _)| Some((lock, self.origin(lock, (function, since))?)))
-    }
-
-    /// The same by their guards.
-    fn guards_at(&self, point: Point) -> impl Iterator<Item = (Guard, NodeId)> {
-        self.at(point).filter_map(move |(lock, since)| Some((*self.guards.get(&(lock, (point.0, since)))?, since)))
-    }
-
-    /// Each guard, with the classes that it is taken under.
-    pub(super) fn guards(&self) -> BTreeMap<Guard, BTreeSet<ProgramLockId>> {
-        let mut all = BTreeMap::<_, BTreeSet<_>>::new();
-        self.guards.iter().for_each(|(&(lock, _), &guard)| _ = all.entry(guard).or_default().insert(lock));
-        all
-    }
-
-    /// The node that took a lock which is held since some node. That may be a call which has only released it for a while.
-    fn origin(&self, lock: ProgramLockId, (function, node): Point) -> Option<NodeId> {
-        let (flow, arriving) = (self.nesting.context.code.flow(function), &self.nesting.locks.arriving[function.index()]);
-        let (mut work, mut seen) = (vec![node], Set::<NodeId>::default());
-        while let Some(node) = work.pop() {
-            if self.acquires(lock, (function, node)) {
-                return Some(node);
-            }
-            let earlier = arriving.get(&node).into_iter().flat_map(|held| held.keys()).filter(|&&(own, _)| own == lock);
-            work.extend(earlier.map(|&(_, since)| since).filter(|&since| flow.rank(since) < flow.rank(node) && seen.insert(since)));
+            summary.push((operation, mutex.clone()));
         }
-        None
+        // A function that waits for a condition may adopt the mutex in a guard, which it releases without unlocking.
+        let waits = code.points(function).any(|point| code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Wait, _)))));
+        let released = inherited.iter().filter(|mutex| !waits && !left().any(|(_, other)| is_alike(mutex, other)));
+        summary.extend(released.map(|mutex| (Operation::Unlock, mutex.clone())));
+        let is_given = |mutex: &Path| matches!(mutex.root, Root::Parameter(_)) && mutex.offsets.len() == 1;
+        summary.extend(locking.steps.values().flatten().filter(|step| step.0 == Operation::Manage && is_given(&step.1)).cloned());
+        summary.retain(|(_, mutex)| !matches!(mutex.root, Root::Local(_)));
+        summary.sort();
+        summary.dedup();
+        Locking { summary, ..locking }
+    }
+
+    fn steps_of(&self, point @ (function, _): Point) -> Steps {
+        let (context, paths) = (self.nesting.context, &self.paths[function.index()]);
+        let Some(call) = context.code.call(point) else { return Steps::new() };
+        let Some((operation, places)) = &call.sync else {
+            let arguments = paths.arguments(context.code.node(point).site);
+            let here = |mutex: &Path| match mutex.root {
+                Root::Parameter(n) => Some(self.joined(function, paths.path((*arguments.get(n)?)?), mutex)),
+                Root::Symbol(_) => Some(mutex.clone()),
+                _ => Some(Path::unknown(Some(mutex.name.clone()?))),
+            };
+            let all = callees(context, point).into_iter().flat_map(|callee| &self.functions[callee.index()].summary);
+            return Vec::from_iter(all.filter_map(|(operation, mutex)| Some((*operation, here(mutex)?))).collect::<BTreeSet<_>>());
+        };
+        let operation = match operation {
+            SyncOp::Lock => Operation::Lock,
+            SyncOp::ReadLock | SyncOp::TryLock | SyncOp::TryReadLock => Operation::Get,
+            SyncOp::Unlock => Operation::Unlock,
+            SyncOp::Manage => Operation::Manage,
+            SyncOp::Wait | SyncOp::Signal | SyncOp::Create | SyncOp::Join | SyncOp::Meet => return Steps::new(),
+        };
+        match (lock_pointer(context, point), &places[..]) {
+            (Some(pointer), [_]) => vec![(operation, self.through_wrapper(point, paths.path(pointer)))],
+            _ => places.iter().map(|place| (operation, Path::unknown(name(place)))).collect(),
+        }
+    }
+
+    fn joined(&self, function: FunctionId, argument: Path, inner: &Path) -> Path {
+        let module = self.nesting.context.code.program.function(function).module.as_str();
+        argument.then(inner, |record| self.records.contains(&(module, record)))
+    }
+
+    /// A wrapper that is given a whole object knows its record, which the caller's path does not show.
+    fn through_wrapper(&self, call: Point, mutex: Path) -> Path {
+        let context = self.nesting.context;
+        let record = |wrapper: FunctionId| {
+            let paths = &self.paths[wrapper.index()];
+            let mut given = context.code.points(wrapper).flat_map(|point| paths.arguments(context.code.node(point).site)).flatten();
+            given.find_map(|&pointer| match paths.path(pointer) {
+                Path { root: Root::Parameter(_), offsets, name: Some(Address::Field { record, .. }) } if offsets.len() == 1 => Some(record),
+                _ => None,
+            })
+        };
+        let offset = mutex.offsets.last().and_then(|&offset| u64::try_from(offset).ok());
+        let found = callees(context, call).into_iter().filter(|&callee| !context.code.is_library(callee)).find_map(record).zip(offset);
+        self.joined(call.0, mutex, &Path::unknown(found.map(|(record, offset)| Address::Field { record, offset })))
+    }
+
+    pub(super) fn steps(&self, (function, node): Point) -> &[(Operation, Path)] {
+        self.functions[function.index()].steps.get(&node).map_or(&[], Vec::as_slice)
+    }
+
+    /// The nodes of a function that do something to a mutex of this name, with what they do.
+    pub(super) fn operations(&self, function: FunctionId, guard: &Address) -> impl Iterator<Item = (NodeId, Operation)> {
+        let all = self.functions[function.index()].steps.iter().flat_map(|(&node, steps)| steps.iter().map(move |step| (node, step)));
+        all.filter(move |(_, (_, mutex))| mutex.name.as_ref() == Some(guard)).map(|(node, step)| (node, step.0))
+    }
+
+    /// The holds of a node's own function on arrival there, each with the node that took it.
+    pub(super) fn at(&self, (function, node): Point) -> impl Iterator<Item = &(NodeId, Path)> {
+        let own = &self.functions[function.index()];
+        own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
+    }
+
+    /// Whether a function does anything to a mutex.
+    pub(super) fn locks_any(&self, function: FunctionId) -> bool {
+        !self.functions[function.index()].steps.is_empty()
+    }
+
+    /// Whether a function unlocks what its caller has locked.
+    pub(super) fn inherits(&self, function: FunctionId, guard: &Address) -> bool {
+        self.functions[function.index()].holds.iter().any(|(since, mutex)| *since == ENTRY && mutex.name.as_ref() == Some(guard))
+    }
+
+    pub(super) fn has(&self, guard: &Address, point: Point) -> bool {
+        self.at(point).any(|(_, mutex)| mutex.name.as_ref() == Some(guard))
     }
 
     /// Whether a node's function holds any lock there.
@@ -111,41 +207,101 @@ impl<'a> Holds<'a> {
         self.at(point).next().is_some()
     }
 
-    pub(super) fn has(&self, lock: ProgramLockId, point: Point) -> bool {
-        self.at(point).any(|(own, _)| own == lock)
-    }
-
-    /// The guards that are taken closest to some accesses: last before one of them, and the fewest calls above it.
-    pub(super) fn closest(&self, accesses: impl Iterator<Item = Point>) -> BTreeSet<Guard> {
+    /// The guards that are taken the fewest calls above some accesses, each with the functions that hold it there.
+    pub(super) fn closest(&self, accesses: impl Iterator<Item = Point>) -> BTreeMap<&Address, BTreeSet<FunctionId>> {
         let (context, mut level, mut entered) = (self.nesting.context, Vec::from_iter(accesses), Set::<FunctionId>::default());
         loop {
-            level.retain(|&point| context.execution.at(point).threaded);
-            let last = |&point: &Point| self.guards_at(point).max_by_key(|&(_, since)| context.code.flow(point.0).rank(since));
-            let found: BTreeSet<Guard> = level.iter().filter_map(last).map(|(lock, _)| lock).collect();
+            level.retain(|&point| context.execution.may_have_rivals(point));
+            let mut found = BTreeMap::<_, BTreeSet<_>>::new();
+            for &point in &level {
+                let guards = self.at(point).filter_map(|(_, mutex)| mutex.name.as_ref());
+                guards.for_each(|guard| _ = found.entry(guard).or_default().insert(point.0));
+            }
             if !found.is_empty() || level.is_empty() {
                 return found;
             }
             level = level.iter().filter(|point| entered.insert(point.0)).flat_map(|point| self.nesting.known_callers(point.0)).collect();
         }
     }
+}
 
-    /// Whether a node unlocks, itself or in a callee that returns without the lock.
-    pub(super) fn releases(&self, lock: ProgramLockId, (function, node): Point) -> bool {
-        let (locks, callees) = (self.nesting.locks, self.nesting.context.code.calls.from_node(function, node));
-        match (locks.steps[function.index()].get(&node), callees) {
-            (Some(steps), _) => steps.contains(&LockStep::Drop(lock)),
-            (None, [callee]) => {
-                let summary = &locks.summaries[callee.index()];
-                summary.releases.contains(&lock) && !summary.leaves.contains_key(&lock)
+impl Locking {
+    /// Finds what is held where, given the holds at the entry. Returns the mutexes that it unlocks although no path has locked them.
+    fn follow(&mut self, context: &Context<'_>, function: FunctionId, inherited: Vec<Path>) -> Vec<Path> {
+        let (flow, steps) = (context.code.flow(function), &self.steps);
+        let all = || steps.iter().flat_map(|(&node, own)| own.iter().map(move |(operation, mutex)| (node, *operation, mutex)));
+        let taken = all().filter(|step| matches!(step.1, Operation::Lock | Operation::Get | Operation::MayGet));
+        let holds: Vec<(NodeId, Path)> =
+            inherited.into_iter().map(|mutex| (ENTRY, mutex)).chain(taken.map(|(node, _, mutex)| (node, mutex.clone()))).collect();
+        let unlocks = || all().filter(|step| step.1 == Operation::Unlock);
+        let joins: Vec<(NodeId, &Path)> = unlocks()
+            .filter_map(|(node, _, mutex)| Some((flow.after_optional(node, |other| steps.contains_key(&other))?, mutex)))
+            .collect();
+        // The holds that an unlock ends: of the same path, or else the same name, or else of a mutex that only a guard knows.
+        let ended = |held: &BTreeSet<usize>, mutex: &Path| {
+            let tests: [&dyn Fn(&Path) -> bool; 3] =
+                [&|own| own.is(mutex), &|own| is_alike(own, mutex), &|own| is_vague(own) || is_vague(mutex)];
+            let mut found = tests.iter().map(|test| BTreeSet::from_iter(held.iter().copied().filter(|&n| test(&holds[n].1))));
+            found.find(|found| !found.is_empty()).unwrap_or_default()
+        };
+        let mut arriving = BTreeMap::from([(ENTRY, BTreeSet::new())]);
+        let mut work = BTreeSet::from([flow.rank(ENTRY)]);
+        while let Some((_, node)) = work.pop_first() {
+            let mut held = arriving[&node].clone();
+            for (_, mutex) in steps.get(&node).into_iter().flatten().filter(|step| step.0 == Operation::Unlock) {
+                held = &held - &ended(&held, mutex);
             }
-            _ => false,
+            held.extend((0..holds.len()).filter(|&n| holds[n].0 == node));
+            for &next in flow.successors(node) {
+                let is_ended = |n: &usize| joins.iter().any(|&(join, mutex)| join == next && holds[*n].1.is(mutex));
+                let before = arriving.get(&next).map(BTreeSet::len);
+                let into = arriving.entry(next).or_default();
+                into.extend(held.iter().filter(|n| !is_ended(n)));
+                work.extend((before != Some(into.len())).then(|| flow.rank(next)));
+            }
         }
+        let unmatched = unlocks().filter(|&(node, _, mutex)| arriving.get(&node).is_some_and(|held| ended(held, mutex).is_empty()));
+        let is_the_callers = |mutex: &&Path| !matches!(mutex.root, Root::Local(_));
+        // A later unlock of what the function locks itself is on a path that cannot be taken.
+        let is_locked_before =
+            |node: NodeId, mutex: &Path| holds.iter().any(|(since, own)| flow.rank(*since) < flow.rank(node) && is_alike(own, mutex));
+        let unmatched: BTreeSet<&Path> =
+            unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).collect();
+        let unmatched = unmatched.into_iter().cloned().collect();
+        arriving.retain(|_, held| !held.is_empty());
+        (self.holds, self.arriving) = (holds, arriving);
+        unmatched
     }
+}
 
-    pub(super) fn acquires(&self, lock: ProgramLockId, (function, node): Point) -> bool {
-        match self.nesting.locks.steps[function.index()].get(&node) {
-            Some(steps) => steps.iter().any(|step| matches!(step, LockStep::Take(own, _) | LockStep::Try(own, _) if *own == lock)),
-            None => self.nesting.context.code.calls.from_node(function, node).iter().any(|&callee| self.takers.contains(&(callee, lock))),
-        }
+/// Whether a path may be that of any mutex.
+fn is_vague(path: &Path) -> bool {
+    path.name.is_none() || matches!(path.root, Root::Local(_))
+}
+
+fn is_alike(one: &Path, other: &Path) -> bool {
+    one.is(other) || (one.name.is_some() && one.name == other.name)
+}
+
+/// The function that a node names, or those that it was seen to call through a pointer.
+fn callees(context: &Context<'_>, point @ (function, node): Point) -> Vec<FunctionId> {
+    match context.code.callee(point) {
+        Some(name) if context.code.calls.is_defined(name) => context.code.calls.from_node(function, node).iter().take(1).copied().collect(),
+        Some(_) => Vec::new(),
+        None => context.execution.at(point).callees.keys().copied().collect(),
     }
+}
+
+/// The code after a node that has no call, loop or atomic access, and the nodes at which that ends.
+pub(super) fn straight(context: &Context<'_>, (function, from): Point) -> (Set<NodeId>, Set<NodeId>) {
+    let code = &context.code;
+    let is_straight = |node: NodeId| match &code.node((function, node)).kind {
+        NodeKind::Access(access) => !access.atomic,
+        kind => *kind == NodeKind::Block && !code.loops(function).contains_key(&node),
+    };
+    let (mut work, mut reached) = (vec![from], Set::<NodeId>::default());
+    while let Some(node) = work.pop() {
+        work.extend(code.flow(function).successors(node).iter().filter(|&&next| reached.insert(next) && is_straight(next)));
+    }
+    (reached.iter().filter(|&node| is_straight(node)).collect(), reached.iter().filter(|&node| !is_straight(node)).collect())
 }

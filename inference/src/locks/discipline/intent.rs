@@ -1,47 +1,77 @@
 //! Code that is meant to run without the lock of its data.
 
-use std::collections::BTreeSet;
-
+use model::address::Address;
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 
-use super::holds::Holds;
+use super::class::Held;
+use super::holds::Operation;
 use crate::base::sets::Set;
-use crate::calls::program_lock::ProgramLockId;
-use crate::context::Context;
 use crate::observed::code::Point;
 
-/// Whether a node runs while its object is built or destroyed, or its function has chosen a lock for it: another one, or none, by
-/// unlocking for it and locking again.
-pub(super) fn is_meant(holds: &Holds<'_>, classes: &BTreeSet<ProgramLockId>, (function, node): Point) -> bool {
-    let code = &holds.nesting.context.code;
-    let flow = code.flow(function);
-    let of =
-        |test: &dyn Fn(Point) -> bool| Set::<NodeId>::from_iter(code.points(function).filter(|&point| test(point)).map(|point| point.1));
-    let (unlocks, locks) = (
-        of(&|point| classes.iter().any(|&lock| holds.releases(lock, point))),
-        of(&|point| classes.iter().any(|&lock| holds.acquires(lock, point))),
-    );
-    let leads = |from: NodeId, to: NodeId| flow.between(from, to, &Set::default()).is_some() && flow.rank(from) < flow.rank(to);
-    let is_bracketed = unlocks.iter().any(|unlock| leads(unlock, node)) && locks.iter().any(|relock| leads(node, relock));
-    is_bracketed || holds.is_locked((function, node)) || builds(holds, function, &mut Set::default())
+/// Whether a node runs while its object is built or destroyed, or its function has chosen another lock for it.
+pub(super) fn is_meant(held: &Held<'_>, point: Point) -> bool {
+    held.holds.is_locked(point) || is_building(held, point)
 }
 
-/// Whether a function builds or destroys an object, or only such functions call it.
-fn builds(holds: &Holds<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> bool {
-    let (context, mut callers) = (holds.nesting.context, holds.nesting.known_callers(function).peekable());
-    !seen.insert(function)
-        || is_builder(context, function)
-        || (callers.peek().is_some() && callers.all(|(caller, _)| builds(holds, caller, seen)))
+pub(super) fn is_building(held: &Held<'_>, point: Point) -> bool {
+    builds(held, point.0, &mut Set::default()) || starts_up(held, point, &mut Set::default())
 }
 
-/// A constructor or a destructor of C++, or a function that initializes or destroys a mutex of the object that it is given. Those that
-/// start threads are left out: what they call afterwards is no longer alone.
-fn is_builder(context: &Context<'_>, function: FunctionId) -> bool {
-    let name = (context.options.rules.readable)(&context.code.program.function(function).name);
+/// As [`is_meant`], or each call of its function holds another lock or runs once, or it sets up a mutex before it starts threads.
+pub(super) fn may_be_meant(held: &Held<'_>, point: Point) -> bool {
+    let mut callers = held.holds.nesting.known_callers(point.0).peekable();
+    let is_apart =
+        |call: Point| (held.holds.is_locked(call) && !held.holds.has(held.guard, call)) || starts_up(held, call, &mut Set::default());
+    is_meant(held, point) || (callers.peek().is_some() && callers.all(is_apart)) || manages(held, point.0)
+}
+
+/// Whether a node runs once at most: `main` leads to it by one chain of calls, through no loop.
+fn starts_up(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId>) -> bool {
+    let (nesting, code) = (held.holds.nesting, &held.holds.nesting.context.code);
+    let is_once = code.loop_around(function, node, node).is_none() && seen.insert(function);
+    is_once
+        && match Vec::from_iter(nesting.known_callers(function))[..] {
+            [] => code.program.function(function).name == "main",
+            [call] => code.callee(call).is_some() && starts_up(held, call, seen),
+            _ => false,
+        }
+}
+
+/// Whether a node's function unlocks before it, and locks again after it.
+pub(super) fn is_bracketed(held: &Held<'_>, (function, node): Point) -> bool {
+    let flow = held.holds.nesting.context.code.flow(function);
+    let leads = |from: NodeId, to: NodeId| flow.rank(from) < flow.rank(to) && flow.between(from, to, &Set::default()).is_some();
+    let operations = || held.holds.operations(function, held.guard);
+    operations().any(|(unlock, operation)| operation == Operation::Unlock && leads(unlock, node))
+        && operations().any(|(lock, operation)| matches!(operation, Operation::Lock | Operation::Get) && leads(node, lock))
+}
+
+/// Whether a function builds or destroys an object, or only such functions have called it.
+fn builds(held: &Held<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> bool {
+    let (execution, known) = (&held.holds.nesting.context.execution, Vec::from_iter(held.holds.nesting.known_callers(function)));
+    let callers = Some(execution.callers(function)).filter(|ran| !ran.is_empty()).unwrap_or(&known);
+    let is_inner = !callers.is_empty() && !execution.is_called_from_outside(function);
+    !seen.insert(function) || is_builder(held, function) || (is_inner && callers.iter().all(|&(caller, _)| builds(held, caller, seen)))
+}
+
+/// A constructor or a destructor of C++, or a function that initializes or destroys the guard or any mutex of an object. Those that start
+/// threads are left out: what they call afterwards is no longer alone.
+fn is_builder(held: &Held<'_>, function: FunctionId) -> bool {
+    let (code, options) = (&held.holds.nesting.context.code, held.holds.nesting.context.options);
+    let name = (options.rules.readable)(&code.program.function(function).name);
     let mut path = name.rsplit("::").map(|part| part.split('<').next().unwrap_or(part));
     let is_special = path.next().zip(path.next()).is_some_and(|(member, class)| member.trim_start_matches('~') == class);
-    let syncs = || context.code.points(function).filter_map(|point| context.code.call(point)?.sync.as_ref());
-    let manages = syncs().any(|(op, places)| *op == SyncOp::Manage && places.iter().any(|place| !place.is_single_instance()));
-    (is_special || manages) && !syncs().any(|(op, _)| *op == SyncOp::Create)
+    let starts_threads =
+        code.points(function).any(|point| code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Create, _)))));
+    (is_special || manages(held, function)) && !starts_threads
+}
+
+fn manages(held: &Held<'_>, function: FunctionId) -> bool {
+    let code = &held.holds.nesting.context.code;
+    let mut syncs = code.points(function).filter_map(|point| code.call(point)?.sync.as_ref());
+    let mut written = code.points(function).flat_map(|point| code.node(point).accesses()).filter(|access| access.rw.writes());
+    syncs.any(|(op, places)| *op == SyncOp::Manage && places.iter().any(|place| !place.is_single_instance()))
+        || held.holds.operations(function, held.guard).any(|(_, operation)| operation == Operation::Manage)
+        || matches!(held.guard, Address::Behind { pointer, .. } if written.any(|access| Address::of(&access.place).as_ref() == Some(pointer)))
 }

@@ -1,14 +1,21 @@
 //! Repairs of code that breaks the program's own locking discipline. They need no race and no failure, so they also protect code that the
 //! tests run in one thread only.
 //!
-//! `holds` says what each function has locked, and `class` what its callers have. `gaps` finds critical sections that are split for nothing, and `unguarded` updates
-//! that lack the lock which the other updates of the same memory hold, unless `intent` excuses them.
+//! `paths` names mutexes, `holds` says what each function has locked, and `class` what its callers have. `gaps` finds critical sections that
+//! are split for nothing. `fault` finds functions that lack the lock which the other `uses` of their data hold, unless `intent` excuses
+//! them. `unguarded` makes them hold it, over their `extent`.
+
+mod paths;
 
 mod holds;
+mod uses;
 
 mod class;
 
 mod intent;
+
+mod extent;
+mod fault;
 
 mod gaps;
 

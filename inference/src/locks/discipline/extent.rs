@@ -1,0 +1,84 @@
+//! The code over which a function holds a lock that it lacks: from its first to its last use of anything that the lock guards.
+//!
+//! A function that never takes the lock also holds it over its later calls on the same objects, such as a signal, and over what it does
+//! with the pointers that it has only read. No other call in between is slower than those that the program makes under the lock.
+
+use std::collections::BTreeSet;
+
+use model::ids::{FunctionId, NodeId, PointerId};
+use model::pointer::Flow;
+
+use super::class::Held;
+use crate::base::sets::Set;
+use crate::context::Context;
+use crate::observed::code::Point;
+use crate::observed::totals::Frontier;
+use crate::pairs::candidate::Region;
+use crate::pairs::loops::Loops;
+use crate::pairs::region::{Span, single};
+use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
+
+/// The regions of one function, around its `uses`.
+pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (FunctionId, &BTreeSet<Point>), only_reads: bool) -> Vec<Region> {
+    let context = held.holds.nesting.context;
+    let within = context.code.functions().flat_map(|other| context.code.points(other)).filter(|&point| held.holds.has(held.guard, point));
+    let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
+    let slowest = times.fold(HANDOVER_NS, f64::max);
+    let is_quick = |point: Point| context.execution.at(point).time <= slowest;
+    let mut points = uses.clone();
+    if !held.is_locked_by(function) {
+        let is_plain = |&point: &Point| is_quick(point) && held.holds.steps(point).is_empty() && !context.code.is_callback(point);
+        points.extend(later(held, function, uses, only_reads).into_iter().filter(is_plain));
+    }
+    spanning(context, loops, &points, &|point| !held.holds.has(held.guard, point) && (uses.contains(&point) || is_quick(point)))
+}
+
+/// The nodes after `uses` that use the same objects, and with `loads` what those point to.
+fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, loads: bool) -> Vec<Point> {
+    let (code, paths) = (&held.holds.nesting.context.code, &held.holds.paths[function.index()]);
+    let pointers = &code.program.function(function).pointers;
+    let used = |point: Point| paths.used(point.1);
+    let mut derived: BTreeSet<PointerId> = uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).collect();
+    let mut before = 0;
+    while std::mem::replace(&mut before, derived.len()) != derived.len() {
+        for flow in &pointers.flows {
+            derived.extend(match flow {
+                Flow::Copy { to, from } | Flow::Step { to, from, .. } if derived.contains(from) => Some(*to),
+                Flow::Load { to, from } if loads && derived.contains(from) => Some(*to),
+                Flow::Call { arguments, result, .. } if loads && arguments.iter().flatten().any(|one| derived.contains(one)) => *result,
+                _ => None,
+            });
+        }
+    }
+    let (flow, mut work, mut after) = (code.flow(function), Vec::from_iter(uses.iter().map(|point| point.1)), Set::<NodeId>::default());
+    while let Some(node) = work.pop() {
+        work.extend(flow.successors(node).iter().filter(|&&next| flow.rank(next) > flow.rank(node) && after.insert(next)));
+    }
+    let is_meant = |&point: &Point| (loads || code.call(point).is_some()) && used(point).any(|pointer| derived.contains(&pointer));
+    after.iter().map(|node| (function, node)).filter(is_meant).collect()
+}
+
+/// A region for each node that does not wait, and for each two of one function that only nodes of one kind lie between.
+pub(super) fn spanning(context: &Context<'_>, loops: &Loops, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point) -> bool) -> Vec<Region> {
+    let mut points: Vec<Point> = points.iter().copied().filter(|&point| !loops.waits(context, point)).collect();
+    points.sort_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
+    let mut regions: Vec<Region> = points.iter().map(|&point| single(context, point)).collect();
+    for own in points.chunk_by(|a, b| a.0 == b.0) {
+        let between = |head: NodeId, tail: NodeId| {
+            let region = loops.region(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok();
+            region.filter(|region| region.points().all(is_alike))
+        };
+        for (n, &(_, tail)) in own.iter().enumerate() {
+            // A region contains those from the nodes within it.
+            let mut covered = Set::<NodeId>::default();
+            for &(_, head) in &own[..n] {
+                if let Some(region) = (!covered.contains(head)).then(|| between(head, tail)).flatten() {
+                    covered.unite(&region.interior);
+                    regions.push(region);
+                }
+            }
+        }
+    }
+    regions.retain(|region| region.length <= LONGEST_REGION_NS);
+    regions
+}

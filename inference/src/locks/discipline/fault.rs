@@ -1,0 +1,150 @@
+//! The guard of one global or field, and the function that lacks it: Eraser's lock sets, by calling context and on the code, as in Engler,
+//! Chen, Hallem, Chou and Chelf, "Bugs as Deviant Behavior".
+
+use std::collections::BTreeSet;
+
+use model::address::Address;
+use model::ids::FunctionId;
+use model::operation::Effect;
+use model::program::Place;
+
+use super::class::{Contexts, Held};
+use super::holds::Holds;
+use super::intent::{is_bracketed, is_building, is_meant, may_be_meant};
+use super::paths::{Root, owner};
+use super::uses::Uses;
+use crate::locks::nesting::Nesting;
+use crate::observed::code::{Point, Site};
+
+/// What a function does without the guard, the clearest fault first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fault {
+    Updates,
+    /// It updates an object that has its own mutex. Its callers in this file may hold that, but another file has called it too.
+    IsExposed,
+    /// It updates where no run got to, or between two critical sections.
+    MayUpdate,
+    /// It reads a field of an object that has its own mutex, which it never locks.
+    Reads,
+}
+
+/// What may guard some memory, in ranks: the mutexes that are closest to its writes in the most functions, and then those of its own record
+/// that are closest to any use.
+pub(super) fn closest<'h>(holds: &'h Holds<'_>, uses: &Uses<'_>) -> Vec<Vec<&'h Address>> {
+    let written = holds.closest(uses.writes());
+    let most = written.values().map(BTreeSet::len).max();
+    let usual = written.into_iter().filter(|(_, functions)| Some(functions.len()) == most).map(|(guard, _)| guard);
+    let own = uses.record().map(|record| holds.closest(uses.points()).into_keys().filter(move |guard| owner(guard) == Some(record)));
+    vec![usual.collect(), own.into_iter().flatten().collect()]
+}
+
+/// Whether the mutex lies in the same record as the memory. That shows that its objects are shared, whatever the runs did.
+fn is_own(held: &Held<'_>, uses: &Uses<'_>) -> bool {
+    uses.record().is_some_and(|record| owner(held.guard) == Some(record))
+}
+
+/// Of some mutexes that may guard some memory, the one that the fewest functions lack. What only constructors write needs none.
+pub(super) fn guard<'h, 'a>(closest: impl Iterator<Item = &'h Held<'a>>, uses: &Uses<'_>) -> Option<&'h Held<'a>> {
+    let rated = closest.filter(|held| uses.writes().any(|write| !is_building(held, write))).filter_map(|held| {
+        let context = held.holds.nesting.context;
+        // A field that no run shared may belong to one thread, whatever locks that happens to hold.
+        let is_shared = |site: &Site| context.shared.conflicts(*site).rivals.iter().any(|rival| rival.effect != Effect::Free);
+        let updates = held.contexts(uses.updates());
+        let lacking = functions(&updating(held, uses, &updates)).len();
+        let fits = match uses.record() {
+            _ if is_own(held, uses) => lacking <= functions(&held.contexts(uses.points()).holding).len(),
+            None => lacking <= functions(&held.contexts(uses.writes()).holding).len(),
+            // Objects such as messages are changed by their owner, who may happen to hold a mutex.
+            Some(_) if !uses.is_generic && uses.all.iter().any(is_shared) => {
+                let holding = held.contexts(uses.writes()).holding;
+                holding.iter().any(|&point| context.execution.at(point).ran)
+                    && functions(&unexcused(held, &updates)).len() < functions(&holding).len()
+            }
+            Some(_) => false,
+        };
+        fits.then_some(((lacking, !is_own(held, uses)), held))
+    });
+    rated.min_by_key(|(rank, _)| *rank).map(|(_, held)| held)
+}
+
+/// The nodes without the guard that have no excuse.
+fn unexcused(held: &Held<'_>, contexts: &Contexts) -> BTreeSet<Point> {
+    contexts.bare.iter().copied().filter(|&point| !is_meant(held, point) && !is_bracketed(held, point)).collect()
+}
+
+/// Those of them that ran, and updated the same objects as the others.
+fn updating(held: &Held<'_>, uses: &Uses<'_>, updates: &Contexts) -> BTreeSet<Point> {
+    let has_run = |&point: &Point| held.holds.nesting.context.execution.at(point).ran;
+    unexcused(held, updates).into_iter().filter(has_run).filter(|&point| !is_apart(held, uses, point)).collect()
+}
+
+/// The clearest fault on some memory, with its nodes, if just one function has it. Where several do, that is the design.
+pub(super) fn fault(held: &Held<'_>, uses: &Uses<'_>) -> Option<(Fault, FunctionId, BTreeSet<Point>)> {
+    let holds = held.holds;
+    let (updates, is_own) = (held.contexts(uses.updates()), is_own(held, uses));
+    let is_near = is_own || uses.record().is_none();
+    let sole = |fault: Fault, points: &BTreeSet<Point>| {
+        functions(points).into_iter().find_map(|function| {
+            let lifted = points.iter().map(|&point| calls_in(holds.nesting, function, point, &mut BTreeSet::new()));
+            Some((fault, function, BTreeSet::from_iter(lifted.collect::<Option<Vec<_>>>()?.concat())))
+        })
+    };
+    let lacking = updating(held, uses, &updates);
+    if let Some(found) = sole(Fault::Updates, &lacking).filter(|_| is_near || sole(Fault::Updates, &unexcused(held, &updates)).is_some()) {
+        return Some(found);
+    }
+    let explains = |point: &Point| updating(held, uses, &held.contexts_below(uses.updates(), Some(point.0))).is_empty();
+    let exposed = || updates.exposed.iter().copied().filter(|point| is_own && !may_be_meant(held, *point));
+    if let Some((function, _)) = exposed().find(explains) {
+        return Some((Fault::IsExposed, function, exposed().filter(|point| point.0 == function).collect()));
+    }
+    if !lacking.is_empty() {
+        return None;
+    }
+    let is_usual = functions(&held.contexts(uses.points()).holding).len() > 1;
+    let may_update = |&point: &Point| {
+        let is_own_update = is_near && uses.updates().any(|update| update == point);
+        (if held.is_locked_by(point.0) { is_own_update } else { is_usual }) && !is_apart(held, uses, point) && !may_be_meant(held, point)
+    };
+    let doubtful: BTreeSet<Point> = updates.bare.iter().copied().filter(may_update).collect();
+    if !doubtful.is_empty() || !is_usual || !is_own {
+        return sole(Fault::MayUpdate, &doubtful);
+    }
+    let reads = held.contexts(uses.all.iter().filter(|site| !site.effect.writes()).map(|site| site.point));
+    // An object that a call has returned may be a new one.
+    let is_given = |&(function, node): &Point| {
+        let paths = &holds.paths[function.index()];
+        paths.used(node).all(|pointer| !matches!(paths.path(pointer).root, Root::Value(_)))
+    };
+    let readers = reads.bare.into_iter().chain(reads.exposed);
+    sole(Fault::Reads, &readers.filter(|point| !held.is_locked_by(point.0) && is_given(point) && !may_be_meant(held, *point)).collect())
+}
+
+/// The nodes of a function that lead to a node, if no other way does.
+pub(super) fn calls_in(nesting: &Nesting<'_>, function: FunctionId, point: Point, seen: &mut BTreeSet<FunctionId>) -> Option<Vec<Point>> {
+    if point.0 == function || !seen.insert(point.0) {
+        return Some(Vec::from_iter((point.0 == function).then_some(point)));
+    }
+    nesting.known_callers(point.0).next()?;
+    nesting.known_callers(point.0).map(|call| calls_in(nesting, function, call, seen)).collect::<Option<Vec<_>>>().map(|all| all.concat())
+}
+
+/// Whether a node updates a field of other objects than the guarded ones: no run had it and a guarded access meet on one address.
+fn is_apart(held: &Held<'_>, uses: &Uses<'_>, point: Point) -> bool {
+    let totals = &held.holds.nesting.context.totals;
+    let is_guarded = |site: Site| uses.all.contains(&site) && !held.is_bare(site.point);
+    let meets = |(a, b): (Site, Site)| {
+        [(a, b), (b, a)]
+            .into_iter()
+            .any(|(own, other)| own.point.0 == point.0 && uses.all.contains(&own) && held.is_bare(own.point) && is_guarded(other))
+    };
+    let others = totals.conflicts.keys().chain(&totals.weakly_ordered).chain(&totals.together).copied();
+    matches!(uses.place, Place::Field { .. })
+        && !is_own(held, uses)
+        && uses.updates.iter().any(|site| site.point == point)
+        && !others.chain(totals.pairs.keys().map(|pair| (pair.first, pair.second))).any(meets)
+}
+
+fn functions(points: &BTreeSet<Point>) -> BTreeSet<FunctionId> {
+    points.iter().map(|point| point.0).collect()
+}

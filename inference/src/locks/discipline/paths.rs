@@ -1,0 +1,185 @@
+//! How a function reaches a mutex, and what other functions call the same one. These are the access paths of Blackshear, Gorogiannis,
+//! O'Hearn and Sergey, "RacerD". Points-to classes would make one mutex of all that a program locks through `void *` or one wrapper.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::address::Address;
+use model::ids::{NodeId, PointerId, SiteKey};
+use model::pointer::Flow;
+use model::program::{Function, Place};
+
+use crate::pointers::origin::Origins;
+
+/// Steps and loads from a pointer to its root, at most.
+const LONGEST: usize = 32;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Root {
+    Parameter(usize),
+    Symbol(String),
+    /// A local variable, such as a guard.
+    Local(PointerId),
+    /// The result of a call or a choice.
+    Value(PointerId),
+    /// A callee has found the memory by itself.
+    Unknown,
+}
+
+/// All elements of an array have the same path.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Path {
+    pub(super) root: Root,
+    /// A pointer is loaded between each two.
+    pub(super) offsets: Vec<i64>,
+    /// The global or field at its end, or the one that holds the last pointer.
+    pub(super) name: Option<Address>,
+}
+
+impl Path {
+    pub(super) fn unknown(name: Option<Address>) -> Self {
+        Self { root: Root::Unknown, offsets: vec![0], name }
+    }
+
+    /// Whether two paths of one function lead to the same memory.
+    pub(super) fn is(&self, other: &Self) -> bool {
+        match (&self.root, &other.root) {
+            (Root::Unknown, _) | (_, Root::Unknown) => self.name.is_some() && self.name == other.name,
+            (one, root) => one == root && self.offsets == other.offsets,
+        }
+    }
+
+    fn plus(mut self, bytes: i64) -> Self {
+        self.offsets.last_mut().into_iter().for_each(|last| *last = last.wrapping_add(bytes));
+        self.name = self.name.and_then(|mut name| {
+            let offset = match &mut name {
+                Address::Global { offset, .. } | Address::Field { offset, .. } => offset,
+                Address::Element { offset, .. } | Address::Behind { offset, .. } => offset,
+                _ => return None,
+            };
+            *offset = offset.checked_add_signed(bytes)?;
+            Some(name)
+        });
+        self
+    }
+
+    /// A callee's path from a parameter, which is given this one. The outermost object names a mutex. A record that the caller only
+    /// points to names it if `is_data` holds for that record; otherwise it is a kind of lock, and the pointer names it.
+    pub(super) fn then(self, inner: &Self, is_data: impl Fn(&str) -> bool) -> Self {
+        let mut path = self.plus(inner.offsets[0]);
+        path.offsets.extend(&inner.offsets[1..]);
+        let keeps_own = match (&path.name, &inner.name) {
+            _ if inner.offsets.len() > 1 => false,
+            (Some(Address::Behind { .. }), Some(Address::Field { record, .. })) => !is_data(record),
+            (own, _) => own.is_some(),
+        };
+        Self { name: if keeps_own { path.name } else { inner.name.clone() }, ..path }
+    }
+}
+
+/// The record that has a mutex, or the pointer to it.
+pub(super) fn owner(mutex: &Address) -> Option<&str> {
+    match mutex {
+        Address::Field { record, .. } => Some(record),
+        Address::Behind { pointer, .. } if matches!(**pointer, Address::Field { .. }) => owner(pointer),
+        _ => None,
+    }
+}
+
+/// The pointers of one function.
+pub(super) struct Paths<'a> {
+    function: &'a Function,
+    origins: Origins<'a>,
+    named: BTreeMap<PointerId, &'a Place>,
+    arguments: BTreeMap<SiteKey, &'a [Option<PointerId>]>,
+    /// Those of `named` whose record has no other field. It is a kind of mutex, and so names none.
+    wrapped: BTreeSet<PointerId>,
+}
+
+impl<'a> Paths<'a> {
+    /// Those of each function.
+    pub(super) fn of_all(functions: &'a [Function]) -> Vec<Self> {
+        let mut fields = BTreeMap::<&str, BTreeSet<u64>>::new();
+        for (place, _) in functions.iter().flat_map(|function| &function.pointers.behind) {
+            if let Place::Field { record, offset } = place {
+                fields.entry(record).or_default().insert(*offset);
+            }
+        }
+        let is_alone = |place: &Place| matches!(place, Place::Field { record, offset: 0 } if fields[record.as_str()].len() == 1);
+        functions.iter().map(|function| Self::of(function, &is_alone)).collect()
+    }
+
+    fn of(function: &'a Function, is_alone: &dyn Fn(&Place) -> bool) -> Self {
+        let wrapped = function.pointers.behind.iter().filter(|(place, _)| is_alone(place)).map(|&(_, pointer)| pointer).collect();
+        let named = function.pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
+        let given = |flow: &'a Flow| if let Flow::Call { site, arguments, .. } = flow { Some(((*site)?, &arguments[..])) } else { None };
+        let arguments = function.pointers.flows.iter().filter_map(given).collect();
+        Self {
+            function,
+            origins: Origins::of(function),
+            named: named.map(|(place, pointer)| (*pointer, place)).collect(),
+            arguments,
+            wrapped,
+        }
+    }
+
+    /// What a call is given; `None` for what is no pointer.
+    pub(super) fn arguments(&self, call: Option<SiteKey>) -> &'a [Option<PointerId>] {
+        call.and_then(|site| self.arguments.get(&site).copied()).unwrap_or_default()
+    }
+
+    /// What a node accesses memory through, or is given. It may be any pointer that the function uses for the same field.
+    pub(super) fn used(&self, node: NodeId) -> impl Iterator<Item = PointerId> {
+        let node = self.function.node(node);
+        let accessed =
+            self.function.pointers.behind.iter().filter(|(place, _)| node.accesses().iter().any(|access| access.place == *place));
+        accessed.map(|&(_, pointer)| pointer).chain(self.arguments(node.site).iter().flatten().copied())
+    }
+
+    /// The global or field that a pointer points to.
+    pub(super) fn place(&self, pointer: PointerId) -> Option<&'a Place> {
+        self.named.get(&pointer).copied()
+    }
+
+    /// The pointer to the object that has what this one points to.
+    pub(super) fn object(&self, pointer: PointerId) -> PointerId {
+        let back = |&pointer: &PointerId| match self.origins.source(pointer)? {
+            Flow::Step { from, .. } | Flow::Copy { from, .. } => Some(*from),
+            _ => None,
+        };
+        std::iter::successors(Some(pointer), back).take(LONGEST).last().unwrap_or(pointer)
+    }
+
+    /// Whether a pointer is an element of an array, or lies in one.
+    pub(super) fn is_element(&self, pointer: PointerId) -> bool {
+        self.origins.is_computed(pointer)
+    }
+
+    pub(super) fn path(&self, pointer: PointerId) -> Path {
+        self.follow(pointer, LONGEST)
+    }
+
+    fn follow(&self, pointer: PointerId, steps: usize) -> Path {
+        let start = |root, name| Path { root, offsets: vec![0], name };
+        let path = match self.origins.source(pointer).filter(|_| steps > 0) {
+            _ if pointer.0 < self.function.pointers.parameters => start(Root::Parameter(pointer.index()), None),
+            Some(Flow::Symbol { name, .. }) => start(Root::Symbol(name.clone()), Some(Address::Global { global: name.clone(), offset: 0 })),
+            Some(Flow::Fresh { .. }) => start(Root::Local(pointer), None),
+            Some(Flow::Copy { from, .. }) => self.follow(*from, steps - 1),
+            Some(Flow::Step { from, bytes, .. }) => self.follow(*from, steps - 1).plus(*bytes),
+            Some(Flow::Load { from, .. }) => {
+                let Path { root, mut offsets, name } = self.follow(*from, steps - 1);
+                offsets.push(0);
+                Path { root, offsets, name: name.map(|holder| Address::Behind { offset: 0, pointer: Box::new(holder) }) }
+            }
+            _ => start(Root::Value(pointer), None),
+        };
+        Path { name: self.place(pointer).filter(|_| !self.wrapped.contains(&pointer)).and_then(name).or(path.name), ..path }
+    }
+}
+
+pub(super) fn name(place: &Place) -> Option<Address> {
+    match place {
+        Place::GlobalElement { name, offset } => Some(Address::Element { array: name.clone(), offset: *offset }),
+        place => Address::of(place),
+    }
+}

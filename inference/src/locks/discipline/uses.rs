@@ -1,0 +1,116 @@
+//! The uses of each global and field that can run beside another thread. Points-to classes would join memory that has different guards.
+//!
+//! A call that is given a member, as in `append(&queue->jobs, job)`, uses that member. The accesses within the callee say nothing about the
+//! guard if it serves members of several kinds.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::operation::{Effect, is_standard_library};
+use model::program::{NodeKind, Place};
+
+use super::holds::Holds;
+use super::paths::Root;
+use crate::observed::code::{Point, Site};
+use crate::observed::mutation::Mutation;
+use crate::observed::operands::Memory;
+
+pub(super) struct Uses<'a> {
+    pub(super) place: &'a Place,
+    pub(super) all: BTreeSet<Site>,
+    /// Those that read the memory before they write it, which initialization does not.
+    pub(super) updates: BTreeSet<Site>,
+    /// Whether objects of its record are members of several kinds.
+    pub(super) is_generic: bool,
+}
+
+impl<'a> Uses<'a> {
+    /// The record, if there is one of it in each of many objects.
+    pub(super) fn record(&self) -> Option<&'a str> {
+        if let Place::Field { record, .. } = self.place { Some(record) } else { None }
+    }
+
+    pub(super) fn points(&self) -> impl Iterator<Item = Point> {
+        self.all.iter().map(|site| site.point)
+    }
+
+    pub(super) fn updates(&self) -> impl Iterator<Item = Point> {
+        self.updates.iter().map(|site| site.point)
+    }
+
+    pub(super) fn writes(&self) -> impl Iterator<Item = Point> {
+        self.all.iter().filter(|site| site.effect.writes()).map(|site| site.point)
+    }
+}
+
+/// Those of all memory that is written.
+pub(super) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
+    let (context, code) = (holds.nesting.context, &holds.nesting.context.code);
+    let (mut found, mut mutation) = (BTreeMap::<&Place, Uses<'a>>::new(), Mutation::of_own_code(code.program));
+    let mut add = |place: &'a Place, site: Site, is_update: bool| {
+        // A library sets its globals up before it is used by threads.
+        if !matches!(place, Place::Field { .. }) && !context.execution.at(site.point).threaded {
+            return;
+        }
+        let uses = found.entry(place).or_insert_with(|| Uses { place, all: BTreeSet::new(), updates: BTreeSet::new(), is_generic: false });
+        uses.all.insert(site);
+        uses.updates.extend(is_update.then_some(site));
+    };
+    let mut members = BTreeMap::<&str, BTreeSet<&Place>>::new();
+    for function in code.functions() {
+        let (paths, mut read) = (&holds.paths[function.index()], BTreeSet::new());
+        let mut points = Vec::from_iter(code.points(function).filter(|&point| context.execution.may_have_rivals(point)));
+        points.sort_by_key(|point| code.flow(function).rank(point.1));
+        for point in
+            points.into_iter().filter(|&point| holds.steps(point).is_empty() && code.call(point).is_none_or(|call| call.sync.is_none()))
+        {
+            match (&code.node(point).kind, code.callee(point)) {
+                (NodeKind::Access(access), _) if !access.atomic && !matches!(access.place, Place::Pointer { .. }) => {
+                    let effect = Effect::of_access(access);
+                    add(&access.place, Site { point, effect }, effect.writes() && read.contains(&access.place));
+                    read.extend((!effect.writes()).then_some(&access.place));
+                }
+                (_, Some(callee)) if is_standard_library(callee) => {
+                    for (memory, effect) in context.operands.of_node(code, point) {
+                        if let Memory::Object(place) = memory {
+                            add(place, Site { point, effect }, effect.writes());
+                        }
+                    }
+                }
+                (_, Some(callee)) if code.calls.is_defined(callee) => {
+                    let given = paths.arguments(code.node(point).site).iter().enumerate();
+                    for (n, place) in given.filter_map(|(n, pointer)| Some((n, paths.place((*pointer)?)?))) {
+                        records_behind(holds, point, n).for_each(|record| _ = members.entry(record).or_default().insert(place));
+                        let done = mutation.use_by(callee, n);
+                        if !done.synchronizes && !code.calls.from_node(function, point.1).iter().any(|&callee| holds.locks_any(callee)) {
+                            let effect = if done.writes { Effect::Write } else { Effect::Read };
+                            add(place, Site { point, effect }, done.reads && done.writes);
+                        }
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+    // A record that is a member of one kind only is as generic as its owner.
+    let only = |record: &&'a str| match Vec::from_iter(members.get(record)?)[..] {
+        [Place::Field { record, .. }] => Some(record.as_str()),
+        _ => None,
+    };
+    let is_generic = |uses: &Uses<'a>| {
+        let outermost = std::iter::successors(uses.record(), only).take(members.len() + 1).last();
+        outermost.and_then(|record| members.get(record)).is_some_and(|kinds| kinds.len() > 1)
+    };
+    found.into_values().filter(|uses| uses.writes().next().is_some()).map(|uses| Uses { is_generic: is_generic(&uses), ..uses }).collect()
+}
+
+/// The records as which a callee accesses one of its parameters.
+fn records_behind<'a>(holds: &Holds<'a>, (function, node): Point, parameter: usize) -> impl Iterator<Item = &'a str> {
+    let code = &holds.nesting.context.code;
+    code.calls.from_node(function, node).iter().take(1).flat_map(move |&callee| {
+        code.program.function(callee).pointers.behind.iter().filter_map(move |(place, pointer)| {
+            let Place::Field { record, .. } = place else { return None };
+            let path = holds.paths[callee.index()].path(*pointer);
+            (path.root == Root::Parameter(parameter) && path.offsets.len() == 1).then_some(record.as_str())
+        })
+    })
+}

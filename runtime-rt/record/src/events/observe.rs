@@ -17,6 +17,7 @@ use crate::memory::witness::Witnesses;
 use crate::output::mapping::{Pair, Site};
 use crate::output::table::{PairIndex, SetIndex, SiteIndex, mix};
 use crate::sync::hold::{Names, Protects};
+use crate::sync::order::Clock;
 
 /// Whether two accesses by one site with one serial are two executions of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -157,7 +158,9 @@ impl<'a> Observer<'a> {
         }
         // The order of two atomic accesses is by chance as well.
         let clock = if self.thread.atomic && self.recorder.is_atomic(slot.access.site) { &self.thread.settled } else { &self.thread.clock };
-        (!clock.covers(slot.thread, slot.access.at)).then_some(Meeting::Unordered)
+        // What a thread without a place in the clocks has handed over would all seem to race.
+        let is_known = Clock::has(slot.thread) || !self.recorder.by_operation;
+        (is_known && !clock.covers(slot.thread, slot.access.at)).then_some(Meeting::Unordered)
     }
 
     fn meet(&mut self, slot: &Slot, meeting: Option<Meeting>) {

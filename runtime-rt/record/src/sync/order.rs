@@ -5,8 +5,8 @@
 //! create, join, unlock to lock unless both are a reader's, signal, semaphores and barriers to the end of the wait. Accesses under a lock are taken as
 //! concurrent by the caller all the same, since locks order them only by chance.
 //!
-//! Not ordered, hence taken as concurrent: threads beyond the first `THREADS`, atomics unless operations are recorded, and objects for which the table has no
-//! room. An object made anew at the address of a dead one inherits its order.
+//! Not ordered, hence taken as concurrent: objects for which the table has no room, and unless operations are recorded, atomics and threads
+//! beyond the first `THREADS`. By operation, an earlier access of such a thread conflicts but is no race. An object made anew at the address of a dead one inherits its order.
 
 use core::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -34,6 +34,11 @@ unsafe impl Zeroed for Clock {}
 impl Clock {
     /// Before anything.
     pub(crate) const START: Self = Self([0; THREADS]);
+
+    /// Whether a thread is told apart.
+    pub(crate) fn has(thread: ThreadNumber) -> bool {
+        usize::from(thread.0) < THREADS
+    }
 
     /// Whether an access of another thread happens before now.
     #[inline]

@@ -13,7 +13,7 @@ use model::program::Program;
 use model::repair::Repair;
 
 use crate::base::error::Failure;
-use crate::base::event::{Event, Observer, without_warnings};
+use crate::base::event::{Event, Observer};
 use crate::base::stdin;
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
@@ -29,8 +29,6 @@ pub use tried::{Doubt, Ending, Tried};
 
 /// Budgets that `--measure` tries at most.
 const ATTEMPTS: usize = 5;
-/// Files that are tried at most. One precaution that stalls can hide another.
-const TRIALS: usize = 3;
 
 /// The options of [`harden`].
 #[derive(Clone, Debug)]
@@ -75,54 +73,13 @@ pub struct Hardened {
 
 /// Injects the locks of a plan that the checker accepts.
 pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Failure> {
-    write(options, observer).map(|(hardened, _)| hardened)
-}
-
-/// The same, and then runs the file under the command that was profiled, in the sandbox. If the plan was inferred, a precaution that
-/// stalls that run is switched off, and the file is written again.
-///
-/// There is no such run without a sandbox or a stored command, or if the file has no lock that calls the runtime.
-pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
-    let (mut hardened, inputs) = write(options, observer)?;
-    let (project, mut plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
-    let others = profiles::owners(&project, &options.infer.profiles);
-    // A command that was profiled for another program does not run this one.
-    let owners = [&project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
-    let has_runtime = plan.locks.iter().any(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Lock);
-    let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
-    let Some(command) = command.filter(|_| sandbox::is_on()) else { return Ok((hardened, None)) };
-    let (trial, mut switched_off) = (Trial { command: &command, original: &project.program, hardened: &options.output }, Vec::new());
-    let mut round = 0;
-    loop {
-        round += 1;
-        observer(Event::Running);
-        let mut tried = trial.run(&plan)?;
-        let stalled: Vec<_> = tried.doubts.iter().map(|&(lock, _)| lock).filter(|&lock| plan.class(lock) == Class::Precaution).collect();
-        if let Some((inputs, inferred)) = inputs.as_ref().zip(hardened.inferred.clone()).filter(|_| !stalled.is_empty()) {
-            stalled.iter().for_each(|lock| plan.locks[lock.index()].enabled = false);
-            tried.doubts.retain(|(lock, _)| !stalled.contains(lock));
-            switched_off.extend(stalled);
-            let inferred = Inferred { plan: plan.plan.clone(), certificate: inference::decide::check(&inputs.program, &plan), ..inferred };
-            let decision = Decision { plan: plan.clone(), inferred };
-            let again = apply(&project, &Linked::open(&project.program)?, decision, &options.output, &without_warnings(observer))?;
-            hardened = Hardened { measured: hardened.measured, ..again };
-            if round < TRIALS {
-                continue;
-            }
-        }
-        return Ok((hardened, Some(Tried { switched_off, ..tried })));
-    }
-}
-
-/// Also returns what the plan was inferred from, unless the options name one.
-fn write(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Inputs>), Failure> {
     let project = Project::open(&options.infer.program, observer)?;
     refuse_output(&project, &options.output)?;
     let linked = Linked::open(&project.program)?;
     linked.refuse_monitored()?;
     if let Some(path) = &options.plan {
         let (plan, certificate) = named_plan(&project, &linked, path, || extracted(&project, std::slice::from_ref(&linked), observer))?;
-        return Ok((inject(&project, &linked, plan, &certificate, &options.output, observer)?, None));
+        return inject(&project, &linked, plan, &certificate, &options.output, observer);
     }
     let (inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
     let decision = match &options.measure {
@@ -137,7 +94,24 @@ fn write(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<
         }
         None => inputs.infer()?,
     };
-    Ok((Hardened { measured, ..apply(&project, &linked, decision, &options.output, observer)? }, Some(inputs)))
+    Ok(Hardened { measured, ..apply(&project, &linked, decision, &options.output, observer)? })
+}
+
+/// The same, and then runs the file under the command that was profiled, in the sandbox.
+///
+/// There is no such run without a sandbox or a stored command, or if the file has no lock that calls the runtime.
+pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
+    let hardened = harden(options, observer)?;
+    let (project, plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
+    let others = profiles::owners(&project, &options.infer.profiles);
+    // A command that was profiled for another program does not run this one.
+    let owners = [&project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
+    let has_runtime = plan.locks.iter().any(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Lock);
+    let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
+    let Some(command) = command.filter(|_| sandbox::is_on()) else { return Ok((hardened, None)) };
+    observer(Event::Running);
+    let tried = Trial { command: &command, original: &project.program, hardened: &options.output }.run(&plan)?;
+    Ok((hardened, Some(tried)))
 }
 
 /// Refuses an output that cannot be written, or would replace something else than a hardened program.

@@ -22,6 +22,7 @@ pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
         Ending::Passed if tried.processes == 0 => "passes, but no process of the file ended with `exit`, so its locks were not counted",
         Ending::Passed => "passes",
         Ending::Failed => "FAILS, and passes with the original; do not ship this file before `atomfix check` or your tests have shown why",
+        Ending::Stopped => "stopped after a minute, so run your tests with this file",
         _ => "passes with neither file in the sandbox, so the file is untried",
     };
     let doubts = tried.doubts.iter().map(|&(lock, doubt)| match doubt {
@@ -31,7 +32,6 @@ pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
         Doubt::NeverReserved => format!("  {} never kept a mutex: that path did not run, or its unlock gets past the runtime", named(lock)),
         _ => format!("  {} was never acquired: its code did not run", named(lock)),
     });
-    let off = tried.switched_off.iter().map(|&lock| format!("  precaution {} stalled other threads, and is now switched off", named(lock)));
     let dearest = tried.dearest.map(|(lock, time)| {
         format!(
             "  {} causes most of the {:.1} s that it takes longer; `atomfix fix --patch` may do better",
@@ -39,7 +39,7 @@ pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
             time.as_secs_f64()
         )
     });
-    [format!("tried under the profiled command: {ending}")].into_iter().chain(doubts).chain(off).chain(dearest).collect()
+    [format!("tried under the profiled command: {ending}")].into_iter().chain(doubts).chain(dearest).collect()
 }
 
 pub(super) fn json(tried: &Tried) -> Value {
@@ -60,7 +60,6 @@ pub(super) fn json(tried: &Tried) -> Value {
         "ending": ending,
         "processes": tried.processes,
         "doubts": tried.doubts.iter().map(doubt).collect::<Value>(),
-        "switched_off": tried.switched_off.iter().map(|lock| lock.0).collect::<Value>(),
         "dearest": tried.dearest.map(|(lock, _)| lock.0),
     })
 }

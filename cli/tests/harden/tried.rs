@@ -58,7 +58,7 @@ fn a_repair_that_is_never_acquired_or_a_file_that_fails_is_not_called_repaired()
 }
 
 #[test]
-fn a_precaution_around_a_barrier_that_spins_in_a_library_is_switched_off() {
+fn a_precaution_around_a_barrier_that_spins_in_a_library_pauses_before_it_is_revoked() {
     let sandbox = Sandbox::new();
     sandbox.write("barrier.c", "static _Atomic int arrived;\nvoid meet(int times) { arrived++; while (arrived < 2 * times) {} }\n");
     let program = "#include <pthread.h>
@@ -74,7 +74,7 @@ fn a_precaution_around_a_barrier_that_spins_in_a_library_is_switched_off() {
     sandbox.write("app.c", program);
     let build = "cc -O1 -shared -fPIC barrier.c -o libbarrier.so; atomfix cc -g -O1 -pthread app.c -L. -lbarrier -Wl,-rpath,$PWD -o app";
     sandbox.shell(&format!("{build}; atomfix profile ./app --runs 4 --no-experiments")).has(0, &[]);
-    sandbox.shell("atomfix harden ./app -o app.hard").has(0, &["stalled other threads, and is now switched off"]);
+    sandbox.shell("atomfix harden ./app -o app.hard").has(0, &["tried under the profiled command: passes"]);
     let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 ./app.hard").has(0, &[]);
-    assert!(!said.err.contains("spinning") && sandbox.read("app.atomfix/plan.toml").contains("enabled = false"), "{}", said.err);
+    assert!(!said.err.contains("spinning") && said.err.contains("pauses=1"), "{}", said.err);
 }

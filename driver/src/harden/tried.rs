@@ -40,10 +40,8 @@ pub struct Tried {
     pub ending: Ending,
     /// The processes of the file that reported their counts.
     pub processes: usize,
-    /// The locks that did not work in it.
+    /// The repairs that did not work in it. A precaution that stalls pauses by itself.
     pub doubts: Vec<(LockId, Doubt)>,
-    /// The precautions that stalled it, and are switched off in the file that was then written.
-    pub switched_off: Vec<LockId>,
     /// The repair without which it loses most of the time that it takes longer than the original, and that time.
     pub dearest: Option<(LockId, Duration)>,
 }
@@ -56,6 +54,8 @@ pub enum Ending {
     Passed,
     /// It failed or did not end, and then passed with the original.
     Failed,
+    /// It was stopped before the time that the profiled command may need.
+    Stopped,
     /// It passed with neither file, so nothing is known of the repairs that were not reached.
     Unknown,
 }
@@ -88,9 +88,11 @@ struct Run {
 impl Trial<'_> {
     pub(super) fn run(&self, plan: &Hardening) -> Result<Tried, Failure> {
         let run = self.once(self.hardened, "")?;
-        let Counts { processes, stalls, idle } = Counts::read(&run.log, plan);
+        let Counts { processes, mut stalls, idle } = Counts::read(&run.log, plan);
+        stalls.retain(|&lock, _| plan.class(lock) == Class::Repair);
         let ending = match () {
             () if run.has_passed => Ending::Passed,
+            () if run.time >= LONGEST => Ending::Stopped,
             () if self.once(self.original, "")?.has_passed => Ending::Failed,
             () => Ending::Unknown,
         };
@@ -98,7 +100,7 @@ impl Trial<'_> {
         let idle = idle.map(|(lock, what)| (lock, if what == Pending::Entry { Doubt::NeverEntered } else { Doubt::NeverReserved }));
         let dearest = if run.has_passed && stalls.is_empty() { self.dearest(plan, run.time)? } else { None };
         let doubts = stalls.into_iter().map(|(lock, count)| (lock, Doubt::Stalled(count))).chain(idle).collect();
-        Ok(Tried { ending, processes, doubts, switched_off: Vec::new(), dearest })
+        Ok(Tried { ending, processes, doubts, dearest })
     }
 
     /// The repair that causes most of an overhead beyond the budget.

@@ -23,6 +23,9 @@ pub const UNLIMITED: u64 = u64::MAX;
 /// One percent as a budget.
 pub const PERCENT: u64 = 10_000;
 
+/// The weight of a precaution on a data race. Lighter ones have no known fault, and get a smaller part of the budget.
+pub const RACE: u64 = 16;
+
 /// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and now and then times it.
 pub const METERED: [(Hook, Hook); 7] = [
     metered(abi::LOCK_ACQUIRE, "__atomfix_metered_acquire"),

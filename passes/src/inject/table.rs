@@ -95,7 +95,7 @@ fn define_budget(module: Module<'_>, plan: &Hardening, count: usize) {
 
 /// Each class of risk may cost four times as much as the next weaker one.
 fn weight(risk: Risk) -> u64 {
-    1 << (2 * (Risk::UnrunWrite as u32 - risk as u32))
+    (budget::RACE << (2 * Risk::Race as u32)) >> (2 * risk as u32)
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is not negative, and saturates to `UNLIMITED`")]

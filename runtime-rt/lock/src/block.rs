@@ -102,7 +102,7 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
             // interrupt everybody each time that somebody parks.
             (0..DRAIN).for_each(|_| core::hint::spin_loop());
         }
-        if live::is_paused(lock) {
+        if live::is_paused(lock) || (waiting.patience == Patience::Overdue && live::is_paused_by_wait(lock, began)) {
             return abandon(me, lock);
         }
         if obstacle == Obstacle::Queue && (now().since(began) >= options::inspection() || is_needed_by_a_holder(me, lock)) {

@@ -1,6 +1,6 @@
 //! Which precautions pause, and when they resume. Times are in nanoseconds; nothing here reads a clock.
 //!
-//! The account is a token bucket: wall time adds the budget's share of itself, up to `ALLOWANCE`, and the precautions' cost in all
+//! The account is a token bucket: wall time adds the budget's share of itself, up to an allowance, and the precautions' cost in all
 //! threads is taken out. When it is empty, precautions pause until the recent cost of the others is within the budget: first those that
 //! exceed it alone, then the dearest per risk. One that has just resumed pauses without emptying it first.
 //!
@@ -13,8 +13,8 @@ use model::budget::PERCENT;
 
 use super::meter::{Precaution, WINDOW};
 
-/// What precautions may cost at once. A short program never gets to the end of it.
-const ALLOWANCE: u64 = 20_000_000;
+/// What the precautions of data races may cost at once. A short program never gets to the end of it.
+pub(super) const ALLOWANCE: u64 = 20_000_000;
 /// The least time between two reviews.
 const PERIOD: u64 = 1_000_000;
 
@@ -22,7 +22,8 @@ const PERIOD: u64 = 1_000_000;
 #[derive(Debug)]
 #[repr(align(64))]
 pub(super) struct Account {
-    /// How much of the allowance is spent.
+    allowance: u64,
+    /// How much of it is spent.
     spent: AtomicU64,
     reviewed: AtomicU64,
     /// When the next precaution is to resume; 0: none is paused.
@@ -30,8 +31,8 @@ pub(super) struct Account {
 }
 
 impl Account {
-    pub(super) const fn new() -> Self {
-        Self { spent: AtomicU64::new(0), reviewed: AtomicU64::new(0), due: AtomicU64::new(0) }
+    pub(super) const fn new(allowance: u64) -> Self {
+        Self { allowance, spent: AtomicU64::new(0), reviewed: AtomicU64::new(0), due: AtomicU64::new(0) }
     }
 
     pub(super) fn open(&self, now: u64) {
@@ -51,12 +52,12 @@ impl Account {
         }
         let share = |time: u64| (time / PERCENT).saturating_mul(budget) / 100;
         let cost: u64 = all.clone().map(|one| one.review(elapsed)).sum();
-        let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(ALLOWANCE);
+        let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(self.allowance);
         self.spent.store(spent, Relaxed);
         let (rates, affordable) = (all.clone().map(|one| (one, one.rate(now))).filter(|&(_, rate)| rate != 0), share(WINDOW));
         while rates.clone().map(|(_, rate)| rate).sum::<u64>() > affordable {
             match rates.clone().max_by_key(|&(one, rate)| (rate > affordable, rate / one.meter.weight.max(1))) {
-                Some((dearest, _)) if spent == ALLOWANCE || dearest.is_on_trial(now) => dearest.pause(now),
+                Some((dearest, _)) if spent == self.allowance || dearest.is_on_trial(now) => dearest.pause(now),
                 _ => break,
             }
         }
@@ -83,7 +84,7 @@ mod tests {
             meter.weight = weight;
             (AtomicU8::new(0), meter)
         };
-        let (table, account): (Vec<_>, _) = (weights.iter().map(line).collect(), Account::new());
+        let (table, account): (Vec<_>, _) = (weights.iter().map(line).collect(), Account::new(ALLOWANCE));
         let all = table.iter().map(|(switch, meter)| Precaution { switch, meter });
         for time in 1..=milliseconds {
             all.clone().enumerate().filter(|(_, one)| one.is_on()).for_each(|(index, one)| one.charge(cost(index, time) * 1000));

@@ -3,7 +3,7 @@
 //! | a thread | does |
 //! |---|---|
 //! | calls a precaution's hook | times about one call in `SAMPLE`, and charges it for all |
-//! | has waited for a precaution | charges the wait |
+//! | has waited for a precaution, or is overdue | charges the wait |
 //! | calls an interposed function | now and then looks whether a precaution is due to resume |
 
 use core::sync::atomic::Ordering::Relaxed;
@@ -11,7 +11,7 @@ use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
 
 use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
 
-use super::account::Account;
+use super::account::{ALLOWANCE, Account};
 use super::meter::{Meter, OFF, ON, Precaution};
 use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::PRECAUTION;
@@ -31,7 +31,11 @@ const SHORTEST: u64 = 3;
 /// A precaution that has stalled the program so often is switched off. Each stall lasts an inspection, which a trial cannot afford.
 const STALLS: u32 = 3;
 
-static ACCOUNT: Account = Account::new();
+/// The precautions with no known fault get this part of the budget, and of the allowance.
+const SPECULATIVE: (u64, u64) = (5, 10);
+
+/// The account of data races, and that of the other precautions.
+static ACCOUNTS: [Account; 2] = [Account::new(ALLOWANCE), Account::new(ALLOWANCE / SPECULATIVE.1)];
 /// In millionths.
 static BUDGET: AtomicU64 = AtomicU64::new(UNLIMITED);
 static FLICKERS: AtomicBool = AtomicBool::new(false);
@@ -69,7 +73,7 @@ pub(crate) fn flicker() {
 pub(crate) fn start() {
     if table::budget().is_some() {
         START.store(now().0, Relaxed);
-        ACCOUNT.open(START.load(Relaxed));
+        ACCOUNTS.iter().for_each(|account| account.open(START.load(Relaxed)));
     }
     if BUDGET.load(Relaxed) == 0 {
         precautions().for_each(|one| one.switch.store(OFF, Relaxed));
@@ -161,6 +165,17 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
     review(ended);
 }
 
+/// In a wait for `lock` that began at `began` and is overdue: charges the time so far if that is a precaution. So a hold that stalls the
+/// program pauses its lock long before an inspection revokes it. Returns whether it has.
+#[cold]
+pub(crate) fn is_paused_by_wait(lock: &Lock, began: Nanoseconds) -> bool {
+    let Some(one) = of(lock) else { return false };
+    let time = now();
+    one.charge_wait(began.0, time.0);
+    review(time);
+    !one.is_on()
+}
+
 /// After a waiter has revoked a hold of `lock`.
 #[cold]
 pub(crate) fn revoked(lock: &Lock) {
@@ -201,7 +216,7 @@ fn resume() {
         return precautions().for_each(|one| one.resume(now().0));
     }
     Countdown::Resume.set(Call::Wait as u32);
-    if let Some(now) = ACCOUNT.due().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
+    if let Some(now) = ACCOUNTS.iter().filter_map(Account::due).min().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
         review(now);
     }
 }
@@ -210,6 +225,9 @@ fn resume() {
 fn review(now: Nanoseconds) {
     let budget = BUDGET.load(Relaxed);
     if budget != UNLIMITED {
-        ACCOUNT.review(precautions(), budget, now.0);
+        for (account, is_speculative) in ACCOUNTS.iter().zip([false, true]) {
+            let own = precautions().filter(move |one| (one.meter.weight < budget::RACE) == is_speculative);
+            account.review(own, if is_speculative { budget / SPECULATIVE.0 } else { budget - budget / SPECULATIVE.0 }, now.0);
+        }
     }
 }

@@ -10,7 +10,7 @@ use crate::held::{self, HEAD_START, Permits};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
 use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
-use crate::protocol::lock::Me;
+use crate::protocol::lock::{Cause, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::{deadlock, inspect, options, sys};
@@ -96,6 +96,10 @@ impl Wait {
                 blocker = blocker.replace(me.domain, blocker.entry.overdue()).unwrap_or(blocker);
             }
             if time.since(began) >= MOMENT {
+                if live::is_paused_by_wait(me.domain.thread(blocker.slot).scopes.lock_of(blocker.index), began) {
+                    revoke_entry(me.domain, blocker, Cause::Timeout);
+                    continue;
+                }
                 judge(me, blocker);
                 if blocker.entry.is_shared() {
                     blockers(me, wanted).filter_map(|other| mark(me, other)).for_each(|other| judge(me, other));

@@ -227,3 +227,37 @@ fn what_the_seventieth_thread_hands_over_under_a_mutex_is_no_race() {
     let said = sandbox.shell("atomfix profile ./app --runs 2 --no-experiments && atomfix infer ./app -v").has(0, &[]);
     assert!(!said.out.contains("data race"), "{}", said.out);
 }
+
+/// The test adds in one phase and removes in the next, so only the removals race. The mutex has no name that a function could take.
+#[test]
+fn an_atomic_update_makes_the_locked_ones_of_its_field_atomic_too() {
+    let program = "#include <pthread.h>
+        #include <stdlib.h>
+        static struct table { long size; } *table = &(struct table){0};
+        static void *mutex(void) { static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER; return &one; }
+        static long rounds;
+        static void *add(void *unused) {
+            for (long n = 0; n < rounds; n++) pthread_mutex_lock(mutex()), table->size++, pthread_mutex_unlock(mutex());
+            return unused;
+        }
+        static void *take(void *unused) {
+            for (long n = 0; n < rounds; n++) table->size--;
+            return unused;
+        }
+        static void both(void *one(void *), void *other(void *)) {
+            pthread_t threads[2];
+            pthread_create(threads, 0, one, 0), pthread_create(threads + 1, 0, other, 0);
+            pthread_join(threads[0], 0), pthread_join(threads[1], 0);
+        }
+        int main(int count, char **words) {
+            rounds = atol(words[1]);
+            if (count == 2) return both(add, add), both(take, take), 0;
+            both(add, take);
+            return table->size != 0;
+        }";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", program, &[]);
+    let harden = "atomfix profile ./app --runs 3 --no-experiments -- 100 && atomfix harden ./app --max-overhead 0 -o app.hard";
+    sandbox.shell(harden).has(0, &["table.size, by an atomic instruction"]);
+    sandbox.shell("atomfix check ./app.hard -- 1 together").has(0, &["no failure found (complete search)", " gone"]);
+}

@@ -14,6 +14,7 @@ use super::group::Group;
 use crate::context::Context;
 use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site};
+use crate::observed::totals::Frontier;
 use crate::pairs::candidate::{Candidate, Region, Unit};
 use crate::policy::SCALAR_BYTES;
 
@@ -71,16 +72,19 @@ fn has_one_address(context: &Context<'_>, candidate: &Candidate) -> bool {
 /// Whether each region of a lock is one update of a scalar, and all its other accesses are single loads or stores. A deallocation
 /// cannot come between the halves of one instruction, so it needs nothing.
 pub(super) fn is_atomic(context: &Context<'_>, group: &Group) -> bool {
-    let plain = |point: Point| scalar(context, point).filter(|access| !access.atomic);
-    let is_update = |region: &Region| {
-        let [head, tail] = [region.frontier.head, region.frontier.tail].map(|node| (region.frontier.function, node));
-        let both = plain(head).zip(plain(tail)).filter(|_| context.code.node(head).successors == [tail.1]);
-        both.is_some_and(|(load, store)| {
-            (load.rw, store.rw) == (Rw::Read, Rw::Write) && (&load.place, load.bytes) == (&store.place, store.bytes)
-        })
-    };
     let mut accesses = group.usage.keys().filter(|&&point| !is_free(context, point));
-    group.key != Key::Mutex && group.regions.iter().all(is_update) && accesses.all(|&point| plain(point).is_some())
+    group.key != Key::Mutex
+        && group.regions.iter().all(|region| is_update(context, region.frontier))
+        && accesses.all(|&point| scalar(context, point).is_some_and(|access| !access.atomic))
+}
+
+/// Whether two nodes are a plain load of a scalar and, right after it, a store to the same place.
+pub(super) fn is_update(context: &Context<'_>, Frontier { function, head, tail }: Frontier) -> bool {
+    let plain = |node| scalar(context, (function, node)).filter(|access| !access.atomic);
+    let both = plain(head).zip(plain(tail)).filter(|_| context.code.node((function, head)).successors == [tail]);
+    both.is_some_and(|(load, store)| {
+        (load.rw, store.rw) == (Rw::Read, Rw::Write) && (&load.place, load.bytes) == (&store.place, store.bytes)
+    })
 }
 
 pub(super) fn is_free(context: &Context<'_>, point: Point) -> bool {

@@ -23,6 +23,7 @@ mod order;
 mod place;
 
 mod sequences;
+mod updates;
 
 mod coarsen;
 

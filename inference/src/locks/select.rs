@@ -17,6 +17,7 @@ use super::place::placements;
 use super::precautions::precautions;
 use super::repairs::{Repairs, repairs};
 use super::sequences::{cover, sequences};
+use super::updates::add_other_updates;
 use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
 use crate::observed::code::Point;
@@ -37,7 +38,8 @@ pub(crate) struct Chosen {
 pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Chosen> {
     let [possible, executed] = [Paths::Possible, Paths::Executed].map(|paths| Nesting::of(context, program_locks, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
-    let repairs = repairs(&possible, candidates, &keys, &chains);
+    let mut repairs = repairs(&possible, candidates, &keys, &chains);
+    add_other_updates(context, &mut repairs.atomic, candidates);
     let holds = Holds::of(&possible);
     let mut deviations = unguarded(&holds, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
     deviations.extend(gaps(&holds, candidates, &repairs.locks));

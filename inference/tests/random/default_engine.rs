@@ -167,7 +167,13 @@ fn inferred_plans_keep_their_pairs_and_only_guarded_locks_are_revoked() {
 #[test]
 fn the_checker_accepts_no_broken_mutant() {
     let (mut explored, mut rejected) = (Explored::default(), Vec::new());
-    for subject in subjects(30) {
+    let needs_revocation = |subject: &Subject| {
+        let mut explored = Explored::default();
+        let plans = subject.with_each_key(subject.inferred());
+        plans.iter().filter(|plan| subject.is_accepted(plan)).for_each(|plan| subject.assert_safe(plan, &mut explored));
+        explored.revoked
+    };
+    for subject in subjects(30).chain(subjects(100).filter(needs_revocation).take(2)) {
         for plan in subject.with_each_key(subject.inferred()) {
             for mutant in mutated(&subject, &plan) {
                 if subject.is_accepted(&mutant) {

@@ -133,7 +133,9 @@ fn passed_objects(call: Instruction<'_>) -> impl Iterator<Item = (Value<'_>, Typ
     callee.into_iter().flat_map(move |callee| {
         let parameters = callee.parameters();
         let argument = move |object| call.arguments().get(parameters.iter().position(|&one| one == object)?).copied();
-        callee.instructions().filter_map(object_of_field).filter_map(move |(object, ty)| Some((argument(object)?, ty)))
+        let mut seen = HashSet::new();
+        let first_uses = callee.instructions().filter_map(object_of_field).filter(move |&(object, _)| seen.insert(object));
+        first_uses.filter_map(move |(object, ty)| Some((argument(object)?, ty)))
     })
 }
 

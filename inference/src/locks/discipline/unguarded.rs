@@ -53,8 +53,14 @@ pub(crate) fn unguarded(holds: &Holds<'_>, loops: &Loops, candidates: &mut Vec<C
         .iter()
         .zip(&closest)
         .filter_map(|(uses, ranks)| Some((uses, ranks.iter().find_map(|alike| guard(alike.iter().map(|one| &guards[one]), uses))?)));
-    let is_covered = |&point: &Point| is_within(nesting, known, point, &mut BTreeSet::new());
-    let found = deviations(&guarded.collect::<Vec<_>>()).into_iter().filter(|(_, one)| !one.faulty.iter().all(is_covered));
+    let is_covered = |deviation: &Deviation<'_>| {
+        // An injected lock excludes only the updates that take it.
+        let updates = || deviation.uses.updates().filter(|&point| context.execution.at(point).ran && context.code.call(point).is_none());
+        let is_whole = |group: &&Group| group.key == Key::Mutex || updates().all(|point| group.usage.contains_key(&point));
+        let whole: Vec<&Group> = known.iter().copied().filter(is_whole).collect();
+        deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
+    };
+    let found = deviations(&guarded.collect::<Vec<_>>()).into_iter().filter(|(_, one)| !is_covered(one));
     found.filter_map(|((guard, function), one)| lock(&guards[guard], (loops, &uses), (function, &one), candidates)).collect()
 }
 

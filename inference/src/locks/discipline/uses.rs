@@ -5,11 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
 use model::program::{NodeKind, Place};
 
 use super::holds::Holds;
 use super::paths::Root;
+use crate::base::sets::Set;
 use crate::observed::code::{Point, Site};
 use crate::observed::mutation::Mutation;
 use crate::observed::operands::Memory;
@@ -17,7 +19,7 @@ use crate::observed::operands::Memory;
 pub(super) struct Uses<'a> {
     pub(super) place: &'a Place,
     pub(super) all: BTreeSet<Site>,
-    /// Those that read the memory before they write it, which initialization does not.
+    /// Those that read what was there before they write it, which initialization does not.
     pub(super) updates: BTreeSet<Site>,
     /// Whether objects of its record are members of several kinds.
     pub(super) is_generic: bool,
@@ -58,6 +60,7 @@ pub(super) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
     let mut members = BTreeMap::<&str, BTreeSet<&Place>>::new();
     for function in code.functions() {
         let (paths, mut read) = (&holds.paths[function.index()], BTreeSet::new());
+        let mut written = BTreeMap::<&Place, Set<NodeId>>::new();
         let mut points = Vec::from_iter(code.points(function).filter(|&point| context.execution.may_have_rivals(point)));
         points.sort_by_key(|point| code.flow(function).rank(point.1));
         for point in
@@ -67,7 +70,12 @@ pub(super) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
                 (NodeKind::Access(access), _) if !access.atomic && !matches!(access.place, Place::Pointer { .. }) => {
                     let effect = Effect::of_access(access);
                     add(&access.place, Site { point, effect }, effect.writes() && read.contains(&access.place));
-                    read.extend((!effect.writes()).then_some(&access.place));
+                    let stores = written.entry(&access.place).or_default();
+                    if effect.writes() {
+                        stores.insert(point.1);
+                    } else if stores.is_empty() || code.flow(function).between(NodeId(0), point.1, stores).is_some() {
+                        read.insert(&access.place);
+                    }
                 }
                 (_, Some(callee)) if is_standard_library(callee) => {
                     for (memory, effect) in context.operands.of_node(code, point) {

@@ -1,4 +1,4 @@
-// What a plan of schema 3 adds to a program: switches and meters, and hooks behind tests. Locks 0 and 1 are precautions.
+// What a plan of schema 3 adds to a program: switches and meters, and hooks behind tests. Locks 0 and 1 are precautions of data races.
 #pragma once
 #include "scopes.h"
 
@@ -6,9 +6,12 @@ void __atomfix_metered_acquire(void *lock, uint32_t mode, uint32_t label, void *
 void __atomfix_metered_release(void *lock, uint32_t label, void *frame);
 
 // The default budget; then a line of switches, and a line for each lock, which begins with its weight.
-__attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[6 * 8] = {1, UINT64_MAX - 1, [16] = 4, [24] = 4};
+__attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[6 * 8] = {1, UINT64_MAX - 1, [16] = 16, [24] = 16};
 
 static inline int is_on(int n) { return !__atomic_load_n((unsigned char *)&__atomfix_budget[8] + n, __ATOMIC_RELAXED); }
+
+// How often it has paused, from its line.
+static inline uint32_t pauses(int n) { return (uint32_t)__atomic_load_n(&__atomfix_budget[16 + 8 * n + 7], __ATOMIC_RELAXED); }
 
 // A region of a precaution that lasts so long.
 static inline void guarded(int n, int milliseconds) {

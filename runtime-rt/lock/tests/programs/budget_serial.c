@@ -22,10 +22,7 @@ int main(void) {
 
   ACQUIRE(1, X, 1);
   struct rival *waiter = rival(takes_lock_1, 0);
-  CHECK(is_kept_out(waiter));
-  // A switch that is set by hand has no time to resume at, so the end of this one wait turns it on again.
-  __atomic_store_n((unsigned char *)&__atomfix_budget[8] + 1, 1, __ATOMIC_RELAXED);
-  CHECK(passes(waiter));
+  CHECK(passes(waiter) && pauses(1) > 0);
   RELEASE(1, 1);
   return 0;
 }

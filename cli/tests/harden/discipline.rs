@@ -86,6 +86,18 @@ fn a_section_that_is_split_for_nothing_is_joined() {
 }
 
 #[test]
+fn a_gap_in_a_loop_that_does_its_own_work_is_closed() {
+    let code = "static long queued, done;
+        static void operation(long round) {
+            pthread_mutex_lock(&mutex);
+            for (queued++; queued > 0; queued--, done++) pthread_mutex_unlock(&mutex), pthread_mutex_lock(&mutex);
+            pthread_mutex_unlock(&mutex);
+        }
+        static int is_right(long operations) { return done == operations; }";
+    is_repaired(code, "a split critical section, by keeping the program's mutex");
+}
+
+#[test]
 fn an_initialization_and_a_private_use_in_several_functions_are_no_faults() {
     let code = "struct list { long length; };
         static struct list shared;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
 
-use super::discipline::{Holds, gaps, unguarded};
+use super::discipline::{Holds, gaps, unguarded, uses};
 use super::group::{Allowance, Group};
 use super::mechanism::keys;
 use super::nesting::{Nesting, Paths};
@@ -41,8 +41,9 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
     let holds = Holds::of(&possible);
-    let mut deviations = unguarded(&holds, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
-    deviations.extend(gaps(&holds, candidates, &repairs.locks));
+    let uses = uses(&holds);
+    let mut deviations = unguarded(&holds, &uses, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
+    deviations.extend(gaps(&holds, &uses, candidates, &repairs.locks));
     let deviations = resolve(&executed, deviations, &repairs.locks, Allowance::UNLIMITED);
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&deviations[..], &repairs.locks].concat() };
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);

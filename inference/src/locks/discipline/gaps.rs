@@ -1,7 +1,9 @@
 //! Critical sections that a function ends and at once begins again. To keep the mutex in between costs no more than to give it up.
 //!
-//! The code between them must be straight and call nothing. A gap that a loop passes without another release is left open: the loop may
-//! wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
+//! The code between them must be straight and call nothing. A gap that a loop passes without another release, a write or a count is left
+//! open: the loop may wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
+
+use std::collections::BTreeSet;
 
 use model::external::SyncOp;
 use model::ids::NodeId;
@@ -10,6 +12,7 @@ use model::repair::{Key, Risk};
 
 use super::holds::{Holds, Operation, straight};
 use super::paths::Path;
+use super::uses::Uses;
 use crate::base::sets::Set;
 use crate::locks::group::Group;
 use crate::locks::mechanism::{can_reserve, is_other_lock};
@@ -17,11 +20,12 @@ use crate::locks::mutexes::lock_pointer;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
 use crate::pairs::candidate::{Candidate, Refusal, Region, Unit};
+use crate::pairs::loops::is_counted;
 use crate::pairs::region::{measured, single};
 use crate::pairs::ruled;
 
 /// A lock for the gaps of each function that no lock of `known` closes. Their candidates are added.
-pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[Group]) -> Vec<Group> {
+pub(crate) fn gaps(holds: &Holds<'_>, uses: &[Uses<'_>], candidates: &mut Vec<Candidate>, known: &[Group]) -> Vec<Group> {
     let context = holds.nesting.context;
     let is_closed = |region: &Region| known.iter().any(|group| region.points().all(|point| group.usage.contains_key(&point)));
     let excused = candidates.iter().filter(|candidate| matches!(candidate.region, Err(Refusal::Excused(_))));
@@ -31,6 +35,7 @@ pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[
         excused.iter().any(|pair| pair.function == gap.function && rank(pair.head) <= rank(gap.head) && rank(gap.tail) <= rank(pair.tail))
     };
     let (code, mut groups, can_reserve) = (&context.code, Vec::new(), can_reserve(context));
+    let writes: BTreeSet<Point> = uses.iter().flat_map(Uses::writes).collect();
     let calls_other = |point: Point| code.call(point).is_some_and(is_other_lock);
     let with_others = code.calls.reaching(|function| code.points(function).any(calls_other));
     for function in code.functions() {
@@ -45,7 +50,7 @@ pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[
                 Some(_) => &mut excluding,
                 None => continue,
             };
-            for region in after(holds, mutex, unlock).into_iter().filter(|region| !is_closed(region) && !is_excused(region)) {
+            for region in after(holds, &writes, mutex, unlock).into_iter().filter(|region| !is_closed(region) && !is_excused(region)) {
                 let mut candidate = Candidate::new(Unit::Discipline, region.frontier);
                 (candidate.risk, candidate.region) = (Risk::Opportunity, Ok(region.clone()));
                 ruled::apply(context, &mut candidate);
@@ -79,7 +84,7 @@ fn close(holds: &Holds<'_>, group: &mut Group, mutex: &Path, gap: Region) {
 }
 
 /// The regions from a node that unlocks to each that locks the same mutex again.
-fn after(holds: &Holds<'_>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
+fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
     let context = holds.nesting.context;
     let is_own = holds.at(unlock).any(|(since, held)| since.index() != 0 && held.is(mutex));
     if !is_own || !context.execution.may_have_rivals(unlock) {
@@ -106,7 +111,9 @@ fn after(holds: &Holds<'_>, mutex: &Path, unlock @ (function, head): Point) -> V
         })
     };
     let relocks = Vec::from_iter(reached.iter().filter(|&tail| does(Operation::Lock, tail) && (!is_element || shares_memory(tail))));
-    let open: Set<NodeId> = code.points(function).filter(|&point| !relocks.is_empty() && lets_in(point)).map(|point| point.1).collect();
+    let does_not_poll = |point: Point| lets_in(point) || writes.contains(&point) || is_counted(context, point);
+    let open: Set<NodeId> =
+        code.points(function).filter(|&point| !relocks.is_empty() && does_not_poll(point)).map(|point| point.1).collect();
     let regions = relocks.into_iter().filter(|&tail| flow.between(tail, head, &open).is_none()).map(|tail| {
         let interior = flow.inside(head, tail, &between);
         let next = interior.iter().chain([head]).flat_map(|node| flow.successors(node)).copied();

@@ -24,3 +24,4 @@ mod unguarded;
 pub(super) use gaps::gaps;
 pub(super) use holds::Holds;
 pub(super) use unguarded::unguarded;
+pub(super) use uses::uses;

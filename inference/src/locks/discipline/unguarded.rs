@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::ids::FunctionId;
-use model::operation::Effect;
+use model::operation::{Effect, is_standard_library};
 use model::repair::{Key, Risk};
 
 use super::class::{Contexts, Held};
 use super::extent::{extent, spanning};
 use super::fault::{Fault, calls_in, closest, fault, guard};
 use super::holds::Holds;
-use super::uses::{Uses, uses};
+use super::uses::Uses;
 use crate::context::Context;
 use crate::locate::Sought;
 use crate::locks::group::Group;
@@ -40,9 +40,15 @@ struct Deviation<'a> {
 }
 
 /// A lock for each deviation that the locks of `known` do not cover. Their candidates are added.
-pub(crate) fn unguarded(holds: &Holds<'_>, loops: &Loops, candidates: &mut Vec<Candidate>, known: &[&Group]) -> Vec<Group> {
+pub(crate) fn unguarded(
+    holds: &Holds<'_>,
+    uses: &[Uses<'_>],
+    loops: &Loops,
+    candidates: &mut Vec<Candidate>,
+    known: &[&Group],
+) -> Vec<Group> {
     let (nesting, context) = (holds.nesting, holds.nesting.context);
-    let (uses, mut calls) = (uses(holds), vec![Vec::new(); context.code.flows.len()]);
+    let mut calls = vec![Vec::new(); context.code.flows.len()];
     for callee in context.code.functions() {
         nesting.known_callers(callee).for_each(|(caller, node)| calls[caller.index()].push((node, callee)));
     }
@@ -61,7 +67,7 @@ pub(crate) fn unguarded(holds: &Holds<'_>, loops: &Loops, candidates: &mut Vec<C
         deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
     };
     let found = deviations(&guarded.collect::<Vec<_>>()).into_iter().filter(|(_, one)| !is_covered(one));
-    found.filter_map(|((guard, function), one)| lock(&guards[guard], (loops, &uses), (function, &one), candidates)).collect()
+    found.filter_map(|((guard, function), one)| lock(&guards[guard], (loops, uses), (function, &one), candidates)).collect()
 }
 
 /// Whether a node, or each call that leads to it, runs under one of these locks.
@@ -110,9 +116,10 @@ fn lock(
 ) -> Option<Group> {
     let context = held.holds.nesting.context;
     let regions = extent(held, loops, (function, &deviation.bare), deviation.fault == Fault::Reads);
+    let is_getter = |point: Point| deviation.fault == Fault::Reads && context.code.callee(point).is_some_and(is_standard_library);
+    let is_access = |point: &Point| context.code.call(*point).is_none() || is_getter(*point);
     // A lock around one access changes nothing. Only a run can show that the calls after that one are quick.
-    regions.iter().find(|region| !region.is_single() || region.points().any(|point| context.code.call(point).is_some()))?;
-    let is_access = |point: &Point| context.code.call(*point).is_none();
+    regions.iter().find(|region| !region.is_single() || !region.points().all(|point| is_access(&point)))?;
     if matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && !context.execution.at(*only).ran) {
         return None;
     }

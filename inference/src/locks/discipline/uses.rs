@@ -16,7 +16,7 @@ use crate::observed::code::{Point, Site};
 use crate::observed::mutation::Mutation;
 use crate::observed::operands::Memory;
 
-pub(super) struct Uses<'a> {
+pub(crate) struct Uses<'a> {
     pub(super) place: &'a Place,
     pub(super) all: BTreeSet<Site>,
     /// Those that read what was there before they write it, which initialization does not.
@@ -45,7 +45,7 @@ impl<'a> Uses<'a> {
 }
 
 /// Those of all memory that is written.
-pub(super) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
+pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
     let (context, code) = (holds.nesting.context, &holds.nesting.context.code);
     let (mut found, mut mutation) = (BTreeMap::<&Place, Uses<'a>>::new(), Mutation::of_own_code(code.program));
     let mut add = |place: &'a Place, site: Site, is_update: bool| {

@@ -3,17 +3,19 @@
 //! Most pairs of a large program are speculative, so no share of all pairs is given.
 
 use driver::wording::counted;
-use model::hardening::{Class, Hardening};
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::repair::Risk;
 
 /// `failures` are those that the plan's constraints were made against.
 pub(super) fn gains(failures: &[String], plan: &Hardening) -> Vec<String> {
-    let of_class = |class| by_evidence(plan.of_class(class).flat_map(|lock| &lock.pairs).map(|pair| pair.risk));
+    // Earlier schemas may name no risk for any pair.
+    let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
+    let of_class = |class| by_evidence(plan.of_class(class).flat_map(|lock| &lock.pairs).map(|pair| known(pair.risk)));
     let mut lines: Vec<String> = failures.iter().map(|failure| format!("repaired: {failure}")).collect();
     let orders = plan.of_class(Class::Repair).filter(|lock| !lock.order.is_empty()).count();
     let mut always = of_class(Class::Repair);
     always.extend((orders > 0).then(|| counted(orders, "order")));
-    let (precautions, refused) = (of_class(Class::Precaution), by_evidence(plan.refused.iter().map(|pair| pair.risk)));
+    let (precautions, refused) = (of_class(Class::Precaution), by_evidence(plan.refused.iter().map(|pair| known(pair.risk))));
     // A repair of memory orders alone needs no pair.
     if always.is_empty() && precautions.is_empty() && plan.memory_orders.is_empty() {
         let why = if refused.is_empty() {
@@ -30,15 +32,21 @@ pub(super) fn gains(failures: &[String], plan: &Hardening) -> Vec<String> {
 
 /// Counts pairs by what speaks against them.
 fn by_evidence(risks: impl Iterator<Item = Option<Risk>>) -> Vec<String> {
-    let [mut failing, mut racing, mut others] = [0_usize; 3];
+    let [mut failing, mut racing, mut unlike, mut others] = [0_usize; 4];
     for risk in risks {
         *match risk {
             Some(Risk::Required | Risk::Implicated) => &mut failing,
             Some(Risk::Race) => &mut racing,
+            None => &mut unlike,
             _ => &mut others,
         } += 1;
     }
-    let kinds = [(failing, " behind a failure or a rule"), (racing, " in a data race"), (others, " with no known fault")];
+    let kinds = [
+        (failing, " behind a failure or a rule"),
+        (racing, " in a data race"),
+        (unlike, " against the program's own locking"),
+        (others, " with no known fault"),
+    ];
     kinds.into_iter().filter(|(count, _)| *count > 0).map(|(count, kind)| counted(count, "pair") + kind).collect()
 }
 
@@ -54,7 +62,12 @@ mod tests {
     #[test]
     fn pairs_are_counted_by_evidence_and_the_strongest_comes_first() {
         let risks = [Some(Risk::UnrunWrite), Some(Risk::Race), None, Some(Risk::Implicated), Some(Risk::Required)];
-        let expected = ["2 pairs behind a failure or a rule", "1 pair in a data race", "2 pairs with no known fault"];
+        let expected = [
+            "2 pairs behind a failure or a rule",
+            "1 pair in a data race",
+            "1 pair against the program's own locking",
+            "1 pair with no known fault",
+        ];
         assert_eq!(by_evidence(risks.into_iter()), expected);
     }
 }

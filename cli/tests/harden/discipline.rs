@@ -154,6 +154,21 @@ fn a_member_that_a_shared_container_changes_gets_the_mutex_of_its_record() {
 }
 
 #[test]
+fn what_a_field_points_to_gets_the_mutex_of_its_record() {
+    let code = "struct tree { long size; };
+        static struct store { pthread_mutex_t mutex; struct tree *tree; } *store = &(struct store){.tree = &(struct tree){0}};
+        static void grow(struct tree *tree, long by) { tree->size += by; }
+        static void put(struct store *store) { pthread_mutex_lock(&store->mutex); grow(store->tree, 2); pthread_mutex_unlock(&store->mutex); }
+        static void drop(struct store *store) { grow(store->tree, -1); }
+        static void one(void) { struct tree own = {0}; grow(&own, 1); }
+        static void operation(long round) { one(); put(store); drop(store); }
+        static int is_right(long operations) { return store->tree->size == operations; }";
+    let (sandbox, summary) = hardened(code);
+    assert!(summary.contains("store.tree, which is locked elsewhere, by taking the program's mutex"), "{summary}");
+    sandbox.shell("./app.hard 2 100000").has(0, &[]);
+}
+
+#[test]
 fn a_gap_between_nested_wrappers_is_closed() {
     let give = "lock(&queue->lock); long seen = length(&queue->ready); unlock(&queue->lock);
         lock(&queue->lock); queue->ready.length = seen + 1; queue->ready.sum++; unlock(&queue->lock);";

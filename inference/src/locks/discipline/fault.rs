@@ -12,7 +12,7 @@ use super::class::{Contexts, Held};
 use super::holds::Holds;
 use super::intent::{is_bracketed, is_building, is_meant, may_be_meant};
 use super::paths::{Root, owner};
-use super::uses::Uses;
+use super::uses::{Reach, Uses};
 use crate::locks::nesting::Nesting;
 use crate::observed::code::{Point, Site};
 
@@ -103,7 +103,8 @@ pub(super) fn fault(held: &Held<'_>, uses: &Uses<'_>) -> Option<(Fault, Function
     }
     let is_usual = functions(&held.contexts(uses.points()).holding).len() > 1;
     let may_update = |&point: &Point| {
-        let is_own_update = is_near && uses.updates().any(|update| update == point);
+        // A function may well unlock to work on an object that it has a pointer to, such as a log.
+        let is_own_update = is_near && uses.reach == Reach::Itself && uses.updates().any(|update| update == point);
         (if held.is_locked_by(point.0) { is_own_update } else { is_usual }) && !is_apart(held, uses, point) && !may_be_meant(held, point)
     };
     let doubtful: BTreeSet<Point> = updates.bare.iter().copied().filter(may_update).collect();

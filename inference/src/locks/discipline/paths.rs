@@ -140,6 +140,11 @@ impl<'a> Paths<'a> {
         self.named.get(&pointer).copied()
     }
 
+    /// The global or field that a pointer was loaded from.
+    pub(super) fn holder(&self, pointer: PointerId) -> Option<&'a Place> {
+        if let Flow::Load { from, .. } = self.origins.source(pointer)? { self.place(*from) } else { None }
+    }
+
     /// The pointer to the object that has what this one points to.
     pub(super) fn object(&self, pointer: PointerId) -> PointerId {
         let back = |&pointer: &PointerId| match self.origins.source(pointer)? {

@@ -1,6 +1,7 @@
 //! The uses of each global and field that can run beside another thread. Points-to classes would join memory that has different guards.
 //!
-//! A call that is given a member, as in `append(&queue->jobs, job)`, uses that member. The accesses within the callee say nothing about the
+//! A call that is given a member, as in `append(&queue->jobs, job)`, uses that member, and `insert(store->tree, key)` what
+//! that field points to. The accesses within the callee say nothing about the
 //! guard if it serves members of several kinds.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,8 +17,16 @@ use crate::observed::code::{Point, Site};
 use crate::observed::mutation::Mutation;
 use crate::observed::operands::Memory;
 
+/// Whether the memory is a global or a field, or what that points to.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Reach {
+    Itself,
+    Pointee,
+}
+
 pub(crate) struct Uses<'a> {
     pub(super) place: &'a Place,
+    pub(super) reach: Reach,
     pub(super) all: BTreeSet<Site>,
     /// Those that read what was there before they write it, which initialization does not.
     pub(super) updates: BTreeSet<Site>,
@@ -47,13 +56,19 @@ impl<'a> Uses<'a> {
 /// Those of all memory that is written.
 pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
     let (context, code) = (holds.nesting.context, &holds.nesting.context.code);
-    let (mut found, mut mutation) = (BTreeMap::<&Place, Uses<'a>>::new(), Mutation::of_own_code(code.program));
-    let mut add = |place: &'a Place, site: Site, is_update: bool| {
+    let (mut found, mut mutation) = (BTreeMap::<(&Place, Reach), Uses<'a>>::new(), Mutation::of_own_code(code.program));
+    let mut add = |(place, reach): (&'a Place, Reach), site: Site, is_update: bool| {
         // A library sets its globals up before it is used by threads.
         if !matches!(place, Place::Field { .. }) && !context.execution.at(site.point).threaded {
             return;
         }
-        let uses = found.entry(place).or_insert_with(|| Uses { place, all: BTreeSet::new(), updates: BTreeSet::new(), is_generic: false });
+        let uses = found.entry((place, reach)).or_insert_with(|| Uses {
+            place,
+            reach,
+            all: BTreeSet::new(),
+            updates: BTreeSet::new(),
+            is_generic: false,
+        });
         uses.all.insert(site);
         uses.updates.extend(is_update.then_some(site));
     };
@@ -69,7 +84,7 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
             match (&code.node(point).kind, code.callee(point)) {
                 (NodeKind::Access(access), _) if !access.atomic && !matches!(access.place, Place::Pointer { .. }) => {
                     let effect = Effect::of_access(access);
-                    add(&access.place, Site { point, effect }, effect.writes() && read.contains(&access.place));
+                    add((&access.place, Reach::Itself), Site { point, effect }, effect.writes() && read.contains(&access.place));
                     let stores = written.entry(&access.place).or_default();
                     if effect.writes() {
                         stores.insert(point.1);
@@ -80,18 +95,21 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
                 (_, Some(callee)) if is_standard_library(callee) => {
                     for (memory, effect) in context.operands.of_node(code, point) {
                         if let Memory::Object(place) = memory {
-                            add(place, Site { point, effect }, effect.writes());
+                            add((place, Reach::Itself), Site { point, effect }, effect.writes());
                         }
                     }
                 }
                 (_, Some(callee)) if code.calls.is_defined(callee) => {
                     let given = paths.arguments(code.node(point).site).iter().enumerate();
-                    for (n, place) in given.filter_map(|(n, pointer)| Some((n, paths.place((*pointer)?)?))) {
-                        records_behind(holds, point, n).for_each(|record| _ = members.entry(record).or_default().insert(place));
+                    let member = |pointer| Some((paths.place(pointer)?, Reach::Itself));
+                    let data = |pointer| member(pointer).or_else(|| Some((paths.holder(pointer)?, Reach::Pointee)));
+                    for (n, (place, reach)) in given.filter_map(|(n, pointer)| Some((n, data((*pointer)?)?))) {
+                        let records = records_behind(holds, point, n).filter(|_| reach == Reach::Itself);
+                        records.for_each(|record| _ = members.entry(record).or_default().insert(place));
                         let done = mutation.use_by(callee, n);
                         if !done.synchronizes && !code.calls.from_node(function, point.1).iter().any(|&callee| holds.locks_any(callee)) {
                             let effect = if done.writes { Effect::Write } else { Effect::Read };
-                            add(place, Site { point, effect }, done.reads && done.writes);
+                            add((place, reach), Site { point, effect }, done.reads && done.writes);
                         }
                     }
                 }

@@ -94,7 +94,8 @@ pub(super) fn fault(held: &Held<'_>, uses: &Uses<'_>) -> Option<(Fault, Function
         return Some(found);
     }
     let explains = |point: &Point| updating(held, uses, &held.contexts_below(uses.updates(), Some(point.0))).is_empty();
-    let exposed = || updates.exposed.iter().copied().filter(|point| is_own && !may_be_meant(held, *point));
+    let has_run = |point: &Point| holds.nesting.context.execution.at(*point).ran;
+    let exposed = || updates.exposed.iter().copied().filter(|point| is_own && has_run(point) && !may_be_meant(held, *point));
     if let Some((function, _)) = exposed().find(explains) {
         return Some((Fault::IsExposed, function, exposed().filter(|point| point.0 == function).collect()));
     }

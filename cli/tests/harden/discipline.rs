@@ -98,6 +98,22 @@ fn a_gap_in_a_loop_that_does_its_own_work_is_closed() {
 }
 
 #[test]
+fn a_callee_that_unlocks_in_order_to_work_leaves_no_gap() {
+    let code = "static long done;
+        static void run_unlocked(void) { pthread_mutex_unlock(&mutex); free(malloc(8)); }
+        static void operation(long round) {
+            pthread_mutex_lock(&mutex);
+            run_unlocked();
+            pthread_mutex_lock(&mutex);
+            done++;
+            pthread_mutex_unlock(&mutex);
+        }
+        static int is_right(long operations) { return done == operations; }";
+    let (_, summary) = hardened(code);
+    assert!(!summary.contains("split critical section"), "{summary}");
+}
+
+#[test]
 fn an_initialization_and_a_private_use_in_several_functions_are_no_faults() {
     let code = "struct list { long length; };
         static struct list shared;
@@ -220,7 +236,7 @@ fn a_library_that_locks_through_callbacks_is_repaired_by_a_test_without_threads(
     let split = "LOCK(c); long seen = c->value; UNLOCK(c); LOCK(c); c->value = seen + 1; c->changes++; UNLOCK(c);";
     for (up, repair) in [("c->value++; c->changes++;", "which is locked elsewhere"), (split, "a split critical section")] {
         let sandbox = Sandbox::new();
-        sandbox.write("counter.c", &library.replace("UP", up));
+        sandbox.write("counter.c", library.replace("UP", up));
         sandbox.write("host.c", host);
         let build = "atomfix cc -g -O1 -shared -fPIC counter.c -o libcounter.so && cc -pthread host.c -L. -lcounter -o host && mkdir hard";
         let harden = "LD_LIBRARY_PATH=. atomfix profile libcounter.so --no-experiments -- ./host &&

@@ -87,7 +87,7 @@ fn close(holds: &Holds<'_>, group: &mut Group, mutex: &Path, gap: Region) {
 fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
     let context = holds.nesting.context;
     let is_own = holds.at(unlock).any(|(since, held)| since.index() != 0 && held.is(mutex));
-    if !is_own || !context.execution.may_have_rivals(unlock) {
+    if !is_own || !holds.ends_with_unlock(unlock, &mut Set::default()) || !context.execution.may_have_rivals(unlock) {
         return Vec::new();
     }
     let (code, flow) = (&context.code, context.code.flow(function));

@@ -188,6 +188,20 @@ impl<'a> Holds<'a> {
         own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
     }
 
+    /// Whether a node that unlocks does nothing afterwards. A callee may unlock in order to run a callback.
+    pub(super) fn ends_with_unlock(&self, point: Point, seen: &mut Set<FunctionId>) -> bool {
+        let context = self.nesting.context;
+        let returns = |(function, node): Point| {
+            straight(context, (function, node)).1.iter().any(|end| context.code.node((function, end)).kind == NodeKind::Return)
+        };
+        context.code.call(point).is_some_and(|call| call.sync.is_some())
+            || callees(context, point).into_iter().all(|callee| {
+                let unlocks = |point: &Point| self.steps(*point).iter().any(|step| step.0 == Operation::Unlock);
+                !seen.insert(callee)
+                    || context.code.points(callee).filter(unlocks).all(|own| returns(own) && self.ends_with_unlock(own, seen))
+            })
+    }
+
     /// Whether a function does anything to a mutex.
     pub(super) fn locks_any(&self, function: FunctionId) -> bool {
         !self.functions[function.index()].steps.is_empty()

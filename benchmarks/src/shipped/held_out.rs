@@ -1,4 +1,4 @@
-//! The packages that show whether work on atomfix carries over to other programs. Their failures must not guide that work.
+//! The packages that show whether work on atomfix carries over to other programs. Once their failures have guided that work, replace them.
 
 use super::catalog::Package;
 

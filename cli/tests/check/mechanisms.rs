@@ -189,6 +189,38 @@ fn a_lost_wake_up_is_repaired_and_the_repair_adds_no_deadlock() {
 }
 
 #[test]
+fn a_lost_wake_up_is_repaired_where_the_signal_cannot_name_the_mutex() {
+    let predicate = "changed.wait(lock, [&] { return answered.load(); });";
+    for wait in [predicate, "while (!answered) changed.wait(lock);"] {
+        let source = format!(
+            "#include <atomic>
+            #include <condition_variable>
+            #include <mutex>
+            #include <thread>
+            int main(int count, char **) {{
+                for (int round = 0; round < (count > 1 ? 5000 : 1); round++) {{
+                    std::mutex mutex;
+                    std::condition_variable changed;
+                    std::atomic<bool> answered{{false}};
+                    std::thread server([&] {{ answered = true; changed.notify_all(); }});
+                    {{
+                        std::unique_lock<std::mutex> lock(mutex);
+                        {wait}
+                    }}
+                    server.join();
+                }}
+            }}"
+        );
+        let sandbox = Sandbox::new();
+        sandbox.compile("app.cpp", &source, &[]);
+        sandbox.shell("atomfix profile ./app --seed 1 && atomfix harden ./app -o hard").has(0, &["repaired: lost-wake-up"]);
+        let checked = sandbox.shell("atomfix check ./hard").has(0, &["no failure found (complete search)"]);
+        assert!(!checked.out.contains("only precautions"), "{}", checked.out);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard long").has(0, &[]);
+    }
+}
+
+#[test]
 fn fields_of_one_object_share_a_lock_by_object() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", RANGE, &[]);

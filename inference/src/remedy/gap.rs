@@ -7,16 +7,24 @@ use model::constraint::{Constraint, Region};
 use super::exclusion::{exclusive, region};
 use super::execution::{Event, Execution, Position};
 
-/// For lost wake-ups: a thread read something in a critical section and began to wait there, and another wrote it in between. Each
-/// constraint names the read and the write, so that the write takes the reader's mutex.
+/// For lost wake-ups: a thread read something in a critical section and began to wait there, and another wrote it in between. The first
+/// constraints name the read and the write, so that the write takes the reader's mutex. The others are for a write that cannot name it: they keep it out of
+/// the code from the read to the wait.
 #[must_use]
 pub fn wake_ups(failing: &Execution) -> Vec<Constraint> {
-    let gap = |(read, write): &(Event, Event)| {
+    let gap = |&(read, write): &(Event, Event)| {
         let waits = failing.threads.get(&read.thread)?.sleeps?;
         let is_between = (read.epoch + 1, read.unlocked) == (waits.epoch, waits.unlocked) && write.step <= waits.step;
-        (write.writes && is_between).then(|| apart(failing, (read.at, read.at), write))?
+        (write.writes && is_between).then_some((read, waits, write))
     };
-    distinct(failing.conflicts.iter().rev().filter_map(gap))
+    let gaps = || failing.conflicts.iter().rev().filter_map(gap);
+    let by_mutex = gaps().filter_map(|(read, _, write)| apart(failing, (read.at, read.at), &write));
+    // A trace does not show that a predicate has returned to the C++ library, so the wait may be that of its caller.
+    let until_wait = |(read, waits, write): (Event, Event, Event)| {
+        let places = failing.stack(waits.at).take(if read.at == waits.at { 2 } else { 1 });
+        places.filter_map(move |at| apart(failing, (read.at, at), &write))
+    };
+    distinct(by_mutex.chain(gaps().flat_map(until_wait)))
 }
 
 /// For threads that start too early: one used something that its creator wrote only later. The use must keep out of the code from the creation to

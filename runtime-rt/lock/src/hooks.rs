@@ -19,7 +19,7 @@ use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::RESUMES;
-use crate::{deadlock, options, process, sys};
+use crate::{deadlock, hand_over, options, process, sys};
 
 /// `model::abi::LOCK_ACQUIRE`.
 ///
@@ -30,12 +30,11 @@ use crate::{deadlock, options, process, sys};
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3 (plus `MODE_RESUMES`), and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    if mode & model::abi::MODE_RESUMES != 0 {
+        return acquire_resuming(lock, mode, label, frame);
+    }
     if !Bits::passed(mode).is_read() {
         sys::memory::claim_line(lock.address());
-    }
-    if mode & model::abi::MODE_RESUMES != 0 && !lock.word().has(RESUMES) {
-        core::hint::cold_path();
-        lock.set(RESUMES);
     }
     let Some(me) = process::me() else { return acquire(lock, mode, label, frame) };
     let bits = Bits::passed(mode);
@@ -82,6 +81,20 @@ pub unsafe extern "C" fn __atomfix_release(lock: &'static Lock, label: u32, fram
 fn is_silent(me: Me, lock: &Lock, mode: Bits) -> bool {
     let word = lock.word();
     me.thread.is_favored_by(word) || mode.is_read() && word.is_unwatched()
+}
+
+/// An acquire of a lock whose holds resume after a condition wait.
+#[inline(never)]
+extern "C" fn acquire_resuming(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    if !lock.word().has(RESUMES) {
+        core::hint::cold_path();
+        lock.set(RESUMES);
+    }
+    // Hidden from the optimizer, which would make one more copy of the hook.
+    let plain = core::hint::black_box(__atomfix_acquire as unsafe extern "C" fn(&'static Lock, u32, u32, usize));
+    // SAFETY: the arguments of the hook.
+    unsafe { plain(lock, mode & !model::abi::MODE_RESUMES, label, frame) };
+    process::me().into_iter().for_each(hand_over::settle);
 }
 
 /// An idle thread reads a lock that bars nobody from that, but is not `LIGHT`: an entry and a fence.

@@ -35,6 +35,8 @@ mod deadlock;
 #[cfg(not(feature = "loom"))]
 mod engaged;
 #[cfg(not(feature = "loom"))]
+mod hand_over;
+#[cfg(not(feature = "loom"))]
 mod held;
 #[cfg(not(feature = "loom"))]
 mod inspect;

@@ -246,9 +246,10 @@ impl Holds {
         self.end_frames(thread, |_| true);
     }
 
-    /// The thread is about to block, or cannot go on with them: ends all its holds; whether there were any.
+    /// The thread is about to block, or cannot go on with them: ends all its holds; whether there were any. Those that resume after a
+    /// condition wait stay until the thread is among its waiters.
     pub(crate) fn give_up(&mut self, thread: ThreadId, why: Cause) -> bool {
-        self.lose(why, |hold| hold.thread == thread)
+        self.lose(why, |hold| hold.thread == thread && (why, hold.kind) != (Cause::Condition, Kind::Resuming))
     }
 
     /// Ends all the thread's holds of one lock.

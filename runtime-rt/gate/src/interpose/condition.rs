@@ -41,14 +41,11 @@ pub(super) fn wait_on(engine: &Engine, condition: *mut Condition, mutex: *mut Mu
 pub(super) fn wait_at(engine: &Engine, condition: Range, mutex: Range, kind: LockKind, until: Until) -> c_int {
     let site = engine.take_site();
     let me = engine.current();
-    let resumes = engine.model.borrow_mut().suspend_holds(me);
-    let next = || engine.model.borrow_mut().threads[me.index()].suspended.pop();
-    let resume = || core::iter::from_fn(next).for_each(|hold| locks::take(engine, hold, None));
     let released = engine.point_at(site, Ask::WaitRelease { condition, mutex, kind });
     if released != 0 {
-        resume();
         return released;
     }
+    let resumes = engine.model.borrow_mut().suspend_holds(me);
     let wait = |until| engine.point_at(site, Ask::Waiting { condition, mutex, kind, until });
     let mut ended = wait(until);
     let cancelled = ended == CANCELLED;
@@ -63,7 +60,8 @@ pub(super) fn wait_at(engine: &Engine, condition: Range, mutex: Range, kind: Loc
     if woken && !resumes {
         return ended;
     }
-    resume();
+    let next = || engine.model.borrow_mut().threads[me.index()].suspended.pop();
+    core::iter::from_fn(next).for_each(|hold| locks::take(engine, hold, None));
     match engine.point_at(site, Ask::Reacquire { mutex, kind }) {
         _ if cancelled && !woken => interrupts::end(engine),
         0 if ended == libc::ETIMEDOUT => ended,

@@ -25,7 +25,7 @@ fn wait(family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
 
 #[inline(never)]
 fn wait_and_resume(me: Me, family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
-    let suspended = Suspended::release(me);
+    let suspended = Suspended::release(me, mutex);
     let result = block(original);
     let mut unlocked = false;
     suspended.take(me, &mut || unlocked = unlocked || may_unlock(family, result) && family.unlock(mutex) == 0);

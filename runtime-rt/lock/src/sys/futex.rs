@@ -7,18 +7,17 @@ use super::clock::Nanoseconds;
 
 /// Sleeps while the word has this value, at most for this long. May return early for no reason.
 pub fn wait(word: &AtomicU32, value: u32, longest: Nanoseconds) {
+    wait_at(core::ptr::from_ref(word).addr(), value, longest);
+}
+
+/// The same for an address that may be no longer mapped. Returns whether the word there had the value.
+pub(super) fn wait_at(address: usize, value: u32, longest: Nanoseconds) -> bool {
     let time = longest.timespec();
     let operation = libc::FUTEX_WAIT | libc::FUTEX_PRIVATE_FLAG;
-    let arguments = [
-        core::ptr::from_ref(word).addr(),
-        usize::try_from(operation).unwrap_or(0),
-        value as usize,
-        core::ptr::from_ref(&time).addr(),
-        0,
-        0,
-    ];
-    // SAFETY: both pointers are to live values; the kernel reads them only.
-    let _ = unsafe { call(libc::SYS_futex, arguments) };
+    let arguments = [address, usize::try_from(operation).unwrap_or(0), value as usize, core::ptr::from_ref(&time).addr(), 0, 0];
+    // SAFETY: the time is alive, and the kernel checks the address; it reads them only.
+    let result = unsafe { call(libc::SYS_futex, arguments) };
+    [0, libc::ETIMEDOUT, libc::EINTR].iter().any(|&error| result == -(error as isize))
 }
 
 /// Wakes the one thread that sleeps on the word.

@@ -2,6 +2,8 @@
 
 use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering};
 
+use super::clock::Nanoseconds;
+
 /// `__lock`, `__count` and `__owner`.
 const WORD: usize = 0;
 const COUNT: usize = 4;
@@ -34,6 +36,11 @@ pub(crate) unsafe fn peek(address: usize) -> u32 {
     super::memory::claim_line(address);
     // SAFETY: an aligned field of the caller's lock.
     unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(address) }.load(Ordering::Relaxed)
+}
+
+/// Sleeps for so long if the mutex at `address` is owned by this thread, and returns whether it was. The mutex may have been freed.
+pub(crate) fn nap_while_owned(address: usize, tid: u32, length: Nanoseconds) -> bool {
+    super::futex::wait_at(address + OWNER, tid, length)
 }
 
 impl Mutex {

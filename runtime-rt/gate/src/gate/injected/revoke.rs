@@ -49,7 +49,7 @@ impl Model {
         !stops
     }
 
-    /// Before a condition wait: ends the holds that are taken again afterwards; whether there were any.
+    /// Once the thread is among the waiters of a condition: ends the holds that are taken again afterwards; whether there were any.
     pub(crate) fn suspend_holds(&mut self, thread: ThreadId) -> bool {
         let resumes = |hold: &Hold| hold.thread == thread && hold.kind == Kind::Resuming;
         let suspended = self.holds.holds.iter().rev().filter(|hold| resumes(hold));

@@ -1,0 +1,58 @@
+//! Hands a hold that resumes over to the next thread only once its holder is among the waiters of the condition variable.
+//!
+//! So a test of the condition and the wait that it decides are atomic, also for a thread that signals without the mutex. The waiter must release its
+//! holds before it calls libc, which joins the waiters and then unlocks the mutex. It therefore leaves a note, and whoever acquires such a lock
+//! next waits for that unlock. One note serves the process: a thread that wants to leave another settles it first.
+
+use core::sync::atomic::{AtomicU64, Ordering};
+
+use crate::held::HEAD_START;
+use crate::options;
+use crate::process::DOMAIN;
+use crate::protocol::hold::Slot;
+use crate::protocol::lock::Me;
+use crate::sys::clock::now;
+use crate::sys::mutex::{Mutex, nap_while_owned};
+
+/// The address of the mutex and the slot of the waiter; 0 if there is none.
+static NOTE: AtomicU64 = AtomicU64::new(0);
+const SLOT_BITS: u32 = 16;
+
+/// A note that this thread has left.
+pub(crate) struct Note(u64);
+
+impl Note {
+    /// Before the holds are released. A mutex that is locked twice stays locked during the wait, so there is nothing to wait for.
+    pub(crate) fn leave(me: Me, mutex: Mutex) -> Self {
+        let note = (mutex.address() as u64) << SLOT_BITS | u64::from(me.slot().0);
+        while !mutex.is_relocked() && NOTE.compare_exchange(0, note, Ordering::SeqCst, Ordering::Relaxed).is_err() {
+            settle(me);
+        }
+        Self(note)
+    }
+
+    /// After the wait.
+    pub(crate) fn withdraw(self) {
+        let _ = NOTE.compare_exchange(self.0, 0, Ordering::Release, Ordering::Relaxed);
+    }
+}
+
+/// After a lock that resumes was acquired: waits until the thread that left the note has unlocked its mutex, for at most one inspection.
+#[inline]
+pub(crate) fn settle(me: Me) {
+    let note = NOTE.load(Ordering::Acquire);
+    if note != 0 {
+        await_unlock(me, note);
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn await_unlock(me: Me, note: u64) {
+    let (mutex, waiter) = (usize::try_from(note >> SLOT_BITS).unwrap_or(0), Slot(u16::try_from(note & 0xffff).unwrap_or(0)));
+    let (tid, began) = (DOMAIN.thread(waiter).tid.load(Ordering::Relaxed), now());
+    // A thread finds its own note after a cancellation or a jump, and in a signal handler. One that has ended has no number.
+    let is_pending = || waiter != me.slot() && tid != 0 && NOTE.load(Ordering::Acquire) == note;
+    while is_pending() && nap_while_owned(mutex, tid, HEAD_START) && now().since(began) < options::inspection() {}
+    Note(note).withdraw();
+}

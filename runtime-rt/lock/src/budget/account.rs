@@ -141,10 +141,21 @@ mod tests {
     fn waits_at_the_same_time_count_once_and_the_first_long_one_in_part() {
         let (switch, meter) = (AtomicU8::new(0), Meter::default());
         let one = Precaution { switch: &switch, meter: &meter };
-        one.charge_wait(0, 100);
-        one.charge_wait(50, 120);
+        one.charge_wait(0, 100, || u64::MAX);
+        one.charge_wait(50, 120, || u64::MAX);
         assert_eq!(one.cost(), 120);
-        one.charge_wait(1000, 1000 * MILLISECOND);
+        one.charge_wait(1000, 1000 * MILLISECOND, || u64::MAX);
         assert!(one.cost() < ALLOWANCE / 4);
+    }
+
+    #[test]
+    fn a_wait_costs_the_idle_time_of_processors_and_at_least_that_of_parking() {
+        let cost = |idle| {
+            let (switch, meter) = (AtomicU8::new(0), Meter::default());
+            let one = Precaution { switch: &switch, meter: &meter };
+            one.charge_wait(0, 3 * MILLISECOND, || idle);
+            one.cost()
+        };
+        assert_eq!([0, MILLISECOND, 9 * MILLISECOND].map(cost), [10_000, MILLISECOND, 3 * MILLISECOND]);
     }
 }

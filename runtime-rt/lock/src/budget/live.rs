@@ -7,7 +7,7 @@
 //! | calls an interposed function | now and then looks whether a precaution is due to resume |
 
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
+use core::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, AtomicU64};
 
 use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
 
@@ -15,9 +15,9 @@ use super::account::{ALLOWANCE, Account};
 use super::meter::{Meter, OFF, ON, Precaution};
 use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::PRECAUTION;
-use crate::sys::clock::{Nanoseconds, now};
-use crate::table;
+use crate::sys::clock::{Nanoseconds, cpu_of_process, now};
 use crate::tls::{self, Countdown};
+use crate::{options, table};
 
 /// The budget if neither the plan nor an option names one.
 const DEFAULT_BUDGET: u64 = 5 * PERCENT;
@@ -161,7 +161,7 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
     let began = now();
     wait();
     let ended = now();
-    one.charge_wait(began.0, ended.0);
+    one.charge_wait(began.0, ended.0, || newly_idle(ended));
     review(ended);
 }
 
@@ -171,9 +171,20 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
 pub(crate) fn is_paused_by_wait(lock: &Lock, began: Nanoseconds) -> bool {
     let Some(one) = of(lock) else { return false };
     let time = now();
-    one.charge_wait(began.0, time.0);
+    one.charge_wait(began.0, time.0, || newly_idle(time));
     review(time);
     !one.is_on()
+}
+
+/// The time for which the process has left its processors unused since the last call. While other threads fill them, a wait costs no throughput.
+#[inline(never)]
+fn newly_idle(now: Nanoseconds) -> u64 {
+    static IDLE: AtomicI64 = AtomicI64::new(i64::MIN);
+    let Some(used) = cpu_of_process() else { return u64::MAX };
+    let offered = now.0.saturating_sub(START.load(Relaxed)).saturating_mul(u64::from(options::processors()));
+    let idle = offered.wrapping_sub(used.0).cast_signed();
+    // The time of a running thread is added at the next tick, so `idle` may fall.
+    u64::try_from(idle.saturating_sub(IDLE.fetch_max(idle, Relaxed))).unwrap_or(0)
 }
 
 /// After a waiter has revoked a hold of `lock`.

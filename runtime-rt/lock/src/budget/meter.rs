@@ -22,6 +22,8 @@ const DOUBLINGS: u32 = 7;
 pub(super) const WINDOW: u64 = 50_000_000;
 /// A wait counts for at most this much more than all the precaution's cost so far, so that one descheduled holder pauses nothing.
 const FIRST_WAIT: u64 = 4_000_000;
+/// What it costs to park a thread and wake it, even if another uses its processor meanwhile.
+const PARKING: u64 = 10_000;
 
 /// A lock's line in the table.
 #[derive(Debug, Default)]
@@ -63,10 +65,11 @@ impl Precaution<'_> {
         self.meter.cost.fetch_add(cost, Relaxed);
     }
 
-    /// Charges the time of a wait. Time in which several threads wait counts once.
-    pub(super) fn charge_wait(self, began: u64, ended: u64) {
+    /// Charges the time of a wait, as far as processors were `idle`. Time in which several threads wait counts once.
+    pub(super) fn charge_wait(self, began: u64, ended: u64, idle: impl FnOnce() -> u64) {
         let from = self.meter.waited.fetch_max(ended, Relaxed).max(began);
-        self.charge(ended.saturating_sub(from).min(self.cost() + FIRST_WAIT));
+        let length = ended.saturating_sub(from).min(self.cost() + FIRST_WAIT);
+        self.charge(if length > PARKING { length.min(idle()).max(PARKING) } else { length });
     }
 
     pub(crate) fn cost(self) -> u64 {

@@ -32,16 +32,27 @@ pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidat
     found
 }
 
-/// The regions of a constraint that are observed pairs. A single access excludes nothing by itself, so it counts only beside its like.
+/// The observed pairs that make up regions of a constraint: a region itself, or else pairs that lead end to end from its head to its tail.
+/// A single access excludes nothing by itself, so it counts only beside its like.
 pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], constraint: &Constraint) -> Vec<constraint::Region> {
     let Constraint::Exclusive(regions) = constraint else { return Vec::new() };
     let is_wide = |region: &constraint::Region| region.from != region.to || region.iterates;
-    let is_observed = |region: &constraint::Region| {
-        let ends = [region.from, region.to].map(|site| context.code.open_point(site));
-        let mut same = candidates.iter().filter(|pair| pair.unit != Unit::Constraint && [pair.head(), pair.tail()].map(Some) == ends);
-        !region.iterates && same.any(|pair| !matches!(pair.region, Err(Refusal::Waits | Refusal::SpansIterations | Refusal::Ignored)))
+    let is_usable = |pair: &&Candidate| {
+        pair.unit != Unit::Constraint && !matches!(pair.region, Err(Refusal::Waits | Refusal::SpansIterations | Refusal::Ignored))
     };
-    let found: Vec<constraint::Region> = regions.iter().copied().filter(is_observed).collect();
+    let parts = |region: &constraint::Region| {
+        let (mut head, tail) = context.code.open_point(region.from).zip(context.code.open_point(region.to)).filter(|_| !region.iterates)?;
+        let mut found = Vec::new();
+        while found.is_empty() || head != tail {
+            let ends = candidates.iter().filter(is_usable).filter(|pair| pair.head() == head).map(Candidate::tail);
+            let next = ends.filter(|&end| end == tail || (head < end && end < tail)).max()?;
+            let [from, to] = [head, next].map(|point| context.code.node(point).site);
+            found.push(constraint::Region { from: from?, to: to?, iterates: false });
+            head = next;
+        }
+        Some(found)
+    };
+    let found = Vec::from_iter(regions.iter().filter_map(parts).flatten().collect::<BTreeSet<_>>());
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
 }
 

@@ -56,14 +56,14 @@ pub(crate) struct Arguments {
     /// Do not explore the program afterwards. By default forced interleavings show which pairs need a repair, in many more runs
     #[arg(help_heading = "Runs", long)]
     no_experiments: bool,
-    /// Explore the processes that a command has started for this long
+    /// Explore the processes that a command has started for this long, not counting their builds and repairs
     #[arg(help_heading = "Runs", long, value_name = "SECONDS", default_value = "30", value_parser = options::seconds, conflicts_with = "no_experiments")]
     explore: Duration,
     /// Record for `harden --paper`: passing runs only, by address, with correlated sets
     #[arg(help_heading = "Runs", long)]
     paper: bool,
 
-    /// Fail each run that takes longer than this [default: 60, less once a short run has passed; none with --swap]
+    /// Fail each run that takes longer than this [default: 60, or none for a command; then by the longest run that passed]
     #[arg(help_heading = "Pass or fail", long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
     timeout: Option<u64>,
     /// Fail a run whose standard output differs from this file
@@ -93,25 +93,24 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         correlation: arguments.correlation.thresholds(),
         interrupt: interruption::catch()?,
     };
-    let (profiled, forced) = progress::shown(|observer| match arguments.no_experiments {
-        true => driver::profile(&options, observer).map(|profiled| (profiled, None)),
-        false => driver::profile::profile_and_force(&options, observer),
+    let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
+    let (profiled, done) = progress::shown(|observer| {
+        if arguments.no_experiments {
+            return driver::profile(&options, observer).map(|profiled| (profiled, Done::default()));
+        }
+        let (profiled, forced) = driver::profile::profile_and_force(&options, observer)?;
+        let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
+        let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
+        let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
+        Ok((profiled, Done { experiments: or_warn(experiments, observer), forced, recorded: or_warn(recorded, observer) }))
     })
     .map_err(interruption::explain)?;
-    let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
-    let (experiments, recorded) = match arguments.no_experiments {
-        true => (None, None),
-        false => progress::shown(|observer| {
-            let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
-            let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
-            let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
-            (or_warn(experiments, observer), or_warn(recorded, observer))
-        }),
-    };
-    let done = Done { experiments, forced, recorded };
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;
     render::profile::show(&options, &profiled, &done, detail);
     profiled.stored?;
+    if let Some(left) = done.unrepaired() {
+        driver::fix::store_unrepaired(&options, &left)?;
+    }
     Ok(Exit::Clean.into())
 }
 

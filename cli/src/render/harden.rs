@@ -11,6 +11,7 @@ use super::{Detail, hardened_run, infer};
 /// Prints what was inferred and injected.
 pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Hardening, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
+        infer::show_unrepaired(&options.infer);
         let mut failures = repaired_failures(&options.infer.program, inferred);
         if tried.is_some_and(|tried| hardened_run::puts_repairs_in_doubt(tried, plan)) {
             failures.drain(..).for_each(|failure| println!("not confirmed by a run of the file (see below): {failure}"));

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use driver::fix::Repaired;
+use driver::fix::{Repaired, unrepaired_failures};
 use driver::infer::{Inferred, Options, Planned, repaired_failures};
 use driver::wording::{counted, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
@@ -21,6 +21,7 @@ const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
 pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detail: Detail) {
+    show_unrepaired(options);
     print!("{}", summary(&repaired_failures(&options.program, &planned.inferred), &planned.inferred, plan, detail));
     let hardened = format!("{}.hard", options.program.display());
     println!(
@@ -29,6 +30,11 @@ pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detai
         pasted(&options.program),
         pasted(hardened.as_ref())
     );
+}
+
+/// Prints the failures that `profile` could not repair.
+pub(crate) fn show_unrepaired(options: &Options) {
+    unrepaired_failures(&options.program).iter().for_each(|failure| println!("found by `profile`, and not repaired: {failure}"));
 }
 
 /// Prints what the stored failures have led to, if anything.

@@ -23,6 +23,7 @@ use super::paths::relative;
 const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
 
 /// The experiments that followed the runs.
+#[derive(Default)]
 pub(crate) struct Done {
     /// On a program that ran directly.
     pub(crate) experiments: Option<Experiments>,
@@ -30,6 +31,18 @@ pub(crate) struct Done {
     pub(crate) forced: Option<Forced>,
     /// On the processes of a command, one by one.
     pub(crate) recorded: Option<Recorded>,
+}
+
+impl Done {
+    /// The failures that they found and did not repair; `None` if there were no experiments.
+    pub(crate) fn unrepaired(&self) -> Option<Vec<&String>> {
+        let lists = [
+            self.experiments.as_ref().map(|done| &done.left[..]),
+            self.forced.as_ref().map(|done| done.left.as_slice()),
+            self.recorded.as_ref().map(|done| &done.repaired.left[..]),
+        ];
+        lists.iter().any(Option::is_some).then(|| lists.into_iter().flatten().flatten().collect())
+    }
 }
 
 /// Prints how the runs ended and what was learned.

@@ -78,3 +78,25 @@ fn a_precaution_around_a_barrier_that_spins_in_a_library_pauses_before_it_is_rev
     let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 ./app.hard").has(0, &[]);
     assert!(!said.err.contains("spinning") && said.err.contains("pauses=1"), "{}", said.err);
 }
+
+#[test]
+fn a_failure_that_profile_left_is_repeated_until_a_profile_finds_none() {
+    let program = "#include <pthread.h>
+        static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+        static pthread_cond_t condition = PTHREAD_COND_INITIALIZER;
+        static void *signals(void *unused) { return pthread_cond_signal(&condition), unused; }
+        int main(int count, char **words) {
+            pthread_t other;
+            pthread_mutex_lock(&mutex);
+            pthread_create(&other, 0, signals, 0);
+            if (count == 1) pthread_cond_wait(&condition, &mutex);
+            pthread_mutex_unlock(&mutex);
+            return pthread_join(other, 0);
+        }";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", program, &[]);
+    let left = "found by `profile`, and not repaired: lost-wake-up";
+    sandbox.shell("atomfix profile ./app --seed 1 > log; atomfix harden ./app -o hard --no-experiments").has(0, &[left]);
+    sandbox.shell("atomfix infer ./app").has(0, &[left]);
+    assert!(!sandbox.shell("atomfix profile ./app -- calm > log; atomfix infer ./app").has(0, &[]).out.contains(left));
+}

@@ -36,6 +36,7 @@ pub(crate) mod probe;
 mod compat;
 
 pub use crate::project::constraints::Justified;
+pub use crate::project::unrepaired::{store_unrepaired, unrepaired_failures};
 pub use compat::fix_in;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};

@@ -29,7 +29,7 @@ pub struct Options {
     pub runs: Option<u32>,
     /// The seed of the injected delays; by default a random one.
     pub seed: Option<u64>,
-    /// The time limit of a run; by default 60 s, less once a short run has passed, or none with `swap`.
+    /// The time limit of a run; by default 60 s, or none for a command, and then it follows the longest run that passed.
     pub timeout: Option<Duration>,
     /// What a run must print to pass.
     pub expected: Option<Vec<u8>>,

@@ -21,7 +21,12 @@ impl Patience {
     }
 
     pub(super) fn limit(self) -> Duration {
-        self.longest.map_or(LONGEST, |longest| LONGEST.min(longest * SPREAD + SLACK))
+        self.limit_of_command().map_or(LONGEST, |limit| LONGEST.min(limit))
+    }
+
+    /// A suite may take hours, so it has no limit until it has passed.
+    pub(super) fn limit_of_command(self) -> Option<Duration> {
+        self.longest.map(|longest| longest * SPREAD + SLACK)
     }
 }
 
@@ -37,5 +42,13 @@ mod tests {
             patience.limit().as_secs()
         };
         assert_eq!([after(&[]), after(&[1]), after(&[500, 1]), after(&[10_000])], [60, 5, 15, 60]);
+    }
+
+    #[test]
+    fn a_command_has_a_limit_once_it_has_passed() {
+        let mut patience = Patience::default();
+        assert_eq!(patience.limit_of_command(), None);
+        patience.passed_in(Duration::from_secs(10));
+        assert_eq!(patience.limit_of_command(), Some(Duration::from_secs(205)));
     }
 }

@@ -227,11 +227,12 @@ fn execution<'a>(
     scratch: &'a Path,
     program: &'a Path,
 ) -> Execution<'a> {
+    let usual = if shape == Shape::Direct { Some(patience.limit()) } else { patience.limit_of_command() };
     Execution {
         program,
         arguments: &options.arguments,
         environment: &[],
-        limit: options.timeout.or((shape == Shape::Direct && options.duration.is_none()).then_some(patience.limit())),
+        limit: options.timeout.or(usual.filter(|_| options.duration.is_none())),
         statuses,
         output: Output::Keep { folder: scratch, expected: options.expected.as_deref() },
         interrupt: &options.interrupt,

@@ -14,5 +14,6 @@ pub(crate) mod linked;
 mod memory_orders;
 pub(crate) mod profiles;
 pub(crate) mod settings;
+pub(crate) mod unrepaired;
 
 pub(crate) use folder::{Project, parse_plan, plan_in, plan_text, read_plan};

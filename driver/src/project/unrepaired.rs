@@ -1,0 +1,28 @@
+//! The failures that the last experiments of `profile` found and could not repair. `infer` and `harden` repeat them. It is a cache, which may be missing.
+
+use std::fs;
+use std::path::Path;
+
+use super::{Project, profiles};
+use crate::base::error::Failure;
+use crate::profile::Options;
+
+const FILE: &str = "build/unrepaired.json";
+
+/// Notes the failures that the experiments after a [`profile`](crate::profile()) have left, in place of earlier ones.
+pub fn store_unrepaired(options: &Options, failures: &[&String]) -> Result<(), Failure> {
+    let project = if options.tree { Project::of_tree(&options.program) } else { Project::of(&options.program) };
+    project.subfolder("build")?;
+    project.store_text(FILE, &serde_json::to_string(failures).expect("strings have a JSON form")).map(drop)
+}
+
+/// Those of a program or of its build tree that no constraint was stored for since.
+#[must_use]
+pub fn unrepaired_failures(program: &Path) -> Vec<String> {
+    let own = Project::of(program);
+    let read = |project: Project| serde_json::from_slice::<Vec<String>>(&fs::read(project.folder.join(FILE)).ok()?).ok();
+    let (repaired, tree) = (own.constraints().unwrap_or_default(), profiles::owners(&own, &[]));
+    let mut left = [own].into_iter().chain(tree).find_map(read).unwrap_or_default();
+    left.retain(|failure| repaired.iter().all(|known| known.failure != *failure));
+    left
+}

@@ -163,19 +163,24 @@ enum Guard<'t> {
     Leveldb(&'t str),
     /// `scoped_lock_t name (mutex);`
     Zeromq(&'t str),
+    /// `thread::MutexGuard name (mutex);`
+    Log4cplus(&'t str),
 }
 
 impl<'t> Guard<'t> {
     fn of(text: &'t str) -> Option<Self> {
         let mutex = |kind: &str, open: &str| text.strip_prefix(kind)?.split_once(open)?.1.strip_suffix(");");
-        mutex("MutexLock ", "(&").map(Self::Leveldb).or_else(|| mutex("scoped_lock_t ", "(").map(Self::Zeromq))
+        mutex("MutexLock ", "(&")
+            .map(Self::Leveldb)
+            .or_else(|| mutex("scoped_lock_t ", "(").map(Self::Zeromq))
+            .or_else(|| mutex("thread::MutexGuard ", "(").map(Self::Log4cplus))
     }
 
     /// Those that lock and unlock its mutex.
     fn statements(self) -> [String; 2] {
         match self {
             Self::Leveldb(mutex) => ["Lock", "Unlock"].map(|method| format!("{mutex}.{method}();")),
-            Self::Zeromq(mutex) => ["lock", "unlock"].map(|method| format!("{mutex}.{method}();")),
+            Self::Zeromq(mutex) | Self::Log4cplus(mutex) => ["lock", "unlock"].map(|method| format!("{mutex}.{method}();")),
         }
     }
 
@@ -184,6 +189,9 @@ impl<'t> Guard<'t> {
         match self {
             Self::Leveldb(mutex) => format!("port::Mutex own{number}; MutexLock guard{number}({condition} ? &own{number} : &{mutex});"),
             Self::Zeromq(mutex) => format!("scoped_optional_lock_t guard{number}({condition} ? NULL : &{mutex});"),
+            Self::Log4cplus(mutex) => {
+                format!("thread::MutexGuard guard{number}; if (!{condition}) guard{number}.attach_and_lock({mutex});")
+            }
         }
     }
 }
@@ -262,6 +270,7 @@ mod tests {
     #[test]
     fn a_space_may_stand_before_the_arguments() {
         check("scoped_lock_t l (m);|x++;|y++;|}", &[";|x++;|y++;|}", "scoped_lock_t l (m);|x++; m.unlock(); m.lock();|y++;|}"]);
+        check("thread::MutexGuard g (m);|x++;|}", &[";|x++;|}"]);
         check("m.lock ();|x++;|m.unlock ();|}", &[";|x++;|;|}"]);
     }
 

@@ -2,33 +2,41 @@
 
 use super::catalog::Package;
 
-pub(super) const HELD_OUT: [Package; 2] = [
+pub(super) const HELD_OUT: [Package; 3] = [
     Package {
-        name: "nng",
-        source: ("nng", "1.5.2"),
-        mutated: "src/core/aio.c src/core/socket.c src/core/taskq.c src/core/pipe.c src/sp/transport/inproc/inproc.c
-            src/sp/protocol/pipeline0/pull.c src/sp/protocol/pipeline0/push.c src/sp/protocol/reqrep0/req.c src/sp/protocol/reqrep0/rep.c",
-        // Upstream links its tests with a second, static build of the library.
-        configure: "configure -DBUILD_SHARED_LIBS=ON -DNNG_{TESTS,TOOLS,ENABLE_NNGCAT}=OFF",
-        build: r#"build nng
-            for test in pipeline0/{push,pull} reqrep0/rep; do
-                $CC -O2 -g -w -Iinclude -Isrc -Isrc/testing -DNNG_PLATFORM_POSIX src/sp/protocol/${test}_test.c src/testing/{marry,util}.c \
-                    out/libnng.so -pthread -Wl,-rpath,'$ORIGIN' -o out/${test#*/}_test
-            done"#,
-        shipped: "out/libnng.so.1",
-        tests: "for test in push pull rep; do out/${test}_test; done",
-        recorded: "--project out",
-        load: "clang-22 $LOADS/nng.c -Iinclude out/libnng.so",
+        name: "apr",
+        source: ("apr", "1.7.2"),
+        mutated: "memory/unix/apr_pools.c file_io/unix/readwrite.c",
+        // Debian's patches change the sources of `configure`.
+        configure: "./buildconf; ./configure --disable-static CFLAGS='-O2 -g -w'",
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL; make -j$CMAKE_BUILD_PARALLEL_LEVEL -C test testall",
+        shipped: ".libs/libapr-1.so.0",
+        tests: "cd test; ./testall test{pools,thread,cond,dir,file}",
+        recorded: "--project .",
+        load: "clang-22 $LOADS/apr.c -Iinclude .libs/libapr-1.so",
     },
     Package {
-        name: "zeromq",
-        source: ("zeromq3", "4.3.4"),
-        mutated: "src/ctx.cpp src/mailbox.cpp",
-        configure: "configure -DBUILD_STATIC=OFF -DENABLE_{DRAFTS,CURVE,PRECOMPILED,WS}=OFF -DWITH_{DOCS,PERF_TOOL}=OFF",
-        build: "build test_{pair_inproc,reqrep_inproc,ctx_destroy,inproc_connect}",
-        shipped: "out/lib/libzmq.so.5",
-        tests: "for test in pair_inproc reqrep_inproc ctx_destroy inproc_connect; do out/bin/test_$test; done",
+        name: "htslib",
+        source: ("htslib", "1.16"),
+        mutated: "thread_pool.c bgzf.c",
+        configure: "autoreconf -i; ./configure --with-external-htscodecs --disable-{bz2,lzma,libcurl} --without-libdeflate CFLAGS='-O2 -g -w'",
+        // Upstream links its tests with the static library.
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL libhts.so test/test_bgzf.o
+            $CC test/test_bgzf.o libhts.so -lz -pthread -Wl,-rpath,'$ORIGIN/..' -o test/test_bgzf",
+        shipped: "libhts.so.3",
+        tests: "test/test_bgzf test/bgziptest.txt",
+        recorded: "--project .",
+        load: "clang-22 $LOADS/htslib.c -I. libhts.so",
+    },
+    Package {
+        name: "log4cplus",
+        source: ("log4cplus", "2.0.8"),
+        mutated: "src/hierarchy.cxx src/appender.cxx src/appenderattachableimpl.cxx",
+        configure: "configure -DWITH_UNIT_TESTS=OFF -DLOG4CPLUS_BUILD_LOGGINGSERVER=OFF",
+        build: "build {thread,appender,hierarchy,filter}_test",
+        shipped: "out/src/liblog4cplus-2.0.so.3",
+        tests: "cd out/bin; for test in thread appender hierarchy filter; do ./${test}_test; done",
         recorded: "--project out",
-        load: "clang-22 $LOADS/zeromq.c -Iinclude out/lib/libzmq.so",
+        load: "clang++-22 $LOADS/log4cplus.cc -Iinclude -Iout/include out/src/liblog4cplus-2.0.so",
     },
 ];

@@ -9,8 +9,8 @@ packages="clang-22 llvm-22 llvm-22-dev libclang1-22 lld-22 libclang-rt-22-dev g+
 packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 # Kernels that call zlib; leveldb's db_bench, SQLite's amalgamation, x264's assembly, and the load for redis.
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
-# The codecs that Debian takes out of htslib.
-packages="$packages libhtscodecs-dev"
+# The codecs that Debian takes out of htslib, OpenMP for libb2, and what GLib needs.
+packages="$packages libhtscodecs-dev libomp-22-dev libpcre2-dev libffi-dev"
 # The test suites of whole projects.
 packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2 libzmq3-dev libfmt-dev catch2"
 # The solver of `check --strategy mcr`, and git for `check --changed-since`.

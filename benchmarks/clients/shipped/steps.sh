@@ -38,6 +38,16 @@ paper() {
     harden_into paper --paper
 }
 
+# One run of the own tests, with the build in the folder $BUILD (default: hardened) in the shipped file's place.
+swapped() {
+    local status=0
+    cp -p "$shipped" "$TEST_TMPDIR/planted"
+    cp "$here/${BUILD:-hardened}/$name" "$shipped"
+    tests || status=$?
+    cp -p "$TEST_TMPDIR/planted" "$shipped"
+    return $status
+}
+
 # One run of the load, on the build in the folder $BUILD (default: hardened).
 load() {
     local build=$here/${BUILD:-hardened}

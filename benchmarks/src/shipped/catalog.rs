@@ -15,7 +15,7 @@ pub(super) struct Package {
     pub(super) tests: &'static str,
     /// The arguments of `atomfix profile` that say what to record.
     pub(super) recorded: &'static str,
-    /// The command that compiles the load, from `$LOADS` and without atomfix.
+    /// The command that compiles the load, from `$LOADS` and without atomfix. Empty if there is none.
     pub(super) load: &'static str,
 }
 
@@ -108,5 +108,31 @@ pub(super) const VISIBLE: [Package; 6] = [
         tests: "for test in pair_inproc reqrep_inproc ctx_destroy inproc_connect; do out/bin/test_$test; done",
         recorded: "--project out",
         load: "clang-22 $LOADS/zeromq.c -Iinclude out/lib/libzmq.so",
+    },
+];
+
+/// Packages whose threads come from OpenMP or GLib. They get no bugs and no load, only their own tests.
+pub(super) const CORRECT: [Package; 2] = [
+    Package {
+        name: "libb2",
+        source: ("libb2", "0.98.1"),
+        mutated: "",
+        configure: "autoreconf -fi; ./configure --disable-static --disable-native --enable-openmp CFLAGS='-O2 -g -w'",
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL check TESTS=",
+        shipped: "src/.libs/libb2.so.1",
+        tests: "for test in blake2{b,s}p-test; do src/$test; done",
+        recorded: "--project src",
+        load: "",
+    },
+    Package {
+        name: "gobject",
+        source: ("glib2.0", "2.74.6"),
+        mutated: "",
+        configure: "meson setup out --buildtype debugoptimized -D{selinux,libmount,nls,libelf}=disabled -Dc_args=-w",
+        build: "ninja -C out gobject/tests/{threadtests,dynamictests,binding,properties}",
+        shipped: "out/gobject/libgobject-2.0.so.0",
+        tests: "for test in threadtests dynamictests binding properties; do out/gobject/tests/$test; done",
+        recorded: "out/gobject/libgobject-2.0.so.0",
+        load: "",
     },
 ];

@@ -1,4 +1,4 @@
-//! What hardening costs a package without a planted bug, under its load. Timings are never stored, so each ratio comes from one run.
+//! What hardening costs a package without a planted bug, under its load and under its own tests. Timings are never stored, so each ratio comes from one run.
 
 use anyhow::Result;
 
@@ -7,6 +7,9 @@ use super::screen::Baseline;
 use super::tree::Tree;
 use super::trial::{self, Flags};
 use crate::measure::{alternate, ratio};
+
+/// The own tests take longer than a load, and get at most so many rounds.
+const TEST_ROUNDS: usize = 5;
 
 /// A hardened build beside its original, by their medians.
 #[derive(Clone, Copy, Debug)]
@@ -26,4 +29,16 @@ pub(super) fn overhead(tree: &Tree<'_>, baseline: Baseline, flags: Flags, rounds
         Ok(costs) => Ok(Overhead { time: ratio(costs[1].wall, costs[0].wall), memory: [costs[0].memory, costs[1].memory] }),
         Err(error) => Err(format!("{error:#}")),
     })
+}
+
+/// The ratio of the times of the own tests with the default flags, or why there is none.
+pub(super) fn of_tests(tree: &Tree<'_>, rounds: usize) -> Result<Result<f64, String>> {
+    let unmutated = tree.unmutated()?;
+    let Some(build) = trial::hardened(&unmutated, Flags::Default)? else { return Ok(Err("profile or harden failed".to_owned())) };
+    unmutated.plant()?;
+    let costs = alternate(
+        rounds.min(TEST_ROUNDS),
+        &mut [&mut || unmutated.tests_with(&unmutated.original()), &mut || unmutated.tests_with(&build)],
+    );
+    Ok(costs.map(|costs| ratio(costs[1].wall, costs[0].wall)).map_err(|error| format!("{error:#}")))
 }

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 
-use super::catalog::{Package, VISIBLE};
+use super::catalog::{CORRECT, Package, VISIBLE};
 use super::held_out::HELD_OUT;
 use super::summary::{self, Column, Scored};
 use super::tree::Tree;
@@ -41,7 +41,7 @@ pub struct Options {
 
 /// The table, and the goals that are missed. `progress` gets a line for each mutant.
 pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
-    let packages = || VISIBLE.iter().chain(&HELD_OUT);
+    let packages = || VISIBLE.iter().chain(&CORRECT).chain(&HELD_OUT);
     if let Some(unknown) = options.names.iter().find(|name| packages().all(|package| package.name != **name)) {
         bail!("there is no package '{unknown}'");
     }
@@ -65,8 +65,8 @@ pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)
 
 fn score(environment: &Environment, package: &Package, options: &Options, progress: &dyn Fn(&str)) -> Result<Scored> {
     let tree = Tree::open(environment, package)?;
-    let baseline = screen::baseline(&tree)?;
-    let bugs = screen::bugs(&tree, baseline, options.most, progress)?;
+    let baseline = (!package.load.is_empty()).then(|| screen::baseline(&tree)).transpose()?;
+    let bugs = baseline.map(|baseline| screen::bugs(&tree, baseline, options.most, progress)).transpose()?.unwrap_or_default();
     let column = |flags: Flags| {
         if options.screen_only || options.no_paper && flags == Flags::Paper {
             return Ok(Column::default());
@@ -74,6 +74,7 @@ fn score(environment: &Environment, package: &Package, options: &Options, progre
         if options.again {
             bugs.iter().map(|bug| &bug.variant).chain([&tree.unmutated()?]).try_for_each(|variant| trial::forget(variant, flags))?;
         }
+        let Some(baseline) = baseline else { return Ok(Column::default()) };
         let mut trials = Vec::new();
         for bug in &bugs {
             let trial = trial::trial(&tree, baseline, &bug.variant, flags)?;
@@ -87,7 +88,8 @@ fn score(environment: &Environment, package: &Package, options: &Options, progre
         anyhow::Ok(Column { trials, overhead })
     };
     let (default, paper) = (column(Flags::Default)?, column(Flags::Paper)?);
-    Ok(Scored { name: package.name, is_held_out: is_held_out(package), bugs: bugs.len(), default, paper })
+    let tests = (options.rounds > 0 && !options.screen_only).then(|| cost::of_tests(&tree, options.rounds)).transpose()?;
+    Ok(Scored { name: package.name, is_held_out: is_held_out(package), bugs: bugs.len(), default, paper, tests })
 }
 
 fn is_held_out(package: &Package) -> bool {

@@ -8,6 +8,7 @@ const FEWEST_BUGS: usize = 40;
 const GONE_PERCENT: usize = 80;
 const MEDIAN_TIME: f64 = 1.05;
 const WORST_TIME: f64 = 1.15;
+const TESTS_TIME: f64 = 1.2;
 /// Peak memory may grow by this share of the original's, plus `MEMORY_BYTES`.
 const MEMORY_PERCENT: u64 = 5;
 const MEMORY_BYTES: u64 = 4 << 20;
@@ -19,6 +20,8 @@ pub(super) struct Scored {
     pub(super) bugs: usize,
     pub(super) default: Column,
     pub(super) paper: Column,
+    /// The time of its own tests with the hardened file, as a ratio, if that was measured.
+    pub(super) tests: Option<Result<f64, String>>,
 }
 
 /// Those of one set of flags. What was not measured is empty.
@@ -29,7 +32,8 @@ pub(super) struct Column {
 }
 
 pub(super) fn table(all: &[Scored]) -> Table {
-    let mut table = Table::new(["package", "bugs", "gone", "time", "memory", "profile + harden", "gone, --paper", "time, --paper"]);
+    let mut table =
+        Table::new(["package", "bugs", "gone", "time", "memory", "own tests", "profile + harden", "gone, --paper", "time, --paper"]);
     let groups = all.iter().map(|package| (package.name, vec![package])).chain(groups(all));
     for (name, packages) in groups {
         let default: Vec<_> = packages.iter().map(|package| &package.default).collect();
@@ -38,12 +42,14 @@ pub(super) fn table(all: &[Scored]) -> Table {
         let time = |columns| median(times(columns)).map_or_else(String::new, |time| format!("{time:.3}"));
         let growth = overheads(&default).map(|Overhead { memory: [before, after], .. }| after.saturating_sub(before) >> 10).max();
         let took = median(default.iter().flat_map(|column| &column.trials).filter_map(|trial| Some(trial.took?.as_secs_f64())).collect());
+        let tests = packages.iter().filter_map(|package| package.tests.clone()?.ok()).max_by(f64::total_cmp);
         table.row([
             name.to_owned(),
             packages.iter().map(|package| package.bugs).sum::<usize>().to_string(),
             share(&default),
             time(&default),
             growth.map_or_else(String::new, |growth| format!("+{growth} KiB")),
+            tests.map_or_else(String::new, |time| format!("{time:.3}")),
             took.map_or_else(String::new, |took| format!("{took:.0} s")),
             share(&paper),
             time(&paper),
@@ -62,7 +68,12 @@ pub(super) fn missed(all: &[Scored]) -> Vec<String> {
     }
     let time = median(times(&all.iter().map(|package| &package.default).collect::<Vec<_>>()));
     missed.extend(time.filter(|&time| time > MEDIAN_TIME).map(|time| format!("the median time is {time:.3}, over {MEDIAN_TIME}")));
-    for Scored { name, default, .. } in all {
+    for Scored { name, default, tests, .. } in all {
+        match tests {
+            Some(Ok(time)) if *time > TESTS_TIME => missed.push(format!("{name}: the time of its tests is {time:.3}, over {TESTS_TIME}")),
+            Some(Err(why)) => missed.push(format!("{name}, under its tests: {why}")),
+            _ => {}
+        }
         match default.overhead {
             Some(Ok(Overhead { time, memory: [before, after] })) => {
                 missed.extend((time > WORST_TIME).then(|| format!("{name}: the time is {time:.3}, over {WORST_TIME}")));
@@ -122,7 +133,7 @@ mod tests {
         };
         let trials = verdicts.chars().map(|letter| Trial { verdict: verdict(letter), original: Rate::default(), took: None }).collect();
         let default = Column { trials, overhead: Some(Ok(Overhead { time, memory: [100 << 20, mebibytes << 20] })) };
-        Scored { name, is_held_out: name == "hidden", bugs: verdicts.len(), default, paper: Column::default() }
+        Scored { name, is_held_out: name == "hidden", bugs: verdicts.len(), default, paper: Column::default(), tests: None }
     }
 
     #[test]
@@ -141,6 +152,13 @@ mod tests {
         let expected =
             ["the median time is 1.100, over 1.05", "a: the time is 1.200, over 1.15", "b: peak memory grows from 102400 to 112640 KiB"];
         assert_eq!(missed(&[package("a", "g", 1.2, 100), package("b", "g", 1.0, 110)]), expected);
+    }
+
+    #[test]
+    fn the_own_tests_must_pass_in_time() {
+        let with = |tests| missed(&[Scored { tests: Some(tests), ..package("a", "g", 1.0, 100) }]).concat();
+        let expected = ["", "a: the time of its tests is 1.300, over 1.2", "a, under its tests: exit status 1"];
+        assert_eq!([Ok(1.2), Ok(1.3), Err("exit status 1".to_owned())].map(with), expected);
     }
 
     #[test]

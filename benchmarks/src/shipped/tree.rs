@@ -11,6 +11,7 @@ use anyhow::{Context, Result};
 
 use super::catalog::{PRELUDE, Package};
 use crate::child::{Child, Finished};
+use crate::measure::Cost;
 use crate::real::session::{LIMIT, shell};
 use crate::real::{Environment, source};
 
@@ -50,8 +51,10 @@ impl<'a> Tree<'a> {
         fs::write(folder.join("tests.sh"), format!("{}\n", package.tests))?;
         let opened = Self { package, folder, environment, source, _turn: turn };
         opened.unmutated()?.plant()?;
-        let load = shell(environment, &tree, &format!("{} -O2 -g -pthread -o ../load", package.load));
-        load.env("LOADS", Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/shipped")).run()?.succeeded()?;
+        if !package.load.is_empty() {
+            let load = shell(environment, &tree, &format!("{} -O2 -g -pthread -o ../load", package.load));
+            load.env("LOADS", Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/shipped")).run()?.succeeded()?;
+        }
         Ok(opened)
     }
 
@@ -96,6 +99,12 @@ impl Variant {
     /// The folder of the shipped file without hardening.
     pub(super) fn original(&self) -> PathBuf {
         self.folder.join("original")
+    }
+
+    /// One passing run of the package's own tests, with the build in this folder in the shipped file's place.
+    pub(super) fn tests_with(&self, build: &Path) -> Result<Cost> {
+        let child = Child::new("bash", LIMIT).arg(self.folder.join("commands.sh")).arg("swapped");
+        Ok(child.env("BUILD", build.file_name().unwrap_or_default()).run()?.succeeded()?.into())
     }
 
     pub(super) fn step(&self, step: &str, limit: Duration) -> Result<Finished> {

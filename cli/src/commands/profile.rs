@@ -109,7 +109,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     render::profile::show(&options, &profiled, &done, detail);
     profiled.stored?;
     if let Some(left) = done.unrepaired() {
-        driver::fix::store_unrepaired(&options, &left)?;
+        driver::fix::store_unrepaired(&options.program, options.tree, &left)?;
     }
     Ok(Exit::Clean.into())
 }

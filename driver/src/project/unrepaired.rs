@@ -5,13 +5,13 @@ use std::path::Path;
 
 use super::{Project, profiles};
 use crate::base::error::Failure;
-use crate::profile::Options;
 
 const FILE: &str = "build/unrepaired.json";
 
-/// Notes the failures that the experiments after a [`profile`](crate::profile()) have left, in place of earlier ones.
-pub fn store_unrepaired(options: &Options, failures: &[&String]) -> Result<(), Failure> {
-    let project = if options.tree { Project::of_tree(&options.program) } else { Project::of(&options.program) };
+/// Notes the failures that the experiments after a `profile` have left, in place of earlier ones.
+/// `profiled` is a program, or with `is_tree` a build folder.
+pub fn store_unrepaired(profiled: &Path, is_tree: bool, failures: &[&String]) -> Result<(), Failure> {
+    let project = if is_tree { Project::of_tree(profiled) } else { Project::of(profiled) };
     project.subfolder("build")?;
     project.store_text(FILE, &serde_json::to_string(failures).expect("strings have a JSON form")).map(drop)
 }

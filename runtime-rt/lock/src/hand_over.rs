@@ -14,7 +14,7 @@ use crate::protocol::lock::Me;
 use crate::sys::clock::now;
 use crate::sys::mutex::{Mutex, nap_while_owned};
 
-/// The address of the mutex and the slot of the waiter; 0 if there is none.
+/// A ticket and the slot of the waiter; 0 if there is none. The ticket keeps a delayed thread from withdrawing the note of the next wait.
 static NOTE: AtomicU64 = AtomicU64::new(0);
 const SLOT_BITS: u32 = 16;
 
@@ -24,7 +24,8 @@ pub(crate) struct Note(u64);
 impl Note {
     /// Before the holds are released. A mutex that is locked twice stays locked during the wait, so there is nothing to wait for.
     pub(crate) fn leave(me: Me, mutex: Mutex) -> Self {
-        let note = (mutex.address() as u64) << SLOT_BITS | u64::from(me.slot().0);
+        let note = u64::from(me.thread.next_ticket().0) << SLOT_BITS | u64::from(me.slot().0);
+        me.thread.wait_mutex.store(mutex.address(), Ordering::Relaxed);
         while !mutex.is_relocked() && NOTE.compare_exchange(0, note, Ordering::SeqCst, Ordering::Relaxed).is_err() {
             settle(me);
         }
@@ -49,8 +50,9 @@ pub(crate) fn settle(me: Me) {
 #[cold]
 #[inline(never)]
 fn await_unlock(me: Me, note: u64) {
-    let (mutex, waiter) = (usize::try_from(note >> SLOT_BITS).unwrap_or(0), Slot(u16::try_from(note & 0xffff).unwrap_or(0)));
-    let (tid, began) = (DOMAIN.thread(waiter).tid.load(Ordering::Relaxed), now());
+    let waiter = Slot(u16::try_from(note & 0xffff).unwrap_or(0));
+    let thread = DOMAIN.thread(waiter);
+    let (mutex, tid, began) = (thread.wait_mutex.load(Ordering::Relaxed), thread.tid.load(Ordering::Relaxed), now());
     // A thread finds its own note after a cancellation or a jump, and in a signal handler. One that has ended has no number.
     let is_pending = || waiter != me.slot() && tid != 0 && NOTE.load(Ordering::Acquire) == note;
     while is_pending() && nap_while_owned(mutex, tid, HEAD_START) && now().since(began) < options::inspection() {}

@@ -61,6 +61,9 @@ pub struct Thread {
     pub yields: AtomicU64,
     /// Its object locks and reservations.
     pub scopes: Scopes,
+    /// The mutex of its last condition wait with holds that resume (`hand_over`).
+    #[cfg(not(feature = "loom"))]
+    pub(crate) wait_mutex: AtomicUsize,
     /// Written by the threads that wait for it.
     #[cfg(not(feature = "loom"))]
     pub(crate) watches: [Watch; WATCHES],
@@ -89,6 +92,8 @@ impl Thread {
                 stall: Stall::new(),
                 yields: AtomicU64::new(0),
                 scopes: Scopes::new(),
+                #[cfg(not(feature = "loom"))]
+                wait_mutex: AtomicUsize::new(0),
                 #[cfg(not(feature = "loom"))]
                 watches: [const { Watch::new() }; WATCHES],
             }

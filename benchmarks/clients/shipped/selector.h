@@ -1,5 +1,7 @@
 /* Ends each mutated file of a screening build. MUTANT=N activates number N. Without MUTANT, each number is printed when it is first
    reached. Unlike ../mutation/selector.c, it needs no change to a package's link commands. */
+#ifndef MUTANT_SELECTOR_H
+#define MUTANT_SELECTOR_H
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,3 +12,4 @@ __attribute__((weak)) int mutant_selected(int number) {
   if (selected == -1 && !reached[number]) reached[number] = 1, fprintf(stderr, "reached %d\n", number);
   return number == selected;
 }
+#endif

@@ -159,7 +159,7 @@ fn can_split(text: &str, next: &str) -> bool {
 /// A scope guard, with its mutex.
 #[derive(Clone, Copy)]
 enum Guard<'t> {
-    /// `MutexLock name(&mutex);`
+    /// `MutexLock name(&mutex);`, which glog has too.
     Leveldb(&'t str),
     /// `scoped_lock_t name (mutex);`
     Zeromq(&'t str),
@@ -187,7 +187,9 @@ impl<'t> Guard<'t> {
     /// A guard that leaves its mutex alone under a condition.
     fn unless(self, condition: &str, number: usize) -> String {
         match self {
-            Self::Leveldb(mutex) => format!("port::Mutex own{number}; MutexLock guard{number}({condition} ? &own{number} : &{mutex});"),
+            Self::Leveldb(mutex) => {
+                format!("decltype({mutex}) own{number}; MutexLock guard{number}({condition} ? &own{number} : &{mutex});")
+            }
             Self::Zeromq(mutex) => format!("scoped_optional_lock_t guard{number}({condition} ? NULL : &{mutex});"),
             Self::Log4cplus(mutex) => {
                 format!("thread::MutexGuard guard{number}; if (!{condition}) guard{number}.attach_and_lock({mutex});")

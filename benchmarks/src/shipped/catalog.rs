@@ -24,7 +24,7 @@ pub(super) const PRELUDE: &str = r#"export CC="$ATOMFIX cc" CXX="$ATOMFIX c++" C
 configure() { cmake -G Ninja -B out -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_C{,XX}_FLAGS=-w "$@"; }
 build() { cmake --build out --target "$@"; }"#;
 
-pub(super) const VISIBLE: [Package; 6] = [
+pub(super) const VISIBLE: [Package; 9] = [
     Package {
         name: "libuv",
         source: ("libuv1", "1.44.2"),
@@ -108,6 +108,42 @@ pub(super) const VISIBLE: [Package; 6] = [
         tests: "for test in pair_inproc reqrep_inproc ctx_destroy inproc_connect; do out/bin/test_$test; done",
         recorded: "--project out",
         load: "clang-22 $LOADS/zeromq.c -Iinclude out/lib/libzmq.so",
+    },
+    Package {
+        name: "apr",
+        source: ("apr", "1.7.2"),
+        mutated: "memory/unix/apr_pools.c file_io/unix/readwrite.c",
+        // Debian's patches change the sources of `configure`.
+        configure: "./buildconf; ./configure --disable-static CFLAGS='-O2 -g -w'",
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL; make -j$CMAKE_BUILD_PARALLEL_LEVEL -C test testall",
+        shipped: ".libs/libapr-1.so.0",
+        tests: "cd test; ./testall test{pools,thread,cond,dir,file}",
+        recorded: "--project .",
+        load: "clang-22 $LOADS/apr.c -Iinclude .libs/libapr-1.so",
+    },
+    Package {
+        name: "htslib",
+        source: ("htslib", "1.16"),
+        mutated: "thread_pool.c bgzf.c",
+        configure: "autoreconf -i; ./configure --with-external-htscodecs --disable-{bz2,lzma,libcurl} --without-libdeflate CFLAGS='-O2 -g -w'",
+        // Upstream links its tests with the static library.
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL libhts.so test/test_bgzf.o
+            $CC test/test_bgzf.o libhts.so -lz -pthread -Wl,-rpath,'$ORIGIN/..' -o test/test_bgzf",
+        shipped: "libhts.so.3",
+        tests: "test/test_bgzf test/bgziptest.txt",
+        recorded: "--project .",
+        load: "clang-22 $LOADS/htslib.c -I. libhts.so",
+    },
+    Package {
+        name: "log4cplus",
+        source: ("log4cplus", "2.0.8"),
+        mutated: "src/hierarchy.cxx src/appender.cxx src/appenderattachableimpl.cxx",
+        configure: "configure -DWITH_UNIT_TESTS=OFF -DLOG4CPLUS_BUILD_LOGGINGSERVER=OFF",
+        build: "build {thread,appender,hierarchy,filter}_test",
+        shipped: "out/src/liblog4cplus-2.0.so.3",
+        tests: "cd out/bin; for test in thread appender hierarchy filter; do ./${test}_test; done",
+        recorded: "--project out",
+        load: "clang++-22 $LOADS/log4cplus.cc -Iinclude -Iout/include out/src/liblog4cplus-2.0.so",
     },
 ];
 

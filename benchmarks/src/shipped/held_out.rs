@@ -2,41 +2,61 @@
 
 use super::catalog::Package;
 
-pub(super) const HELD_OUT: [Package; 3] = [
+pub(super) const HELD_OUT: [Package; 4] = [
     Package {
-        name: "apr",
-        source: ("apr", "1.7.2"),
-        mutated: "memory/unix/apr_pools.c file_io/unix/readwrite.c",
-        // Debian's patches change the sources of `configure`.
-        configure: "./buildconf; ./configure --disable-static CFLAGS='-O2 -g -w'",
-        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL; make -j$CMAKE_BUILD_PARALLEL_LEVEL -C test testall",
-        shipped: ".libs/libapr-1.so.0",
-        tests: "cd test; ./testall test{pools,thread,cond,dir,file}",
-        recorded: "--project .",
-        load: "clang-22 $LOADS/apr.c -Iinclude .libs/libapr-1.so",
-    },
-    Package {
-        name: "htslib",
-        source: ("htslib", "1.16"),
-        mutated: "thread_pool.c bgzf.c",
-        configure: "autoreconf -i; ./configure --with-external-htscodecs --disable-{bz2,lzma,libcurl} --without-libdeflate CFLAGS='-O2 -g -w'",
-        // Upstream links its tests with the static library.
-        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL libhts.so test/test_bgzf.o
-            $CC test/test_bgzf.o libhts.so -lz -pthread -Wl,-rpath,'$ORIGIN/..' -o test/test_bgzf",
-        shipped: "libhts.so.3",
-        tests: "test/test_bgzf test/bgziptest.txt",
-        recorded: "--project .",
-        load: "clang-22 $LOADS/htslib.c -I. libhts.so",
-    },
-    Package {
-        name: "log4cplus",
-        source: ("log4cplus", "2.0.8"),
-        mutated: "src/hierarchy.cxx src/appender.cxx src/appenderattachableimpl.cxx",
-        configure: "configure -DWITH_UNIT_TESTS=OFF -DLOG4CPLUS_BUILD_LOGGINGSERVER=OFF",
-        build: "build {thread,appender,hierarchy,filter}_test",
-        shipped: "out/src/liblog4cplus-2.0.so.3",
-        tests: "cd out/bin; for test in thread appender hierarchy filter; do ./${test}_test; done",
+        name: "glog",
+        source: ("google-glog", "0.6.0"),
+        mutated: "src/logging.cc src/vlog_is_on.cc",
+        // Upstream links its tests with a static library, because the shared one hides its internals.
+        // Clang would remove an allocation that a test expects, and one of Debian's patches breaks the expected output.
+        configure: r"sed -i '/CMAKE_.*VISIBILITY/d; s/_GLOG_TEST_LIBS glogtest/_GLOG_TEST_LIBS glog/' CMakeLists.txt
+            sed -i 's/ new int;/ operator new(1);/' src/logging_unittest.cc
+            sed -i -E 's/(__[A-Z]+)__ .__ENOENT_NUM/\1__ [\1_NUM/' src/logging_unittest.err
+            configure -DWITH_{GFLAGS,GTEST,UNWIND}=OFF",
+        build: "build logging_unittest",
+        shipped: "out/libglog.so.1",
+        tests: "out/logging_unittest",
         recorded: "--project out",
-        load: "clang++-22 $LOADS/log4cplus.cc -Iinclude -Iout/include out/src/liblog4cplus-2.0.so",
+        load: "clang++-22 $LOADS/glog.cc -Isrc -Iout out/libglog.so.1",
+    },
+    Package {
+        name: "librdkafka",
+        source: ("librdkafka", "2.0.2"),
+        mutated: "src/rdkafka_queue.c src/rdkafka_partition.c",
+        // Upstream builds all its tests into one runner. With weak declarations it links with a few of them.
+        configure: "sed -i 's/extern int main_##NAME/__attribute__((weak)) &/' tests/test.c
+            sed -i -E '/^ +[0-9]{4}-/{/ (0009|0074|0121)-/!d}; /testcpp.cpp/d; s/PUBLIC rdkafka[+]+/PUBLIC rdkafka/' tests/CMakeLists.txt
+            configure -DWITH_{ZLIB,CURL,ZSTD,SSL,SASL}=OFF -DENABLE_LZ4_EXT=OFF -DRDKAFKA_BUILD_EXAMPLES=OFF",
+        build: "build test-runner",
+        shipped: "out/src/librdkafka.so.1",
+        tests: "cd $TEST_TMPDIR; for test in 0009 0074 0121; do TESTS=$test $OLDPWD/out/tests/test-runner -l -Q; done",
+        recorded: "--project out",
+        load: "clang-22 $LOADS/librdkafka.c -Isrc out/src/librdkafka.so.1",
+    },
+    Package {
+        name: "liburcu",
+        source: ("liburcu", "0.13.2"),
+        mutated: "src/urcu.c src/urcu-call-rcu-impl.h",
+        // Each stress test would run for ten seconds.
+        configure: "sed -i 's/sleep(10)/usleep(500000)/' tests/regression/rcutorture.h
+            autoreconf -fi; ./configure --disable-static CFLAGS='-O2 -g -w'",
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL -C src liburcu.la; make -C tests/utils
+            make -C tests/regression rcutorture_urcu_membarrier",
+        shipped: "src/.libs/liburcu.so.8",
+        tests: "for worker in global percpu perthread; do tests/regression/rcutorture_urcu_membarrier 2 stress 1 callrcu_$worker; done",
+        recorded: "--project .",
+        load: "clang-22 $LOADS/liburcu.c -Iinclude src/.libs/liburcu{,-common}.so -Wl,-rpath,$PWD/src/.libs",
+    },
+    Package {
+        name: "fstrm",
+        source: ("fstrm", "0.6.1"),
+        mutated: "fstrm/iothr.c libmy/my_queue_mutex.c",
+        configure: "autoreconf -fi; ./configure --disable-static --disable-programs CFLAGS='-O2 -g -w'",
+        build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL t/test_{fstrm_io_file,writer_hello,file_hello}",
+        shipped: "fstrm/.libs/libfstrm.so.0",
+        tests: "t/test_writer_hello; t/test_file_hello
+            for model in SPSC MPSC; do for threads in 1 4; do t/test_fstrm_io_file $TEST_TMPDIR/frames $model $threads 1000; done; done",
+        recorded: "--project .",
+        load: "clang-22 $LOADS/fstrm.c -I. -Ifstrm fstrm/.libs/libfstrm.so",
     },
 ];

@@ -35,7 +35,7 @@ pub struct Options {
     /// Take the held-out packages too, if none is named
     #[arg(long)]
     held_out: bool,
-    /// Packages to take; libuv, memcached, leveldb, libevent, nng and zeromq if none is named
+    /// Packages to take; all that are not held out if none is named
     names: Vec<String>,
 }
 

@@ -23,6 +23,7 @@ fn the_time_stamps_of_files_follow_a_tests_sleeps() {
 #[test]
 fn a_hang_that_something_unmodeled_may_end_fails_no_test() {
     built("requeue.c", &[]).shell("atomfix test ./app").has(4, &["INCONCLUSIVE", "does not model futex operations"]);
+    built("early_worker.c", &[]).shell("atomfix test ./app").has(4, &["INCONCLUSIVE", "threads start before main"]);
 }
 
 #[test]

@@ -158,6 +158,7 @@ impl<'a> Trial<'a> {
             Some(found) if self.case.is_skipped_by(found) => (Status::Skipped, "it skips itself".to_owned()),
             _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
+            _ if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
             Some(found) if is_failure(found) => {
                 self.never_passes = true;
                 let what = self.sources().resolve(&wording::told(found));
@@ -165,7 +166,6 @@ impl<'a> Trial<'a> {
             }
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
             None if self.first != First::Passed => (Status::Inconclusive, self.unfinished("its first run ended")),
-            None if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
             None if exploration::has_unexplored_tasks(&run) => (Status::Skipped, unknown_runtime()),
             None if has(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
             None => (Status::Skipped, "no threads".to_owned()),

@@ -56,9 +56,11 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
             named.filter(|one| one.content_type().is_some_and(|ty| fits(ty, *offset))).map(|one| (one, *offset))
         }
         Address::Field { record, offset } => {
-            let within = |(object, ty)| {
+            let within = |Used { object, ty, field }| {
                 let [(start, part)] = parts_named(module, ty, record)[..] else { return None };
-                fits(part, *offset).then(|| (object, start + offset))
+                // What follows the used field may be a virtual base, which lies elsewhere in an object of a derived class.
+                let is_fixed = ty.fields(module).nth(field + 1).is_none_or(|(next, _)| start < next);
+                (is_fixed && fits(part, *offset)).then(|| (object, start + offset))
             };
             let only_parameter = || {
                 let mut found = parameters_used_later(body.function, at).filter_map(within);
@@ -69,7 +71,7 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
         }
         Address::Element { array, offset } => {
             let places = Places::new(module, module.source_name());
-            around().find_map(|(object, ty)| match places.named(object)? {
+            around().find_map(|Used { object, ty, .. }| match places.named(object)? {
                 Place::GlobalElement { name, offset: start } if name == *array => {
                     offset.checked_sub(start).filter(|&offset| has_mutex(module, ty, offset)).map(|offset| (object, offset))
                 }
@@ -78,12 +80,12 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
         }
         Address::Behind { pointer, offset } if by == Key::Mutex => holder(module, at, pointer, *offset).and_then(|(base, offset)| {
             // The pointer must be that of the accessed object, and be at hand before the access.
-            let is_of_holder = |&(_, ty): &(Value<'m>, Type<'m>)| {
+            let is_of_holder = |&Used { ty, .. }: &Used<'m>| {
                 matches!(&**pointer, Address::Field { record, .. } if !parts_named(module, ty, record).is_empty())
             };
             let is_earlier = |made| std::iter::successors(at.previous(), |one| one.previous()).any(|one| one == made);
             let is_own = match around().find(is_of_holder) {
-                Some((object, _)) => spot(module, object).0 == base,
+                Some(Used { object, .. }) => spot(module, object).0 == base,
                 None => base.as_instruction().is_none_or(is_earlier),
             };
             Some((base, u64::try_from(offset).ok()?)).filter(|_| is_own)
@@ -100,7 +102,7 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
 }
 
 /// The objects that a pointer comes from, with their types, nearest first: it is in one of their fields, or was just loaded from one.
-fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item = (Value<'m>, Type<'m>)> {
+fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item = Used<'m>> {
     // A call may have freed the object since.
     let is_plain = |one: &Instruction<'m>| !one.is_call() || one.called().as_function().is_some_and(|callee| callee.is_intrinsic());
     let is_recent = move |load| std::iter::successors(user.previous(), |one| one.previous()).take_while(is_plain).any(|one| one == load);
@@ -112,7 +114,7 @@ fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item 
 }
 
 /// `this` and the references whose fields a function goes on to use after an instruction, so that they are alive there.
-fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> impl Iterator<Item = (Value<'m>, Type<'m>)> {
+fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> impl Iterator<Item = Used<'m>> {
     let mut later: Vec<Instruction<'m>> = std::iter::successors(at.next(), |one| one.next()).collect();
     let (mut work, mut seen) = (vec![at.block()], HashSet::new());
     while let Some(block) = work.pop() {
@@ -124,26 +126,35 @@ fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> imp
     let parameters = function.parameters();
     let is_reference =
         move |object| parameters.iter().position(|&one| one == object).is_some_and(|n| function.parameter_has(n, "dereferenceable"));
-    later.into_iter().filter_map(object_of_field).filter(move |&(object, _)| is_reference(object))
+    later.into_iter().filter_map(object_of_field).filter(move |used| is_reference(used.object))
 }
 
 /// The arguments of a call whose fields its callee uses, with their types. They are alive there, or null.
-fn passed_objects(call: Instruction<'_>) -> impl Iterator<Item = (Value<'_>, Type<'_>)> {
+fn passed_objects(call: Instruction<'_>) -> impl Iterator<Item = Used<'_>> {
     let callee = call.is_call().then(|| resolve(call.called()).as_function()).flatten();
     callee.into_iter().flat_map(move |callee| {
         let parameters = callee.parameters();
         let argument = move |object| call.arguments().get(parameters.iter().position(|&one| one == object)?).copied();
         let mut seen = HashSet::new();
-        let first_uses = callee.instructions().filter_map(object_of_field).filter(move |&(object, _)| seen.insert(object));
-        first_uses.filter_map(move |(object, ty)| Some((argument(object)?, ty)))
+        let first_uses = callee.instructions().filter_map(object_of_field).filter(move |used| seen.insert(used.object));
+        first_uses.filter_map(move |used| Some(Used { object: argument(used.object)?, ..used }))
     })
 }
 
-/// The object and its type, if an instruction computes the address of a field.
-fn object_of_field(made: Instruction<'_>) -> Option<(Value<'_>, Type<'_>)> {
+/// An object with its type, and the number of a field that is used.
+#[derive(Clone, Copy)]
+struct Used<'m> {
+    object: Value<'m>,
+    ty: Type<'m>,
+    field: usize,
+}
+
+/// The object, if an instruction computes the address of a field.
+fn object_of_field(made: Instruction<'_>) -> Option<Used<'_>> {
     let ty = made.walked_type()?;
-    let [object, index, _, ..] = made.operands().collect::<Vec<_>>()[..] else { return None };
-    (index.as_integer() == Some(0)).then_some((object, ty))
+    let [object, index, field, ..] = made.operands().collect::<Vec<_>>()[..] else { return None };
+    let field = field.as_integer().and_then(|field| field.try_into().ok()).unwrap_or(0);
+    (index.as_integer() == Some(0)).then_some(Used { object, ty, field })
 }
 
 /// A record, its base classes and its members, as far as they have this name: each with its offset.

@@ -304,3 +304,119 @@ fn an_atomic_update_makes_the_locked_ones_of_its_field_atomic_too() {
     sandbox.shell(harden).has(0, &["table.size, by an atomic instruction"]);
     sandbox.shell("atomfix check ./app.hard -- 1 together").has(0, &["no failure found (complete search)", " gone"]);
 }
+
+/// What `harden` says of a C++ library that a host without threads has profiled. The host's `load` then runs `operation` in two threads.
+fn hardened_library(library: &str, setup: &str) -> (Sandbox, String) {
+    let host = "#include <thread>
+        void set_up(), operation(long round);
+        bool is_right(long operations);
+        int main(int count, char **) {
+            long rounds = count == 1 ? 3 : 200000;
+            auto work = [=] { for (long round = 0; round < rounds; round++) operation(round); };
+            set_up();
+            if (count == 1) return work(), !is_right(rounds);
+            std::thread other(work);
+            work(), other.join();
+            return !is_right(2 * rounds);
+        }";
+    let sandbox = Sandbox::new();
+    sandbox.write("part.cpp", format!("#include <cstdlib>\n#include <mutex>\n#include <vector>\n{library}\nvoid set_up() {{ {setup} }}"));
+    sandbox.write("host.cpp", host);
+    let build = "atomfix c++ -g -O1 -shared -fPIC part.cpp -o libpart.so && c++ -pthread host.cpp -L. -lpart -o host && mkdir hard";
+    let harden = "LD_LIBRARY_PATH=. atomfix profile libpart.so --no-experiments -- ./host &&
+        atomfix harden libpart.so --no-experiments --max-overhead 0 -o hard/libpart.so";
+    let said = sandbox.shell(&format!("{build} && {harden}")).has(0, &[]);
+    (sandbox, said.out)
+}
+
+/// The callers of the constructor hold the mutex of another node, or none. Neither says anything about `children`.
+#[test]
+fn the_callers_of_a_constructor_do_not_lack_the_mutex_of_its_fields() {
+    let library = "struct Node {
+            std::mutex mutex;
+            std::vector<long> children;
+            Node() { children.reserve(1); }
+            void add() { std::lock_guard<std::mutex> guard(mutex); children.push_back(1); }
+            void remove() { children.pop_back(); }
+            void copy() { std::lock_guard<std::mutex> guard(mutex); delete new Node; }
+        } *root;
+        void one() { delete new Node; }
+        void two() { delete new Node; }
+        void three() { delete new Node; }
+        void operation(long) { root->add(), root->remove(); }
+        bool is_right(long) { return root->children.empty(); }";
+    let (sandbox, summary) = hardened_library(library, "root = new Node; root->copy(), one(), two(), three();");
+    assert!(summary.contains("Node.children, which is locked elsewhere, by taking the program's mutex"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn two_functions_that_lack_a_mutex_which_as_many_hold_both_take_it() {
+    let library = "struct Span {
+            std::mutex mutex;
+            long from = 0, to = 0;
+            void right() { std::lock_guard<std::mutex> guard(mutex); from += 3, to += 3; }
+            long start() { std::lock_guard<std::mutex> guard(mutex); return from + to; }
+            void left() { from--, to--; }
+            void back() { to--, from--; }
+        } *span;
+        void operation(long) { span->right(), span->left(), span->back(); }
+        bool is_right(long operations) { return span->start() == 2 * operations; }";
+    let (sandbox, summary) = hardened_library(library, "span = new Span;");
+    assert!(summary.contains("2 repairs, always on") && summary.contains("Span::left") && summary.contains("Span::back"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+/// The test never calls `size`, which cannot name the mutex. A field that the holder only sets belongs to the message's sender.
+#[test]
+fn a_reader_is_excluded_from_the_updates_under_a_mutex_that_its_object_points_to() {
+    let library = "struct Pool { long workers; std::mutex mutex; };
+        struct Queue { Pool *pool; long waiting, done; } *queue;
+        struct Message { Pool *pool; long length, parts; };
+        void pass(Queue *queue) { std::lock_guard<std::mutex> guard(queue->pool->mutex); queue->waiting--, queue->done++; }
+        long size(Queue *queue) { return queue->waiting + queue->done; }
+        void finish(Message *message) { std::lock_guard<std::mutex> guard(message->pool->mutex); message->length = message->parts = 0; }
+        void grow(Message *message) { message->length++, message->parts++; }
+        void operation(long round) {
+            Message own = {queue->pool};
+            grow(&own), finish(&own), pass(queue);
+            if (round > 9 && size(queue)) abort();
+        }
+        bool is_right(long operations) { return true; }";
+    let (sandbox, summary) = hardened_library(library, "queue = new Queue{new Pool};");
+    assert!(summary.contains("1 repair, always on") && summary.contains("(size)") && !summary.contains("(grow)"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn a_reader_keeps_the_mutex_while_it_iterates() {
+    let library = "struct List {
+            std::mutex mutex;
+            std::vector<long> items = {1, 1};
+            void renew() { std::lock_guard<std::mutex> guard(mutex); for (long &item : items) item = 0; items = std::vector<long>(2, 1); }
+            long sum() { long sum = 0; for (long item : items) sum += item; return sum; }
+        } *list;
+        void operation(long) { list->renew(); if (list->sum() != 2) abort(); }
+        bool is_right(long) { return true; }";
+    let (sandbox, summary) = hardened_library(library, "list = new List;");
+    assert!(summary.contains("List.items, which is locked elsewhere, by taking the program's mutex"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+/// In a `Wide`, the mutex is not where it is in a `Counter`.
+#[test]
+fn a_mutex_in_a_virtual_base_is_not_taken_at_a_fixed_offset() {
+    let library = "struct Shared { std::mutex mutex; long users; virtual ~Shared() {} };
+        struct Counter : virtual Shared {
+            long value = 0, changes = 0;
+            virtual void count() { changes++; }
+            void up() { std::lock_guard<std::mutex> guard(mutex); value++, count(), users = 1; }
+            void down() { value--, changes++; }
+        } *counter;
+        struct Wide : Counter { long more[16] = {}; };
+        void operation(long) { counter->up(), counter->down(); }
+        bool is_right(long operations) { return counter->changes == 2 * operations; }";
+    let (sandbox, summary) = hardened_library(library, "counter = new Wide;");
+    assert!(summary.contains("which is locked elsewhere;"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}

@@ -6,6 +6,7 @@ use model::address::Address;
 use model::ids::{FunctionId, NodeId};
 
 use super::holds::{Holds, Operation};
+use super::paths::Path;
 use crate::base::sets::Set;
 use crate::observed::code::Point;
 
@@ -22,7 +23,7 @@ pub(super) struct Held<'a> {
 pub(super) struct Contexts {
     /// Their own function holds the lock.
     pub(super) holding: BTreeSet<Point>,
-    /// No function does, or their own has chosen another lock.
+    /// No function does, or their own has chosen another lock or builds an object.
     pub(super) bare: BTreeSet<Point>,
     /// Nodes on the way to those, innermost first, in functions that another linked file has called too.
     pub(super) exposed: Vec<Point>,
@@ -57,6 +58,19 @@ impl<'a> Held<'a> {
         !self.holds.has(self.guard, point) && !self.under.contains(point.0)
     }
 
+    /// The calls through a pointer that hold it and are given the object which has it. They may use any field, in another linked file too.
+    pub(super) fn virtual_calls(&self) -> BTreeSet<Point> {
+        let code = &self.holds.nesting.context.code;
+        let is_given = |point: Point, mutex: &Path| {
+            let paths = &self.holds.paths[point.0.index()];
+            let first = paths.arguments(code.node(point).site).first().copied().flatten();
+            mutex.offsets.len() == 1 && first.is_some_and(|object| paths.path(object).is(&Path { offsets: vec![0], ..mutex.clone() }))
+        };
+        let has_object =
+            |&point: &Point| self.holds.at(point).any(|(_, mutex)| mutex.name.as_ref() == Some(self.guard) && is_given(point, mutex));
+        code.functions().flat_map(|function| code.points(function)).filter(|&point| code.is_callback(point)).filter(has_object).collect()
+    }
+
     /// Those of some accesses. What runs before the first thread is left out.
     pub(super) fn contexts(&self, accesses: impl Iterator<Item = Point>) -> Contexts {
         self.contexts_below(accesses, None)
@@ -71,7 +85,9 @@ impl<'a> Held<'a> {
             match () {
                 () if !execution.may_have_rivals(point) => {}
                 () if self.holds.has(self.guard, point) => _ = found.holding.insert(point),
-                () if self.is_bare(point) || self.holds.is_locked(point) => _ = found.bare.insert(point),
+                () if self.is_bare(point) || self.holds.is_locked(point) || self.holds.builders.contains(function) => {
+                    _ = found.bare.insert(point)
+                }
                 () => {
                     found.exposed.extend(execution.is_called_from_outside(function).then_some(point));
                     if entered.insert(function) {

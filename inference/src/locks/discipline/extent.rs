@@ -9,6 +9,7 @@ use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
 
 use super::class::Held;
+use super::paths::Root;
 use crate::base::sets::Set;
 use crate::context::Context;
 use crate::observed::code::Point;
@@ -30,7 +31,30 @@ pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (Function
         let is_plain = |&point: &Point| is_quick(point) && held.holds.steps(point).is_empty() && !context.code.is_callback(point);
         points.extend(later(held, function, uses, only_reads).into_iter().filter(is_plain));
     }
-    spanning(context, loops, &points, &|point| !held.holds.has(held.guard, point) && (uses.contains(&point) || is_quick(point)))
+    let is_alike = |point: Point| !held.holds.has(held.guard, point) && (uses.contains(&point) || is_quick(point));
+    let mut regions = spanning(context, loops, &points, &is_alike);
+    if !held.is_locked_by(function) {
+        regions.extend(walks(context, loops, function, &points).filter(|region| region.points().all(is_alike)));
+    }
+    regions
+}
+
+/// The ways back to the start of each loop that goes on with what was read before it, as an iteration over a container does.
+fn walks<'c>(
+    context: &'c Context<'_>,
+    loops: &'c Loops,
+    function: FunctionId,
+    points: &BTreeSet<Point>,
+) -> impl Iterator<Item = Region> + 'c {
+    let (code, mut nodes) = (&context.code, Vec::from_iter(points.iter().map(|point| point.1)));
+    nodes.sort_by_key(|&node| code.flow(function).rank(node));
+    let mut ways = Vec::new();
+    for (&header, body) in code.loops(function).iter().filter(|(_, body)| nodes.first().is_some_and(|&first| !body.contains(first))) {
+        let polls = body.iter().any(|node| code.node((function, node)).accesses().iter().any(|access| access.atomic));
+        let own = || nodes.iter().copied().filter(|&node| body.contains(node) && !polls && !loops.work.contains(&(function, header)));
+        ways.extend(own().next().into_iter().flat_map(|tail| own().map(move |head| Frontier { function, head, tail })));
+    }
+    ways.into_iter().filter_map(|way| loops.region(context, way, Span::OwnLoop).ok()).filter(|region| region.length <= LONGEST_REGION_NS)
 }
 
 /// The nodes after `uses` that use the same objects, and with `loads` what those point to.
@@ -44,6 +68,10 @@ fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, loads: b
         for flow in &pointers.flows {
             derived.extend(match flow {
                 Flow::Copy { to, from } | Flow::Step { to, from, .. } if derived.contains(from) => Some(*to),
+                // An iterator keeps its pointer in a local variable.
+                Flow::Store { at, value } if loads && derived.contains(value) && matches!(paths.path(*at).root, Root::Local(_)) => {
+                    Some(paths.object(*at))
+                }
                 Flow::Load { to, from } if loads && derived.contains(from) => Some(*to),
                 Flow::Call { arguments, result, .. } if loads && arguments.iter().flatten().any(|one| derived.contains(one)) => *result,
                 _ => None,

@@ -24,8 +24,8 @@ pub(super) enum Fault {
     IsExposed,
     /// It updates where no run got to, or between two critical sections.
     MayUpdate,
-    /// It reads a field of an object that has its own mutex, which it never locks.
-    Reads,
+    /// It reads or sets a field of an object that has its own mutex, which it never locks.
+    Accesses,
 }
 
 /// What may guard some memory, in ranks: the mutexes that are closest to its writes in the most functions, and then those of its own record
@@ -34,13 +34,14 @@ pub(super) fn closest<'h>(holds: &'h Holds<'_>, uses: &Uses<'_>) -> Vec<Vec<&'h 
     let written = holds.closest(uses.writes());
     let most = written.values().map(BTreeSet::len).max();
     let usual = written.into_iter().filter(|(_, functions)| Some(functions.len()) == most).map(|(guard, _)| guard);
-    let own = uses.record().map(|record| holds.closest(uses.points()).into_keys().filter(move |guard| owner(guard) == Some(record)));
+    let own = uses.record().map(|_| holds.closest(uses.points()).into_keys().filter(|guard| is_own(guard, uses)));
     vec![usual.collect(), own.into_iter().flatten().collect()]
 }
 
-/// Whether the mutex lies in the same record as the memory. That shows that its objects are shared, whatever the runs did.
-fn is_own(held: &Held<'_>, uses: &Uses<'_>) -> bool {
-    uses.record().is_some_and(|record| owner(held.guard) == Some(record))
+/// Whether the mutex lies in the same record as the memory, or is reached from it. That shows that its objects are shared, whatever the
+/// runs did.
+fn is_own(guard: &Address, uses: &Uses<'_>) -> bool {
+    uses.record().is_some_and(|record| owner(guard) == Some(record)) || uses.attached.contains(guard)
 }
 
 /// Of some mutexes that may guard some memory, the one that the fewest functions lack. What only constructors write needs none.
@@ -52,7 +53,7 @@ pub(super) fn guard<'h, 'a>(closest: impl Iterator<Item = &'h Held<'a>>, uses: &
         let updates = held.contexts(uses.updates());
         let lacking = functions(&updating(held, uses, &updates)).len();
         let fits = match uses.record() {
-            _ if is_own(held, uses) => lacking <= functions(&held.contexts(uses.points()).holding).len(),
+            _ if is_own(held.guard, uses) => lacking <= functions(&held.contexts(uses.points()).holding).len(),
             None => lacking <= functions(&held.contexts(uses.writes()).holding).len(),
             // Objects such as messages are changed by their owner, who may happen to hold a mutex.
             Some(_) if !uses.is_generic && uses.all.iter().any(is_shared) => {
@@ -62,7 +63,7 @@ pub(super) fn guard<'h, 'a>(closest: impl Iterator<Item = &'h Held<'a>>, uses: &
             }
             Some(_) => false,
         };
-        fits.then_some(((lacking, !is_own(held, uses)), held))
+        fits.then_some(((lacking, !is_own(held.guard, uses)), held))
     });
     rated.min_by_key(|(rank, _)| *rank).map(|(_, held)| held)
 }
@@ -78,48 +79,80 @@ fn updating(held: &Held<'_>, uses: &Uses<'_>, updates: &Contexts) -> BTreeSet<Po
     unexcused(held, updates).into_iter().filter(has_run).filter(|&point| !is_apart(held, uses, point)).collect()
 }
 
-/// The clearest fault on some memory, with its nodes, if just one function has it. Where several do, that is the design.
-pub(super) fn fault(held: &Held<'_>, uses: &Uses<'_>) -> Option<(Fault, FunctionId, BTreeSet<Point>)> {
-    let holds = held.holds;
-    let (updates, is_own) = (held.contexts(uses.updates()), is_own(held, uses));
+/// One function that lacks the guard of some memory.
+pub(super) struct Lack {
+    pub(super) fault: Fault,
+    pub(super) function: FunctionId,
+    pub(super) points: BTreeSet<Point>,
+    /// Whether no other function has the same fault on that memory.
+    pub(super) is_sole: bool,
+}
+
+/// The functions that lack the guard of some memory. Where more lack it than hold it, that is the design.
+pub(super) fn lacks(held: &Held<'_>, uses: &Uses<'_>) -> Vec<Lack> {
+    let (holds, execution) = (held.holds, &held.holds.nesting.context.execution);
+    let (updates, is_own) = (held.contexts(uses.updates()), is_own(held.guard, uses));
     let is_near = is_own || uses.record().is_none();
+    let holders = functions(&held.contexts(uses.points()).holding).len();
     let sole = |fault: Fault, points: &BTreeSet<Point>| {
         functions(points).into_iter().find_map(|function| {
             let lifted = points.iter().map(|&point| calls_in(holds.nesting, function, point, &mut BTreeSet::new()));
-            Some((fault, function, BTreeSet::from_iter(lifted.collect::<Option<Vec<_>>>()?.concat())))
+            Some(Lack { fault, function, points: BTreeSet::from_iter(lifted.collect::<Option<Vec<_>>>()?.concat()), is_sole: true })
         })
     };
+    let each = |fault: Fault, points: &BTreeSet<Point>| {
+        let of = |function| Lack {
+            fault,
+            function,
+            points: points.iter().copied().filter(|point| point.0 == function).collect(),
+            is_sole: false,
+        };
+        let few = Some(functions(points)).filter(|all| is_near && all.len() <= holders);
+        sole(fault, points).map_or_else(|| few.into_iter().flatten().map(of).collect(), |one| vec![one])
+    };
     let lacking = updating(held, uses, &updates);
-    if let Some(found) = sole(Fault::Updates, &lacking).filter(|_| is_near || sole(Fault::Updates, &unexcused(held, &updates)).is_some()) {
-        return Some(found);
-    }
+    let mut found = each(Fault::Updates, &lacking);
+    found.retain(|_| is_near || sole(Fault::Updates, &unexcused(held, &updates)).is_some());
     let explains = |point: &Point| updating(held, uses, &held.contexts_below(uses.updates(), Some(point.0))).is_empty();
-    let has_run = |point: &Point| holds.nesting.context.execution.at(*point).ran;
-    let exposed = || updates.exposed.iter().copied().filter(|point| is_own && has_run(point) && !may_be_meant(held, *point));
+    let exposed = || updates.exposed.iter().copied().filter(|&point| is_own && execution.at(point).ran && !may_be_meant(held, point));
     if let Some((function, _)) = exposed().find(explains) {
-        return Some((Fault::IsExposed, function, exposed().filter(|point| point.0 == function).collect()));
+        found.retain(|caller| caller.is_sole);
+        found.push(Lack {
+            fault: Fault::IsExposed,
+            function,
+            points: exposed().filter(|point| point.0 == function).collect(),
+            is_sole: true,
+        });
     }
-    if !lacking.is_empty() {
-        return None;
+    if found.is_empty() && !lacking.is_empty() {
+        return found;
     }
-    let is_usual = functions(&held.contexts(uses.points()).holding).len() > 1;
     let may_update = |&point: &Point| {
         // A function may well unlock to work on an object that it has a pointer to, such as a log.
         let is_own_update = is_near && uses.reach == Reach::Itself && uses.updates().any(|update| update == point);
-        (if held.is_locked_by(point.0) { is_own_update } else { is_usual }) && !is_apart(held, uses, point) && !may_be_meant(held, point)
+        let is_doubtful = if held.is_locked_by(point.0) { is_own_update } else { is_own || holders > 1 };
+        is_doubtful && !lacking.contains(&point) && !is_apart(held, uses, point) && !may_be_meant(held, point)
     };
     let doubtful: BTreeSet<Point> = updates.bare.iter().copied().filter(may_update).collect();
-    if !doubtful.is_empty() || !is_usual || !is_own {
-        return sole(Fault::MayUpdate, &doubtful);
+    let doubts = each(Fault::MayUpdate, &doubtful);
+    if !is_own || (doubts.is_empty() && !doubtful.is_empty()) {
+        return found.into_iter().chain(doubts).collect();
     }
-    let reads = held.contexts(uses.all.iter().filter(|site| !site.effect.writes()).map(|site| site.point));
+    found.extend(doubts);
     // An object that a call has returned may be a new one.
     let is_given = |&(function, node): &Point| {
         let paths = &holds.paths[function.index()];
         paths.used(node).all(|pointer| !matches!(paths.path(pointer).root, Root::Value(_)))
     };
-    let readers = reads.bare.into_iter().chain(reads.exposed);
-    sole(Fault::Reads, &readers.filter(|point| !held.is_locked_by(point.0) && is_given(point) && !may_be_meant(held, *point)).collect())
+    // To read what no holder writes needs no lock.
+    let is_changed = !held.contexts(uses.writes()).holding.is_empty();
+    let others = held.contexts(uses.all.iter().filter(|site| is_changed || site.effect.writes()).map(|site| site.point));
+    let is_new =
+        |point: &Point| found.iter().all(|known| known.function != point.0) && !lacking.contains(point) && !doubtful.contains(point);
+    let others = others.bare.into_iter().chain(others.exposed).filter(is_new);
+    let others = others.filter(|point| !held.is_locked_by(point.0) && is_given(point) && !may_be_meant(held, *point));
+    let others = each(Fault::Accesses, &others.collect());
+    found.into_iter().chain(others).collect()
 }
 
 /// The nodes of a function that lead to a node, if no other way does.
@@ -142,7 +175,7 @@ fn is_apart(held: &Held<'_>, uses: &Uses<'_>, point: Point) -> bool {
     };
     let others = totals.conflicts.keys().chain(&totals.weakly_ordered).chain(&totals.together).copied();
     matches!(uses.place, Place::Field { .. })
-        && !is_own(held, uses)
+        && !is_own(held.guard, uses)
         && uses.updates.iter().any(|site| site.point == point)
         && !others.chain(totals.pairs.keys().map(|pair| (pair.first, pair.second))).any(meets)
 }

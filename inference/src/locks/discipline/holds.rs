@@ -12,6 +12,7 @@ use model::program::{NodeKind, Place};
 use petgraph::graph::{DiGraph, NodeIndex};
 use petgraph::visit::DfsPostOrder;
 
+use super::builders::builders;
 use super::paths::{Path, Paths, Root, name};
 use crate::base::sets::Set;
 use crate::context::Context;
@@ -55,6 +56,8 @@ pub(crate) struct Holds<'a> {
     functions: Vec<Locking>,
     /// The records whose fields each module accesses.
     records: BTreeSet<(&'a str, &'a str)>,
+    /// What these do to an object needs no lock, so what their callers hold says nothing.
+    pub(super) builders: Set<FunctionId>,
 }
 
 impl<'a> Holds<'a> {
@@ -69,7 +72,7 @@ impl<'a> Holds<'a> {
             records.extend(fields);
         }
         let functions = all.iter().map(|_| Locking::default()).collect();
-        let mut holds = Self { nesting, paths: Paths::of_all(all), functions, records };
+        let mut holds = Self { nesting, paths: Paths::of_all(all), functions, records, builders: builders(context) };
         // One more vertex calls all functions, so that one search has callees before their callers.
         let (top, functions) = (NodeIndex::new(all.len()), || context.code.calls.functions());
         let calls = functions().flat_map(|function| context.code.points(function));
@@ -234,7 +237,8 @@ impl<'a> Holds<'a> {
             if !found.is_empty() || level.is_empty() {
                 return found;
             }
-            level = level.iter().filter(|point| entered.insert(point.0)).flat_map(|point| self.nesting.known_callers(point.0)).collect();
+            level.retain(|point| !self.builders.contains(point.0) && entered.insert(point.0));
+            level = level.iter().flat_map(|point| self.nesting.known_callers(point.0)).collect();
         }
     }
 }

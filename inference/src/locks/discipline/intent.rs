@@ -1,9 +1,9 @@
 //! Code that is meant to run without the lock of its data.
 
 use model::address::Address;
-use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 
+use super::builders::{manages_a_mutex, starts_threads};
 use super::class::Held;
 use super::holds::Operation;
 use crate::base::sets::Set;
@@ -55,23 +55,15 @@ fn builds(held: &Held<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> 
     !seen.insert(function) || is_builder(held, function) || (is_inner && callers.iter().all(|&(caller, _)| builds(held, caller, seen)))
 }
 
-/// A constructor or a destructor of C++, or a function that initializes or destroys the guard or any mutex of an object. Those that start
-/// threads are left out: what they call afterwards is no longer alone.
+/// One of the `builders`, or a function that sets up the guard and starts no thread.
 fn is_builder(held: &Held<'_>, function: FunctionId) -> bool {
-    let (code, options) = (&held.holds.nesting.context.code, held.holds.nesting.context.options);
-    let name = (options.rules.readable)(&code.program.function(function).name);
-    let mut path = name.rsplit("::").map(|part| part.split('<').next().unwrap_or(part));
-    let is_special = path.next().zip(path.next()).is_some_and(|(member, class)| member.trim_start_matches('~') == class);
-    let starts_threads =
-        code.points(function).any(|point| code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Create, _)))));
-    (is_special || manages(held, function)) && !starts_threads
+    held.holds.builders.contains(function) || (manages(held, function) && !starts_threads(held.holds.nesting.context, function))
 }
 
 fn manages(held: &Held<'_>, function: FunctionId) -> bool {
     let code = &held.holds.nesting.context.code;
-    let mut syncs = code.points(function).filter_map(|point| code.call(point)?.sync.as_ref());
     let mut written = code.points(function).flat_map(|point| code.node(point).accesses()).filter(|access| access.rw.writes());
-    syncs.any(|(op, places)| *op == SyncOp::Manage && places.iter().any(|place| !place.is_single_instance()))
+    manages_a_mutex(held.holds.nesting.context, function)
         || held.holds.operations(function, held.guard).any(|(_, operation)| operation == Operation::Manage)
         || matches!(held.guard, Address::Behind { pointer, .. } if written.any(|access| Address::of(&access.place).as_ref() == Some(pointer)))
 }

@@ -5,6 +5,7 @@
 //! are split for nothing. `fault` finds functions that lack the lock which the other `uses` of their data hold, unless `intent` excuses
 //! them. `unguarded` makes them hold it, over their `extent`.
 
+mod builders;
 mod paths;
 
 mod holds;

@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::FunctionId;
+use model::ids::{FunctionId, NodeId};
 use model::operation::{Effect, is_standard_library};
 use model::repair::{Key, Risk};
 
 use super::class::{Contexts, Held};
 use super::extent::{extent, spanning};
-use super::fault::{Fault, calls_in, closest, fault, guard};
+use super::fault::{Fault, Lack, calls_in, closest, guard, lacks};
 use super::holds::Holds;
 use super::uses::Uses;
 use crate::context::Context;
@@ -29,6 +29,7 @@ use crate::pairs::ruled;
 /// One function that lacks one guard.
 struct Deviation<'a> {
     fault: Fault,
+    is_sole: bool,
     /// The memory that shows it best.
     uses: &'a Uses<'a>,
     /// Its nodes that show it.
@@ -81,13 +82,14 @@ fn is_within(nesting: &Nesting<'_>, locks: &[&Group], point: Point, seen: &mut B
 /// By guard and function.
 fn deviations<'u, 'a>(guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Address, FunctionId), Deviation<'u>> {
     let mut found = BTreeMap::<_, Deviation<'u>>::new();
-    for (uses, held, (fault, function, faulty)) in guarded.iter().filter_map(|&(uses, held)| Some((uses, held, fault(held, uses)?))) {
-        let new = || Deviation { fault, uses, faulty: BTreeSet::new(), bare: BTreeSet::new(), aliased: BTreeSet::new() };
+    let all = guarded.iter().flat_map(|&(uses, held)| lacks(held, uses).into_iter().map(move |lack| (uses, held, lack)));
+    for (uses, held, Lack { fault, function, points, is_sole }) in all {
+        let new = || Deviation { fault, is_sole, uses, faulty: BTreeSet::new(), bare: BTreeSet::new(), aliased: BTreeSet::new() };
         let deviation = found.entry((held.guard, function)).or_insert_with(new);
-        if fault < deviation.fault {
-            (deviation.fault, deviation.uses) = (fault, uses);
+        if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
+            (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
-        deviation.faulty.extend(faulty);
+        deviation.faulty.extend(points);
     }
     for (&(guard, function), deviation) in &mut found {
         for (uses, held) in guarded.iter().filter(|(_, held)| held.guard == guard) {
@@ -115,8 +117,8 @@ fn lock(
     candidates: &mut Vec<Candidate>,
 ) -> Option<Group> {
     let context = held.holds.nesting.context;
-    let regions = extent(held, loops, (function, &deviation.bare), deviation.fault == Fault::Reads);
-    let is_getter = |point: Point| deviation.fault == Fault::Reads && context.code.callee(point).is_some_and(is_standard_library);
+    let regions = extent(held, loops, (function, &deviation.bare), deviation.fault == Fault::Accesses);
+    let is_getter = |point: Point| deviation.fault == Fault::Accesses && context.code.callee(point).is_some_and(is_standard_library);
     let is_access = |point: &Point| context.code.call(*point).is_none() || is_getter(*point);
     // A lock around one access changes nothing. Only a run can show that the calls after that one are quick.
     regions.iter().find(|region| !region.is_single() || !region.points().all(|point| is_access(&point)))?;
@@ -127,10 +129,11 @@ fn lock(
     // A lock that all critical sections pay for needs more than a doubt.
     let is_clear = match deviation.fault {
         Fault::Updates | Fault::IsExposed => true,
-        Fault::MayUpdate => false,
-        Fault::Reads => context.execution.is_called_from_outside(function),
+        // To set a field without reading it is what initialization does.
+        Fault::Accesses if deviation.uses.writes().any(|point| deviation.faulty.contains(&point)) => false,
+        Fault::MayUpdate | Fault::Accesses => is_entry_point(context, function),
     };
-    if takers.is_none() && !is_clear {
+    if takers.is_none() && !(is_clear && deviation.is_sole) {
         return None;
     }
     let name = source_name(&context.code, deviation.uses.place);
@@ -150,7 +153,7 @@ fn lock(
         takers.into_iter().for_each(|point| group.add_access(context, Site { point, effect: Effect::Write }));
         return Some(Group { key: Key::Mutex, address: Some(held.guard.clone()), ..group });
     }
-    let mut rivals = deviation.aliased.clone();
+    let mut rivals = &deviation.aliased | &held.virtual_calls();
     for contexts in all.iter().map(|uses| held.contexts(uses.points())) {
         if nodes_of(held.holds, function, &contexts).iter().any(|point| group.usage.contains_key(point)) {
             rivals.extend(contexts.holding);
@@ -161,6 +164,12 @@ fn lock(
         group.regions.push(region);
     }
     Some(group)
+}
+
+/// Whether other linked files may call a function: some run showed that, or a library exports it and no run says otherwise.
+fn is_entry_point(context: &Context<'_>, function: FunctionId) -> bool {
+    let is_exported = context.exports.contains(&context.code.program.function(function).name);
+    context.execution.is_called_from_outside(function) || (is_exported && !context.execution.at((function, NodeId(0))).ran)
 }
 
 /// The nodes that take the mutex, if each use can name it or comes after one that does.

@@ -6,12 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::address::Address;
 use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
 use model::program::{NodeKind, Place};
 
 use super::holds::Holds;
-use super::paths::Root;
+use super::paths::{Path, Root};
 use crate::base::sets::Set;
 use crate::observed::code::{Point, Site};
 use crate::observed::mutation::Mutation;
@@ -32,6 +33,8 @@ pub(crate) struct Uses<'a> {
     pub(super) updates: BTreeSet<Site>,
     /// Whether objects of its record are members of several kinds.
     pub(super) is_generic: bool,
+    /// The mutexes that some use holds, having reached them from the object that has the field, as with `queue->pool->mutex`.
+    pub(super) attached: BTreeSet<Address>,
 }
 
 impl<'a> Uses<'a> {
@@ -68,7 +71,9 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
             all: BTreeSet::new(),
             updates: BTreeSet::new(),
             is_generic: false,
+            attached: BTreeSet::new(),
         });
+        uses.attached.extend(attached(holds, place, site.point, is_update).cloned());
         uses.all.insert(site);
         uses.updates.extend(is_update.then_some(site));
     };
@@ -127,6 +132,26 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
         outermost.and_then(|record| members.get(record)).is_some_and(|kinds| kinds.len() > 1)
     };
     found.into_values().filter(|uses| uses.writes().next().is_some()).map(|uses| Uses { is_generic: is_generic(&uses), ..uses }).collect()
+}
+
+/// The mutexes that a node's function holds, and has reached from the object whose field the node uses. Those in another
+/// object count only at an update: a message points to its queue too, and the holder of that sets fields which the sender owns.
+fn attached<'h>(holds: &'h Holds<'_>, field: &Place, point: Point, is_update: bool) -> impl Iterator<Item = &'h Address> {
+    let paths = &holds.paths[point.0.index()];
+    let is_wanted = matches!(field, Place::Field { .. }) && holds.is_locked(point);
+    let object = |pointer| {
+        let mut path = paths.path(pointer);
+        let loads = [paths.place(pointer), paths.holder(pointer)].iter().position(|&place| place == Some(field))?;
+        path.offsets.truncate(path.offsets.len().checked_sub(loads + 1)?);
+        Some(path)
+    };
+    let objects: Vec<Path> = if is_wanted { paths.used(point.1).filter_map(object).collect() } else { Vec::new() };
+    let is_reached = move |mutex: &&Path| {
+        let loads =
+            |object: &Path| mutex.offsets.strip_prefix(&object.offsets[..]).filter(|_| object.root == mutex.root)?.len().checked_sub(1);
+        objects.iter().filter_map(loads).any(|loads| loads == 0 || is_update)
+    };
+    holds.at(point).map(|(_, mutex)| mutex).filter(is_reached).filter_map(|mutex| mutex.name.as_ref())
 }
 
 /// The records as which a callee accesses one of its parameters.

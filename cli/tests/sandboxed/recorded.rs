@@ -47,3 +47,11 @@ fn what_cannot_be_started_again_is_named_with_the_reason() {
     let place = Place::with(Who::Refused, "sum.c");
     profile(&place, "./app --swap", "printf ab | ./app -").has(0, &["not explored: app -: there is no sandbox"]);
 }
+
+#[test]
+fn a_test_that_sleeps_for_longer_than_a_tenth_of_the_time_is_explored() {
+    let place = Place::new(Who::Own);
+    place.folder.write("pause.c", "#include <unistd.h>\n__attribute__((destructor)) static void rest(void) { usleep(1100000); }\n");
+    place.shell("atomfix cc -w -O1 -g -pthread sum.c pause.c -o app; printf ab >in").has(0, &[]);
+    place.shell("atomfix profile ./app --swap --runs 3 --explore 10 -- sh -c './app in'").has(0, &["explored: 1 of 1"]);
+}

@@ -27,7 +27,7 @@ use crate::project::Project;
 use crate::project::invocations::{Invocation, Start};
 use crate::suite::{self, Case, Outcome, Status};
 
-/// One run of an invocation may take this part of the time. A longer one would get hardly a schedule.
+/// Each of the runs that show an invocation's result may take this part of the time.
 const RUN_PART: u32 = 10;
 
 /// The result of [`explore_recorded`].
@@ -137,11 +137,16 @@ fn case(invocation: &Invocation, limits: Limits, observer: Observer<'_>) -> Resu
         let mut surroundings = Surroundings::default();
         (surroundings.folder, surroundings.variables) = (Some(folder.into()), invocation.variables.clone());
         let plain = surroundings.enter(|| PlainRun::new(program, arguments));
-        let result = plain.result(limits.step, limits.stop)?;
+        // A test that mostly sleeps is quick in virtual time, so one run may use the time of all.
+        let begin = Instant::now();
+        let result = plain.result(limits.step * LEAST_RUNS, limits.stop)?;
         let case = Case::of_program(invocation.shown.clone(), program.to_owned(), surroundings);
-        Some((Case { arguments: arguments.clone(), has_run: true, ..case }, plain, result))
+        Some((Case { arguments: arguments.clone(), has_run: true, ..case }, plain, result, begin.elapsed()))
     };
-    let (mut case, plain, first) = invocation.starts.iter().find_map(passing).ok_or("it does not pass soon when it runs alone")?;
+    let (mut case, plain, first, time) = invocation.starts.iter().find_map(passing).ok_or("it does not pass soon when it runs alone")?;
+    if time > limits.step {
+        return Ok(case);
+    }
     let others: Vec<_> = (1..LEAST_RUNS).map(|_| plain.result(limits.step, limits.stop)).collect();
     let subject = case.surroundings.enter(|| Subject::open(program, &case.arguments, observer)).map_err(|failure| failure.what)?;
     let gated = subject.gated(Build::Original, observer).map_err(|failure| failure.what)?;

@@ -420,3 +420,45 @@ fn a_mutex_in_a_virtual_base_is_not_taken_at_a_fixed_offset() {
     assert!(summary.contains("which is locked elsewhere;"), "{summary}");
     sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
+
+#[test]
+fn a_container_behind_a_pointer_gets_the_mutex_of_its_other_users() {
+    for pointer in ["std::vector<long> *", "std::unique_ptr<std::vector<long>> "] {
+        let library = "#include <memory>
+            struct Stack {
+                std::mutex mutex;
+                POINTER items{new std::vector<long>};
+                void push() { std::lock_guard<std::mutex> guard(mutex); items->push_back(1); }
+                void pop() { items->pop_back(); }
+            } *stack;
+            void operation(long) { stack->push(), stack->pop(); }
+            bool is_right(long) { return stack->items->empty(); }";
+        let (sandbox, summary) = hardened_library(&library.replace("POINTER", pointer), "stack = new Stack;");
+        assert!(summary.contains("Stack.items, which is locked elsewhere"), "{summary}");
+        sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    }
+}
+
+#[test]
+fn a_lock_in_place_of_a_global_rwlock_covers_the_whole_sections_of_its_readers() {
+    let library = "#include <thread>
+        struct Lock { pthread_rwlock_t inner; volatile bool is_on; };
+        static Lock lock = {PTHREAD_RWLOCK_INITIALIZER, true};
+        template <int (*take)(pthread_rwlock_t *)> struct Guard {
+            Lock *held;
+            static void enter(Lock *lock) { if (lock->is_on && take(&lock->inner)) abort(); }
+            static void leave(Lock *lock) { if (lock->is_on && pthread_rwlock_unlock(&lock->inner)) abort(); }
+            Guard(Lock *lock) : held(lock) { enter(held); }
+            ~Guard() { leave(held); }
+        };
+        static std::vector<void (*)()> *listeners;
+        static void listen() { for (volatile int n = 0; n < 20; n = n + 1) {} }
+        void add() { Guard<pthread_rwlock_wrlock> guard(&lock); listeners->push_back(listen); }
+        void remove() { listeners->back() = nullptr; listeners->pop_back(); }
+        void notify() { Guard<pthread_rwlock_rdlock> guard(&lock); for (auto listener : *listeners) listener(); }
+        void operation(long) { add(), notify(), remove(); }
+        bool is_right(long) { return listeners->empty(); }";
+    let (sandbox, summary) = hardened_library(library, "listeners = new std::vector<void (*)()>; std::thread(listen).join();");
+    assert!(summary.contains("listeners, which is locked elsewhere;"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::ids::{NodeId, PointerId, SiteKey};
-use model::pointer::Flow;
+use model::operation::is_standard_library;
+use model::pointer::{Called, Flow};
 use model::program::{Function, Place};
 
 use crate::pointers::origin::Origins;
@@ -48,7 +49,7 @@ impl Path {
         }
     }
 
-    fn plus(mut self, bytes: i64) -> Self {
+    pub(super) fn plus(mut self, bytes: i64) -> Self {
         self.offsets.last_mut().into_iter().for_each(|last| *last = last.wrapping_add(bytes));
         self.name = self.name.and_then(|mut name| {
             let offset = match &mut name {
@@ -140,9 +141,15 @@ impl<'a> Paths<'a> {
         self.named.get(&pointer).copied()
     }
 
-    /// The global or field that a pointer was loaded from.
+    /// The global or field that a pointer was loaded from, also by a smart pointer or a container of the C++ library.
     pub(super) fn holder(&self, pointer: PointerId) -> Option<&'a Place> {
-        if let Flow::Load { from, .. } = self.origins.source(pointer)? { self.place(*from) } else { None }
+        match self.origins.source(pointer)? {
+            Flow::Load { from, .. } => self.place(*from),
+            Flow::Call { callee: Called::Named(name), arguments, .. } if is_standard_library(name) && arguments.len() == 1 => {
+                self.place(arguments[0]?)
+            }
+            _ => None,
+        }
     }
 
     /// The pointer to the object that has what this one points to.

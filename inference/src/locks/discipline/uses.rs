@@ -77,6 +77,7 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
         uses.all.insert(site);
         uses.updates.extend(is_update.then_some(site));
     };
+    let mut library = Mutation::of(code.program);
     let mut members = BTreeMap::<&str, BTreeSet<&Place>>::new();
     for function in code.functions() {
         let (paths, mut read) = (&holds.paths[function.index()], BTreeSet::new());
@@ -102,6 +103,16 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
                         if let Memory::Object(place) = memory {
                             add((place, Reach::Itself), Site { point, effect }, effect.writes());
                         }
+                    }
+                    let receiver = paths.arguments(code.node(point).site).first().and_then(|&pointer| paths.holder(pointer?));
+                    if let Some((place, done)) =
+                        receiver.map(|place| (place, library.use_by(callee, 0))).filter(|(_, done)| !done.synchronizes)
+                    {
+                        add(
+                            (place, Reach::Pointee),
+                            Site { point, effect: if done.writes { Effect::Write } else { Effect::Read } },
+                            done.writes,
+                        );
                     }
                 }
                 (_, Some(callee)) if code.calls.is_defined(callee) => {

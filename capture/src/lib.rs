@@ -41,7 +41,7 @@ mod relink;
 mod version_script;
 
 pub use arguments::VALUED as VALUED_OPTIONS;
-pub use calls::{Bypass, Route, exports, with_lock_runtime};
+pub use calls::{Bypass, Route, with_lock_runtime};
 pub use command::{c_to_bitcode, compile_c};
 pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};

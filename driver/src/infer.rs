@@ -169,7 +169,6 @@ pub(crate) struct Inputs {
     linked: Linked,
     cache: Cache,
     mutex_calls: MutexCalls,
-    exports: BTreeSet<String>,
     /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.
     pub(crate) paper: bool,
 }
@@ -217,7 +216,6 @@ impl Inputs {
             linked: linked.clone(),
             cache: project.cache(),
             mutex_calls: mutex_calls(&linked.capture)?,
-            exports: if linked.is_library() { capture::exports(&linked.path)? } else { BTreeSet::new() },
             program,
             observations,
             settings,
@@ -246,9 +244,7 @@ impl Inputs {
         let failed = Cell::new(None);
         let locator =
             |sought: &[Sought]| locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default();
-        let mut target = Target::new(&locator, self.mutex_calls);
-        target.exports = &self.exports;
-        let result = run(target);
+        let result = run(Target::new(&locator, self.mutex_calls));
         failed.into_inner().map_or(Ok(result), Err)
     }
 

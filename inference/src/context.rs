@@ -7,7 +7,7 @@ use model::ids::VariableId;
 use model::observation::Observations;
 use model::program::{Call, Program};
 
-use crate::locate::{Locator, MutexCalls, NO_EXPORTS, NOWHERE};
+use crate::locate::{Locator, MutexCalls, NOWHERE};
 use crate::observed::code::{Code, Point};
 use crate::observed::execution::Execution;
 use crate::observed::foreign::foreign_waits;
@@ -22,7 +22,6 @@ pub(crate) struct Context<'a> {
     pub(crate) options: &'a Options,
     pub(crate) locator: Locator<'a>,
     pub(crate) mutex_calls: MutexCalls,
-    pub(crate) exports: &'a BTreeSet<String>,
     pub(crate) code: Code<'a>,
     pub(crate) totals: Totals,
     pub(crate) execution: Execution,
@@ -48,8 +47,8 @@ impl<'a> Context<'a> {
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
         let foreign_waits = foreign_waits(&code, &execution, &shared);
-        let (locator, mutex_calls, exports) = (NOWHERE, MutexCalls::Seen, &NO_EXPORTS);
-        Self { options, locator, mutex_calls, exports, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained }
+        let (locator, mutex_calls) = (NOWHERE, MutexCalls::Seen);
+        Self { options, locator, mutex_calls, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

@@ -171,17 +171,16 @@ pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
 fn with_locks<T>(
     program: &Program,
     observations: &Observations,
-    (options, Target { locator, mutex_calls, exports }): (&Options, Target<'_>),
+    (options, Target { locator, mutex_calls }): (&Options, Target<'_>),
     report: impl FnOnce(&Program, &Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
 ) -> T {
     let (program, points_to) = analyzed(program);
-    let plain = Context { locator, mutex_calls, exports, ..Context::of(&program, &points_to, observations, options) };
+    let plain = Context { locator, mutex_calls, ..Context::of(&program, &points_to, observations, options) };
     let marked = with_lock_callbacks(&plain.code, &plain.totals, &plain.execution);
     // The runtime does not see what a callback locks.
     let context = marked.as_ref().map_or(plain, |marked| Context {
         locator,
         mutex_calls: MutexCalls::Unseen,
-        exports,
         ..Context::of(marked, &points_to, observations, options)
     });
     let loops = Loops::of(&context);

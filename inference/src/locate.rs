@@ -1,8 +1,6 @@
 //! What inference must know of the build: whether a node can compute the address of a mutex or of an object, and whether the lock runtime
 //! sees the program's mutexes.
 
-use std::collections::BTreeSet;
-
 use model::address::Address;
 use model::ids::{FunctionKey, NodeId};
 use model::repair::Key;
@@ -48,16 +46,12 @@ pub struct Target<'a> {
     pub locator: Locator<'a>,
     /// Whether mutexes can be reserved.
     pub mutex_calls: MutexCalls,
-    /// The linkage names that other linked files can call.
-    pub exports: &'a BTreeSet<String>,
 }
 
-pub(crate) static NO_EXPORTS: BTreeSet<String> = BTreeSet::new();
-
 impl<'a> Target<'a> {
-    /// A target with these two, which exports nothing.
+    /// A target with these two.
     #[must_use]
     pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
-        Self { locator, mutex_calls, exports: &NO_EXPORTS }
+        Self { locator, mutex_calls }
     }
 }

@@ -24,7 +24,7 @@ pub(super) const PRELUDE: &str = r#"export CC="$ATOMFIX cc" CXX="$ATOMFIX c++" C
 configure() { cmake -G Ninja -B out -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_C{,XX}_FLAGS=-w "$@"; }
 build() { cmake --build out --target "$@"; }"#;
 
-pub(super) const VISIBLE: [Package; 9] = [
+pub(super) const VISIBLE: [Package; 10] = [
     Package {
         name: "libuv",
         source: ("libuv1", "1.44.2"),
@@ -144,6 +144,23 @@ pub(super) const VISIBLE: [Package; 9] = [
         tests: "cd out/bin; for test in thread appender hierarchy filter; do ./${test}_test; done",
         recorded: "--project out",
         load: "clang++-22 $LOADS/log4cplus.cc -Iinclude -Iout/include out/src/liblog4cplus-2.0.so",
+    },
+    Package {
+        name: "glog",
+        source: ("google-glog", "0.6.0"),
+        mutated: "src/logging.cc src/vlog_is_on.cc",
+        // Upstream links its tests with a static library, because the shared one hides its internals.
+        // Clang would remove an allocation that a test expects, and one of Debian's patches breaks the expected output.
+        // One test allows a timer half a millisecond, which a busy machine exceeds.
+        configure: r"sed -i '/CMAKE_.*VISIBILITY/d; s/_GLOG_TEST_LIBS glogtest/_GLOG_TEST_LIBS glog/' CMakeLists.txt
+            sed -i 's/ new int;/ operator new(1);/; s/_TOL_NS = 500000;/_TOL_NS = 500000000;/' src/logging_unittest.cc
+            sed -i -E 's/(__[A-Z]+)__ .__ENOENT_NUM/\1__ [\1_NUM/' src/logging_unittest.err
+            configure -DWITH_{GFLAGS,GTEST,UNWIND}=OFF",
+        build: "build logging_unittest",
+        shipped: "out/libglog.so.1",
+        tests: "out/logging_unittest",
+        recorded: "--project out",
+        load: "clang++-22 $LOADS/glog.cc -Isrc -Iout out/libglog.so.1",
     },
 ];
 

@@ -2,24 +2,7 @@
 
 use super::catalog::Package;
 
-pub(super) const HELD_OUT: [Package; 3] = [
-    Package {
-        name: "glog",
-        source: ("google-glog", "0.6.0"),
-        mutated: "src/logging.cc src/vlog_is_on.cc",
-        // Upstream links its tests with a static library, because the shared one hides its internals.
-        // Clang would remove an allocation that a test expects, and one of Debian's patches breaks the expected output.
-        // One test allows a timer half a millisecond, which a busy machine exceeds.
-        configure: r"sed -i '/CMAKE_.*VISIBILITY/d; s/_GLOG_TEST_LIBS glogtest/_GLOG_TEST_LIBS glog/' CMakeLists.txt
-            sed -i 's/ new int;/ operator new(1);/; s/_TOL_NS = 500000;/_TOL_NS = 500000000;/' src/logging_unittest.cc
-            sed -i -E 's/(__[A-Z]+)__ .__ENOENT_NUM/\1__ [\1_NUM/' src/logging_unittest.err
-            configure -DWITH_{GFLAGS,GTEST,UNWIND}=OFF",
-        build: "build logging_unittest",
-        shipped: "out/libglog.so.1",
-        tests: "out/logging_unittest",
-        recorded: "--project out",
-        load: "clang++-22 $LOADS/glog.cc -Isrc -Iout out/libglog.so.1",
-    },
+pub(super) const HELD_OUT: [Package; 2] = [
     Package {
         name: "librdkafka",
         source: ("librdkafka", "2.0.2"),

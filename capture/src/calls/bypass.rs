@@ -116,7 +116,7 @@ pub(crate) fn bypasses(inputs: &[PathBuf], output: OutputKind, linked: Option<&P
 }
 
 /// What a linked file defines for the loader.
-pub fn exports(path: &Path) -> Result<BTreeSet<String>, CaptureError> {
+fn exports(path: &Path) -> Result<BTreeSet<String>, CaptureError> {
     let content = read(path)?;
     let file = object::File::parse(&*content).map_err(|_| CaptureError::NotElf { path: path.to_owned() })?;
     Ok(file.dynamic_symbols().filter(ObjectSymbol::is_definition).filter_map(|symbol| symbol.name().ok().map(str::to_owned)).collect())

@@ -17,7 +17,7 @@ mod survey;
 mod wrappers;
 
 pub(super) use bypass::bypasses;
-pub use bypass::{Bypass, Route, exports};
+pub use bypass::{Bypass, Route};
 pub(super) use link::lead;
 pub use link::with_lock_runtime;
 pub(super) use padding::padding;

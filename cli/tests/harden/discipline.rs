@@ -367,24 +367,23 @@ fn two_functions_that_lack_a_mutex_which_as_many_hold_both_take_it() {
     sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
-/// The test never calls `size`, which cannot name the mutex. A field that the holder only sets belongs to the message's sender.
+/// `undo` cannot name the mutex. A field that the holder only sets belongs to the message's sender.
 #[test]
-fn a_reader_is_excluded_from_the_updates_under_a_mutex_that_its_object_points_to() {
+fn an_update_is_excluded_from_those_under_a_mutex_that_its_object_points_to() {
     let library = "struct Pool { long workers; std::mutex mutex; };
         struct Queue { Pool *pool; long waiting, done; } *queue;
         struct Message { Pool *pool; long length, parts; };
         void pass(Queue *queue) { std::lock_guard<std::mutex> guard(queue->pool->mutex); queue->waiting--, queue->done++; }
-        long size(Queue *queue) { return queue->waiting + queue->done; }
+        void undo(Queue *queue) { queue->waiting++, queue->done--; }
         void finish(Message *message) { std::lock_guard<std::mutex> guard(message->pool->mutex); message->length = message->parts = 0; }
         void grow(Message *message) { message->length++, message->parts++; }
         void operation(long round) {
             Message own = {queue->pool};
-            grow(&own), finish(&own), pass(queue);
-            if (round > 9 && size(queue)) abort();
+            grow(&own), finish(&own), pass(queue), undo(queue);
         }
-        bool is_right(long operations) { return true; }";
+        bool is_right(long operations) { return queue->waiting == 0 && queue->done == 0; }";
     let (sandbox, summary) = hardened_library(library, "queue = new Queue{new Pool};");
-    assert!(summary.contains("1 repair, always on") && summary.contains("(size)") && !summary.contains("(grow)"), "{summary}");
+    assert!(summary.contains("1 repair, always on") && summary.contains("(undo)") && !summary.contains("(grow)"), "{summary}");
     sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 

@@ -116,7 +116,7 @@ pub(super) fn lacks(held: &Held<'_>, uses: &Uses<'_>) -> Vec<Lack> {
     let explains = |point: &Point| updating(held, uses, &held.contexts_below(uses.updates(), Some(point.0))).is_empty();
     let exposed = || updates.exposed.iter().copied().filter(|&point| is_own && execution.at(point).ran && !may_be_meant(held, point));
     if let Some((function, _)) = exposed().find(explains) {
-        found.retain(|caller| caller.is_sole);
+        found.clear();
         found.push(Lack {
             fault: Fault::IsExposed,
             function,

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::{FunctionId, NodeId};
+use model::ids::FunctionId;
 use model::operation::{Effect, is_standard_library};
 use model::repair::{Key, Risk};
 
@@ -131,7 +131,7 @@ fn lock(
         Fault::Updates | Fault::IsExposed => true,
         // To set a field without reading it is what initialization does.
         Fault::Accesses if deviation.uses.writes().any(|point| deviation.faulty.contains(&point)) => false,
-        Fault::MayUpdate | Fault::Accesses => is_entry_point(context, function),
+        Fault::MayUpdate | Fault::Accesses => context.execution.is_called_from_outside(function),
     };
     if takers.is_none() && !(is_clear && deviation.is_sole) {
         return None;
@@ -169,12 +169,6 @@ fn lock(
         group.hoists.push(section);
     }
     Some(group)
-}
-
-/// Whether other linked files may call a function: some run showed that, or a library exports it and no run says otherwise.
-fn is_entry_point(context: &Context<'_>, function: FunctionId) -> bool {
-    let is_exported = context.exports.contains(&context.code.program.function(function).name);
-    context.execution.is_called_from_outside(function) || (is_exported && !context.execution.at((function, NodeId(0))).ran)
 }
 
 /// The nodes that take the mutex, if each use can name it or comes after one that does.

@@ -89,7 +89,6 @@ impl<'a> Holds<'a> {
     fn locking(&self, function: FunctionId) -> Locking {
         let code = &self.nesting.context.code;
         let mut steps: BTreeMap<NodeId, Steps> = code.points(function).map(|point| (point.1, self.steps_of(point))).collect();
-        self.name_guarded(function, &mut steps);
         let unlocked: Vec<Path> = steps.values().flatten().filter(|step| step.0 == Operation::Unlock).map(|step| step.1.clone()).collect();
         let is_unlocked = |mutex: &Path| unlocked.iter().any(|other| is_alike(mutex, other) || is_vague(other));
         steps.retain(|_, own| {
@@ -127,21 +126,6 @@ impl<'a> Holds<'a> {
         summary.sort();
         summary.dedup();
         Locking { summary, ..locking }
-    }
-
-    /// Names each mutex that is reached through a local guard after the one that the guard was built with.
-    fn name_guarded(&self, function: FunctionId, steps: &mut BTreeMap<NodeId, Steps>) {
-        let (code, paths) = (&self.nesting.context.code, &self.paths[function.index()]);
-        let built = |(&node, own): (&NodeId, &Steps)| {
-            let ([(_, mutex)], &[Some(guard), Some(given)]) = (&own[..], paths.arguments(code.node((function, node)).site)) else {
-                return None;
-            };
-            let is_guard = matches!(mutex.root, Root::Local(_)) && paths.path(guard).root == mutex.root && mutex.offsets.len() == 2;
-            Some((mutex.clone(), paths.path(given).plus(*mutex.offsets.get(1).filter(|_| is_guard)?).name?))
-        };
-        for (guarded, name) in Vec::from_iter(steps.iter().filter_map(built)) {
-            steps.values_mut().flatten().filter(|step| step.1.is(&guarded)).for_each(|step| step.1.name = Some(name.clone()));
-        }
     }
 
     fn steps_of(&self, point @ (function, _): Point) -> Steps {

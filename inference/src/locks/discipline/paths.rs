@@ -49,7 +49,7 @@ impl Path {
         }
     }
 
-    pub(super) fn plus(mut self, bytes: i64) -> Self {
+    fn plus(mut self, bytes: i64) -> Self {
         self.offsets.last_mut().into_iter().for_each(|last| *last = last.wrapping_add(bytes));
         self.name = self.name.and_then(|mut name| {
             let offset = match &mut name {

@@ -27,6 +27,11 @@ fn a_hang_that_something_unmodeled_may_end_fails_no_test() {
 }
 
 #[test]
+fn a_cycle_of_mutexes_fails_beside_a_thread_that_started_before_main() {
+    built("early_worker_cycle.c", &[]).shell("atomfix test ./app").has(1, &["FAIL", "deadlock"]);
+}
+
+#[test]
 fn the_child_process_of_a_failed_execution_spoils_no_other() {
     let sandbox = built("orphan.c", &[]);
     sandbox.shell("atomfix test ./app").has(1, &["FAIL", "assert at orphan.c:25"]);

@@ -129,9 +129,9 @@ fn unmodeled_wake_up(notes: u64, kind: FailureKind) -> Option<&'static str> {
     match kind {
         // Other waits are cancellation points.
         FailureKind::DeadlockLock if has(Note::Cancels) => Some("asynchronous cancellation"),
+        FailureKind::DeadlockLock | FailureKind::DeadlockJoin => None,
         _ if has(Note::EarlyThread) => Some("threads that start before main"),
         _ if has(Note::RawThreads) => Some("threads that raw system calls create"),
-        FailureKind::DeadlockLock | FailureKind::DeadlockJoin => None,
         _ if has(Note::OtherFutexes) => Some("futex operations other than wait and wake"),
         _ if has(Note::SharedObjects) && has(Note::Forks) => Some("condition variables and semaphores that a child process shares"),
         _ => None,

@@ -98,6 +98,26 @@ fn a_gap_in_a_loop_that_does_its_own_work_is_closed() {
 }
 
 #[test]
+fn a_reader_that_unlocks_in_order_to_write_leaves_no_gap() {
+    let code = "static pthread_rwlock_t table = PTHREAD_RWLOCK_INITIALIZER;
+        static long entries[2];
+        static void operation(long round) {
+            pthread_rwlock_rdlock(&table);
+            long found = entries[round % 2];
+            pthread_rwlock_unlock(&table);
+            if (found > 1) return;
+            pthread_rwlock_wrlock(&table);
+            if (entries[round % 2] < 2) entries[round % 2]++;
+            pthread_rwlock_unlock(&table);
+        }
+        static int is_right(long operations) { return entries[0] == 2; }";
+    let (_, summary) = hardened(code);
+    assert!(!summary.contains("always on"), "{summary}");
+    let (_, summary) = hardened(&code.replace("rdlock", "wrlock"));
+    assert!(summary.contains("split critical section"), "{summary}");
+}
+
+#[test]
 fn a_callee_that_unlocks_in_order_to_work_leaves_no_gap() {
     let code = "static long done;
         static void run_unlocked(void) { pthread_mutex_unlock(&mutex); free(malloc(8)); }

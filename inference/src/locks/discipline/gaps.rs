@@ -2,6 +2,7 @@
 //!
 //! The code between them must be straight and call nothing. A gap that a loop passes without another release, a write or a count is left
 //! open: the loop may wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
+//! A reader has to unlock before it can write, so that gap is no break of the discipline.
 
 use std::collections::BTreeSet;
 
@@ -75,7 +76,7 @@ fn close(holds: &Holds<'_>, group: &mut Group, mutex: &Path, gap: Region) {
         return group.add_access(context, Site { point: (function, head), effect: Effect::Write });
     };
     for other in context.code.functions() {
-        for (node, _) in holds.operations(other, guard).filter(|(_, operation)| matches!(operation, Operation::Lock | Operation::Get)) {
+        for (node, _) in holds.operations(other, guard).filter(|(_, operation)| operation.acquires()) {
             let region = single(context, (other, node));
             group.add_region(context, &region, |_| false);
             group.regions.push(region);
@@ -86,7 +87,8 @@ fn close(holds: &Holds<'_>, group: &mut Group, mutex: &Path, gap: Region) {
 /// The regions from a node that unlocks to each that locks the same mutex again.
 fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
     let context = holds.nesting.context;
-    let is_own = holds.at(unlock).any(|(since, held)| since.index() != 0 && held.is(mutex));
+    let is_shared = |since: NodeId| holds.steps((function, since)).iter().any(|step| step.0 == Operation::Share);
+    let is_own = holds.at(unlock).any(|(since, held)| since.index() != 0 && held.is(mutex) && !is_shared(*since));
     if !is_own || !holds.ends_with_unlock(unlock, &mut Set::default()) || !context.execution.may_have_rivals(unlock) {
         return Vec::new();
     }

@@ -28,12 +28,21 @@ pub(super) enum Operation {
     Unlock,
     /// It waits for it and does nothing before.
     Lock,
-    /// It gets it otherwise: as a reader, by trying, or after other work.
+    /// It gets it otherwise: by trying, or after other work.
     Get,
+    /// It gets it as a reader.
+    Share,
     /// A callee returns with it on some paths and unlocks it on others. This counts if the caller unlocks it.
     MayGet,
     /// It initializes or destroys it.
     Manage,
+}
+
+impl Operation {
+    /// Whether the node leaves its thread with the mutex, unless it tries and fails.
+    pub(super) fn acquires(self) -> bool {
+        matches!(self, Self::Lock | Self::Get | Self::Share)
+    }
 }
 
 type Steps = Vec<(Operation, Path)>;
@@ -112,6 +121,7 @@ impl<'a> Holds<'a> {
             let operation = match locking.steps[node][..] {
                 _ if is_unlocked(mutex) => Operation::MayGet,
                 [(Operation::Lock, _)] if is_first(*node) => Operation::Lock,
+                [(Operation::Share, _)] => Operation::Share,
                 _ => Operation::Get,
             };
             summary.push((operation, mutex.clone()));
@@ -143,7 +153,8 @@ impl<'a> Holds<'a> {
         };
         let operation = match operation {
             SyncOp::Lock => Operation::Lock,
-            SyncOp::ReadLock | SyncOp::TryLock | SyncOp::TryReadLock => Operation::Get,
+            SyncOp::TryLock => Operation::Get,
+            SyncOp::ReadLock | SyncOp::TryReadLock => Operation::Share,
             SyncOp::Unlock => Operation::Unlock,
             SyncOp::Manage => Operation::Manage,
             SyncOp::Wait | SyncOp::Signal | SyncOp::Create | SyncOp::Join | SyncOp::Meet => return Steps::new(),
@@ -248,7 +259,7 @@ impl Locking {
     fn follow(&mut self, context: &Context<'_>, function: FunctionId, inherited: Vec<Path>) -> Vec<Path> {
         let (flow, steps) = (context.code.flow(function), &self.steps);
         let all = || steps.iter().flat_map(|(&node, own)| own.iter().map(move |(operation, mutex)| (node, *operation, mutex)));
-        let taken = all().filter(|step| matches!(step.1, Operation::Lock | Operation::Get | Operation::MayGet));
+        let taken = all().filter(|step| step.1.acquires() || step.1 == Operation::MayGet);
         let holds: Vec<(NodeId, Path)> =
             inherited.into_iter().map(|mutex| (ENTRY, mutex)).chain(taken.map(|(node, _, mutex)| (node, mutex.clone()))).collect();
         let unlocks = || all().filter(|step| step.1 == Operation::Unlock);

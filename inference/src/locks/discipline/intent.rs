@@ -44,7 +44,7 @@ pub(super) fn is_bracketed(held: &Held<'_>, (function, node): Point) -> bool {
     let leads = |from: NodeId, to: NodeId| flow.rank(from) < flow.rank(to) && flow.between(from, to, &Set::default()).is_some();
     let operations = || held.holds.operations(function, held.guard);
     operations().any(|(unlock, operation)| operation == Operation::Unlock && leads(unlock, node))
-        && operations().any(|(lock, operation)| matches!(operation, Operation::Lock | Operation::Get) && leads(node, lock))
+        && operations().any(|(lock, operation)| operation.acquires() && leads(node, lock))
 }
 
 /// Whether a function builds or destroys an object, or only such functions have called it.

@@ -3,7 +3,7 @@
 //!
 //! The taker joins the `takers` and then waits until the mutex is unlocked; a locker locks and then looks for takers. Each begins with an
 //! atomic instruction, so one of them sees the other. An owner that reserves the mutex as it unlocks goes first, and the taker starts again.
-//! Takers of one mutex go one at a time, by an object lock on its address.
+//! Of two takers, the later to join sees the other's reservation, and withdraws its own.
 
 use core::sync::atomic::Ordering;
 
@@ -14,7 +14,8 @@ use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Cause, Lock, Me};
-use crate::scopes::hooks::{__atomfix_scope_lock, __atomfix_scope_pin};
+use crate::protocol::thread::Thread;
+use crate::scopes::hooks::__atomfix_scope_pin;
 use crate::scopes::wait::{Wait, spin};
 use crate::scopes::{reserve, stuck, takers};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
@@ -28,20 +29,24 @@ use crate::{events, inspect, options, process, sys};
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usize) {
     let Some(me) = process::me().filter(|_| address != 0) else { return };
-    // SAFETY: the caller's mutex.
-    let (mutex, scopes) = (unsafe { Mutex::at(address) }, &me.thread.scopes);
+    // Each access of a region comes here, and all but the first need no stack frame.
+    if !me.thread.scopes.has_last(lock, Entry::reservation(address)) {
+        // SAFETY: the caller's mutex.
+        take(lock, unsafe { Mutex::at(address) }, me.thread);
+    }
+}
+
+#[inline(never)]
+extern "C" fn take(lock: &'static Lock, mutex: Mutex, thread: &'static Thread) {
+    let (me, scopes, address) = (process::of(thread), &thread.scopes, mutex.address());
     let state = scopes.state();
     if scopes.mode(state, lock) == Bits::NONE || scopes.has(state, lock, Entry::reservation(address)) || !mutex.is_valid() {
         return;
     }
     if mutex.owner() == me.thread.tid.load(Ordering::Relaxed) {
-        // SAFETY: the caller's lock.
+        // SAFETY: the hook's lock.
         return unsafe { __atomfix_scope_pin(lock) };
     }
-    // Hidden from the optimizer, which would make one more copy of the hook.
-    let lock_object = core::hint::black_box(__atomfix_scope_lock as unsafe extern "C" fn(&'static Lock, usize, u32));
-    // SAFETY: the caller's lock, and the mode is X.
-    unsafe { lock_object(lock, address, model::pair::Mode::X as u32) };
     let mut wait = Wait::default();
     loop {
         match reserve::hinted(me, mutex).map_or_else(|| attempt(me, lock, mutex), Outcome::Behind) {

@@ -284,6 +284,14 @@ impl Scopes {
         state.used().any(|index| self.entry(index).covers(wanted) && core::ptr::eq(self.lock_of(index), lock))
     }
 
+    /// The same for the highest entry in use only, which is mostly the latest.
+    #[inline(always)]
+    #[must_use]
+    pub(crate) fn has_last(&self, lock: &Lock, wanted: Entry) -> bool {
+        let last = (self.state().0 & USED).checked_ilog2().map(Index);
+        last.is_some_and(|index| self.entry(index).covers(wanted) && core::ptr::eq(self.lock_of(index), lock))
+    }
+
     /// The plan's lock that an entry in use belongs to.
     #[inline(always)]
     #[must_use]

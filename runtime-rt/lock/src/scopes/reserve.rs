@@ -96,7 +96,7 @@ fn hint_of(slot: Slot) -> u16 {
 /// Whether this thread can tell without another's record that no other one has reserved a mutex, which it has just locked.
 #[inline(always)]
 pub(crate) fn is_clear(me: Option<Me>, mutex: Mutex) -> bool {
-    let is_taken = takers::exist() && (stuck::is_listed(mutex) || takers::may_have(mutex));
+    let is_taken = takers::exist() && (stuck::is_listed(mutex) || takers::may_have(mutex, me.map(Me::slot)));
     !is_taken && me.map_or_else(|| !mutex.may_have_hint(), |me| has_no_live_hint(me, mutex))
 }
 

@@ -44,10 +44,22 @@ pub(crate) fn exist() -> bool {
     in_use().is_some()
 }
 
-/// False if no thread has taken this mutex.
+/// False if no thread but `except` has taken this mutex.
 #[inline(always)]
-pub(crate) fn may_have(mutex: Mutex) -> bool {
-    in_use().is_some_and(|table| table[cell_of(Entry::reservation(mutex.address()))].load(Ordering::SeqCst) % TAKE != 0)
+pub(crate) fn may_have(mutex: Mutex, except: Option<Slot>) -> bool {
+    in_use().is_some_and(|table| others(table[cell_of(Entry::reservation(mutex.address()))].load(Ordering::SeqCst), except) != 0)
+}
+
+/// The bits of a cell that may stand for a thread other than `except`. A thread is counted in `DOMAIN` before it sets its bit.
+#[inline(always)]
+fn others(seen: u64, except: Option<Slot>) -> u64 {
+    let own = except.filter(|_| DOMAIN.end() <= CLASSES).map_or(0, bit);
+    (seen % TAKE) & !own
+}
+
+#[inline(always)]
+fn bit(slot: Slot) -> u64 {
+    1 << (u32::from(slot.0) % CLASSES)
 }
 
 /// Shows lockers the reservation that this thread has just written into its record. Returns another taker's, if there is one.
@@ -59,10 +71,7 @@ pub(crate) fn join(me: Slot, wanted: Entry) -> Option<Blocker> {
     loop {
         let seen = cell.load(Ordering::SeqCst);
         let (live, other) = scan(seen, wanted, Some(me));
-        if cell
-            .compare_exchange(seen, live.wrapping_add(TAKE) | 1 << (u32::from(me.0) % CLASSES), Ordering::SeqCst, Ordering::Relaxed)
-            .is_ok()
-        {
+        if cell.compare_exchange(seen, live.wrapping_add(TAKE) | bit(me), Ordering::SeqCst, Ordering::Relaxed).is_ok() {
             return other;
         }
     }
@@ -84,7 +93,8 @@ pub(super) fn find(mutex: Mutex, except: Option<Slot>) -> Option<Blocker> {
 /// A cell's value without its stale bits, and a reservation of `wanted` by one of its threads.
 #[inline(never)]
 fn scan(seen: u64, wanted: Entry, except: Option<Slot>) -> (u64, Option<Blocker>) {
-    let (mut live, mut other, mut classes) = (seen - seen % TAKE, None, seen % TAKE);
+    let mut classes = others(seen, except);
+    let (mut live, mut other) = (seen - classes, None);
     while classes != 0 {
         let class = classes.trailing_zeros();
         classes &= classes - 1;

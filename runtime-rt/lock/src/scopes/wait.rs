@@ -18,6 +18,9 @@ use crate::{deadlock, inspect, options, sys};
 /// How often a spinning thread looks, with one more pause each time: some microseconds in all.
 const LOOKS: u32 = 24;
 /// A thread that lost the race so often stops spinning, so that it can become overdue.
+/// The pauses before the waiter for a reservation first looks, about the time of a futex call. The holder meanwhile goes on with its data
+/// in its cache, as it does when a mutex puts the loser to sleep.
+const BACK_OFF: u32 = 64;
 const SPINS: u32 = 16;
 
 /// Numbers the marks of waiters.
@@ -67,12 +70,17 @@ fn defer(me: Me, objects: Objects, wanted: Entry, wait: &Wait) {
 
 #[inline(never)]
 pub(crate) fn spin(is_done: &dyn Fn() -> bool) -> bool {
-    // The bound is hidden, or both loops are unrolled into 2 KiB of code.
+    // The bound is hidden, or the loop is unrolled.
     options::processors() > 1
         && (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {
-            (0..pauses).for_each(|_| core::hint::spin_loop());
+            pause(pauses);
             is_done()
         })
+}
+
+#[inline(never)]
+fn pause(times: u32) {
+    (0..core::hint::black_box(times)).for_each(|_| core::hint::spin_loop());
 }
 
 impl Wait {
@@ -84,8 +92,12 @@ impl Wait {
     #[inline(never)]
     fn uncharged(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
         self.rounds = self.rounds.saturating_add(1);
-        if self.rounds <= SPINS && !blocker.entry.is_awaited() && spin(&|| blocker.current(me.domain).is_none()) {
-            return;
+        if self.rounds <= SPINS && !blocker.entry.is_awaited() && options::processors() > 1 {
+            // The waiter for an object has closed its permit, and the holder would wait for it.
+            pause(if wanted.is_reservation() { BACK_OFF } else { 0 });
+            if spin(&|| blocker.current(me.domain).is_none()) {
+                return;
+            }
         }
         let Some(marked) = mark(me, blocker) else { return };
         let began = now();

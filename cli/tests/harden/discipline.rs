@@ -98,6 +98,24 @@ fn a_gap_in_a_loop_that_does_its_own_work_is_closed() {
 }
 
 #[test]
+fn a_loop_that_repeats_a_walk_is_no_walk() {
+    let sandbox = Sandbox::new();
+    let code = "static volatile long cells[4];
+        static long scan(void) { long sum = 0; for (int n = 0; n < 4; n++) { sum += cells[n]; sum += cells[n]; } return sum; }
+        static void scan_often(void) {
+            for (int again = 0; again < 3; again++) scan(); // outer
+        }
+        static void operation(long round) { scan_often(); cells[round % 4] = 1; }
+        static int is_right(long operations) { return 1; }";
+    let source = PROGRAM.replace("CODE", code);
+    sandbox.compile("app.c", &source, &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 5 --no-experiments -- 2 2 && atomfix infer -v ./app").has(0, &[]).out;
+    let place = format!("app.c:{} (scan_often): ", source.lines().position(|line| line.ends_with("// outer")).unwrap() + 1);
+    let said: Vec<&str> = said.lines().filter(|line| line.contains(&place)).collect();
+    assert!(!said.is_empty() && said.iter().all(|line| line.contains("spans iterations of a loop")), "{said:?}");
+}
+
+#[test]
 fn a_reader_that_unlocks_in_order_to_write_leaves_no_gap() {
     let code = "static pthread_rwlock_t table = PTHREAD_RWLOCK_INITIALIZER;
         static long entries[2];

@@ -16,6 +16,9 @@ use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
 use crate::policy::{ITERATES, SPIN_LOOP_NODES};
 
+/// By header: the sites that come back to the memory of an earlier iteration.
+type Revisits = BTreeMap<Point, BTreeSet<Site>>;
+
 /// The loops of a program by kind.
 #[derive(Default)]
 pub(crate) struct Loops {
@@ -30,7 +33,7 @@ pub(crate) struct Loops {
 impl Loops {
     pub(crate) fn of(context: &Context<'_>) -> Self {
         let Context { code, execution, shared, totals, .. } = context;
-        let (mut loops, mut revisits) = (Self::default(), BTreeSet::new());
+        let (mut loops, mut revisits) = (Self::default(), Revisits::new());
         for (pair, counts) in &totals.pairs {
             let (Frontier { function, head, tail }, conflicts) = (pair.frontier, shared.conflicts(pair.second));
             if conflicts.rivals.is_empty() || code.flow(function).rank(head) < code.flow(function).rank(tail) {
@@ -39,7 +42,7 @@ impl Loops {
             let Some((header, body)) = code.loop_around(function, head, tail) else { continue };
             // A library call also revisits its private iterator.
             if counts.shared > 0 || code.call(pair.second.point).is_none() {
-                revisits.insert(((function, header), pair.second));
+                revisits.entry((function, header)).or_default().insert(pair.second);
             }
             if execution.at(pair.second.point).spun && !is_counted(context, (function, header)) {
                 loops.spins.insert((function, tail));
@@ -57,7 +60,7 @@ impl Loops {
     }
 
     /// A walk races, or it only reads and locks each element by itself, perhaps in accessors.
-    fn find_walks(&mut self, context: &Context<'_>, revisits: &BTreeSet<(Point, Site)>) {
+    fn find_walks(&mut self, context: &Context<'_>, revisits: &Revisits) {
         let locking = context.executed_calls(|call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock, _))));
         let mut accessed_in_loops = BTreeMap::new();
         for (site, conflicts) in context.shared.conflicting().filter(|(site, _)| site.effect != Effect::Free) {
@@ -66,13 +69,27 @@ impl Loops {
                 let Some((header, body)) = context.code.loop_around(function, node, node) else { continue };
                 let is_exposed = conflicts.unlocked_writer || body.iter().any(|node| locking.contains(&(function, node)));
                 let is_one_access = (conflicts.races && point == site.point) || (is_exposed && only_reads(context, function, body));
-                let moves = !revisits.contains(&((function, header), site)) && iterations(context, function, header) >= ITERATES;
+                let moves = !comes_back(context, revisits, (function, header), site) && iterations(context, function, header) >= ITERATES;
                 if is_one_access && moves && !self.work.contains(&(function, header)) {
                     self.walks.entry((function, header)).or_default().push((node, site));
                 }
             }
         }
     }
+}
+
+/// Whether a loop brings a site back to the same memory. Only the first access to an element in a turn shows that, so in an inner loop any
+/// access that moves there speaks for the others.
+fn comes_back(context: &Context<'_>, revisits: &Revisits, outer: Point, site: Site) -> bool {
+    let (function, node) = site.point;
+    let inner = context.code.loop_around(function, node, node);
+    let moves_beside = |other: Site| {
+        inner.is_some_and(|(header, body)| {
+            let stays = revisits.get(&(function, header)).is_some_and(|sites| sites.contains(&other));
+            other.point.0 == function && body.contains(other.point.1) && !stays
+        })
+    };
+    revisits.get(&outer).into_iter().flatten().any(|&other| other == site || moves_beside(other))
 }
 
 /// On each chain of calls that led to a function, the innermost call that lies in a loop.

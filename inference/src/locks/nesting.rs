@@ -20,6 +20,8 @@ pub(super) enum Paths {
     Possible,
     /// Those that the profile saw, and direct calls of functions that never ran. All possible ones would make one lock of most.
     Executed,
+    /// Those that the profile saw, and all direct calls in the user's code. The locks of the discipline are for code that no test runs in threads.
+    Named,
 }
 
 /// The call graph, backwards, and the program's own locks.
@@ -42,15 +44,24 @@ impl<'a> Nesting<'a> {
             for (node, callees) in code.calls.of_function(function) {
                 let is_direct = code.callee((function, node)).is_some() && !code.is_library(function);
                 let is_unrun = |callee: FunctionId| !code.is_library(callee) && !context.execution.at((callee, NodeId(0))).ran;
-                let counted = callees.iter().filter(|&&callee| paths == Paths::Possible || (is_direct && is_unrun(callee)));
+                let counted = callees.iter().filter(|&&callee| match paths {
+                    Paths::Possible => true,
+                    Paths::Executed => is_direct && is_unrun(callee),
+                    Paths::Named => is_direct && !code.is_library(callee),
+                });
                 counted.for_each(|callee| nesting.callers[callee.index()].push((function, node)));
             }
         }
-        if paths == Paths::Possible {
+        if paths != Paths::Executed {
             let all = code.calls.functions().flat_map(|function| code.points(function));
             nesting.mutexes = nesting.with_callers(all.filter(|&point| code.call(point).is_some_and(locks_mutex)));
         }
         nesting
+    }
+
+    /// Whether other threads count as running beside a node.
+    pub(super) fn has_rivals(&self, point: Point) -> bool {
+        self.context.execution.at(point).threaded || (self.paths == Paths::Named && self.context.execution.may_have_rivals(point))
     }
 
     /// The calls of a function that ran, and those in the user's code that name it.

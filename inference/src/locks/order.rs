@@ -7,7 +7,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::SyncOp;
 use model::ids::NodeId;
 use model::repair::{Key, Risk};
 use petgraph::algo::kosaraju_scc;
@@ -26,17 +25,10 @@ pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]
     let (mut typed, keyed): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.key == Key::Type);
     let scopes: Vec<&Region> = keyed.iter().chain(inner).flat_map(|group| group.regions.iter().chain(&group.hoists)).collect();
     let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| !group.only_keeps()).flat_map(Group::acquirers));
-    // A lock of the discipline also counts the mutexes that the tests left unlocked, as a library's may be.
-    let code = &nesting.context.code;
-    let points = code.functions().filter(|_| typed.iter().any(|group| group.title.is_some())).flat_map(|function| code.points(function));
-    let locking =
-        nesting.with_callers(points.filter(|&point| code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Lock, _))))));
-    let may_wait = |group: &Group, point: &Point| {
-        nesting.mutexes.contains(point) || later.contains(point) || (group.title.is_some() && locking.contains(point))
-    };
+    let may_wait = |point: &Point| nesting.mutexes.contains(point) || later.contains(point);
     loop {
         let (graph, mut changed) = (graph(nesting, &typed), false);
-        let mut reaches_mutex: Vec<bool> = typed.iter().map(|group| group.usage.keys().any(|point| may_wait(group, point))).collect();
+        let mut reaches_mutex: Vec<bool> = typed.iter().map(|group| group.usage.keys().any(may_wait)).collect();
         let mut next = Vec::new();
         // Inner locks come first.
         for component in kosaraju_scc(&graph) {
@@ -117,9 +109,7 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
         let is_open = !code.is_library(function) && code.program.function(function).refused.is_none();
         for hold @ &(_, head) in arriving.get(&tail).into_iter().flat_map(BTreeMap::keys).filter(|_| is_open) {
             let frontier = Frontier { function, head, tail };
-            let is_threaded = context.execution.at((function, tail)).threaded;
-            let has_rivals = is_threaded || (group.title.is_some() && context.execution.may_have_rivals((function, tail)));
-            if head != tail && has_rivals && known.insert(frontier) {
+            if head != tail && nesting.has_rivals((function, tail)) && known.insert(frontier) {
                 let within: Set<NodeId> = arriving.iter().filter(|(_, held)| held.contains_key(hold)).map(|(node, _)| *node).collect();
                 let region = measured(context, frontier, code.flow(function).inside(head, tail, &within));
                 if !is_unlikely_hold(nesting, &region) {

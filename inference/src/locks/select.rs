@@ -36,7 +36,7 @@ pub(crate) struct Chosen {
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
 pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Chosen> {
-    let [possible, executed] = [Paths::Possible, Paths::Executed].map(|paths| Nesting::of(context, program_locks, paths));
+    let [possible, executed, named] = [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
@@ -44,7 +44,7 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let uses = uses(&holds);
     let mut deviations = unguarded(&holds, &uses, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
     deviations.extend(gaps(&holds, &uses, candidates, &repairs.locks));
-    let deviations = resolve(&executed, deviations, &repairs.locks, Allowance::UNLIMITED);
+    let deviations = resolve(&named, deviations, &repairs.locks, Allowance::UNLIMITED);
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&deviations[..], &repairs.locks].concat() };
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     if context.options.max_overhead <= 0.0 {
@@ -58,7 +58,7 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let mut chosen = Vec::new();
     for (groups, nesting, class, mechanism) in [
         (precautions, &executed, Class::Precaution, Mechanism::Lock),
-        (deviations, &executed, Class::Repair, Mechanism::Lock),
+        (deviations, &named, Class::Repair, Mechanism::Lock),
         (repairs.locks, &possible, Class::Repair, Mechanism::Lock),
         (repairs.atomic, &possible, Class::Repair, Mechanism::Atomic),
     ] {

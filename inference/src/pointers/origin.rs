@@ -7,7 +7,7 @@
 //!
 //! Not handled: objects that are copied as bytes or swapped; objects whose address went elsewhere, since guards are not used so; flow within a function.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{PointerId, SiteKey};
 use model::pointer::{Called, Flow};
@@ -109,6 +109,22 @@ impl<'a> Origins<'a> {
     /// The flow that makes a value, if there is just one.
     pub(crate) fn source(&self, pointer: PointerId) -> Option<&'a Flow> {
         self.sources.get(&pointer).copied().flatten()
+    }
+
+    /// The values that a pointer may be a copy of, if it has several flows. None of them has several itself.
+    pub(crate) fn choices(&self, pointer: PointerId) -> Vec<PointerId> {
+        let (mut work, mut seen, mut found) = (vec![pointer], BTreeSet::from([pointer]), Vec::new());
+        while let Some(one) = work.pop() {
+            if self.sources.get(&one) != Some(&None) {
+                found.extend((one != pointer).then_some(one));
+                continue;
+            }
+            for flow in self.function.pointers.flows.iter().filter(|flow| target(flow) == Some(one)) {
+                let Flow::Copy { from, .. } = *flow else { return Vec::new() };
+                work.extend(seen.insert(from).then_some(from));
+            }
+        }
+        found
     }
 
     /// Whether a pointer lies at a computed distance from its object, as an element of an array does.

@@ -9,10 +9,12 @@ use model::operation::is_standard_library;
 use model::pointer::{Called, Flow};
 use model::program::{Function, Place};
 
-use crate::pointers::origin::Origins;
+use crate::pointers::origin::{Fillings, Origins, Value};
 
 /// Steps and loads from a pointer to its root, at most.
 const LONGEST: usize = 32;
+/// The same behind a choice, where no further one is followed.
+const CHOSEN: usize = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Root {
@@ -170,6 +172,21 @@ impl<'a> Paths<'a> {
         self.follow(pointer, LONGEST)
     }
 
+    /// The parameter that a function has stored where it loads this pointer from, as the constructor of a guard does.
+    fn kept(&self, pointer: PointerId) -> Option<PointerId> {
+        match self.origins.through(pointer, &Fillings::default()) {
+            (Value::Pointer(kept), 0) if kept.0 < self.function.pointers.parameters => Some(kept),
+            _ => None,
+        }
+    }
+
+    /// The name that all the pointers have of which this one is a choice, as when two objects are locked in the order of their addresses.
+    fn common_name(&self, pointer: PointerId) -> Option<Address> {
+        let mut names = self.origins.choices(pointer).into_iter().map(|choice| self.follow(choice, CHOSEN).name);
+        let first = names.next()??;
+        names.all(|other| other.as_ref() == Some(&first)).then_some(first)
+    }
+
     fn follow(&self, pointer: PointerId, steps: usize) -> Path {
         let start = |root, name| Path { root, offsets: vec![0], name };
         let path = match self.origins.source(pointer).filter(|_| steps > 0) {
@@ -179,11 +196,14 @@ impl<'a> Paths<'a> {
             Some(Flow::Copy { from, .. }) => self.follow(*from, steps - 1),
             Some(Flow::Step { from, bytes, .. }) => self.follow(*from, steps - 1).plus(*bytes),
             Some(Flow::Load { from, .. }) => {
+                if let Some(kept) = self.kept(pointer) {
+                    return self.follow(kept, 0);
+                }
                 let Path { root, mut offsets, name } = self.follow(*from, steps - 1);
                 offsets.push(0);
                 Path { root, offsets, name: name.map(|holder| Address::Behind { offset: 0, pointer: Box::new(holder) }) }
             }
-            _ => start(Root::Value(pointer), None),
+            _ => start(Root::Value(pointer), (steps > CHOSEN).then(|| self.common_name(pointer)).flatten()),
         };
         Path { name: self.place(pointer).filter(|_| !self.wrapped.contains(&pointer)).and_then(name).or(path.name), ..path }
     }

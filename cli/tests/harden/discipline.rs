@@ -481,3 +481,27 @@ fn a_container_behind_a_pointer_gets_the_mutex_of_its_other_users() {
         sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
     }
 }
+
+#[test]
+fn a_lock_in_place_of_a_global_rwlock_covers_the_whole_sections_of_its_readers() {
+    let library = "#include <thread>
+        struct Lock { pthread_rwlock_t inner; volatile bool is_on; };
+        static Lock lock = {PTHREAD_RWLOCK_INITIALIZER, true};
+        template <int (*take)(pthread_rwlock_t *)> struct Guard {
+            Lock *held;
+            static void enter(Lock *lock) { if (lock->is_on && take(&lock->inner)) abort(); }
+            static void leave(Lock *lock) { if (lock->is_on && pthread_rwlock_unlock(&lock->inner)) abort(); }
+            Guard(Lock *lock) : held(lock) { enter(held); }
+            ~Guard() { leave(held); }
+        };
+        static std::vector<void (*)()> *listeners;
+        static void listen() { for (volatile int n = 0; n < 20; n = n + 1) {} }
+        void add() { Guard<pthread_rwlock_wrlock> guard(&lock); listeners->push_back(listen); }
+        void remove() { listeners->back() = nullptr; listeners->pop_back(); }
+        void notify() { Guard<pthread_rwlock_rdlock> guard(&lock); for (auto listener : *listeners) listener(); }
+        void operation(long) { add(), notify(), remove(); }
+        bool is_right(long) { return listeners->empty(); }";
+    let (sandbox, summary) = hardened_library(library, "listeners = new std::vector<void (*)()>; std::thread(listen).join();");
+    assert!(summary.contains("listeners, which is locked elsewhere;"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}

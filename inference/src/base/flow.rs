@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::ids::NodeId;
-use model::program::Function;
+use model::program::{Function, NodeKind};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
@@ -16,6 +16,8 @@ pub struct Flow {
     predecessors: Vec<Vec<NodeId>>,
     /// Place of each node in reverse postorder from the entry; `None` where unreachable.
     rank: Vec<Option<u32>>,
+    /// The nodes from which a path leads to a return.
+    returning: Set<NodeId>,
 }
 
 impl Flow {
@@ -30,7 +32,12 @@ impl Flow {
             }
         }
         let rank = rank(&successors);
-        Self { successors, predecessors, rank }
+        let mut work = Vec::from_iter((0..successors.len()).map(NodeId::new).filter(|&node| function.node(node).kind == NodeKind::Return));
+        let mut returning: Set<NodeId> = work.iter().copied().collect();
+        while let Some(node) = work.pop() {
+            work.extend(predecessors[node.index()].iter().filter(|&&from| returning.insert(from)));
+        }
+        Self { successors, predecessors, rank, returning }
     }
 
     /// Where control goes from `node`.
@@ -81,14 +88,17 @@ impl Flow {
         (direct || !inside.is_empty()).then_some(inside)
     }
 
-    /// The node after an `if` without `else` whose straight body has this node, and no other that `counts`.
+    /// The node after an `if` without `else` whose straight body has this node, and no other that `counts`. A branch that never returns, as
+    /// to `abort`, leaves the body straight.
     pub(crate) fn after_optional(&self, node: NodeId, counts: impl Fn(NodeId) -> bool) -> Option<NodeId> {
-        let is_straight = |node: NodeId| self.predecessors(node).len() == 1 && self.successors(node).len() == 1;
-        let end = |edges: &[Vec<NodeId>]| {
-            let way = std::iter::successors(edges[node.index()].first(), |next| edges[next.index()].first());
-            way.take(self.size()).copied().find(|&other| !is_straight(other) || counts(other))
+        let goes_on = |from: NodeId, to: NodeId| self.returning.contains(to) || !self.returning.contains(from);
+        let onward = |from: NodeId| self.successors(from).iter().copied().filter(move |&to| goes_on(from, to));
+        let is_straight = |node: NodeId| self.predecessors(node).len() == 1 && onward(node).count() == 1;
+        let end = |step: &dyn Fn(NodeId) -> Option<NodeId>| {
+            std::iter::successors(step(node), |&next| step(next)).take(self.size()).find(|&other| !is_straight(other) || counts(other))
         };
-        let (branch, join) = end(&self.predecessors).zip(end(&self.successors)).filter(|_| is_straight(node))?;
+        let (before, behind) = (end(&|to| self.predecessors(to).first().copied()), end(&|from| onward(from).next()));
+        let (branch, join) = before.zip(behind).filter(|_| is_straight(node))?;
         self.successors(branch).contains(&join).then_some(join)
     }
 

@@ -104,14 +104,16 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
         more.add_region(context, region, |point| writers.contains(&point));
         more.hoists.push(region.clone());
     }
+    let mut sections = BTreeMap::<_, Set<NodeId>>::new();
     for (function, tail) in acquirers {
         let arriving = &nesting.locks.arriving[function.index()];
         let is_open = !code.is_library(function) && code.program.function(function).refused.is_none();
         for hold @ &(_, head) in arriving.get(&tail).into_iter().flat_map(BTreeMap::keys).filter(|_| is_open) {
             let frontier = Frontier { function, head, tail };
             if head != tail && nesting.has_rivals((function, tail)) && known.insert(frontier) {
-                let within: Set<NodeId> = arriving.iter().filter(|(_, held)| held.contains_key(hold)).map(|(node, _)| *node).collect();
-                let region = measured(context, frontier, code.flow(function).inside(head, tail, &within));
+                let section = || arriving.iter().filter(|(_, held)| held.contains_key(hold)).map(|(node, _)| *node).collect();
+                let within = sections.entry((function, hold)).or_insert_with(section);
+                let region = measured(context, frontier, code.flow(function).inside(head, tail, within));
                 if !is_unlikely_hold(nesting, &region) {
                     more.add_region(context, &region, |point| writers.contains(&point));
                     more.hoists.push(region);

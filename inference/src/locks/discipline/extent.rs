@@ -5,10 +5,12 @@
 
 use std::collections::BTreeSet;
 
+use model::address::Address;
 use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
 
 use super::class::Held;
+use super::holds::{Holds, Operation};
 use super::paths::Root;
 use crate::base::sets::Set;
 use crate::context::Context;
@@ -16,7 +18,7 @@ use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
 use crate::pairs::candidate::Region;
 use crate::pairs::loops::Loops;
-use crate::pairs::region::{Span, single};
+use crate::pairs::region::{Span, measured, single};
 use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
 
 /// The regions of one function, around its `uses`.
@@ -84,6 +86,24 @@ fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, loads: b
     }
     let is_meant = |&point: &Point| used(point).any(|pointer| derived.contains(&pointer));
     after.iter().map(|node| (function, node)).filter(is_meant).collect()
+}
+
+/// The critical sections of global mutexes around some nodes, each from its lock to one of its unlocks.
+pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Vec<Region> {
+    let context = holds.nesting.context;
+    let begins = |point: Point| {
+        let own = holds.at(point).filter(|(since, mutex)| since.index() != 0 && matches!(mutex.name, Some(Address::Global { .. })));
+        own.map(move |&(since, _)| (point.0, since))
+    };
+    let mut found = Vec::new();
+    for (function, head) in points.iter().copied().flat_map(begins).collect::<BTreeSet<Point>>() {
+        let within: Set<NodeId> =
+            context.code.points(function).filter(|&point| begins(point).any(|begin| begin.1 == head)).map(|point| point.1).collect();
+        let unlocks = within.iter().filter(|&node| holds.steps((function, node)).iter().any(|step| step.0 == Operation::Unlock));
+        let section = |tail| measured(context, Frontier { function, head, tail }, context.code.flow(function).inside(head, tail, &within));
+        found.extend(unlocks.map(section));
+    }
+    found
 }
 
 /// A region for each node that does not wait, and for each two of one function that only nodes of one kind lie between.

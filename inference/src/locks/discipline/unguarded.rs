@@ -11,7 +11,7 @@ use model::operation::{Effect, is_standard_library};
 use model::repair::{Key, Risk};
 
 use super::class::{Contexts, Held};
-use super::extent::{extent, spanning};
+use super::extent::{extent, global_sections, spanning};
 use super::fault::{Fault, Lack, calls_in, closest, guard, lacks};
 use super::holds::Holds;
 use super::uses::Uses;
@@ -162,6 +162,11 @@ fn lock(
     for region in spanning(context, loops, &rivals, &|point| held.holds.is_locked(point)) {
         group.add_region(context, &region, |_| false);
         group.regions.push(region);
+    }
+    // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
+    for section in global_sections(held.holds, &rivals) {
+        group.add_region(context, &section, |_| false);
+        group.hoists.push(section);
     }
     Some(group)
 }

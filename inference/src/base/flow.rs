@@ -149,9 +149,14 @@ impl Flow {
     #[must_use]
     pub fn inside(&self, head: NodeId, tail: NodeId, within: &Set<NodeId>) -> Set<NodeId> {
         let open = |node: NodeId| node != head && within.contains(node);
-        let mut nodes = walk(self.successors(head), |node| self.successors(node), open);
+        let mut nodes = self.after(head, open);
         nodes.intersect(&walk(self.predecessors(tail), |node| self.predecessors(node), open));
         nodes
+    }
+
+    /// The nodes that `head` leads to through `open` ones, without itself.
+    pub(crate) fn after(&self, head: NodeId, open: impl Fn(NodeId) -> bool) -> Set<NodeId> {
+        walk(self.successors(head), |node| self.successors(node), |node| node != head && open(node))
     }
 }
 

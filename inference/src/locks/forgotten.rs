@@ -54,7 +54,17 @@ impl<'a> Forgotten<'a> {
         ranked.sort_by_key(|(mutex, functions)| {
             (std::cmp::Reverse(functions.len()), matches!(mutex, Address::Behind { .. }), matches!(mutex, Address::Global { .. }))
         });
-        ranked.into_iter().map(|(address, _)| Self { nesting, candidates, group, mutexes, address: address.clone() }).collect()
+        let ways = ranked.into_iter().map(|(address, _)| Self { nesting, candidates, group, mutexes, address: address.clone() });
+        ways.filter(Self::fits).collect()
+    }
+
+    /// Whether it is the mutex of the data, and no access would take it under another. That would order two that the program keeps apart.
+    fn fits(&self) -> bool {
+        let guarded = self.group.accesses().filter(|&point| self.is_guarded(point));
+        self.group.accesses().all(|point| self.mutexes.at(point).next().is_none() || self.is_guarded(point))
+            && !self.has_racing_holders()
+            && !self.was_missing()
+            && !is_misnamed(self.nesting.context, &self.address, guarded)
     }
 
     /// The nodes that might have to take it.
@@ -72,17 +82,10 @@ impl<'a> Forgotten<'a> {
     /// The lock with this mutex, unless some access can neither hold nor take it, or most would have to take it.
     pub(super) fn lock(&self, locates: Locates<'_>) -> Option<Group> {
         let (context, old) = (self.nesting.context, self.group);
-        let guarded = old.accesses().filter(|&point| self.is_guarded(point));
-        if self.has_racing_holders() || self.was_missing() || is_misnamed(context, &self.address, guarded) {
-            return None;
-        }
         let (inside, mut takers) = (self.nesting.held_on_arrival(old), BTreeSet::new());
         for point in old.accesses() {
             if self.is_guarded(point) && (self.ran_locked(point) || !locates(point)) {
                 continue;
-            } else if !self.is_guarded(point) && self.mutexes.at(point).next().is_some() {
-                // To take one mutex under another would order two that the program keeps apart.
-                return None;
             } else if locates(point) {
                 takers.insert(point);
             } else if !inside.contains(&point) {

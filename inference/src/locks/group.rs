@@ -37,6 +37,8 @@ pub(crate) struct Group {
     pub(crate) hoists: Vec<Region>,
     /// Whether it needs more of these than the budget paid for.
     pub(crate) lacks_hoists: bool,
+    /// Whether it has all of them that it can get, until it grows.
+    pub(crate) is_hoisted: bool,
     pub(crate) usage: BTreeMap<Point, Usage>,
     pub(crate) load: Load,
 }
@@ -71,7 +73,7 @@ impl Group {
         if other.usage.len() > self.usage.len() {
             std::mem::swap(self, &mut other);
         }
-        self.key = self.key.min(other.key);
+        (self.key, self.is_hoisted) = (self.key.min(other.key), false);
         self.title = self.title.take().or(other.title);
         for (id, rivals) in other.variables {
             self.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);

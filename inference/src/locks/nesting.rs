@@ -1,5 +1,6 @@
 //! What may be taken while what is held: the call graph backwards, the program's own locks, and where a lock is held already.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::SyncOp;
@@ -32,14 +33,19 @@ pub(super) struct Nesting<'a> {
     /// Nodes that take a lock of the program, themselves or in a call.
     pub(super) mutexes: BTreeSet<Point>,
     callers: Vec<Vec<Point>>,
+    sections: Vec<OnceCell<Sections>>,
 }
+
+/// By the node at which a critical section begins: the nodes in it.
+pub(super) type Sections = BTreeMap<NodeId, Set<NodeId>>;
 
 impl<'a> Nesting<'a> {
     pub(super) fn of(context: &'a Context<'a>, locks: &'a ProgramLocks, paths: Paths) -> Self {
         let code = &context.code;
         let locks_mutex = |call: &Call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::Wait, _)));
         let callers = code.calls.functions().map(|function| context.execution.callers(function).to_vec()).collect();
-        let mut nesting = Self { context, locks, paths, callers, mutexes: context.executed_calls(locks_mutex) };
+        let sections = code.calls.functions().map(|_| OnceCell::new()).collect();
+        let mut nesting = Self { context, locks, paths, callers, sections, mutexes: context.executed_calls(locks_mutex) };
         for function in code.calls.functions() {
             for (node, callees) in code.calls.of_function(function) {
                 let is_direct = code.callee((function, node)).is_some() && !code.is_library(function);
@@ -57,6 +63,29 @@ impl<'a> Nesting<'a> {
             nesting.mutexes = nesting.with_callers(all.filter(|&point| code.call(point).is_some_and(locks_mutex)));
         }
         nesting
+    }
+
+    /// The critical sections of a function that a lock can be hoisted above. One that begins at a call which merely may return with a mutex
+    /// ends with the iteration of a loop: such a path is nearly always infeasible, and a hoist would cover the whole loop.
+    pub(super) fn sections(&self, function: FunctionId) -> &Sections {
+        let code = &self.context.code;
+        self.sections[function.index()].get_or_init(|| {
+            let mut all = Sections::new();
+            for (&node, held) in &self.locks.arriving[function.index()] {
+                held.keys().for_each(|&(_, head)| _ = all.entry(head).or_default().insert(node));
+            }
+            for (&head, held) in &mut all {
+                let is_doubtful = code.call((function, head)).is_some_and(|call| call.sync.is_none());
+                let iterates = |node: NodeId| is_doubtful && code.loops(function).get(&node).is_some_and(|body| body.contains(head));
+                *held = code.flow(function).after(head, |node| held.contains(node) && !iterates(node));
+            }
+            all
+        })
+    }
+
+    /// Takes these critical sections in place of all that the program's locks may have.
+    pub(super) fn with_sections(self, of: impl Fn(FunctionId) -> Sections) -> Self {
+        Self { sections: self.context.code.calls.functions().map(|function| of(function).into()).collect(), ..self }
     }
 
     /// Whether other threads count as running beside a node.

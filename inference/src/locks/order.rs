@@ -5,6 +5,7 @@
 //! vertex, so no alias analysis can go wrong. Keyed locks and those of an inner class count as that vertex too, and their regions as
 //! critical sections.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::NodeId;
@@ -26,6 +27,7 @@ pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]
     let scopes: Vec<&Region> = keyed.iter().chain(inner).flat_map(|group| group.regions.iter().chain(&group.hoists)).collect();
     let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| !group.only_keeps()).flat_map(Group::acquirers));
     let may_wait = |point: &Point| nesting.mutexes.contains(point) || later.contains(point);
+    typed.iter_mut().for_each(|group| group.is_hoisted = false);
     loop {
         let (graph, mut changed) = (graph(nesting, &typed), false);
         let mut reaches_mutex: Vec<bool> = typed.iter().map(|group| group.usage.keys().any(may_wait)).collect();
@@ -36,7 +38,7 @@ pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]
             component.iter().for_each(|n| reaches_mutex[n.index()] = reaches);
             let mut merged = merge(nesting, component.iter().map(|n| std::mem::take(&mut typed[n.index()])).collect(), allowance);
             changed |= merged.len() < component.len();
-            for group in merged.iter_mut().filter(|_| reaches) {
+            for group in merged.iter_mut().filter(|group| reaches && !group.is_hoisted) {
                 changed |= hoist(nesting, group, &scopes, allowance);
             }
             next.extend(merged);
@@ -85,14 +87,6 @@ fn merge(nesting: &Nesting<'_>, mut component: Vec<Group>, allowance: Allowance)
     merged
 }
 
-/// Whether a critical section begins at a call that merely may return with a mutex, and lasts into the next iteration of a loop.
-/// Such a path is nearly always infeasible, and a hoist would cover the whole loop.
-fn is_unlikely_hold(nesting: &Nesting<'_>, region: &Region) -> bool {
-    let (code, Frontier { function, head, .. }) = (&nesting.context.code, region.frontier);
-    let iterates = code.loops(function).iter().any(|(&header, body)| body.contains(head) && region.interior.contains(header));
-    iterates && code.call((function, head)).is_some_and(|call| call.sync.is_none())
-}
-
 /// Takes a lock before each mutex and scope under which it is taken. Returns whether that added anything.
 fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance: Allowance) -> bool {
     let (context, code) = (nesting.context, &nesting.context.code);
@@ -104,17 +98,29 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
         more.add_region(context, region, |point| writers.contains(&point));
         more.hoists.push(region.clone());
     }
-    let mut sections = BTreeMap::<_, Set<NodeId>>::new();
-    for (function, tail) in acquirers {
-        let arriving = &nesting.locks.arriving[function.index()];
-        let is_open = !code.is_library(function) && code.program.function(function).refused.is_none();
-        for hold @ &(_, head) in arriving.get(&tail).into_iter().flat_map(BTreeMap::keys).filter(|_| is_open) {
-            let frontier = Frontier { function, head, tail };
-            if head != tail && nesting.has_rivals((function, tail)) && known.insert(frontier) {
-                let section = || arriving.iter().filter(|(_, held)| held.contains_key(hold)).map(|(node, _)| *node).collect();
-                let within = sections.entry((function, hold)).or_insert_with(section);
-                let region = measured(context, frontier, code.flow(function).inside(head, tail, within));
-                if !is_unlikely_hold(nesting, &region) {
+    // A region contains those to the nodes within it, so the last nodes of a section come first.
+    let mut covered = BTreeMap::<Point, Set<NodeId>>::new();
+    for Region { frontier, interior, .. } in &group.hoists {
+        covered.entry((frontier.function, frontier.head)).or_default().unite(interior);
+    }
+    let mut tails = Vec::from_iter(acquirers.into_iter().filter(|&point| nesting.has_rivals(point)));
+    tails.retain(|&(function, _)| !code.is_library(function) && code.program.function(function).refused.is_none());
+    // Only functions that ran cost something, and may end the work early.
+    let has_run = |function| context.execution.at((function, NodeId(0))).ran;
+    tails.sort_by_key(|&(function, tail)| (!has_run(function), function, Reverse(code.flow(function).rank(tail))));
+    let most = allowance.0.max(group.cost(context));
+    for own in tails.chunk_by(|a, b| a.0 == b.0) {
+        if more.cost(context) > most {
+            break;
+        }
+        let function = own[0].0;
+        for (&head, within) in nesting.sections(function) {
+            let covered = covered.entry((function, head)).or_default();
+            for &(_, tail) in own.iter().filter(|point| within.contains(point.1)) {
+                let frontier = Frontier { function, head, tail };
+                if !covered.contains(tail) && known.insert(frontier) {
+                    let region = measured(context, frontier, code.flow(function).inside(head, tail, within));
+                    covered.unite(&region.interior);
                     more.add_region(context, &region, |point| writers.contains(&point));
                     more.hoists.push(region);
                 }
@@ -126,6 +132,6 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
     if is_paid {
         group.absorb(context, more);
     }
-    group.lacks_hoists = lacks_hoists;
+    (group.lacks_hoists, group.is_hoisted) = (lacks_hoists, !is_paid);
     is_paid
 }

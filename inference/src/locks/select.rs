@@ -36,12 +36,13 @@ pub(crate) struct Chosen {
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
 pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Chosen> {
-    let [possible, executed, named] = [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, paths));
+    let [possible, executed, named] =
+        [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
     let holds = Holds::of(&possible);
-    let uses = uses(&holds);
+    let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
     let mut deviations = unguarded(&holds, &uses, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
     deviations.extend(gaps(&holds, &uses, candidates, &repairs.locks));
     let deviations = resolve(&named, deviations, &repairs.locks, Allowance::UNLIMITED);

@@ -115,18 +115,17 @@ fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item 
 
 /// `this` and the references whose fields a function goes on to use after an instruction, so that they are alive there.
 fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> impl Iterator<Item = Used<'m>> {
+    let parameters = function.parameters().into_iter().enumerate();
+    let references: Vec<_> = parameters.filter(|&(n, _)| function.parameter_has(n, "dereferenceable")).map(|(_, one)| one).collect();
     let mut later: Vec<Instruction<'m>> = std::iter::successors(at.next(), |one| one.next()).collect();
     let (mut work, mut seen) = (vec![at.block()], HashSet::new());
-    while let Some(block) = work.pop() {
+    while let Some(block) = work.pop().filter(|_| !references.is_empty()) {
         for next in block.terminator().into_iter().flat_map(Instruction::successors).filter(|&next| seen.insert(next)) {
             later.extend(next.instructions());
             work.push(next);
         }
     }
-    let parameters = function.parameters();
-    let is_reference =
-        move |object| parameters.iter().position(|&one| one == object).is_some_and(|n| function.parameter_has(n, "dereferenceable"));
-    later.into_iter().filter_map(object_of_field).filter(move |used| is_reference(used.object))
+    later.into_iter().filter_map(object_of_field).filter(move |used| references.contains(&used.object))
 }
 
 /// The arguments of a call whose fields its callee uses, with their types. They are alive there, or null.

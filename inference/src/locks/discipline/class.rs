@@ -1,5 +1,6 @@
 //! Where one guard is held: by a function itself, or by some of its callers.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeSet, VecDeque};
 
 use model::address::Address;
@@ -16,6 +17,8 @@ pub(super) struct Held<'a> {
     pub(super) guard: &'a Address,
     /// The functions that are called with it, at least sometimes, and do not unlock their caller's hold.
     under: Set<FunctionId>,
+    /// By function, for `intent`: whether it builds an object that has this guard.
+    pub(super) builds: Vec<OnceCell<bool>>,
 }
 
 /// The outermost nodes that lead to some accesses without passing a critical section's border.
@@ -32,7 +35,8 @@ pub(super) struct Contexts {
 impl<'a> Held<'a> {
     /// `calls` has the calls in each function, with their callees.
     pub(super) fn of(holds: &'a Holds<'a>, guard: &'a Address, calls: &[Vec<(NodeId, FunctionId)>]) -> Self {
-        let (context, mut held) = (holds.nesting.context, Self { holds, guard, under: Set::default() });
+        let builds = vec![OnceCell::new(); calls.len()];
+        let (context, mut held) = (holds.nesting.context, Self { holds, guard, under: Set::default(), builds });
         let of = |function: FunctionId| calls[function.index()].iter().map(move |&(node, callee)| ((function, node), callee));
         let mut work: Vec<_> = context.code.functions().flat_map(of).filter(|&(call, _)| holds.has(guard, call)).collect();
         // Only a run can show that a function locks a mutex again, or another of its name, which its caller holds.

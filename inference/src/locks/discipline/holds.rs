@@ -17,7 +17,7 @@ use super::paths::{Path, Paths, Root, name};
 use crate::base::sets::Set;
 use crate::context::Context;
 use crate::locks::mutexes::lock_pointer;
-use crate::locks::nesting::Nesting;
+use crate::locks::nesting::{Nesting, Sections};
 use crate::observed::code::Point;
 
 const ENTRY: NodeId = NodeId(0);
@@ -200,6 +200,16 @@ impl<'a> Holds<'a> {
     pub(super) fn at(&self, (function, node): Point) -> impl Iterator<Item = &(NodeId, Path)> {
         let own = &self.functions[function.index()];
         own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
+    }
+
+    /// The critical sections that a function begins. A callee that may return with a mutex begins one only if the function unlocks it.
+    pub(crate) fn sections(&self, function: FunctionId) -> Sections {
+        let (own, mut all) = (&self.functions[function.index()], Sections::new());
+        for (&node, held) in &own.arriving {
+            let heads = held.iter().map(|&n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
+            heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
+        }
+        all
     }
 
     /// Whether a node that unlocks does nothing afterwards. A callee may unlock in order to run a callback.

@@ -15,7 +15,7 @@ pub(super) fn is_meant(held: &Held<'_>, point: Point) -> bool {
 }
 
 pub(super) fn is_building(held: &Held<'_>, point: Point) -> bool {
-    builds(held, point.0, &mut Set::default()) || starts_up(held, point, &mut Set::default())
+    *held.builds[point.0.index()].get_or_init(|| builds(held, point.0, &mut Set::default())) || starts_up(held, point, &mut Set::default())
 }
 
 /// As [`is_meant`], or each call of its function holds another lock or runs once, or it sets up a mutex before it starts threads.

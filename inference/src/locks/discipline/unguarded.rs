@@ -28,6 +28,7 @@ use crate::pairs::ruled;
 
 /// One function that lacks one guard.
 struct Deviation<'a> {
+    function: FunctionId,
     fault: Fault,
     is_sole: bool,
     /// The memory that shows it best.
@@ -68,7 +69,13 @@ pub(crate) fn unguarded(
         deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
     };
     let found = deviations(&guarded.collect::<Vec<_>>()).into_iter().filter(|(_, one)| !is_covered(one));
-    found.filter_map(|((guard, function), one)| lock(&guards[guard], (loops, uses), (function, &one), candidates)).collect()
+    let found: Vec<_> = found.filter_map(|((guard, _), one)| Some((&guards[guard], regions(&guards[guard], loops, &one)?, one))).collect();
+    let namers = namers(context, found.iter().flat_map(|(held, _, one)| one.bare.iter().map(|&point| (held.guard, point))).collect());
+    let group = |(held, regions, one): (&Held<'_>, Vec<Region>, Deviation<'_>)| {
+        let takers = takers(&one.bare, &regions, |point| namers.contains(&(held.guard, point)));
+        lock(held, (loops, uses), (&one, regions, takers), candidates)
+    };
+    found.into_iter().filter_map(group).collect()
 }
 
 /// Whether a node, or each call that leads to it, runs under one of these locks.
@@ -84,7 +91,7 @@ fn deviations<'u, 'a>(guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Ad
     let mut found = BTreeMap::<_, Deviation<'u>>::new();
     let all = guarded.iter().flat_map(|&(uses, held)| lacks(held, uses).into_iter().map(move |lack| (uses, held, lack)));
     for (uses, held, Lack { fault, function, points, is_sole }) in all {
-        let new = || Deviation { fault, is_sole, uses, faulty: BTreeSet::new(), bare: BTreeSet::new(), aliased: BTreeSet::new() };
+        let new = || Deviation { function, fault, is_sole, uses, faulty: BTreeSet::new(), bare: BTreeSet::new(), aliased: BTreeSet::new() };
         let deviation = found.entry((held.guard, function)).or_insert_with(new);
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
@@ -110,22 +117,25 @@ fn nodes_of(holds: &Holds<'_>, function: FunctionId, contexts: &Contexts) -> Vec
     bare.chain(contexts.exposed.iter().copied().filter(|point| point.0 == function)).filter(|&point| !holds.is_locked(point)).collect()
 }
 
-fn lock(
-    held: &Held<'_>,
-    (loops, all): (&Loops, &[Uses<'_>]),
-    (function, deviation): (FunctionId, &Deviation<'_>),
-    candidates: &mut Vec<Candidate>,
-) -> Option<Group> {
+/// Where a function is to hold the lock, unless that would change nothing.
+fn regions(held: &Held<'_>, loops: &Loops, deviation: &Deviation<'_>) -> Option<Vec<Region>> {
     let context = held.holds.nesting.context;
-    let regions = extent(held, loops, (function, &deviation.bare), deviation.fault == Fault::Accesses);
+    let regions = extent(held, loops, (deviation.function, &deviation.bare), deviation.fault == Fault::Accesses);
     let is_getter = |point: Point| deviation.fault == Fault::Accesses && context.code.callee(point).is_some_and(is_standard_library);
     let is_access = |point: &Point| context.code.call(*point).is_none() || is_getter(*point);
     // A lock around one access changes nothing. Only a run can show that the calls after that one are quick.
     regions.iter().find(|region| !region.is_single() || !region.points().all(|point| is_access(&point)))?;
-    if matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && !context.execution.at(*only).ran) {
-        return None;
-    }
-    let takers = takers(context, held.guard, &deviation.bare, &regions);
+    let is_untried = matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && !context.execution.at(*only).ran);
+    (!is_untried).then_some(regions)
+}
+
+fn lock(
+    held: &Held<'_>,
+    (loops, all): (&Loops, &[Uses<'_>]),
+    (deviation, regions, takers): (&Deviation<'_>, Vec<Region>, Option<Vec<Point>>),
+    candidates: &mut Vec<Candidate>,
+) -> Option<Group> {
+    let (context, function) = (held.holds.nesting.context, deviation.function);
     // A lock that all critical sections pay for needs more than a doubt.
     let is_clear = match deviation.fault {
         Fault::Updates | Fault::IsExposed => true,
@@ -171,21 +181,26 @@ fn lock(
     Some(group)
 }
 
-/// The nodes that take the mutex, if each use can name it or comes after one that does.
-fn takers(context: &Context<'_>, mutex: &Address, uses: &BTreeSet<Point>, regions: &[Region]) -> Option<Vec<Point>> {
-    let is_covered = |point: &Point| regions.iter().any(|region| region.points().any(|own| own == *point));
-    let points: Vec<Point> = uses.iter().copied().filter(is_covered).collect();
-    let sought = |&(function, node): &Point| Sought {
+/// Those of some nodes that can name their mutex. The passes are asked once, since they read the code anew each time.
+fn namers<'a>(context: &Context<'_>, wanted: Vec<(&'a Address, Point)>) -> BTreeSet<(&'a Address, Point)> {
+    let sought = |&(mutex, (function, node)): &(&Address, Point)| Sought {
         by: Key::Mutex,
         address: mutex.clone(),
         function: context.code.program.function(function).key,
         node,
     };
-    let answers = can_reserve(context).then(|| (context.locator)(&points.iter().map(sought).collect::<Vec<_>>()))?;
-    let takers: Vec<Point> = points.iter().zip(answers).filter_map(|(&point, is_found)| is_found.then_some(point)).collect();
+    let answers = if can_reserve(context) { (context.locator)(&wanted.iter().map(sought).collect::<Vec<_>>()) } else { Vec::new() };
+    wanted.into_iter().zip(answers).filter_map(|(one, is_found)| is_found.then_some(one)).collect()
+}
+
+/// The nodes that take the mutex, if each use can name it or comes after one that does.
+fn takers(uses: &BTreeSet<Point>, regions: &[Region], names: impl Fn(Point) -> bool) -> Option<Vec<Point>> {
+    let is_covered = |point: &Point| regions.iter().any(|region| region.points().any(|own| own == *point));
+    let points: Vec<Point> = uses.iter().copied().filter(is_covered).collect();
+    let takers: Vec<Point> = points.iter().copied().filter(|&point| names(point)).collect();
     let follows = |point: &Point| {
         let leads = |region: &&Region| takers.contains(&(region.frontier.function, region.frontier.head));
         regions.iter().filter(leads).any(|region| region.points().any(|own| own == *point))
     };
-    points.iter().all(follows).then_some(takers)
+    (!takers.is_empty() && points.iter().all(follows)).then_some(takers)
 }

@@ -8,6 +8,7 @@ mod bypasses;
 mod certificate;
 mod containers;
 mod discipline;
+mod discipline_library;
 mod early;
 mod explain;
 mod footprint;

@@ -124,8 +124,12 @@ pub(super) fn lacks(held: &Held<'_>, uses: &Uses<'_>) -> Vec<Lack> {
             is_sole: true,
         });
     }
-    if found.is_empty() && !lacking.is_empty() {
-        return found;
+    if !lacking.is_empty() && found.iter().all(|lack| !lack.is_sole) {
+        let is_blamed = !found.is_empty();
+        found.extend(innermost(held, uses).filter(|_| is_own));
+        if !is_blamed {
+            return found;
+        }
     }
     let may_update = |&point: &Point| {
         // A function may well unlock to work on an object that it has a pointer to, such as a log.
@@ -153,6 +157,23 @@ pub(super) fn lacks(held: &Held<'_>, uses: &Uses<'_>) -> Vec<Lack> {
     let others = others.filter(|point| !held.is_locked_by(point.0) && is_given(point) && !may_be_meant(held, *point));
     let others = each(Fault::Accesses, &others.collect());
     found.into_iter().chain(others).collect()
+}
+
+/// The functions that update some memory for callers without the guard, and never lock it. Where no one caller is at fault, they can take it
+/// themselves: that does nothing for a caller that holds it.
+fn innermost<'h>(held: &'h Held<'_>, uses: &'h Uses<'_>) -> impl Iterator<Item = Lack> + 'h {
+    let is_reached = |update: Point| !updating(held, uses, &held.contexts([update].into_iter())).is_empty();
+    let is_open = move |&update: &Point| {
+        let has_run = held.holds.nesting.context.execution.at(update).ran;
+        has_run && !held.is_bare(update) && !held.holds.locks_any(update.0) && is_reached(update)
+    };
+    let updates: BTreeSet<Point> = uses.updates().filter(is_open).collect();
+    functions(&updates).into_iter().map(move |function| Lack {
+        fault: Fault::Updates,
+        function,
+        points: updates.iter().copied().filter(|point| point.0 == function).collect(),
+        is_sole: false,
+    })
 }
 
 /// The nodes of a function that lead to a node, if no other way does.

@@ -101,7 +101,10 @@ fn deviations<'u, 'a>(guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Ad
     for (&(guard, function), deviation) in &mut found {
         for (uses, held) in guarded.iter().filter(|(_, held)| held.guard == guard) {
             let (holds, contexts) = (held.holds, held.contexts(uses.points()));
-            let own = nodes_of(holds, function, &contexts);
+            let mut own = nodes_of(holds, function, &contexts);
+            if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
+                own.extend(uses.points().filter(|&point| point.0 == function && !holds.is_locked(point)));
+            }
             if !own.is_empty() {
                 deviation.bare.extend(own);
                 deviation.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));

@@ -1,0 +1,231 @@
+//! Missing locks in C++ libraries whose test has no threads.
+
+use crate::check::sandbox::Sandbox;
+
+/// What `harden` says of a C++ library that a host without threads has profiled. The host's `load` then runs `operation` in two threads.
+fn hardened_library(library: &str, setup: &str) -> (Sandbox, String) {
+    let host = "#include <thread>
+        void set_up(), operation(long round);
+        bool is_right(long operations);
+        int main(int count, char **) {
+            long rounds = count == 1 ? 3 : 200000;
+            auto work = [=] { for (long round = 0; round < rounds; round++) operation(round); };
+            set_up();
+            if (count == 1) return work(), !is_right(rounds);
+            std::thread other(work);
+            work(), other.join();
+            return !is_right(2 * rounds);
+        }";
+    let sandbox = Sandbox::new();
+    sandbox.write("part.cpp", format!("#include <cstdlib>\n#include <mutex>\n#include <vector>\n{library}\nvoid set_up() {{ {setup} }}"));
+    sandbox.write("host.cpp", host);
+    let build = "atomfix c++ -g -O1 -shared -fPIC part.cpp -o libpart.so && c++ -pthread host.cpp -L. -lpart -o host && mkdir hard";
+    let harden = "LD_LIBRARY_PATH=. atomfix profile libpart.so --no-experiments -- ./host &&
+        atomfix harden libpart.so --no-experiments --max-overhead 0 -o hard/libpart.so";
+    let said = sandbox.shell(&format!("{build} && {harden}")).has(0, &[]);
+    (sandbox, said.out)
+}
+
+/// The callers of the constructor hold the mutex of another node, or none. Neither says anything about `children`.
+#[test]
+fn the_callers_of_a_constructor_do_not_lack_the_mutex_of_its_fields() {
+    let library = "struct Node {
+            std::mutex mutex;
+            std::vector<long> children;
+            Node() { children.reserve(1); }
+            void add() { std::lock_guard<std::mutex> guard(mutex); children.push_back(1); }
+            void remove() { children.pop_back(); }
+            void copy() { std::lock_guard<std::mutex> guard(mutex); delete new Node; }
+        } *root;
+        void one() { delete new Node; }
+        void two() { delete new Node; }
+        void three() { delete new Node; }
+        void operation(long) { root->add(), root->remove(); }
+        bool is_right(long) { return root->children.empty(); }";
+    let (sandbox, summary) = hardened_library(library, "root = new Node; root->copy(), one(), two(), three();");
+    assert!(summary.contains("Node.children, which is locked elsewhere, by taking the program's mutex"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn two_functions_that_lack_a_mutex_which_as_many_hold_both_take_it() {
+    let library = "struct Span {
+            std::mutex mutex;
+            long from = 0, to = 0;
+            void right() { std::lock_guard<std::mutex> guard(mutex); from += 3, to += 3; }
+            long start() { std::lock_guard<std::mutex> guard(mutex); return from + to; }
+            void left() { from--, to--; }
+            void back() { to--, from--; }
+        } *span;
+        void operation(long) { span->right(), span->left(), span->back(); }
+        bool is_right(long operations) { return span->start() == 2 * operations; }";
+    let (sandbox, summary) = hardened_library(library, "span = new Span;");
+    assert!(summary.contains("2 repairs, always on") && summary.contains("Span::left") && summary.contains("Span::back"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+/// `undo` cannot name the mutex. A field that the holder only sets belongs to the message's sender.
+#[test]
+fn an_update_is_excluded_from_those_under_a_mutex_that_its_object_points_to() {
+    let library = "struct Pool { long workers; std::mutex mutex; };
+        struct Queue { Pool *pool; long waiting, done; } *queue;
+        struct Message { Pool *pool; long length, parts; };
+        void pass(Queue *queue) { std::lock_guard<std::mutex> guard(queue->pool->mutex); queue->waiting--, queue->done++; }
+        void undo(Queue *queue) { queue->waiting++, queue->done--; }
+        void finish(Message *message) { std::lock_guard<std::mutex> guard(message->pool->mutex); message->length = message->parts = 0; }
+        void grow(Message *message) { message->length++, message->parts++; }
+        void operation(long round) {
+            Message own = {queue->pool};
+            grow(&own), finish(&own), pass(queue), undo(queue);
+        }
+        bool is_right(long operations) { return queue->waiting == 0 && queue->done == 0; }";
+    let (sandbox, summary) = hardened_library(library, "queue = new Queue{new Pool};");
+    assert!(
+        summary.contains("2 repairs, always on")
+            && summary.contains("(undo)")
+            && summary.contains("(is_right)")
+            && !summary.contains("(grow)"),
+        "{summary}"
+    );
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn a_reader_keeps_the_mutex_while_it_iterates() {
+    let library = "struct List {
+            std::mutex mutex;
+            std::vector<long> items = {1, 1};
+            void renew() { std::lock_guard<std::mutex> guard(mutex); for (long &item : items) item = 0; items = std::vector<long>(2, 1); }
+            long sum() { long sum = 0; for (long item : items) sum += item; return sum; }
+        } *list;
+        void operation(long) { list->renew(); if (list->sum() != 2) abort(); }
+        bool is_right(long) { return true; }";
+    let (sandbox, summary) = hardened_library(library, "list = new List;");
+    assert!(summary.contains("List.items, which is locked elsewhere, by taking the program's mutex"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+/// In a `Wide`, the mutex is not where it is in a `Counter`.
+#[test]
+fn a_mutex_in_a_virtual_base_is_not_taken_at_a_fixed_offset() {
+    let library = "struct Shared { std::mutex mutex; long users; virtual ~Shared() {} };
+        struct Counter : virtual Shared {
+            long value = 0, changes = 0;
+            virtual void count() { changes++; }
+            void up() { std::lock_guard<std::mutex> guard(mutex); value++, count(), users = 1; }
+            void down() { value--, changes++; }
+        } *counter;
+        struct Wide : Counter { long more[16] = {}; };
+        void operation(long) { counter->up(), counter->down(); }
+        bool is_right(long operations) { return counter->changes == 2 * operations; }";
+    let (sandbox, summary) = hardened_library(library, "counter = new Wide;");
+    assert!(summary.contains("which is locked elsewhere;"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn a_container_behind_a_pointer_gets_the_mutex_of_its_other_users() {
+    for pointer in ["std::vector<long> *", "std::unique_ptr<std::vector<long>> "] {
+        let library = "#include <memory>
+            struct Stack {
+                std::mutex mutex;
+                POINTER items{new std::vector<long>};
+                void push() { std::lock_guard<std::mutex> guard(mutex); items->push_back(1); }
+                void pop() { items->pop_back(); }
+            } *stack;
+            void operation(long) { stack->push(), stack->pop(); }
+            bool is_right(long) { return stack->items->empty(); }";
+        let (sandbox, summary) = hardened_library(&library.replace("POINTER", pointer), "stack = new Stack;");
+        assert!(summary.contains("Stack.items, which is locked elsewhere"), "{summary}");
+        sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    }
+}
+
+#[test]
+fn a_lock_in_place_of_a_global_rwlock_covers_the_whole_sections_of_its_readers() {
+    let library = "#include <thread>
+        struct Lock { pthread_rwlock_t inner; volatile bool is_on; };
+        static Lock lock = {PTHREAD_RWLOCK_INITIALIZER, true};
+        template <int (*take)(pthread_rwlock_t *)> struct Guard {
+            Lock *held;
+            static void enter(Lock *lock) { if (lock->is_on && take(&lock->inner)) abort(); }
+            static void leave(Lock *lock) { if (lock->is_on && pthread_rwlock_unlock(&lock->inner)) abort(); }
+            Guard(Lock *lock) : held(lock) { enter(held); }
+            ~Guard() { leave(held); }
+        };
+        static std::vector<void (*)()> *listeners;
+        static void listen() { for (volatile int n = 0; n < 20; n = n + 1) {} }
+        void add() { Guard<pthread_rwlock_wrlock> guard(&lock); listeners->push_back(listen); }
+        void remove() { listeners->back() = nullptr; listeners->pop_back(); }
+        void notify() { Guard<pthread_rwlock_rdlock> guard(&lock); for (auto listener : *listeners) listener(); }
+        void operation(long) { add(), notify(), remove(); }
+        bool is_right(long) { return listeners->empty(); }";
+    let (sandbox, summary) = hardened_library(library, "listeners = new std::vector<void (*)()>; std::thread(listen).join();");
+    assert!(summary.contains("listeners, which is locked elsewhere;"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn a_helper_of_a_function_that_locks_two_objects_by_address_lacks_no_mutex() {
+    let library = "struct Box { pthread_mutex_t *lock = new pthread_mutex_t{}; long items = 0; } *left, *right;
+        static void shift(Box *from, Box *to) { from->items--; to->items++; }
+        void move(Box *from, Box *to) {
+            pthread_mutex_t *first = from->lock, *second = to->lock;
+            if (first > second) { pthread_mutex_t *other = first; first = second; second = other; }
+            pthread_mutex_lock(first), pthread_mutex_lock(second);
+            shift(from, to);
+            pthread_mutex_unlock(second), pthread_mutex_unlock(first);
+        }
+        void put(Box *box) { pthread_mutex_lock(box->lock); box->items++; pthread_mutex_unlock(box->lock); }
+        long count(Box *box) { pthread_mutex_lock(box->lock); long items = box->items; pthread_mutex_unlock(box->lock); return items; }
+        void take(Box *box) { box->items--; }
+        void operation(long) { put(left), move(left, right), take(right); }
+        bool is_right(long) { return count(left) == 0 && count(right) == 0; }";
+    let (sandbox, summary) = hardened_library(library, "left = new Box, right = new Box;");
+    assert!(summary.contains("1 repair, always on") && summary.contains("(take)") && !summary.contains("(shift)"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+/// Neither `close` nor `expire` can name the mutex, and `flush` only seems to call `drop` with it.
+#[test]
+fn an_update_that_several_callers_reach_without_its_mutex_takes_it_itself() {
+    let library = "struct Registry {
+            std::mutex mutex;
+            long entries = 0;
+            void add() { std::lock_guard<std::mutex> hold(mutex); entries++; }
+            long size() { std::lock_guard<std::mutex> hold(mutex); return entries; }
+            void drop() { entries--; }
+            void flush();
+        } *registry;
+        void dispatch(bool drops) { if (drops) registry->drop(); }
+        void Registry::flush() { std::lock_guard<std::mutex> hold(mutex); dispatch(false); }
+        void close() { dispatch(true); }
+        void expire() { dispatch(true); }
+        void operation(long round) { registry->add(), registry->flush(), round % 2 ? close() : expire(); }
+        bool is_right(long) { return registry->size() == 0; }";
+    let (sandbox, summary) = hardened_library(library, "registry = new Registry;");
+    assert!(summary.contains("by taking the program's mutex") && summary.contains("(Registry::drop)"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+/// `take` waits for `journal` with the injected lock. Only the load calls `put` under `journal`.
+#[test]
+fn a_lock_comes_before_a_mutex_under_which_no_run_has_taken_it() {
+    let library = "std::mutex journal;
+        struct Stock { pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER; long items = 0; } *stock;
+        void note() { std::lock_guard<std::mutex> hold(journal); }
+        void put(Stock *stock) { pthread_rwlock_wrlock(&stock->lock); stock->items++; pthread_rwlock_unlock(&stock->lock); }
+        long count(Stock *stock) {
+            pthread_rwlock_rdlock(&stock->lock);
+            long items = stock->items;
+            pthread_rwlock_unlock(&stock->lock);
+            return items;
+        }
+        void put_and_note() { std::lock_guard<std::mutex> hold(journal); put(stock); }
+        void take(Stock *stock) { long items = stock->items; note(); stock->items = items - 1; }
+        void operation(long round) { round < 10 ? put(stock) : put_and_note(), take(stock); }
+        bool is_right(long) { return count(stock) == 0; }";
+    let (sandbox, summary) = hardened_library(library, "stock = new Stock;");
+    assert!(summary.contains("(take)") && summary.contains("0 guarded"), "{summary}");
+    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}

@@ -30,8 +30,10 @@ use crate::project::settings::Settings;
 const ENOUGH_PAUSES: u64 = 32;
 /// A run counts for so many, since its threads may never get there.
 const PAUSES_OF_A_RUN: u64 = 4;
-/// A run counts as hung after this time and [`ROUNDS`] times that of a profiled one.
+/// A run counts as hung after this time and [`SLOWDOWN`] times that of a profiled one.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// Pauses take at most half of a run, and a busy machine may double it again.
+const SLOWDOWN: u32 = 4;
 
 /// What came of the experiments under a command.
 #[derive(Clone, Debug, Default)]
@@ -83,7 +85,7 @@ pub(super) fn force(task: &Task<'_>, tally: &Tally, time: Duration) -> Result<Op
     if places.is_empty() {
         return Ok(None);
     }
-    let options = Options { timeout: Some(options.timeout.unwrap_or(PATIENCE + ROUNDS * time)), ..options.clone() };
+    let options = Options { timeout: Some(options.timeout.unwrap_or(PATIENCE + SLOWDOWN * time)), ..options.clone() };
     let task = Task { options: &options, preload: task.preload.clone(), is_quiet: true, purpose: Purpose::Experiment, ..*task };
     let deadline = Instant::now() + LONGEST_ROUND * ROUNDS;
     Runner { task: &task, places, counts: BTreeMap::new(), runs: 0, deadline, ending: Ending::Passed, plain: Observations::default() }

@@ -342,3 +342,38 @@ fn an_atomic_update_makes_the_locked_ones_of_its_field_atomic_too() {
     sandbox.shell(harden).has(0, &["table.size, by an atomic instruction"]);
     sandbox.shell("atomfix check ./app.hard -- 1 together").has(0, &["no failure found (complete search)", " gone"]);
 }
+
+#[test]
+fn of_two_nested_mutexes_the_inner_is_the_guard() {
+    let code = "static pthread_mutex_t tail = PTHREAD_MUTEX_INITIALIZER;
+        static long members;
+        static void collect(void) {
+            pthread_mutex_lock(&OUTER); pthread_mutex_lock(&INNER);
+            members--;
+            pthread_mutex_unlock(&INNER); pthread_mutex_unlock(&OUTER);
+        }
+        static void join(void) { members++; }
+        static void operation(long round) { join(); collect(); }
+        static int is_right(long operations) { return members == 0; }";
+    for (outer, inner) in [("mutex", "tail"), ("tail", "mutex")] {
+        let (sandbox, _) = hardened(&code.replace("OUTER", outer).replace("INNER", inner));
+        let plan = sandbox.shell("grep address app.atomfix/plan.toml").has(0, &[]).out;
+        assert!(plan.contains(&format!("\"{inner}@")) && !plan.contains(&format!("\"{outer}@")), "{plan}");
+    }
+}
+
+#[test]
+fn a_function_that_wakes_a_futex_lacks_no_mutex() {
+    let code = "#include <unistd.h>
+        #include <sys/syscall.h>
+        static struct gate { long turns; volatile int word; } gate;
+        static void wake(struct gate *gate) { if (gate->word) { gate->word = 0; WAKE; } }
+        static void turn(void) { pthread_mutex_lock(&mutex); gate.turns++; gate.word = 1; pthread_mutex_unlock(&mutex); }
+        static void leave(void) { wake(&gate); }
+        static void operation(long round) { turn(); leave(); }
+        static int is_right(long operations) { return gate.turns == operations; }";
+    let (_, summary) = hardened(&code.replace("WAKE", "syscall(SYS_futex, &gate->word, 1, 1, 0, 0, 0)"));
+    assert!(!summary.contains("always on"), "{summary}");
+    let (_, summary) = hardened(&code.replace("WAKE", ""));
+    assert!(summary.contains("which is locked elsewhere"), "{summary}");
+}

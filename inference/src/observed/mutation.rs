@@ -23,7 +23,7 @@ enum Reach {
 pub(crate) struct Use {
     pub(crate) reads: bool,
     pub(crate) writes: bool,
-    /// Whether it accesses it atomically, or uses a lock or a condition in it.
+    /// Whether it accesses it atomically, or uses a lock, a condition or a futex in it.
     pub(crate) synchronizes: bool,
     returns: BTreeSet<Reach>,
     /// The parameters whose memory holds a pointer to it afterwards.
@@ -60,7 +60,9 @@ impl<'a> Mutation<'a> {
         let Some(&function) = self.functions.get(callee) else {
             // Without bitcode, a member that is not const may write its object.
             let is_member = callee.starts_with("_ZN") && !callee.starts_with("_ZNK");
-            return Use { writes: is_member && (position, reach) == (0, Reach::Direct), ..Use::default() };
+            // A futex has no function of its own in libc.
+            let synchronizes = callee == "syscall" && reach == Reach::Direct;
+            return Use { writes: is_member && (position, reach) == (0, Reach::Direct), synchronizes, ..Use::default() };
         };
         if let Some(known) = self.known.get(&(callee, position, reach)) {
             return known.clone();

@@ -62,6 +62,12 @@ impl<'a> Held<'a> {
         !self.holds.has(self.guard, point) && !self.under.contains(point.0)
     }
 
+    /// Whether a node's function has locked another mutex after it.
+    pub(super) fn is_outer(&self, point: Point) -> bool {
+        let last = self.holds.at(point).max_by_key(|(since, _)| self.holds.nesting.context.code.flow(point.0).rank(*since));
+        last.is_some_and(|(_, mutex)| mutex.name.as_ref() != Some(self.guard))
+    }
+
     /// The calls through a pointer that hold it and are given the object which has it. They may use any field, in another linked file too.
     pub(super) fn virtual_calls(&self) -> BTreeSet<Point> {
         let code = &self.holds.nesting.context.code;

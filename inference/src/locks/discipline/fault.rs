@@ -44,7 +44,8 @@ fn is_own(guard: &Address, uses: &Uses<'_>) -> bool {
     uses.record().is_some_and(|record| owner(guard) == Some(record)) || uses.attached.contains(guard)
 }
 
-/// Of some mutexes that may guard some memory, the one that the fewest functions lack. What only constructors write needs none.
+/// Of some mutexes that may guard some memory, the one that the fewest functions lack, and of nested ones the inner. What only constructors
+/// write needs none.
 pub(super) fn guard<'h, 'a>(closest: impl Iterator<Item = &'h Held<'a>>, uses: &Uses<'_>) -> Option<&'h Held<'a>> {
     let rated = closest.filter(|held| uses.writes().any(|write| !is_building(held, write))).filter_map(|held| {
         let context = held.holds.nesting.context;
@@ -63,7 +64,8 @@ pub(super) fn guard<'h, 'a>(closest: impl Iterator<Item = &'h Held<'a>>, uses: &
             }
             Some(_) => false,
         };
-        fits.then_some(((lacking, !is_own(held.guard, uses)), held))
+        let is_outer = || updates.holding.iter().any(|&point| held.is_outer(point));
+        fits.then(|| ((lacking, !is_own(held.guard, uses), is_outer()), held))
     });
     rated.min_by_key(|(rank, _)| *rank).map(|(_, held)| held)
 }

@@ -357,7 +357,7 @@ fn of_two_nested_mutexes_the_inner_is_the_guard() {
         static int is_right(long operations) { return members == 0; }";
     for (outer, inner) in [("mutex", "tail"), ("tail", "mutex")] {
         let (sandbox, _) = hardened(&code.replace("OUTER", outer).replace("INNER", inner));
-        let plan = sandbox.shell("grep address app.atomfix/plan.toml").has(0, &[]).out;
+        let plan = sandbox.shell("grep -A1 lock.address app.atomfix/plan.toml").has(0, &[]).out;
         assert!(plan.contains(&format!("\"{inner}@")) && !plan.contains(&format!("\"{outer}@")), "{plan}");
     }
 }

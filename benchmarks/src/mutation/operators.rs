@@ -165,22 +165,28 @@ enum Guard<'t> {
     Zeromq(&'t str),
     /// `thread::MutexGuard name (mutex);`
     Log4cplus(&'t str),
+    /// `std::lock_guard<std::mutex> name(mutex);`, or with braces.
+    Standard(&'t str),
 }
 
 impl<'t> Guard<'t> {
     fn of(text: &'t str) -> Option<Self> {
         let mutex = |kind: &str, open: &str| text.strip_prefix(kind)?.split_once(open)?.1.strip_suffix(");");
+        let standard = || text.strip_prefix("std::lock_guard<std::mutex> ")?.split_once(['(', '{'])?.1.strip_suffix(';');
         mutex("MutexLock ", "(&")
             .map(Self::Leveldb)
             .or_else(|| mutex("scoped_lock_t ", "(").map(Self::Zeromq))
             .or_else(|| mutex("thread::MutexGuard ", "(").map(Self::Log4cplus))
+            .or_else(|| standard()?.strip_suffix([')', '}']).map(Self::Standard))
     }
 
     /// Those that lock and unlock its mutex.
     fn statements(self) -> [String; 2] {
         match self {
             Self::Leveldb(mutex) => ["Lock", "Unlock"].map(|method| format!("{mutex}.{method}();")),
-            Self::Zeromq(mutex) | Self::Log4cplus(mutex) => ["lock", "unlock"].map(|method| format!("{mutex}.{method}();")),
+            Self::Zeromq(mutex) | Self::Log4cplus(mutex) | Self::Standard(mutex) => {
+                ["lock", "unlock"].map(|method| format!("{mutex}.{method}();"))
+            }
         }
     }
 
@@ -194,6 +200,9 @@ impl<'t> Guard<'t> {
             Self::Log4cplus(mutex) => {
                 format!("thread::MutexGuard guard{number}; if (!{condition}) guard{number}.attach_and_lock({mutex});")
             }
+            Self::Standard(mutex) => {
+                format!("std::unique_lock<std::mutex> guard{number}({mutex}, std::defer_lock); if (!{condition}) guard{number}.lock();")
+            }
         }
     }
 }
@@ -203,11 +212,11 @@ fn lock_of(text: &str) -> String {
     Guard::of(text).map_or_else(|| text.to_owned(), |guard| guard.statements()[0].clone())
 }
 
-/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);`, `X_ACQUIRE_LOCK(...);` or `x.Lock();`.
+/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);`, `LOCK();`, `X_ACQUIRE_LOCK(...);` or `x.Lock();`.
 fn unlock_of(lock: &str) -> Option<String> {
     let (callee, arguments) = lock.split_once('(').filter(|(callee, rest)| !callee.trim_end().contains(' ') && rest.ends_with(");"))?;
     let callee = normalized(callee);
-    let stem = callee.strip_suffix("lock").filter(|stem| stem.ends_with(['_', '.', '>']))?;
+    let stem = callee.strip_suffix("lock").filter(|stem| stem.ends_with(['_', '.', '>']) || lock == "LOCK();")?;
     let unlock = stem.strip_suffix("acquire_").map_or_else(|| format!("{stem}unlock"), |stem| format!("{stem}release_lock"));
     Some(format!("{unlock}({}", normalized(arguments)))
 }
@@ -267,6 +276,18 @@ mod tests {
     #[test]
     fn a_guard_ends_with_its_block() {
         check("MutexLock l(&m);|x++;|y++;|}|z++;", &[";|x++;|y++;|}|z++;", "MutexLock l(&m);|x++; m.Unlock(); m.Lock();|y++;|}|z++;"]);
+    }
+
+    #[test]
+    fn a_standard_guard_has_parentheses_or_braces() {
+        for guard in ["std::lock_guard<std::mutex> l(m);", "std::lock_guard<std::mutex> l{m};"] {
+            check(&format!("{guard}|x++;|y++;|}}"), &[";|x++;|y++;|}", &format!("{guard}|x++; m.unlock(); m.lock();|y++;|}}")]);
+        }
+    }
+
+    #[test]
+    fn a_macro_need_not_name_its_mutex() {
+        check("LOCK();|x++;|UNLOCK();|}", &[";|x++;|;|}"]);
     }
 
     #[test]

@@ -8,6 +8,7 @@
 //! through it ends by the time limit.
 
 use core::ffi::c_int;
+use core::sync::atomic::Ordering;
 
 use super::define::{interpose, original};
 use super::take::await_owner;
@@ -18,7 +19,7 @@ use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
 use crate::scopes::wait::Wait;
-use crate::scopes::{reserve, stuck};
+use crate::scopes::{reserve, stuck, takers};
 use crate::sys::mutex::Mutex;
 
 type Function = unsafe extern "C" fn(usize) -> c_int;
@@ -78,7 +79,10 @@ impl Family {
     /// The program's call of the lock function.
     #[inline(always)]
     fn lock_for_program(&self, mutex: Mutex) -> c_int {
-        if !mutex.seems_free() || is_involved() || live::is_due(Call::Lock) {
+        if !mutex.seems_free() {
+            return Self::lock_contended(mutex, self);
+        }
+        if is_involved() || live::is_due(Call::Lock) {
             return Self::lock_carefully(mutex, self);
         }
         let result = call(self.lock, mutex);
@@ -90,6 +94,27 @@ impl Family {
     extern "C" fn lock_carefully(mutex: Mutex, family: &Self) -> c_int {
         live::tick(Call::Lock);
         Self::finish_hinted(mutex, family.lock(mutex), family)
+    }
+
+    /// To try a mutex that is locked would only take its cache line from the owner once more. Its owner may lock it again.
+    #[inline(never)]
+    extern "C" fn lock_contended(mutex: Mutex, family: &Self) -> c_int {
+        if process::me().is_none_or(|me| mutex.owner() == me.thread.tid.load(Ordering::Relaxed)) {
+            return Self::lock_carefully(mutex, family);
+        }
+        live::tick(Call::Lock);
+        Self::finish_hinted(mutex, contended(mutex, || call(family.lock, mutex)), family)
+    }
+
+    /// The program's call of `trylock`, which a spinning lock makes in a loop.
+    #[inline(always)]
+    fn try_lock_for_program(&self, mutex: Mutex) -> c_int {
+        let result = call(self.try_lock, mutex);
+        let is_settled = match result {
+            0 => reserve::pinned().is_none() && reserve::is_clear(process::me(), mutex),
+            _ => !takers::may_have(mutex, None) && !mutex.may_have_hint(),
+        };
+        if is_settled { result } else { self.settle(mutex, result, self.busy, &|| call(self.try_lock, mutex)) }
     }
 
     /// Finishes a call of the lock function. The common cases need no stack frame.
@@ -123,17 +148,17 @@ impl Family {
         result
     }
 
-    /// The program's call of a function that returns `refusal` if the mutex stays locked.
+    /// Finishes the program's call of a function that has returned `first`, and returns `refusal` if the mutex stays locked.
     #[inline(never)]
-    fn attempt(&self, mutex: Mutex, refusal: c_int, function: &dyn Fn() -> c_int) -> c_int {
-        let attempt = || loop {
-            let result = function();
-            if result != refusal || !outlasts_passing_owner(mutex) {
-                return result;
+    fn settle(&self, mutex: Mutex, first: c_int, refusal: c_int, function: &dyn Fn() -> c_int) -> c_int {
+        let repeated = |mut result: c_int| {
+            while result == refusal && outlasts_passing_owner(mutex) {
+                result = function();
             }
+            result
         };
-        match attempt() {
-            0 => self.finish_tracked(mutex, &attempt),
+        match repeated(first) {
+            0 => self.finish_tracked(mutex, &|| repeated(function())),
             error => error,
         }
     }
@@ -167,8 +192,7 @@ impl Family {
 fn outlasts_passing_owner(mutex: Mutex) -> bool {
     let is_passing = || reserve::may_stand_back(mutex) && stuck::cause(mutex).is_none();
     let outlasts = |me: Me| {
-        mutex.owner() != me.thread.tid.load(core::sync::atomic::Ordering::Relaxed)
-            && await_owner(me, mutex, &|| mutex.is_locked() && is_passing()).is_none()
+        mutex.owner() != me.thread.tid.load(Ordering::Relaxed) && await_owner(me, mutex, &|| mutex.is_locked() && is_passing()).is_none()
     };
     reserve::is_possible(mutex) && is_passing() && process::me_or_register().is_some_and(outlasts)
 }
@@ -196,8 +220,7 @@ macro_rules! interpose_family {
             /// Locks a mutex unless it is locked.
             fn $try_lock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex.
-                let mutex = unsafe { Mutex::at(mutex) };
-                $family.attempt(mutex, $family.busy, &|| call($family.try_lock, mutex))
+                $family.try_lock_for_program(unsafe { Mutex::at(mutex) })
             }
         }
         interpose! {
@@ -228,7 +251,8 @@ macro_rules! interpose_timed {
                 // SAFETY: the caller's mutex.
                 let mutex = unsafe { Mutex::at(address) };
                 // SAFETY: the caller's arguments.
-                $family.attempt(mutex, $family.timed_out, &|| contended(mutex, || unsafe { original(address, $($argument),*) }))
+                let function = || contended(mutex, || unsafe { original(address, $($argument),*) });
+                $family.settle(mutex, function(), $family.timed_out, &function)
             }
         }
     };

@@ -1,6 +1,8 @@
 //! Serial runs: a thread that creates another waits until that one has ended or sleeps. So a test whose threads fail whenever they overlap
 //! still has a passing run. The wait orders nothing, so their accesses count as concurrent.
 //!
+//! All threads also share one processor, so the workers of a pool overlap only where the kernel preempts one.
+//!
 //! Not serial: threads that wait for each other first, as at a barrier.
 
 use core::sync::atomic::{AtomicU32, Ordering};
@@ -34,6 +36,9 @@ pub(crate) fn arrive() {
 /// Creates a thread by a function that returns 0 on success, and in a serial run lets it go first.
 pub(crate) fn create(create: impl FnOnce() -> libc::c_int) -> libc::c_int {
     let earlier = NEWEST.load(Ordering::Relaxed);
+    if is_serial() {
+        stay_on_processor();
+    }
     let result = create();
     if result == 0 && is_serial() {
         let number = u64::from(CREATIONS.fetch_add(1, Ordering::Relaxed)) + 1;
@@ -45,6 +50,18 @@ pub(crate) fn create(create: impl FnOnce() -> libc::c_int) -> libc::c_int {
         }
     }
     result
+}
+
+/// Keeps this thread, and those that it creates, where it runs now. By then a program has counted its processors.
+fn stay_on_processor() {
+    let (mut processor, mut mask) = (0_u32, [0_u64; 16]);
+    // SAFETY: a place for the number.
+    unsafe { sys::call(libc::SYS_getcpu, [(&raw mut processor).expose_provenance(), 0, 0, 0, 0, 0]) };
+    if let Some(word) = mask.get_mut((processor / u64::BITS) as usize) {
+        *word = 1 << (processor % u64::BITS);
+        // SAFETY: a mask of that size.
+        unsafe { sys::call(libc::SYS_sched_setaffinity, [0, size_of_val(&mask), mask.as_ptr().expose_provenance(), 0, 0, 0]) };
+    }
 }
 
 /// Whether a thread of this process is running, or could be.

@@ -1,4 +1,4 @@
-//! Waits for descriptors, so that the profile shows which calls of libraries block in one. The lock runtime does not see them there.
+//! Waits for descriptors, sleeps and spins, so that the profile shows which calls of libraries make one. The lock runtime does not see them there.
 
 use core::ffi::{c_int, c_void};
 
@@ -31,4 +31,8 @@ polls! {
     pselect, pselect, PSELECT, c"pselect", |_, _| true;
     epoll_wait, epoll_wait, EPOLL_WAIT, c"epoll_wait", |_, timeout| timeout != 0;
     epoll_pwait, epoll_pwait, EPOLL_PWAIT, c"epoll_pwait", |_, timeout| timeout != 0;
+    sched_yield, sched_yield, SCHED_YIELD, c"sched_yield", |_, _| true;
+    nanosleep, nanosleep, NANOSLEEP, c"nanosleep", |_, _| true;
+    clock_nanosleep, clock_nanosleep, CLOCK_NANOSLEEP, c"clock_nanosleep", |_, _| true;
+    usleep, usleep, USLEEP, c"usleep", |_, _| true;
 }

@@ -49,8 +49,11 @@ fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {
 }
 
 #[test]
-fn a_function_that_never_uses_the_pointer_does_not_follow_it() {
-    assert!(!built("app.c", POOL, &["-DNEVER"]).shell(HARDEN_BY_RACES).has(0, &["precaution"]).out.contains(TAKES));
+fn a_function_that_never_uses_the_pointer_takes_the_mutex_unless_the_pointer_is_unset() {
+    let sandbox = built("app.c", POOL, &["-DNEVER"]);
+    sandbox.shell(HARDEN_BY_RACES).has(0, &[TAKES]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 100000").has(0, &[]);
+    sandbox.shell("atomfix check ./hard -- 1").has(0, &["no failure found"]);
 }
 
 #[test]
@@ -74,13 +77,22 @@ fn no_repair_holds_a_thread_back_until_it_is_told_to_stop() {
 #[test]
 fn no_lock_spans_a_call_in_which_a_library_waits_or_runs_handlers() {
     let refused = "level, app.c:14 .. app.c:16 (work): the thread waits";
-    for (call, expected) in [("loop_run(handle)", refused), ("loop_wait()", refused), ("table_find(compare)", "protects level")] {
+    let waiting = ["loop_run(handle)", "loop_wait(0)", "loop_wait(1)", "loop_wait(2)"].map(|call| (call, refused));
+    for (call, expected) in waiting.into_iter().chain([("table_find(compare)", "protects level")]) {
         let sandbox = Sandbox::new();
         sandbox.write("loop.c", include_str!("shipped/event_loop.c"));
         sandbox.shell("clang-22 -O2 -fPIC -shared loop.c -o libloop.so").has(0, &[]);
         sandbox.compile("app.c", include_str!("shipped/loop_user.c"), &[&format!("-DCALL={call}"), "./libloop.so"]);
         sandbox.shell(HARDEN_BY_RACES).has(0, &[expected]);
     }
+}
+
+#[test]
+fn no_lock_spans_a_barrier_of_openmp() {
+    let sandbox = built("app.c", include_str!("shipped/phases.c"), &["-fopenmp"]);
+    sandbox.shell(HARDEN_BY_RACES).has(0, &["the thread waits"]);
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1:max_overhead=none ./hard 200").has(0, &[]);
+    assert!(!said.err.contains("spinning"), "{}", said.err);
 }
 
 #[test]
@@ -163,4 +175,15 @@ fn the_summary_begins_with_the_failure_that_was_repaired() {
     sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"next_job\"\n");
     let said = summary();
     assert!(said.starts_with("NOTHING IS PROTECTED\nnot protected: "), "{said}");
+}
+
+#[test]
+fn the_threads_of_a_serial_run_share_one_processor() {
+    // It stands for a pool whose workers all exist before their work does, and which fails whenever they can run at once.
+    let source = "#define _GNU_SOURCE\n#include <pthread.h>\n#include <sched.h>
+static int jobs, processors;
+static void *work(void *p) { cpu_set_t own; sched_getaffinity(0, sizeof own, &own); processors = CPU_COUNT(&own), jobs++; return p; }
+int main(void) { pthread_t t[2]; for (int i = 0; i < 2; i++) pthread_create(&t[i], 0, work, 0); pthread_join(t[0], 0); pthread_join(t[1], 0); return processors > 1; }\n";
+    let script = "atomfix profile ./app --seed 1 --runs 6 --no-experiments; atomfix harden ./app -o hard";
+    built("app.c", source, &[]).shell(script).has(0, &["protects jobs"]);
 }

@@ -89,21 +89,24 @@ fn node<'m>(body: &Body<'m>, point: &Point<'m>, places: &Places<'m>, flows: &mut
             (NodeKind::Access(access), Some(touch.instruction))
         }
         Act::Call(call) => {
-            name_operands(body, call.instruction, places, flows);
+            name_operands(body, call.instruction.arguments(), places, flows);
             (NodeKind::Call(self::call(call, site_of(point), places, flows)), Some(call.instruction))
         }
-        Act::Return(at) => (NodeKind::Return, Some(*at)),
+        Act::Return(at) => {
+            name_operands(body, at.operands().collect(), places, flows);
+            (NodeKind::Return, Some(*at))
+        }
         Act::Stop(at) => (NodeKind::Stop, Some(*at)),
     };
     Node { kind, site: point.site, source: source_of(at, body.function), successors: point.successors.clone() }
 }
 
-/// Notes which globals and fields the user's code passes to a call: they name the containers that it accesses, and the mutexes that it locks.
-fn name_operands<'m>(body: &Body<'m>, call: Instruction<'m>, places: &Places<'m>, flows: &mut Flows<'_, 'm>) {
+/// Notes which globals and fields the user's code passes to a call or returns: they name the containers that it accesses, and the mutexes that it locks.
+fn name_operands<'m>(body: &Body<'m>, operands: Vec<Value<'m>>, places: &Places<'m>, flows: &mut Flows<'_, 'm>) {
     if is_standard_library(&body.function.name()) {
         return;
     }
-    for argument in call.arguments().into_iter().filter(|argument| argument.ty().is_plain_pointer()) {
+    for argument in operands.into_iter().filter(|argument| argument.ty().is_plain_pointer()) {
         if let Some(place) = places.named(argument) {
             flows.behind(&place, argument);
         }

@@ -1,10 +1,11 @@
 //! Finds, at a listed access, the address that its lock names (`model::address`).
 //!
 //! The runtime reads a mutex, so a plan is not trusted: the code must show that the object is alive, and its type that a mutex lies there.
-//! For a mutex behind a pointer, see `pointed`.
+//! Behind a pointer there is no type. Unless the code shows a mutex there (`pointed`), the runtime is told to probe the address first.
 
 use std::collections::HashSet;
 
+use model::abi::TAKE_UNPROVEN;
 use model::address::Address;
 use model::ids::NodeId;
 use model::program::Place;
@@ -13,6 +14,9 @@ use model::repair::Key;
 use super::pointed::{holder, spot};
 use crate::extract::{Act, Body, LONGEST_CHAIN, Places, record_name, resolve};
 use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Type, Value};
+
+/// The size of glibc's mutex.
+const MUTEX_BYTES: u32 = 40;
 
 /// How to compute an address.
 #[derive(Clone, Copy)]
@@ -24,19 +28,45 @@ pub(super) struct Found<'m> {
     behind: Option<u32>,
     /// Whether the base may be null.
     is_optional: bool,
+    /// Whether the pointer may be unset or dangling.
+    is_unproven: bool,
 }
 
 impl<'m> Found<'m> {
+    fn at(base: Value<'m>, offset: u64) -> Option<Self> {
+        Some(Self { base, offset: offset.try_into().ok()?, behind: None, is_optional: false, is_unproven: false })
+    }
+
     /// Computes it. Behind a null pointer it is null, which the runtime does not take.
     pub(super) fn build(self, module: Module<'m>, builder: &Builder<'m>) -> Value<'m> {
-        let place = builder.behind(self.base, self.offset);
+        let mut place = builder.behind(self.base, self.offset);
         if self.is_optional {
-            return builder.select(builder.is_not_null(self.base), place, self.base);
+            let nothing = if self.behind.is_some() { module.private_variable(module.pointer()) } else { self.base };
+            place = builder.select(builder.is_not_null(self.base), place, nothing);
         }
         let Some(offset) = self.behind else { return place };
-        let pointer = builder.load(module.pointer(), place).into();
-        builder.select(builder.is_not_null(pointer), builder.behind(pointer, offset), pointer)
+        let pointer = builder.frozen(builder.load(module.pointer(), place).into());
+        let mutex = builder.behind(pointer, offset);
+        // A mutex is mostly allocated with its object, whose page has just been read.
+        let mutex = if self.is_unproven { builder.tagged_unless_beside((mutex, MUTEX_BYTES), place, TAKE_UNPROVEN) } else { mutex };
+        builder.select(builder.is_not_null(pointer), mutex, pointer)
     }
+}
+
+/// What must lie at an address.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Content {
+    Object,
+    Mutex,
+    Pointer,
+}
+
+/// An access or a call.
+struct User<'m> {
+    module: Module<'m>,
+    function: Function<'m>,
+    at: Instruction<'m>,
+    pointers: Vec<Value<'m>>,
 }
 
 /// The address at one node, or why it cannot be had there.
@@ -46,59 +76,67 @@ pub(super) fn find<'m>(module: Module<'m>, body: &Body<'m>, node: NodeId, by: Ke
         Some(Act::Call(call)) => (call.instruction, call.instruction.arguments()),
         _ => return Err(format!("{node} is neither a memory access nor a call")),
     };
-    let fits = |ty: Type<'m>, offset: u64| by != Key::Mutex || has_mutex(module, ty, offset);
-    let around = || pointers.iter().flat_map(|&pointer| objects(pointer, at));
-    let mut is_optional = false;
-    let found = match address {
-        Address::Global { global, offset } => {
-            let places = Places::new(module, module.source_name());
-            let named = module.globals().find(|&one| places.symbol(one) == *global && !one.is_thread_local());
-            named.filter(|one| one.content_type().is_some_and(|ty| fits(ty, *offset))).map(|one| (one, *offset))
+    let (content, what) = if by == Key::Mutex { (Content::Mutex, "mutex") } else { (Content::Object, "object") };
+    let user = User { module, function: body.function, at, pointers };
+    user.reach(address, content).ok_or_else(|| format!("{node} reaches no {what} at {address}"))
+}
+
+impl<'m> User<'m> {
+    fn objects(&self) -> impl Iterator<Item = Used<'m>> {
+        self.pointers.iter().flat_map(|&pointer| objects(pointer, self.at))
+    }
+
+    fn reach(&self, address: &Address, content: Content) -> Option<Found<'m>> {
+        let (module, places) = (self.module, Places::new(self.module, self.module.source_name()));
+        match address {
+            Address::Global { global, offset } => {
+                let named = module.globals().find(|&one| places.symbol(one) == *global && !one.is_thread_local());
+                Found::at(named.filter(|one| one.content_type().is_some_and(|ty| has(module, ty, *offset, content)))?, *offset)
+            }
+            Address::Field { record, offset } => self.field(record, *offset, content),
+            Address::Element { array, offset } if content != Content::Pointer => {
+                self.objects().find_map(|Used { object, ty, .. }| match places.named(object)? {
+                    Place::GlobalElement { name, offset: start } if name == *array => {
+                        Found::at(object, offset.checked_sub(start).filter(|&offset| has(module, ty, offset, Content::Mutex))?)
+                    }
+                    _ => None,
+                })
+            }
+            Address::Behind { pointer, offset } if content == Content::Mutex => {
+                let unproven = || Some(Found { is_unproven: true, ..self.reach(pointer, Content::Pointer)? });
+                Some(Found { behind: Some((*offset).try_into().ok()?), ..self.proven_pointer(pointer, *offset).or_else(unproven)? })
+            }
+            _ => None,
         }
-        Address::Field { record, offset } => {
-            let within = |Used { object, ty, field }| {
-                let [(start, part)] = parts_named(module, ty, record)[..] else { return None };
-                // What follows the used field may be a virtual base, which lies elsewhere in an object of a derived class.
-                let is_fixed = ty.fields(module).nth(field + 1).is_none_or(|(next, _)| start < next);
-                (is_fixed && fits(part, *offset)).then(|| (object, start + offset))
-            };
-            let only_parameter = || {
-                let mut found = parameters_used_later(body.function, at).filter_map(within);
-                found.next().filter(|first| by == Key::Mutex && found.all(|other| other == *first))
-            };
-            let passed = || passed_objects(at).filter(|_| by == Key::Mutex).find_map(within).inspect(|_| is_optional = true);
-            around().find_map(within).or_else(only_parameter).or_else(passed)
-        }
-        Address::Element { array, offset } => {
-            let places = Places::new(module, module.source_name());
-            around().find_map(|Used { object, ty, .. }| match places.named(object)? {
-                Place::GlobalElement { name, offset: start } if name == *array => {
-                    offset.checked_sub(start).filter(|&offset| has_mutex(module, ty, offset)).map(|offset| (object, offset))
-                }
-                _ => None,
-            })
-        }
-        Address::Behind { pointer, offset } if by == Key::Mutex => holder(module, at, pointer, *offset).and_then(|(base, offset)| {
-            // The pointer must be that of the accessed object, and be at hand before the access.
-            let is_of_holder = |&Used { ty, .. }: &Used<'m>| {
-                matches!(&**pointer, Address::Field { record, .. } if !parts_named(module, ty, record).is_empty())
-            };
-            let is_earlier = |made| std::iter::successors(at.previous(), |one| one.previous()).any(|one| one == made);
-            let is_own = match around().find(is_of_holder) {
-                Some(Used { object, .. }) => spot(module, object).0 == base,
-                None => base.as_instruction().is_none_or(is_earlier),
-            };
-            Some((base, u64::try_from(offset).ok()?)).filter(|_| is_own)
-        }),
-        _ => None,
-    };
-    let what = if by == Key::Mutex { "mutex" } else { "object" };
-    let behind = if let Address::Behind { offset, .. } = address { Some(*offset) } else { None };
-    found
-        .and_then(|(base, offset)| {
-            Some(Found { base, offset: offset.try_into().ok()?, behind: behind.map(u32::try_from).transpose().ok()?, is_optional })
-        })
-        .ok_or_else(|| format!("{node} reaches no {what} at {address}"))
+    }
+
+    fn field(&self, record: &str, offset: u64, content: Content) -> Option<Found<'m>> {
+        let module = self.module;
+        let within = |Used { object, ty, field }| {
+            let [(start, part)] = parts_named(module, ty, record)[..] else { return None };
+            // What follows the used field may be a virtual base, which lies elsewhere in an object of a derived class.
+            let is_fixed = ty.fields(module).nth(field + 1).is_none_or(|(next, _)| start < next);
+            Found::at(object, start + offset).filter(|_| is_fixed && has(module, part, offset, content))
+        };
+        let only_parameter = || {
+            let mut found = parameters_used_later(self.function, self.at).filter_map(within);
+            found.next().filter(|first| found.all(|other| (other.base, other.offset) == (first.base, first.offset)))
+        };
+        let passed = || Some(Found { is_optional: true, ..passed_objects(self.at).find_map(within)? });
+        self.objects().find_map(within).or_else(|| if content == Content::Object { None } else { only_parameter().or_else(passed) })
+    }
+
+    /// Where a pointer lies that the function shows to lead to a mutex. It must be that of the accessed object, and be at hand before the access.
+    fn proven_pointer(&self, pointer: &Address, offset: u64) -> Option<Found<'m>> {
+        let (base, offset) = holder(self.module, self.at, pointer, offset)?;
+        let is_of_holder = |&Used { ty, .. }: &Used<'m>| matches!(pointer, Address::Field { record, .. } if !parts_named(self.module, ty, record).is_empty());
+        let is_earlier = |made| std::iter::successors(self.at.previous(), |one| one.previous()).any(|one| one == made);
+        let is_own = match self.objects().find(is_of_holder) {
+            Some(Used { object, .. }) => spot(self.module, object).0 == base,
+            None => base.as_instruction().is_none_or(is_earlier),
+        };
+        Found::at(base, offset.try_into().ok()?).filter(|_| is_own)
+    }
 }
 
 /// The objects that a pointer comes from, with their types, nearest first: it is in one of their fields, or was just loaded from one.
@@ -128,16 +166,19 @@ fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> imp
     later.into_iter().filter_map(object_of_field).filter(move |used| references.contains(&used.object))
 }
 
-/// The arguments of a call whose fields its callee uses, with their types. They are alive there, or null.
+/// The arguments of a call whose fields its callee uses, or a function that it passes them on to, with their types. They are alive there, or null.
 fn passed_objects(call: Instruction<'_>) -> impl Iterator<Item = Used<'_>> {
-    let callee = call.is_call().then(|| resolve(call.called()).as_function()).flatten();
-    callee.into_iter().flat_map(move |callee| {
-        let parameters = callee.parameters();
-        let argument = move |object| call.arguments().get(parameters.iter().position(|&one| one == object)?).copied();
-        let mut seen = HashSet::new();
-        let first_uses = callee.instructions().filter_map(object_of_field).filter(move |used| seen.insert(used.object));
-        first_uses.filter_map(move |used| Some(Used { object: argument(used.object)?, ..used }))
-    })
+    let arguments = if call.is_call() { call.arguments() } else { Vec::new() };
+    let pointers = arguments.into_iter().filter(|argument| argument.ty().is_plain_pointer());
+    pointers.filter_map(move |object| Some(Used { object, ..first_use(call, object, &mut HashSet::new())? }))
+}
+
+fn first_use<'m>(call: Instruction<'m>, argument: Value<'m>, seen: &mut HashSet<Value<'m>>) -> Option<Used<'m>> {
+    let callee = resolve(call.called()).as_function()?;
+    let position = call.arguments().iter().position(|&one| one == argument)?;
+    let parameter = callee.parameters().get(position).copied().filter(|&parameter| seen.insert(parameter))?;
+    let own = callee.instructions().filter_map(object_of_field).find(|used| used.object == parameter);
+    own.or_else(|| callee.instructions().filter(|inner| inner.is_call()).find_map(|inner| first_use(inner, parameter, seen)))
 }
 
 /// An object with its type, and the number of a field that is used.
@@ -169,10 +210,14 @@ fn parts_named<'m>(module: Module<'m>, ty: Type<'m>, record: &str) -> Vec<(u64, 
     }
 }
 
-/// Whether one of glibc's mutexes begins at this offset of a type.
-fn has_mutex<'m>(module: Module<'m>, ty: Type<'m>, offset: u64) -> bool {
+/// Whether something begins at this offset of a type. A mutex is one of glibc's.
+fn has<'m>(module: Module<'m>, ty: Type<'m>, offset: u64, content: Content) -> bool {
     const NAMES: [&str; 3] = ["union.pthread_mutex_t", "union.mtx_t", "struct.__pthread_mutex_s"];
     let is_named = |name: String| NAMES.contains(&name.trim_end_matches(|last: char| last == '.' || last.is_ascii_digit()));
     let mut parts = std::iter::successors(Some((ty, offset)), |&(ty, offset)| ty.part_at(module, offset));
-    parts.any(|(part, offset)| offset == 0 && part.record_name().is_some_and(is_named))
+    match content {
+        Content::Object => true,
+        Content::Mutex => parts.any(|(part, offset)| offset == 0 && part.record_name().is_some_and(is_named)),
+        Content::Pointer => parts.any(|(part, offset)| offset == 0 && part.is_plain_pointer()),
+    }
 }

@@ -1,7 +1,7 @@
-//! Finds a mutex that lies behind a pointer. No type shows that the pointer is set, or what it points to, so the function itself must:
+//! Proves that a mutex lies behind a pointer. No type shows that the pointer is set, or what it points to, so the function itself must:
 //! its next call on every path is given that pointer, or its last call on every path unlocked through it.
 //!
-//! So this serves an access that has slipped out of its critical section. A function that never uses the mutex cannot take it.
+//! So this serves an access that has slipped out of its critical section. Any other pays for a probe of the address.
 
 use std::collections::HashSet;
 

@@ -2,7 +2,7 @@
 #include <pthread.h>
 
 void loop_run(void (*handler)(void));
-void loop_wait(void);
+void loop_wait(int how);
 int table_find(int (*compare)(int, int));
 
 static int level, handled;

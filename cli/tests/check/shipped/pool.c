@@ -1,5 +1,6 @@
 // `put` pushes a buffer just before it takes the pool's mutex, or with LATE just after it. The mutex lies behind a pointer, with WRAPPED
-// in a record behind it, and with ARRAY in the pool, which is an element of an array. With NEVER, `put` does not use it at all.
+// in a record behind it, and with ARRAY in the pool, which is an element of an array. With NEVER, `put` does not use it at all,
+// and is also called on a pool that has none.
 // `app N` takes N buffers in each thread, and only then looks for lost ones.
 #include <pthread.h>
 #include <stdlib.h>
@@ -70,6 +71,10 @@ int main(int count, char **words) {
         pthread_create(&threads[i], 0, work, (void *)1);
     for (int i = 0; i < 3; i++)
         pthread_join(threads[i], 0);
+#if defined NEVER
+    pools[0].pointed = (pthread_mutex_t *)64;
+    put(&pools[0], calloc(1, sizeof(struct buffer)));
+#endif
     long found = 0;
     for (struct buffer *buffer = pool->spare; count > 1 && buffer && found <= pool->made; buffer = buffer->next)
         found++;

@@ -14,6 +14,7 @@ use crate::gate::ask::{Ask, Until};
 use crate::gate::holds::RESERVED;
 use crate::gate::lock::{Lock, LockKind, Relock, Robustness};
 use crate::gate::objects::State;
+use crate::sys::guarded;
 use crate::sys::real::Real;
 
 type Mutex = libc::pthread_mutex_t;
@@ -89,7 +90,9 @@ fn past_reservations(engine: &Engine, mutex: *mut Mutex, attempt: Ask) -> c_int 
 
 /// In a fiber: reserves a mutex for an injected lock, unless it is destroyed or its memory holds no mutex yet.
 pub(super) fn take(engine: &Engine, planned: u64, mutex: *mut Mutex) {
-    if mutex.is_null() || peek(mutex, KIND_AT).cast_unsigned() & !model::abi::MUTEX_KINDS != 0 {
+    let mutex = mutex.map_addr(|address| address & !model::abi::TAKE_UNPROVEN);
+    let is_readable = || [0, size_of::<Mutex>() - 1].iter().all(|&offset| guarded::byte(mutex.addr().wrapping_add(offset)).is_some());
+    if mutex.is_null() || !mutex.is_aligned() || !is_readable() || peek(mutex, KIND_AT).cast_unsigned() & !model::abi::MUTEX_KINDS != 0 {
         return;
     }
     stamps::verify_object(engine, storage(mutex));

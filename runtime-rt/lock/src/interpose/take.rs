@@ -7,6 +7,8 @@
 
 use core::sync::atomic::Ordering;
 
+use model::abi::TAKE_UNPROVEN;
+
 use super::{begin_lock, end_lock};
 use crate::block::MOMENT;
 use crate::held::{self, HEAD_START};
@@ -25,22 +27,30 @@ use crate::{events, inspect, options, process, sys};
 /// `model::abi::SCOPE_TAKE`.
 ///
 /// # Safety
-/// `lock` is an entry of the table of locks. `address` is null, or that of a mutex of an object that the thread is about to access.
+/// `lock` is an entry of the table of locks. `address` is null, unproven, or that of a mutex of an object that the thread is about to access.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usize) {
     let Some(me) = process::me().filter(|_| address != 0) else { return };
     // Each access of a region comes here, and all but the first need no stack frame.
-    if !me.thread.scopes.has_last(lock, Entry::reservation(address)) {
-        // SAFETY: the caller's mutex.
-        take(lock, unsafe { Mutex::at(address) }, me.thread);
+    if !me.thread.scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN)) {
+        // SAFETY: the caller's address.
+        unsafe { take(lock, address, me.thread) };
     }
 }
 
+/// # Safety
+/// As the hook.
 #[inline(never)]
-extern "C" fn take(lock: &'static Lock, mutex: Mutex, thread: &'static Thread) {
-    let (me, scopes, address) = (process::of(thread), &thread.scopes, mutex.address());
+unsafe extern "C" fn take(lock: &'static Lock, given: usize, thread: &'static Thread) {
+    let (me, scopes, address) = (process::of(thread), &thread.scopes, given & !TAKE_UNPROVEN);
     let state = scopes.state();
-    if scopes.mode(state, lock) == Bits::NONE || scopes.has(state, lock, Entry::reservation(address)) || !mutex.is_valid() {
+    let is_needed = scopes.mode(state, lock) != Bits::NONE && !scopes.has(state, lock, Entry::reservation(address));
+    if !is_needed || (given != address && !sys::mutex::can_read(address)) {
+        return;
+    }
+    // SAFETY: the caller's mutex, or readable memory, which a taker never writes.
+    let mutex = unsafe { Mutex::at(address) };
+    if !mutex.is_valid() {
         return;
     }
     if mutex.owner() == me.thread.tid.load(Ordering::Relaxed) {

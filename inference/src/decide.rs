@@ -180,8 +180,8 @@ fn with_locks<T>(
     // The runtime does not see what a callback locks.
     let context = marked.as_ref().map_or(plain, |marked| Context {
         locator,
-        mutex_calls: MutexCalls::Unseen,
-        ..Context::of(marked, &points_to, observations, options)
+        mutex_calls: if marked.has_callbacks && mutex_calls == MutexCalls::Seen { MutexCalls::OwnSeen } else { mutex_calls },
+        ..Context::of(&marked.program, &points_to, observations, options)
     });
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);

@@ -81,6 +81,22 @@ fn a_call_that_lacks_a_stripe_excludes_the_holders_of_all_stripes() {
 }
 
 #[test]
+fn no_stripe_is_taken_in_place_of_another() {
+    let code = "static struct table { long uses[4]; pthread_mutex_t FIELD; } *table = &(struct table){{0}, MUTEXES};
+        static void get(struct table *table, long key) { table->uses[key]++; }
+        static void touch(struct table *table, long key) { pthread_mutex_lock(STRIPE); table->uses[key]++; pthread_mutex_unlock(STRIPE); }
+        static void operation(long round) { get(table, 1); touch(table, 1); }
+        static int is_right(long operations) { return table->uses[1] == 2 * operations; }";
+    for (field, mutexes, stripe) in [
+        ("stripes[4]", "{0}", "&table->stripes[key]"),
+        ("*stripes", "(pthread_mutex_t[4]){0}", "&table->stripes[key]"),
+        ("*stripes[2]", "{&(pthread_mutex_t){0}, &mutex}", "table->stripes[key]"),
+    ] {
+        is_repaired(&code.replace("FIELD", field).replace("MUTEXES", mutexes).replace("STRIPE", stripe), "which is locked elsewhere;");
+    }
+}
+
+#[test]
 fn a_section_that_is_split_for_nothing_is_joined() {
     is_repaired(SPLIT, "a split critical section, by keeping the program's mutex");
 }

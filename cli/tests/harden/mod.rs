@@ -15,6 +15,7 @@ mod footprint;
 mod given_back;
 mod guards;
 mod harm;
+mod idioms;
 mod measure;
 mod mechanisms;
 mod memory_kinds;

@@ -9,6 +9,7 @@ mod mechanism;
 mod grow;
 
 mod nesting;
+mod stripes;
 
 mod mutexes;
 

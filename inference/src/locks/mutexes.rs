@@ -15,6 +15,7 @@ use model::pointer::{Flow, Pointers};
 use model::program::{Callee, Place};
 
 use super::nesting::Nesting;
+use super::stripes::Stripes;
 use crate::context::Context;
 use crate::observed::code::Point;
 
@@ -26,7 +27,9 @@ impl Mutexes {
         let (code, mut held) = (&nesting.context.code, BTreeMap::new());
         let locks_mutex = |name: &str| ["pthread_mutex_lock", "mtx_lock"].contains(&name);
         let locking = nesting.context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if locks_mutex(name)));
-        let pointed: BTreeSet<Address> = locking.into_iter().filter_map(|point| behind_pointer(nesting.context, point)).collect();
+        let stripes = Stripes::of(code);
+        let pointed: BTreeSet<Address> =
+            locking.into_iter().filter_map(|point| behind_pointer(nesting.context, point)).filter(|mutex| !stripes.has(mutex)).collect();
         for function in code.functions() {
             let mut taken: BTreeMap<_, Vec<Address>> = BTreeMap::new();
             for (&node, holds) in &nesting.locks.arriving[function.index()] {

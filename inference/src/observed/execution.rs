@@ -117,6 +117,11 @@ impl Execution {
         self.from_outside.contains(function)
     }
 
+    /// Whether code of another linked file may call the functions that are not local.
+    pub(crate) fn is_open(&self) -> bool {
+        self.is_open
+    }
+
     /// Sets what the recorder counted. Returns the accesses that each execution of a library call makes.
     fn count(&mut self, code: &Code<'_>, entries: &BTreeMap<SiteKey, Point>, passing: &[&Observed]) -> BTreeMap<Point, f64> {
         let point = |key: &SiteKey| entries.get(key).copied().or_else(|| code.point(*key));

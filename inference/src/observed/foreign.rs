@@ -12,16 +12,18 @@ use super::code::{Code, Point};
 use super::execution::Execution;
 use super::shared::Shared;
 
+/// Whether a node calls a function of which nothing is known.
+pub(super) fn is_foreign(code: &Code<'_>, point: Point) -> bool {
+    let is_unknown = |name: &str| !code.calls.is_defined(name) && !is_of_libraries(name) && !is_standard_library(name);
+    code.call(point).is_some_and(|call| call.calls_back.is_empty()) && code.callee(point).is_some_and(is_unknown)
+}
+
 /// These calls, and those that lead to them.
 pub(crate) fn foreign_waits(code: &Code<'_>, execution: &Execution, shared: &Shared) -> BTreeSet<Point> {
-    let is_foreign = |point: Point| {
-        let is_unknown = |name: &str| !code.calls.is_defined(name) && !is_of_libraries(name) && !is_standard_library(name);
-        code.call(point).is_some_and(|call| call.calls_back.is_empty()) && code.callee(point).is_some_and(is_unknown)
-    };
     // A comparison or a hash function is part of the call, and so is the program's own allocator.
     let works = |&callee: &FunctionId| {
         !is_of_libraries(&code.program.function(callee).name) && code.points(callee).any(|point| shared.writers.contains(&point))
     };
-    let waits = |&point: &Point| (execution.at(point).spun || execution.at(point).callees.keys().any(works)) && is_foreign(point);
+    let waits = |&point: &Point| (execution.at(point).spun || execution.at(point).callees.keys().any(works)) && is_foreign(code, point);
     execution.with_callers(code.functions().flat_map(|function| code.points(function)).filter(waits))
 }

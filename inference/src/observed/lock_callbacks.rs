@@ -1,8 +1,10 @@
-//! Locks that a library takes through callbacks which its host has installed, as `hooks.lock(queue->mutex)`.
+//! Locks that are taken in code without bitcode: by another library, as `pool_lock(queue->mutex)`, or through callbacks which the host has
+//! installed, as `hooks.lock(queue->mutex)`.
 //!
-//! Two function pointers lock and unlock if a function calls them with the same object, and the runs saw its thread hold a mutex between
-//! the two calls that it did not hold before. All calls through these pointers then count, also where the tests leave locking off.
-//! Any other callback that is given such a mutex destroys it.
+//! Two such callees lock and unlock if a function calls them with the same object, and the runs saw its thread hold a mutex between
+//! the two calls that it did not hold before. All their calls then count, also where the tests leave locking off.
+//! Any other that is given such a mutex first initializes or destroys it, in a function that does not lock. One that is given it second
+//! waits for a condition.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,24 +15,41 @@ use model::program::{Callee, NodeKind, Place, Program};
 
 use super::code::{Code, Point};
 use super::execution::Execution;
-use super::totals::Totals;
+use super::foreign::is_foreign;
+use super::totals::{Frontier, Totals};
 use crate::base::sets::Set;
 use crate::pointers::origin::Origins;
 
-/// A call through a pointer.
-struct Callback<'a> {
-    point: Point,
-    /// The global or field that holds the function.
-    slot: &'a Place,
-    /// The one that holds its first pointer argument.
-    object: Option<&'a Place>,
+/// A program with these calls as lock operations.
+pub(crate) struct Marked {
+    pub(crate) program: Program,
+    /// Whether some go through pointers. The link does not show whether the runtime sees what those lock.
+    pub(crate) has_callbacks: bool,
 }
 
-/// The program with these calls as lock operations, if it has any. A lock's class is the field that points to it.
-pub(crate) fn with_lock_callbacks(code: &Code<'_>, totals: &Totals, execution: &Execution) -> Option<Program> {
+/// What tells one callee from another.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Slot<'a> {
+    /// The global or field that holds the function.
+    Pointer(&'a Place),
+    Name(&'a str),
+}
+
+/// A call of code that may have no bitcode.
+struct Callback<'a> {
+    point: Point,
+    slot: Slot<'a>,
+    /// The global or field that its first pointer argument comes from, or points to.
+    object: Option<&'a Place>,
+    /// The same of the second.
+    second: Option<&'a Place>,
+}
+
+/// Marks them, if the program has any. A lock's class is the field that points to it.
+pub(crate) fn with_lock_callbacks(code: &Code<'_>, totals: &Totals, execution: &Execution) -> Option<Marked> {
     let all: Vec<Callback<'_>> = code.functions().flat_map(|function| callbacks(code, function)).collect();
     // Code between an unlock and a lock may look like a section too, by the mutexes of its callees.
-    let mut votes = BTreeMap::<&Place, i32>::new();
+    let mut votes = BTreeMap::<Slot<'_>, i32>::new();
     for own in all.chunk_by(|one, other| one.point.0 == other.point.0) {
         for (n, lock) in own.iter().enumerate().filter(|(_, lock)| lock.object.is_some() && execution.at(lock.point).sections == 0.0) {
             let next = own[n + 1..].iter().find(|other| other.object == lock.object).filter(|next| next.slot != lock.slot);
@@ -43,52 +62,69 @@ pub(crate) fn with_lock_callbacks(code: &Code<'_>, totals: &Totals, execution: &
     votes.retain(|_, first| *first != 0);
     let mut program = (!votes.is_empty()).then(|| code.program.clone())?;
     let mutexes: BTreeSet<&Place> =
-        all.iter().filter(|callback| votes.contains_key(callback.slot)).filter_map(|callback| callback.object).collect();
-    for Callback { point: (function, node), slot, object } in all {
-        let operation = match votes.get(slot) {
+        all.iter().filter(|callback| votes.contains_key(&callback.slot)).filter_map(|callback| callback.object).collect();
+    let lockers: Set<FunctionId> =
+        all.iter().filter(|callback| votes.contains_key(&callback.slot)).map(|callback| callback.point.0).collect();
+    for Callback { point: (function, node), slot, object, second } in all {
+        let operation = match votes.get(&slot) {
             Some(1..) => SyncOp::Lock,
             Some(_) => SyncOp::Unlock,
-            None if object.is_some_and(|object| mutexes.contains(object)) => SyncOp::Manage,
+            None if !lockers.contains(function) && object.is_some_and(|object| mutexes.contains(object)) => SyncOp::Manage,
+            None if object.is_some() && second.is_some_and(|second| mutexes.contains(second)) => SyncOp::Wait,
             None => continue,
         };
         if let NodeKind::Call(call) = &mut program.functions[function.index()].nodes[node.index()].kind {
             let mutex = object.cloned().unwrap_or(Place::Pointer { site: SiteKey(0) });
-            // Any function of that type would seem to be called otherwise.
-            (call.sync, call.callee) = (Some((operation, vec![mutex])), Callee::OneOf(Vec::new()));
+            call.sync = Some((operation, [mutex].into_iter().chain(second.filter(|_| operation == SyncOp::Wait).cloned()).collect()));
+            if let Slot::Pointer(_) = slot {
+                // Any function of that type would seem to be called otherwise.
+                call.callee = Callee::OneOf(Vec::new());
+            }
         }
     }
-    Some(program)
+    Some(Marked { program, has_callbacks: votes.keys().any(|slot| matches!(slot, Slot::Pointer(_))) })
 }
 
 /// Those of a function, in the order of its code.
 fn callbacks<'a>(code: &Code<'a>, function: FunctionId) -> Vec<Callback<'a>> {
     let body = code.program.function(function);
     let origins = std::cell::LazyCell::new(|| Origins::of(body));
-    let holder = |value: PointerId| {
-        let Flow::Load { from, .. } = origins.source(value)? else { return None };
-        body.pointers
-            .behind
-            .iter()
-            .find(|(place, pointer)| pointer == from && !matches!(place, Place::Pointer { .. }))
-            .map(|(place, _)| place)
+    let place = |value: PointerId| {
+        let mut named = body.pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
+        named.find(|(_, pointer)| *pointer == value).map(|(place, _)| place)
     };
-    let callback = |flow: &Flow| {
-        let Flow::Call { site, callee: Called::Through(callee), arguments, .. } = flow else { return None };
-        let object = holder(arguments.iter().find_map(|&argument| argument)?);
-        Some(Callback { point: code.point((*site)?)?, slot: holder(*callee)?, object })
+    let holder = |value: PointerId| if let Flow::Load { from, .. } = origins.source(value)? { place(*from) } else { None };
+    let callback = |flow: &'a Flow| {
+        let Flow::Call { site, callee, arguments, .. } = flow else { return None };
+        let point = code.point((*site)?)?;
+        let slot = match callee {
+            Called::Through(callee) => Slot::Pointer(holder(*callee)?),
+            Called::Named(name) => is_foreign(code, point).then_some(Slot::Name(name))?,
+        };
+        let mut objects = arguments.iter().flatten().map(|&argument| holder(argument).or_else(|| place(argument)));
+        Some(Callback { point, slot, object: objects.next()?, second: objects.next().flatten() })
     };
     let mut found: Vec<Callback<'a>> = body.pointers.flows.iter().filter_map(callback).collect();
     found.sort_by_key(|callback| code.flow(function).rank(callback.point.1));
     found
 }
 
-/// Whether some pair between two calls always lay in a critical section, and one that begins before the first did not.
+/// Whether some pair between two calls always lay in a critical section, and none that begins before the first did.
 fn is_section(code: &Code<'_>, totals: &Totals, (function, lock): Point, unlock: NodeId) -> bool {
     let flow = code.flow(function);
     let Some(inside) = flow.between(lock, unlock, &Set::default()) else { return false };
     let pairs = totals.pairs.iter().chain(totals.links.iter().map(|(pair, (counts, _))| (pair, counts)));
-    let pairs = pairs.filter(|(pair, _)| pair.frontier.function == function && inside.contains(pair.frontier.tail));
-    let (within, entering): (Vec<_>, Vec<_>) = pairs.partition(|(pair, _)| inside.contains(pair.frontier.head));
+    let (mut within, mut entering) = (Vec::new(), Vec::new());
+    for (pair, counts) in pairs.filter(|(pair, _)| pair.frontier.function == function) {
+        let Frontier { head, tail, .. } = pair.frontier;
+        // The recorder has a call read its object before it begins, and write it when it has returned.
+        let spans_lock = (head, tail) == (lock, lock) && !pair.first.effect.writes() && pair.second.effect.writes();
+        if inside.contains(head) && inside.contains(tail) {
+            within.push(counts.is_locked());
+        } else if spans_lock || (flow.rank(head) < flow.rank(lock) && inside.contains(tail)) {
+            entering.push(counts.is_locked());
+        }
+    }
     let locks_itself = code.points(function).any(|point| code.call(point).is_some_and(|call| call.sync.is_some()));
-    !locks_itself && within.iter().any(|(_, counts)| counts.is_locked()) && entering.iter().any(|(_, counts)| !counts.is_locked())
+    !locks_itself && within.contains(&true) && entering.contains(&false) && !entering.contains(&true)
 }

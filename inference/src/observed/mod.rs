@@ -10,9 +10,10 @@ pub(crate) mod mutation;
 
 pub(super) mod operands;
 
-mod once;
+pub(super) mod once;
 
 pub(super) mod shared;
 
 pub(crate) mod foreign;
+
 pub(crate) mod lock_callbacks;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::PointerId;
+use model::ids::{FunctionKey, PointerId};
 use model::pair::Rw;
 use model::pointer::{Called, Flow};
 use model::program::{Call, Function, NodeKind, Program};
@@ -30,10 +30,10 @@ pub(crate) struct Use {
     holders: Vec<usize>,
 }
 
-/// The answers so far, by linkage name and position.
+/// The answers so far, by function and position.
 pub(crate) struct Mutation<'a> {
     functions: BTreeMap<String, &'a Function>,
-    known: BTreeMap<(&'a str, usize, Reach), Use>,
+    known: BTreeMap<(FunctionKey, usize, Reach), Use>,
     /// Whether all that is loaded from an object which holds the pointer counts as that pointer.
     follows_holders: bool,
 }
@@ -56,6 +56,10 @@ impl<'a> Mutation<'a> {
         self.use_of(callee, position, Reach::Direct)
     }
 
+    pub(crate) fn use_in(&mut self, function: &'a Function, position: usize) -> Use {
+        self.use_within(function, position, Reach::Direct)
+    }
+
     fn use_of(&mut self, callee: &'a str, position: usize, reach: Reach) -> Use {
         let Some(&function) = self.functions.get(callee) else {
             // Without bitcode, a member that is not const may write its object.
@@ -64,6 +68,11 @@ impl<'a> Mutation<'a> {
             let synchronizes = callee == "syscall" && reach == Reach::Direct;
             return Use { writes: is_member && (position, reach) == (0, Reach::Direct), synchronizes, ..Use::default() };
         };
+        self.use_within(function, position, reach)
+    }
+
+    fn use_within(&mut self, function: &'a Function, position: usize, reach: Reach) -> Use {
+        let callee = function.key;
         if let Some(known) = self.known.get(&(callee, position, reach)) {
             return known.clone();
         }

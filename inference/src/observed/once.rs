@@ -11,7 +11,7 @@ use super::execution::Execution;
 use crate::base::sets::Set;
 
 /// The nodes that ran within such initializers only.
-pub(super) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<Point> {
+pub(crate) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<Point> {
     let is_once = |name: &str| matches!(name, "pthread_once" | "call_once") || name.starts_with("_ZSt9call_once");
     let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).collect();
     found.extend(code.functions().flat_map(|function| code.points(function)).filter(|&point| code.callee(point).is_some_and(is_once)));

@@ -129,8 +129,15 @@ impl<'a> Origins<'a> {
 
     /// Whether a pointer lies at a computed distance from its object, as an element of an array does.
     pub(crate) fn is_computed(&self, pointer: PointerId) -> bool {
+        self.array_of(pointer).is_some()
+    }
+
+    /// The start of that array.
+    pub(crate) fn array_of(&self, pointer: PointerId) -> Option<PointerId> {
         let back = |&flow: &&Flow| if let Flow::Step { from, .. } = flow { self.source(*from) } else { None };
-        std::iter::successors(self.source(pointer), back).take(STEPS).any(|flow| matches!(flow, Flow::Copy { .. }))
+        std::iter::successors(self.source(pointer), back)
+            .take(STEPS)
+            .find_map(|flow| if let Flow::Copy { from, .. } = flow { Some(*from) } else { None })
     }
 
     /// The one root of a pointer, where it is nothing but a step or several from there.

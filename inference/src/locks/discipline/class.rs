@@ -6,8 +6,8 @@ use std::collections::{BTreeSet, VecDeque};
 use model::address::Address;
 use model::ids::{FunctionId, NodeId};
 
-use super::holds::{Holds, Operation};
-use super::paths::Path;
+use super::holds::{Holds, Operation, callees};
+use super::paths::{Path, owner};
 use crate::base::sets::Set;
 use crate::observed::code::Point;
 
@@ -17,8 +17,8 @@ pub(super) struct Held<'a> {
     pub(super) guard: &'a Address,
     /// The functions that are called with it, at least sometimes, and do not unlock their caller's hold.
     under: Set<FunctionId>,
-    /// By function, for `intent`: whether it builds an object that has this guard.
-    pub(super) builds: Vec<OnceCell<bool>>,
+    /// By function, for `intent`: whether it builds an object that has this guard, and whether it builds any.
+    pub(super) builds: Vec<[OnceCell<bool>; 2]>,
 }
 
 /// The outermost nodes that lead to some accesses without passing a critical section's border.
@@ -35,7 +35,7 @@ pub(super) struct Contexts {
 impl<'a> Held<'a> {
     /// `calls` has the calls in each function, with their callees.
     pub(super) fn of(holds: &'a Holds<'a>, guard: &'a Address, calls: &[Vec<(NodeId, FunctionId)>]) -> Self {
-        let builds = vec![OnceCell::new(); calls.len()];
+        let builds = vec![Default::default(); calls.len()];
         let (context, mut held) = (holds.nesting.context, Self { holds, guard, under: Set::default(), builds });
         let of = |function: FunctionId| calls[function.index()].iter().map(move |&(node, callee)| ((function, node), callee));
         let mut work: Vec<_> = context.code.functions().flat_map(of).filter(|&(call, _)| holds.has(guard, call)).collect();
@@ -55,6 +55,30 @@ impl<'a> Held<'a> {
     /// Whether a function locks or unlocks it anywhere.
     pub(super) fn is_locked_by(&self, function: FunctionId) -> bool {
         self.holds.operations(function, self.guard).any(|(_, operation)| operation != Operation::Manage)
+    }
+
+    /// Whether a node calls a function that locks it.
+    pub(super) fn is_locked_at(&self, call: Point) -> bool {
+        callees(self.holds.nesting.context, call).into_iter().any(|callee| self.is_locked_by(callee))
+    }
+
+    /// Whether a function builds or destroys an object that may have it.
+    pub(super) fn is_built_by(&self, function: FunctionId) -> bool {
+        let has_it = |records: &BTreeSet<&str>| records.is_empty() || owner(self.guard).is_none_or(|record| records.contains(record));
+        !self.holds.is_global(self.guard) && self.holds.builders.get(&function).is_some_and(has_it)
+    }
+
+    /// The addresses by which a user of a record's fields, or of a global, may take it: its name, and the pointers that its holders follow from there.
+    pub(super) fn routes(&self, record: Option<&str>) -> Vec<Address> {
+        let holds = self.holds;
+        let of = |function| holds.operations(function, self.guard).filter(|step| step.1.acquires()).map(move |(node, _)| (function, node));
+        let locks = Vec::from_iter(holds.nesting.context.code.functions().flat_map(of));
+        if !locks.iter().any(|&point| holds.is_reservable(point)) {
+            return Vec::new();
+        }
+        let paths = locks.iter().flat_map(|&point| holds.steps(point)).filter(|(_, mutex)| mutex.name.as_ref() == Some(self.guard));
+        let routes = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| owner(route) == record && owner(self.guard) != record);
+        [self.guard.clone()].into_iter().chain(routes.collect::<BTreeSet<_>>()).filter(|route| !holds.stripes.has(route)).collect()
     }
 
     /// Whether neither a node's function nor any caller holds it.
@@ -93,11 +117,9 @@ impl<'a> Held<'a> {
         let execution = &self.holds.nesting.context.execution;
         while let Some(point @ (function, _)) = work.pop_front() {
             match () {
-                () if !execution.may_have_rivals(point) => {}
+                () if !self.holds.has_rivals(point) => {}
                 () if self.holds.has(self.guard, point) => _ = found.holding.insert(point),
-                () if self.is_bare(point) || self.holds.is_locked(point) || self.holds.builders.contains(function) => {
-                    _ = found.bare.insert(point)
-                }
+                () if self.is_bare(point) || self.holds.is_locked(point) || self.is_built_by(function) => _ = found.bare.insert(point),
                 () => {
                     found.exposed.extend(execution.is_called_from_outside(function).then_some(point));
                     if entered.insert(function) {

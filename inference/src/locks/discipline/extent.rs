@@ -1,15 +1,16 @@
 //! The code over which a function holds a lock that it lacks: from its first to its last use of anything that the lock guards.
 //!
 //! A function that never takes the lock also holds it over its later uses of the same objects, such as a signal, and over what it does
-//! with the pointers that it has only read. No other call in between is slower than those that the program makes under the lock.
+//! with the pointers that it has read. Where it only reads, or has critical sections of its own, no other call in between is slower than
+//! those that the program makes under the lock. Further callbacks are covered if the program makes some under the lock.
 
 use std::collections::BTreeSet;
 
-use model::address::Address;
 use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
 
 use super::class::Held;
+use super::fault::Fault;
 use super::holds::{Holds, Operation};
 use super::paths::Root;
 use crate::base::sets::Set;
@@ -22,21 +23,32 @@ use crate::pairs::region::{Span, measured, single};
 use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
 
 /// The regions of one function, around its `uses`.
-pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (FunctionId, &BTreeSet<Point>), only_reads: bool) -> Vec<Region> {
+pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (FunctionId, &BTreeSet<Point>), fault: Fault) -> Vec<Region> {
     let context = held.holds.nesting.context;
     let within = context.code.functions().flat_map(|other| context.code.points(other)).filter(|&point| held.holds.has(held.guard, point));
-    let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
+    let within = Vec::from_iter(within);
+    let calls_back = within.iter().any(|&point| context.code.is_callback(point));
+    let times = within.iter().map(|&point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
     let slowest = times.fold(HANDOVER_NS, f64::max);
     let is_quick = |point: Point| context.execution.at(point).time <= slowest;
     let mut points = uses.clone();
-    if !held.is_locked_by(function) {
-        let is_plain = |&point: &Point| is_quick(point) && held.holds.steps(point).is_empty() && !context.code.is_callback(point);
-        points.extend(later(held, function, uses, only_reads).into_iter().filter(is_plain));
+    let (only_reads, is_whole) = (fault == Fault::Accesses, !held.is_locked_by(function) && fault != Fault::HoldsAnother);
+    if is_whole {
+        let is_plain = |&point: &Point| {
+            held.holds.steps(point).is_empty()
+                && !held.is_locked_at(point)
+                && if context.code.is_callback(point) { calls_back } else { is_quick(point) }
+        };
+        points.extend(later(held, function, uses).into_iter().filter(is_plain));
     }
-    let is_alike = |point: Point| !held.holds.has(held.guard, point) && (uses.contains(&point) || is_quick(point));
+    let is_alike = |point: Point| {
+        let changes_order = fault == Fault::HoldsAnother && !held.holds.steps(point).is_empty();
+        let is_step = is_whole && !only_reads && (calls_back || !context.callbacks.contains(&point));
+        !held.holds.has(held.guard, point) && !changes_order && (points.contains(&point) || is_step || is_quick(point))
+    };
     let mut regions = spanning(context, loops, &points, &is_alike);
-    if !held.is_locked_by(function) {
-        regions.extend(walks(context, loops, function, &points).filter(|region| region.points().all(is_alike)));
+    if is_whole {
+        regions.extend(walks(context, loops, function, &points));
     }
     regions
 }
@@ -59,8 +71,8 @@ fn walks<'c>(
     ways.into_iter().filter_map(|way| loops.region(context, way, Span::OwnLoop).ok()).filter(|region| region.length <= LONGEST_REGION_NS)
 }
 
-/// The nodes after `uses` that use the same objects, and with `loads` what those point to.
-fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, loads: bool) -> Vec<Point> {
+/// The nodes after `uses` that use the same objects, or what those point to.
+fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<Point> {
     let (code, paths) = (&held.holds.nesting.context.code, &held.holds.paths[function.index()]);
     let pointers = &code.program.function(function).pointers;
     let used = |point: Point| paths.used(point.1);
@@ -71,11 +83,11 @@ fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, loads: b
             derived.extend(match flow {
                 Flow::Copy { to, from } | Flow::Step { to, from, .. } if derived.contains(from) => Some(*to),
                 // An iterator keeps its pointer in a local variable.
-                Flow::Store { at, value } if loads && derived.contains(value) && matches!(paths.path(*at).root, Root::Local(_)) => {
+                Flow::Store { at, value } if derived.contains(value) && matches!(paths.path(*at).root, Root::Local(_)) => {
                     Some(paths.object(*at))
                 }
-                Flow::Load { to, from } if loads && derived.contains(from) => Some(*to),
-                Flow::Call { arguments, result, .. } if loads && arguments.iter().flatten().any(|one| derived.contains(one)) => *result,
+                Flow::Load { to, from } if derived.contains(from) => Some(*to),
+                Flow::Call { arguments, result, .. } if arguments.iter().flatten().any(|one| derived.contains(one)) => *result,
                 _ => None,
             });
         }
@@ -92,13 +104,13 @@ fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, loads: b
 pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Vec<Region> {
     let context = holds.nesting.context;
     let begins = |point: Point| {
-        let own = holds.at(point).filter(|(since, mutex)| since.index() != 0 && matches!(mutex.name, Some(Address::Global { .. })));
+        let own =
+            holds.at(point).filter(|(since, mutex)| since.index() != 0 && mutex.name.as_ref().is_some_and(|name| holds.is_global(name)));
         own.map(move |&(since, _)| (point.0, since))
     };
     let mut found = Vec::new();
     for (function, head) in points.iter().copied().flat_map(begins).collect::<BTreeSet<Point>>() {
-        let within: Set<NodeId> =
-            context.code.points(function).filter(|&point| begins(point).any(|begin| begin.1 == head)).map(|point| point.1).collect();
+        let within = holds.sections(function).remove(&head).unwrap_or_default();
         let unlocks = within.iter().filter(|&node| holds.steps((function, node)).iter().any(|step| step.0 == Operation::Unlock));
         let section = |tail| measured(context, Frontier { function, head, tail }, context.code.flow(function).inside(head, tail, &within));
         found.extend(unlocks.map(section));

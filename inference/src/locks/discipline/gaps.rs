@@ -1,6 +1,6 @@
 //! Critical sections that a function ends and at once begins again. To keep the mutex in between costs no more than to give it up.
 //!
-//! The code between them must be straight and call nothing. A gap that a loop passes without another release, a write or a count is left
+//! The code between them must be straight and call nothing but accessors. A gap that a loop passes without another release, a write or a count is left
 //! open: the loop may wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
 //! A reader has to unlock before it can write, so that gap is no break of the discipline.
 
@@ -16,7 +16,7 @@ use super::paths::Path;
 use super::uses::Uses;
 use crate::base::sets::Set;
 use crate::locks::group::Group;
-use crate::locks::mechanism::{can_reserve, is_other_lock};
+use crate::locks::mechanism::can_reserve;
 use crate::locks::mutexes::lock_pointer;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
@@ -37,21 +37,21 @@ pub(crate) fn gaps(holds: &Holds<'_>, uses: &[Uses<'_>], candidates: &mut Vec<Ca
     };
     let (code, mut groups, can_reserve) = (&context.code, Vec::new(), can_reserve(context));
     let writes: BTreeSet<Point> = uses.iter().flat_map(Uses::writes).collect();
-    let calls_other = |point: Point| code.call(point).is_some_and(is_other_lock);
-    let with_others = code.calls.reaching(|function| code.points(function).any(calls_other));
     for function in code.functions() {
         let new = |key| Group { key, title: Some("a split critical section".to_owned()), ..Group::default() };
         let (mut keeping, mut excluding) = (new(Key::Mutex), new(Key::Type));
         for unlock in code.points(function) {
             let [(Operation::Unlock, mutex)] = holds.steps(unlock) else { continue };
-            let is_other =
-                calls_other(unlock) || code.calls.from_node(function, unlock.1).iter().any(|&callee| with_others.contains(callee));
+            let regions = after(holds, &writes, mutex, unlock);
             let group = match mutex.name {
-                _ if can_reserve && !is_other => &mut keeping,
+                _ if regions.is_empty() => continue,
+                _ if can_reserve && holds.is_reservable(unlock) => &mut keeping,
+                // After such a wait the lock would come after the mutex, in a cycle that the runtime does not see.
+                Some(_) if code.points(function).any(|point| holds.waits_unseen(point)) => continue,
                 Some(_) => &mut excluding,
                 None => continue,
             };
-            for region in after(holds, &writes, mutex, unlock).into_iter().filter(|region| !is_closed(region) && !is_excused(region)) {
+            for region in regions.into_iter().filter(|region| !is_closed(region) && !is_excused(region)) {
                 let mut candidate = Candidate::new(Unit::Discipline, region.frontier);
                 (candidate.risk, candidate.region) = (Risk::Opportunity, Ok(region.clone()));
                 ruled::apply(context, &mut candidate);
@@ -68,36 +68,51 @@ pub(crate) fn gaps(holds: &Holds<'_>, uses: &[Uses<'_>], candidates: &mut Vec<Ca
 }
 
 /// Adds a gap to a lock. One by type is exclusive there, and shared while any function locks a mutex of that name.
+/// Between two read locks it is shared, and exclusive while a writer locks.
 fn close(holds: &Holds<'_>, group: &mut Group, mutex: &Path, gap: Region) {
-    let (context, Frontier { function, head, .. }) = (holds.nesting.context, gap.frontier);
-    group.add_region(context, &gap, |_| true);
+    let (context, Frontier { function, head, tail }) = (holds.nesting.context, gap.frontier);
+    let reads = shares(holds, (function, tail));
+    group.add_region(context, &gap, |_| !reads);
     group.regions.push(gap);
     let Some(guard) = mutex.name.as_ref().filter(|_| group.key == Key::Type) else {
         return group.add_access(context, Site { point: (function, head), effect: Effect::Write });
     };
     for other in context.code.functions() {
-        for (node, _) in holds.operations(other, guard).filter(|(_, operation)| operation.acquires()) {
+        for (node, _) in
+            holds.operations(other, guard).filter(|&(_, operation)| operation.acquires() && !(reads && operation == Operation::Share))
+        {
             let region = single(context, (other, node));
-            group.add_region(context, &region, |_| false);
+            group.add_region(context, &region, |_| reads);
             group.regions.push(region);
         }
     }
 }
 
+fn shares(holds: &Holds<'_>, point: Point) -> bool {
+    holds.steps(point).iter().any(|step| step.0 == Operation::Share)
+}
+
 /// The regions from a node that unlocks to each that locks the same mutex again.
 fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
     let context = holds.nesting.context;
-    let is_shared = |since: NodeId| holds.steps((function, since)).iter().any(|step| step.0 == Operation::Share);
-    let is_own = holds.at(unlock).any(|(since, held)| since.index() != 0 && held.is(mutex) && !is_shared(*since));
-    if !is_own || !holds.ends_with_unlock(unlock, &mut Set::default()) || !context.execution.may_have_rivals(unlock) {
+    let is_shared = |node: NodeId| shares(holds, (function, node));
+    let begins = Vec::from_iter(holds.at(unlock).filter(|(since, held)| since.index() != 0 && held.is(mutex)).map(|hold| hold.0));
+    if begins.is_empty() || !holds.ends_with_unlock(unlock, &mut Set::default()) || !context.execution.may_have_rivals(unlock) {
         return Vec::new();
     }
     let (code, flow) = (&context.code, context.code.flow(function));
     let does = |wanted: Operation, node: NodeId| matches!(holds.steps((function, node)), [(operation, own)] if *operation == wanted && own.is(mutex));
-    let (between, reached) = straight(context, unlock);
+    // A wrapper may first try the mutex, or count its calls.
+    let relocks = |node: NodeId| {
+        let steps = holds.steps((function, node));
+        let is_same = !steps.is_empty() && steps.iter().all(|(operation, own)| operation.acquires() && own.is(mutex));
+        let begins_alike = |&since: &NodeId| code.callee((function, since)) == code.callee((function, node));
+        is_same && begins.iter().any(|since| is_shared(*since) == is_shared(node) && (does(Operation::Lock, node) || begins_alike(since)))
+    };
+    let (between, reached) = straight(holds, unlock);
     // Other threads get the mutex at a wait, and after an unlock that has no gap.
     let lets_in = |point: Point| {
-        let has_gap = || straight(context, point).1.iter().any(|next| does(Operation::Lock, next));
+        let has_gap = || straight(holds, point).1.iter().any(relocks);
         code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Wait, _))))
             || (does(Operation::Unlock, point.1) && !has_gap())
     };
@@ -112,11 +127,10 @@ fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (fu
             is_in(Some(tail), pair.frontier.tail) && is_in(None, pair.frontier.head) && flow.rank(pair.frontier.head) < flow.rank(head)
         })
     };
-    let relocks = Vec::from_iter(reached.iter().filter(|&tail| does(Operation::Lock, tail) && (!is_element || shares_memory(tail))));
+    let tails = Vec::from_iter(reached.iter().filter(|&tail| relocks(tail) && (!is_element || shares_memory(tail))));
     let does_not_poll = |point: Point| lets_in(point) || writes.contains(&point) || is_counted(context, point);
-    let open: Set<NodeId> =
-        code.points(function).filter(|&point| !relocks.is_empty() && does_not_poll(point)).map(|point| point.1).collect();
-    let regions = relocks.into_iter().filter(|&tail| flow.between(tail, head, &open).is_none()).map(|tail| {
+    let open: Set<NodeId> = code.points(function).filter(|&point| !tails.is_empty() && does_not_poll(point)).map(|point| point.1).collect();
+    let regions = tails.into_iter().filter(|&tail| flow.between(tail, head, &open).is_none()).map(|tail| {
         let interior = flow.inside(head, tail, &between);
         let next = interior.iter().chain([head]).flat_map(|node| flow.successors(node)).copied();
         let ends_at: Set<NodeId> = next.filter(|&node| node != tail && !interior.contains(node)).collect();

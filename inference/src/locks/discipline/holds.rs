@@ -6,19 +6,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::external::SyncOp;
+use model::external::{self, SyncOp};
 use model::ids::{FunctionId, NodeId};
 use model::program::{NodeKind, Place};
 use petgraph::graph::{DiGraph, NodeIndex};
-use petgraph::visit::DfsPostOrder;
+use petgraph::visit::{DfsPostOrder, Walker};
 
-use super::builders::builders;
+use super::builders::{Builders, builders};
 use super::paths::{Path, Paths, Root, name};
 use crate::base::sets::Set;
 use crate::context::Context;
+use crate::locks::mechanism::is_other_lock;
 use crate::locks::mutexes::lock_pointer;
 use crate::locks::nesting::{Nesting, Sections};
+use crate::locks::stripes::Stripes;
 use crate::observed::code::Point;
+use crate::observed::once::initializers;
 
 const ENTRY: NodeId = NodeId(0);
 
@@ -66,7 +69,10 @@ pub(crate) struct Holds<'a> {
     /// The records whose fields each module accesses.
     records: BTreeSet<(&'a str, &'a str)>,
     /// What these do to an object needs no lock, so what their callers hold says nothing.
-    pub(super) builders: Set<FunctionId>,
+    pub(super) builders: Builders<'a>,
+    /// The nodes that run only while the file is loaded, or in a one-time initializer.
+    once: BTreeSet<Point>,
+    pub(super) stripes: Stripes,
 }
 
 impl<'a> Holds<'a> {
@@ -81,16 +87,20 @@ impl<'a> Holds<'a> {
             records.extend(fields);
         }
         let functions = all.iter().map(|_| Locking::default()).collect();
-        let mut holds = Self { nesting, paths: Paths::of_all(all), functions, records, builders: builders(context) };
-        // One more vertex calls all functions, so that one search has callees before their callers.
-        let (top, functions) = (NodeIndex::new(all.len()), || context.code.calls.functions());
-        let calls = functions().flat_map(|function| context.code.points(function));
-        let calls = calls.flat_map(|call| callees(context, call).into_iter().map(move |callee| (NodeIndex::new(call.0.index()), callee)));
-        let edges = calls.chain(functions().map(|function| (top, function))).map(|(from, to)| (from, NodeIndex::new(to.index())));
-        let graph = DiGraph::<(), ()>::from_edges(edges.chain([(top, top)]));
-        let mut order = DfsPostOrder::new(&graph, top);
-        while let Some(function) = order.next(&graph).filter(|&vertex| vertex != top) {
-            holds.functions[function.index()] = holds.locking(FunctionId::new(function.index()));
+        let (code, order) = (&context.code, callees_first(context));
+        let paths = Paths::of_all(all, &order);
+        let mut once = initializers(code, &context.execution);
+        let mut early = Vec::from_iter(code.functions().filter(|&one| code.program.constructors.contains(&all[one.index()].call_name())));
+        while let Some(function) = early.pop() {
+            let called: Vec<FunctionId> =
+                code.points(function).filter(|&point| once.insert(point)).flat_map(|call| callees(context, call)).collect();
+            let is_early =
+                |callee: &FunctionId| all[callee.index()].local && nesting.known_callers(*callee).all(|call| once.contains(&call));
+            early.extend(called.into_iter().filter(is_early));
+        }
+        let mut holds = Self { nesting, builders: builders(context, &paths), paths, functions, records, once, stripes: Stripes::of(code) };
+        for function in order {
+            holds.functions[function.index()] = holds.locking(function);
         }
         holds
     }
@@ -115,7 +125,7 @@ impl<'a> Holds<'a> {
         let returns = code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
         let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flatten().copied().collect();
         let left = || left.iter().map(|&n| &locking.holds[n]);
-        let is_first = |node: NodeId| straight(self.nesting.context, (function, ENTRY)).1.contains(node);
+        let is_first = |node: NodeId| straight(self, (function, ENTRY)).1.contains(node);
         let mut summary = Steps::new();
         for (node, mutex) in left().filter(|(_, mutex)| !inherited.iter().any(|other| is_alike(mutex, other))) {
             let operation = match locking.steps[node][..] {
@@ -177,7 +187,9 @@ impl<'a> Holds<'a> {
             let paths = &self.paths[wrapper.index()];
             let mut given = context.code.points(wrapper).flat_map(|point| paths.arguments(context.code.node(point).site)).flatten();
             given.find_map(|&pointer| match paths.path(pointer) {
-                Path { root: Root::Parameter(_), offsets, name: Some(Address::Field { record, .. }) } if offsets.len() == 1 => Some(record),
+                Path { root: Root::Parameter(_), offsets, name: Some(Address::Field { record, .. }), .. } if offsets.len() == 1 => {
+                    Some(record)
+                }
                 _ => None,
             })
         };
@@ -196,6 +208,12 @@ impl<'a> Holds<'a> {
         all.filter(move |(_, (_, mutex))| mutex.name.as_ref() == Some(guard)).map(|(node, step)| (node, step.0))
     }
 
+    /// The names of the mutexes that the user's code locks, with repeats.
+    pub(super) fn names(&self) -> impl Iterator<Item = &Address> {
+        let holds = self.nesting.context.code.functions().flat_map(|function| &self.functions[function.index()].holds);
+        holds.filter_map(|(_, mutex)| mutex.name.as_ref())
+    }
+
     /// The holds of a node's own function on arrival there, each with the node that took it.
     pub(super) fn at(&self, (function, node): Point) -> impl Iterator<Item = &(NodeId, Path)> {
         let own = &self.functions[function.index()];
@@ -209,14 +227,25 @@ impl<'a> Holds<'a> {
             let heads = held.iter().map(|&n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
             heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
         }
+        for (&head, within) in &mut all {
+            let is_open = |node: NodeId| within.contains(node) && !self.waits_unseen((function, node));
+            *within = self.nesting.context.code.flow(function).after(head, is_open);
+        }
         all
+    }
+
+    /// Whether a node waits for a condition in another linked file. An injected lock would stay held there.
+    pub(super) fn waits_unseen(&self, point: Point) -> bool {
+        let code = &self.nesting.context.code;
+        code.call(point).is_some_and(|call| matches!(call.sync, Some((SyncOp::Wait, _))))
+            && code.callee(point).and_then(external::lookup).is_none()
     }
 
     /// Whether a node that unlocks does nothing afterwards. A callee may unlock in order to run a callback.
     pub(super) fn ends_with_unlock(&self, point: Point, seen: &mut Set<FunctionId>) -> bool {
         let context = self.nesting.context;
         let returns = |(function, node): Point| {
-            straight(context, (function, node)).1.iter().any(|end| context.code.node((function, end)).kind == NodeKind::Return)
+            straight(self, (function, node)).1.iter().any(|end| context.code.node((function, end)).kind == NodeKind::Return)
         };
         context.code.call(point).is_some_and(|call| call.sync.is_some())
             || callees(context, point).into_iter().all(|callee| {
@@ -224,6 +253,35 @@ impl<'a> Holds<'a> {
                 !seen.insert(callee)
                     || context.code.points(callee).filter(unlocks).all(|own| returns(own) && self.ends_with_unlock(own, seen))
             })
+    }
+
+    /// Whether there is only one mutex of this name.
+    pub(super) fn is_global(&self, mutex: &Address) -> bool {
+        match mutex {
+            Address::Global { .. } => true,
+            Address::Behind { pointer, .. } => self.is_global(pointer) && !self.stripes.has(mutex),
+            _ => false,
+        }
+    }
+
+    /// Whether a node can run beside another thread's use of the same data.
+    pub(super) fn has_rivals(&self, point: Point) -> bool {
+        self.nesting.context.execution.may_have_rivals(point) && !self.once.contains(&point)
+    }
+
+    /// Whether a node that locks or unlocks does so on a mutex of libc, in this file. The runtime can reserve no other lock.
+    pub(super) fn is_reservable(&self, point: Point) -> bool {
+        let (context, mut work, mut seen, mut found) = (self.nesting.context, vec![point], Set::<FunctionId>::default(), false);
+        while let Some(point) = work.pop() {
+            let known = context.code.callee(point).and_then(external::lookup).and_then(|known| known.sync);
+            match (known, context.code.call(point)) {
+                (Some((SyncOp::Lock | SyncOp::TryLock | SyncOp::Unlock, _)), Some(call)) if !is_other_lock(call) => found = true,
+                (_, Some(call)) if is_other_lock(call) => return false,
+                _ => work
+                    .extend(callees(context, point).into_iter().filter(|&one| seen.insert(one)).flat_map(|one| context.code.points(one))),
+            }
+        }
+        found
     }
 
     /// Whether a function does anything to a mutex.
@@ -247,9 +305,9 @@ impl<'a> Holds<'a> {
 
     /// The guards that are taken the fewest calls above some accesses, each with the functions that hold it there.
     pub(super) fn closest(&self, accesses: impl Iterator<Item = Point>) -> BTreeMap<&Address, BTreeSet<FunctionId>> {
-        let (context, mut level, mut entered) = (self.nesting.context, Vec::from_iter(accesses), Set::<FunctionId>::default());
+        let (mut level, mut entered) = (Vec::from_iter(accesses), Set::<FunctionId>::default());
         loop {
-            level.retain(|&point| context.execution.may_have_rivals(point));
+            level.retain(|&point| self.has_rivals(point));
             let mut found = BTreeMap::<_, BTreeSet<_>>::new();
             for &point in &level {
                 let guards = self.at(point).filter_map(|(_, mutex)| mutex.name.as_ref());
@@ -258,7 +316,7 @@ impl<'a> Holds<'a> {
             if !found.is_empty() || level.is_empty() {
                 return found;
             }
-            level.retain(|point| !self.builders.contains(point.0) && entered.insert(point.0));
+            level.retain(|point| !self.builders.contains_key(&point.0) && entered.insert(point.0));
             level = level.iter().flat_map(|point| self.nesting.known_callers(point.0)).collect();
         }
     }
@@ -322,20 +380,37 @@ fn is_alike(one: &Path, other: &Path) -> bool {
     one.is(other) || (one.name.is_some() && one.name == other.name)
 }
 
-/// The function that a node names, or those that it was seen to call through a pointer.
-fn callees(context: &Context<'_>, point @ (function, node): Point) -> Vec<FunctionId> {
+/// All functions, with callees before their callers.
+fn callees_first(context: &Context<'_>) -> Vec<FunctionId> {
+    // One more vertex calls all functions, so that one search finds them.
+    let (top, functions) = (NodeIndex::new(context.code.flows.len()), || context.code.calls.functions());
+    let calls = functions().flat_map(|function| context.code.points(function));
+    let calls = calls.flat_map(|call| callees(context, call).into_iter().map(move |callee| (NodeIndex::new(call.0.index()), callee)));
+    let edges = calls.chain(functions().map(|function| (top, function))).map(|(from, to)| (from, NodeIndex::new(to.index())));
+    let graph = DiGraph::<(), ()>::from_edges(edges.chain([(top, top)]));
+    DfsPostOrder::new(&graph, top).iter(&graph).filter(|&vertex| vertex != top).map(|vertex| FunctionId::new(vertex.index())).collect()
+}
+
+/// The function that a node names, or those that it was seen to call through a pointer, or else the only one that it can.
+pub(super) fn callees(context: &Context<'_>, point @ (function, node): Point) -> Vec<FunctionId> {
     match context.code.callee(point) {
         Some(name) if context.code.calls.is_defined(name) => context.code.calls.from_node(function, node).iter().take(1).copied().collect(),
         Some(_) => Vec::new(),
-        None => context.execution.at(point).callees.keys().copied().collect(),
+        None => match context.code.calls.from_node(function, node) {
+            [only] if !context.execution.at(point).ran => vec![*only],
+            _ => context.execution.at(point).callees.keys().copied().collect(),
+        },
     }
 }
 
-/// The code after a node that has no call, loop or atomic access, and the nodes at which that ends.
-pub(super) fn straight(context: &Context<'_>, (function, from): Point) -> (Set<NodeId>, Set<NodeId>) {
-    let code = &context.code;
+/// The code after a node that has no loop, no atomic access and no call but of accessors, and the nodes at which that ends.
+pub(super) fn straight(holds: &Holds<'_>, (function, from): Point) -> (Set<NodeId>, Set<NodeId>) {
+    let code = &holds.nesting.context.code;
     let is_straight = |node: NodeId| match &code.node((function, node)).kind {
         NodeKind::Access(access) => !access.atomic,
+        NodeKind::Call(call) => {
+            call.sync.is_none() && holds.steps((function, node)).is_empty() && holds.paths[function.index()].only_accesses(node)
+        }
         kind => *kind == NodeKind::Block && !code.loops(function).contains_key(&node),
     };
     let (mut work, mut reached) = (vec![from], Set::<NodeId>::default());

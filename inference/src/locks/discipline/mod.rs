@@ -2,21 +2,28 @@
 //! tests run in one thread only.
 //!
 //! `paths` names mutexes, `holds` says what each function has locked, and `class` what its callers have. `gaps` finds critical sections that
-//! are split for nothing. `fault` finds functions that lack the lock which the other `uses` of their data hold, unless `intent` excuses
-//! them. `unguarded` makes them hold it, over their `extent`.
+//! are split for nothing. `effects` and `uses` say who accesses which data, and `guard` under which lock. `fault` finds the functions that
+//! lack it, unless `intent` excuses them. `unguarded` makes them hold it, over their `extent`.
 
-mod builders;
 mod paths;
 
+mod builders;
+
 mod holds;
+
+mod effects;
+
 mod uses;
 
 mod class;
 
 mod intent;
 
-mod extent;
+mod guard;
+
 mod fault;
+
+mod extent;
 
 mod gaps;
 

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::{NodeId, PointerId, SiteKey};
+use model::ids::{FunctionId, NodeId, PointerId, SiteKey};
 use model::operation::is_standard_library;
 use model::pointer::{Called, Flow};
-use model::program::{Function, Place};
+use model::program::{Function, Node, Place};
 
 use crate::pointers::origin::{Fillings, Origins, Value};
 
@@ -36,11 +36,18 @@ pub(super) struct Path {
     pub(super) offsets: Vec<i64>,
     /// The global or field at its end, or the one that holds the last pointer.
     pub(super) name: Option<Address>,
+    /// The global or field that holds the last pointer, whatever its end is called.
+    pub(super) via: Option<Address>,
 }
 
 impl Path {
     pub(super) fn unknown(name: Option<Address>) -> Self {
-        Self { root: Root::Unknown, offsets: vec![0], name }
+        Self { root: Root::Unknown, offsets: vec![0], name, via: None }
+    }
+
+    /// How code that has only the holder of the last pointer gets to its end.
+    pub(super) fn route(&self) -> Option<Address> {
+        Some(Address::Behind { offset: u64::try_from(*self.offsets.last()?).ok()?, pointer: Box::new(self.via.clone()?) })
     }
 
     /// Whether two paths of one function lead to the same memory.
@@ -70,12 +77,19 @@ impl Path {
     pub(super) fn then(self, inner: &Self, is_data: impl Fn(&str) -> bool) -> Self {
         let mut path = self.plus(inner.offsets[0]);
         path.offsets.extend(&inner.offsets[1..]);
-        let keeps_own = match (&path.name, &inner.name) {
-            _ if inner.offsets.len() > 1 => false,
-            (Some(Address::Behind { .. }), Some(Address::Field { record, .. })) => !is_data(record),
-            (own, _) => own.is_some(),
+        let outermost = |own: Option<Address>, inner: &Option<Address>| match (&own, inner) {
+            (Some(Address::Behind { .. }), Some(Address::Field { record, .. })) if is_data(record) => inner.clone(),
+            _ => own.or_else(|| inner.clone()),
         };
-        Self { name: if keeps_own { path.name } else { inner.name.clone() }, ..path }
+        match inner.offsets.len() {
+            1 => Self { name: outermost(path.name, &inner.name), ..path },
+            2 => {
+                path.via = outermost(path.name.take(), &inner.via);
+                let is_field = |name: &Address| matches!(name, Address::Field { .. });
+                Self { name: inner.name.clone().filter(is_field).or_else(|| path.route()), ..path }
+            }
+            _ => Self { name: inner.name.clone(), via: inner.via.clone(), ..path },
+        }
     }
 }
 
@@ -96,11 +110,21 @@ pub(super) struct Paths<'a> {
     arguments: BTreeMap<SiteKey, &'a [Option<PointerId>]>,
     /// Those of `named` whose record has no other field. It is a kind of mutex, and so names none.
     wrapped: BTreeSet<PointerId>,
+    /// The results of its calls of accessors.
+    accessed: BTreeMap<PointerId, Accessor<'a>>,
+}
+
+/// What a function returns that only finds a global, or a part of its argument: a singleton, a getter, or `operator->`.
+#[derive(Clone)]
+struct Accessor<'a> {
+    path: Path,
+    place: Option<&'a Place>,
+    holder: Option<&'a Place>,
 }
 
 impl<'a> Paths<'a> {
-    /// Those of each function.
-    pub(super) fn of_all(functions: &'a [Function]) -> Vec<Self> {
+    /// Those of each function. `order` has callees before their callers.
+    pub(super) fn of_all(functions: &'a [Function], order: &[FunctionId]) -> Vec<Self> {
         let mut fields = BTreeMap::<&str, BTreeSet<u64>>::new();
         for (place, _) in functions.iter().flat_map(|function| &function.pointers.behind) {
             if let Place::Field { record, offset } = place {
@@ -108,7 +132,14 @@ impl<'a> Paths<'a> {
             }
         }
         let is_alone = |place: &Place| matches!(place, Place::Field { record, offset: 0 } if fields[record.as_str()].len() == 1);
-        functions.iter().map(|function| Self::of(function, &is_alone)).collect()
+        let mut all: Vec<Self> = functions.iter().map(|function| Self::of(function, &is_alone)).collect();
+        let mut accessors = BTreeMap::<String, Accessor<'a>>::new();
+        for function in order {
+            let own = &mut all[function.index()];
+            own.accessed = own.results().filter_map(|(result, callee)| Some((result, accessors.get(callee)?.clone()))).collect();
+            accessors.extend(own.accessor().map(|accessor| (own.function.call_name(), accessor)));
+        }
+        all
     }
 
     fn of(function: &'a Function, is_alone: &dyn Fn(&Place) -> bool) -> Self {
@@ -122,7 +153,53 @@ impl<'a> Paths<'a> {
             named: named.map(|(place, pointer)| (*pointer, place)).collect(),
             arguments,
             wrapped,
+            accessed: BTreeMap::new(),
         }
+    }
+
+    /// The results of its direct calls, with their callees.
+    fn results(&self) -> impl Iterator<Item = (PointerId, &'a str)> + use<'a> {
+        self.function.pointers.flows.iter().filter_map(|flow| match flow {
+            Flow::Call { callee: Called::Named(name), result, .. } => Some(((*result)?, name.as_str())),
+            _ => None,
+        })
+    }
+
+    /// The function as an accessor, if it is one. That of a global may initialize it.
+    fn accessor(&self) -> Option<Accessor<'a>> {
+        let mut returned =
+            self.function.pointers.flows.iter().filter_map(|flow| if let Flow::Return { value } = flow { Some(*value) } else { None });
+        let value = returned.next().filter(|&value| returned.next().is_none() && !self.is_element(value))?;
+        let path = self.path(value);
+        let is_one = match path.root {
+            Root::Symbol(_) => true,
+            Root::Parameter(_) => self.function.nodes.iter().flat_map(Node::accesses).all(|access| !access.rw.writes()),
+            _ => false,
+        };
+        // The fields of a smart pointer are the same for all that it points to.
+        is_one.then(|| match is_standard_library(&self.function.name) {
+            true => Accessor { path: Path { name: None, via: None, ..path }, place: None, holder: None },
+            false => Accessor { path, place: self.place(value), holder: self.holder(value) },
+        })
+    }
+
+    /// Whether what a node reads is a pointer.
+    pub(super) fn loads_pointer(&self, node: NodeId) -> bool {
+        self.used(node)
+            .any(|pointer| self.function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Load { from, .. } if *from == pointer)))
+    }
+
+    /// Whether a node calls an accessor.
+    pub(super) fn only_accesses(&self, node: NodeId) -> bool {
+        let own = self.function.node(node).site;
+        self.accessed
+            .keys()
+            .any(|&result| matches!(self.origins.source(result), Some(Flow::Call { site, .. }) if own.is_some() && *site == own))
+    }
+
+    /// The pointers through which the function reaches some memory.
+    pub(super) fn pointers_to(&self, place: &Place) -> impl Iterator<Item = PointerId> {
+        self.function.pointers.behind.iter().filter(move |(own, _)| own == place).map(|&(_, pointer)| pointer)
     }
 
     /// What a call is given; `None` for what is no pointer.
@@ -133,24 +210,20 @@ impl<'a> Paths<'a> {
     /// What a node accesses memory through, or is given. It may be any pointer that the function uses for the same field.
     pub(super) fn used(&self, node: NodeId) -> impl Iterator<Item = PointerId> {
         let node = self.function.node(node);
-        let accessed =
-            self.function.pointers.behind.iter().filter(|(place, _)| node.accesses().iter().any(|access| access.place == *place));
-        accessed.map(|&(_, pointer)| pointer).chain(self.arguments(node.site).iter().flatten().copied())
+        node.accesses().iter().flat_map(|access| self.pointers_to(&access.place)).chain(self.arguments(node.site).iter().flatten().copied())
     }
 
     /// The global or field that a pointer points to.
     pub(super) fn place(&self, pointer: PointerId) -> Option<&'a Place> {
-        self.named.get(&pointer).copied()
+        self.named.get(&pointer).copied().or_else(|| self.accessed.get(&pointer)?.place)
     }
 
     /// The global or field that a pointer was loaded from, also by a smart pointer or a container of the C++ library.
     pub(super) fn holder(&self, pointer: PointerId) -> Option<&'a Place> {
         match self.origins.source(pointer)? {
             Flow::Load { from, .. } => self.place(*from),
-            Flow::Call { callee: Called::Named(name), arguments, .. } if is_standard_library(name) && arguments.len() == 1 => {
-                self.place(arguments[0]?)
-            }
-            _ => None,
+            Flow::Call { callee: Called::Named(name), arguments, .. } if is_standard_library(name) => self.place((*arguments.first()?)?),
+            _ => self.accessed.get(&pointer)?.holder,
         }
     }
 
@@ -188,7 +261,7 @@ impl<'a> Paths<'a> {
     }
 
     fn follow(&self, pointer: PointerId, steps: usize) -> Path {
-        let start = |root, name| Path { root, offsets: vec![0], name };
+        let start = |root, name| Path { root, offsets: vec![0], name, via: None };
         let path = match self.origins.source(pointer).filter(|_| steps > 0) {
             _ if pointer.0 < self.function.pointers.parameters => start(Root::Parameter(pointer.index()), None),
             Some(Flow::Symbol { name, .. }) => start(Root::Symbol(name.clone()), Some(Address::Global { global: name.clone(), offset: 0 })),
@@ -199,13 +272,20 @@ impl<'a> Paths<'a> {
                 if let Some(kept) = self.kept(pointer) {
                     return self.follow(kept, 0);
                 }
-                let Path { root, mut offsets, name } = self.follow(*from, steps - 1);
+                let Path { root, mut offsets, name, .. } = self.follow(*from, steps - 1);
                 offsets.push(0);
-                Path { root, offsets, name: name.map(|holder| Address::Behind { offset: 0, pointer: Box::new(holder) }) }
+                Path { root, offsets, via: name.clone(), name: name.map(|holder| Address::Behind { offset: 0, pointer: Box::new(holder) }) }
             }
+            Some(Flow::Call { arguments, .. }) if self.accessed.contains_key(&pointer) => match &self.accessed[&pointer].path {
+                inner @ Path { root: Root::Parameter(n), .. } => match arguments.get(*n) {
+                    Some(Some(object)) => self.follow(*object, steps - 1).then(inner, |_| true),
+                    _ => start(Root::Value(pointer), None),
+                },
+                global => global.clone(),
+            },
             _ => start(Root::Value(pointer), (steps > CHOSEN).then(|| self.common_name(pointer)).flatten()),
         };
-        Path { name: self.place(pointer).filter(|_| !self.wrapped.contains(&pointer)).and_then(name).or(path.name), ..path }
+        Path { name: self.named.get(&pointer).copied().filter(|_| !self.wrapped.contains(&pointer)).and_then(name).or(path.name), ..path }
     }
 }
 

@@ -6,14 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::FunctionId;
-use model::operation::{Effect, is_standard_library};
+use model::ids::{FunctionId, NodeId};
+use model::operation::Effect;
 use model::repair::{Key, Risk};
 
 use super::class::{Contexts, Held};
 use super::extent::{extent, global_sections, spanning};
-use super::fault::{Fault, Lack, calls_in, closest, guard, lacks};
+use super::fault::{Fault, Lack, calls_in, lacks};
+use super::guard::{closest, guarded, is_changed, is_entry};
 use super::holds::Holds;
+use super::intent::may_be_new;
 use super::uses::Uses;
 use crate::context::Context;
 use crate::locate::Sought;
@@ -25,6 +27,9 @@ use crate::observed::operands::source_name;
 use crate::pairs::candidate::{Candidate, Region, Unit};
 use crate::pairs::loops::Loops;
 use crate::pairs::ruled;
+
+/// The address of a mutex, and the nodes that take it by that.
+type Taking = (Address, Vec<Point>);
 
 /// One function that lacks one guard.
 struct Deviation<'a> {
@@ -41,6 +46,19 @@ struct Deviation<'a> {
     aliased: BTreeSet<Point>,
 }
 
+impl Deviation<'_> {
+    /// To set a field without reading it is what initialization does.
+    fn may_initialize(&self) -> bool {
+        self.fault == Fault::Accesses && self.uses.writes().any(|point| self.faulty.contains(&point))
+    }
+
+    /// The addresses by which it may take its guard. During initialization no pointer leads there yet.
+    fn routes(&self, held: &Held<'_>) -> Vec<Address> {
+        let is_usable = |route: &Address| !matches!(route, Address::Behind { .. }) || !self.may_initialize();
+        held.routes(self.uses.record()).into_iter().filter(is_usable).collect()
+    }
+}
+
 /// A lock for each deviation that the locks of `known` do not cover. Their candidates are added.
 pub(crate) fn unguarded(
     holds: &Holds<'_>,
@@ -54,13 +72,10 @@ pub(crate) fn unguarded(
     for callee in context.code.functions() {
         nesting.known_callers(callee).for_each(|(caller, node)| calls[caller.index()].push((node, callee)));
     }
-    let closest: Vec<Vec<Vec<&Address>>> = uses.iter().map(|uses| closest(holds, uses)).collect();
+    let closest: Vec<[Vec<&Address>; 2]> = uses.iter().map(|uses| closest(holds, uses)).collect();
     let names = BTreeSet::from_iter(closest.iter().flatten().flatten().copied());
     let guards: BTreeMap<&Address, Held<'_>> = names.into_iter().map(|guard| (guard, Held::of(holds, guard, &calls))).collect();
-    let guarded = uses
-        .iter()
-        .zip(&closest)
-        .filter_map(|(uses, ranks)| Some((uses, ranks.iter().find_map(|alike| guard(alike.iter().map(|one| &guards[one]), uses))?)));
+    let guarded = guarded(uses, &closest, &guards);
     let is_covered = |deviation: &Deviation<'_>| {
         // An injected lock excludes only the updates that take it.
         let updates = || deviation.uses.updates().filter(|&point| context.execution.at(point).ran && context.code.call(point).is_none());
@@ -68,14 +83,27 @@ pub(crate) fn unguarded(
         let whole: Vec<&Group> = known.iter().copied().filter(is_whole).collect();
         deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
     };
-    let found = deviations(&guarded.collect::<Vec<_>>()).into_iter().filter(|(_, one)| !is_covered(one));
+    let found = deviations(&guarded).into_iter().filter(|(_, one)| is_open(context, one.function) && !is_covered(one));
     let found: Vec<_> = found.filter_map(|((guard, _), one)| Some((&guards[guard], regions(&guards[guard], loops, &one)?, one))).collect();
-    let namers = namers(context, found.iter().flat_map(|(held, _, one)| one.bare.iter().map(|&point| (held.guard, point))).collect());
-    let group = |(held, regions, one): (&Held<'_>, Vec<Region>, Deviation<'_>)| {
-        let takers = takers(&one.bare, &regions, |point| namers.contains(&(held.guard, point)));
-        lock(held, (loops, uses), (&one, regions, takers), candidates)
-    };
-    found.into_iter().filter_map(group).collect()
+    let routes: Vec<Vec<Address>> = found.iter().map(|(held, _, one)| one.routes(held)).collect();
+    let ways = found.iter().zip(&routes).flat_map(|((.., one), routes)| routes.iter().map(move |route| (route, &one.bare)));
+    let namers = namers(context, ways.flat_map(|(route, points)| points.iter().map(move |&point| (route, point))).collect());
+    let (mut taking, mut replacing) = (Vec::new(), BTreeMap::<&Address, Group>::new());
+    for ((held, regions, one), routes) in found.into_iter().zip(&routes) {
+        let by = |route: &Address| Some((route.clone(), takers(&one.bare, &regions, |point| namers.contains(&(route, point)))?));
+        let takers = routes.iter().find_map(by);
+        match lock(held, (loops, uses), (&one, regions, takers), candidates) {
+            // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
+            Some(group) if group.key == Key::Type => replacing.entry(held.guard).or_default().absorb(context, group),
+            group => taking.extend(group),
+        }
+    }
+    replacing.into_values().chain(taking).collect()
+}
+
+/// Whether locks can be placed in a function.
+fn is_open(context: &Context<'_>, function: FunctionId) -> bool {
+    context.code.program.function(function).refused.is_none()
 }
 
 /// Whether a node, or each call that leads to it, runs under one of these locks.
@@ -105,6 +133,9 @@ fn deviations<'u, 'a>(guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Ad
             if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
                 own.extend(uses.points().filter(|&point| point.0 == function && !holds.is_locked(point)));
             }
+            if deviation.fault == Fault::HoldsAnother && uses.points().any(|point| deviation.faulty.contains(&point)) {
+                own.extend(uses.points().filter(|&point| point.0 == function && held.is_bare(point)));
+            }
             if !own.is_empty() {
                 deviation.bare.extend(own);
                 deviation.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
@@ -123,30 +154,58 @@ fn nodes_of(holds: &Holds<'_>, function: FunctionId, contexts: &Contexts) -> Vec
 /// Where a function is to hold the lock, unless that would change nothing.
 fn regions(held: &Held<'_>, loops: &Loops, deviation: &Deviation<'_>) -> Option<Vec<Region>> {
     let context = held.holds.nesting.context;
-    let regions = extent(held, loops, (deviation.function, &deviation.bare), deviation.fault == Fault::Accesses);
-    let is_getter = |point: Point| deviation.fault == Fault::Accesses && context.code.callee(point).is_some_and(is_standard_library);
+    let regions = extent(held, loops, (deviation.function, &deviation.bare), deviation.fault);
+    let is_getter = |point: Point| deviation.fault == Fault::Accesses && only_loads(context, point, &mut BTreeSet::new());
     let is_access = |point: &Point| context.code.call(*point).is_none() || is_getter(*point);
     // A lock around one access changes nothing. Only a run can show that the calls after that one are quick.
     regions.iter().find(|region| !region.is_single() || !region.points().all(|point| is_access(&point)))?;
-    let is_untried = matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && !context.execution.at(*only).ran);
-    (!is_untried).then_some(regions)
+    // Nor does one after a single read of a number: nothing is reached through that.
+    let reads_number = |(function, node): Point| {
+        deviation.fault == Fault::Accesses
+            && !deviation.may_initialize()
+            && context.code.call((function, node)).is_none()
+            && !held.holds.paths[function.index()].loads_pointer(node)
+    };
+    let is_needless = matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && (!context.execution.at(*only).ran || reads_number(*only)));
+    (!is_needless).then_some(regions)
+}
+
+/// Whether a call stays in the C++ library and has no loop, as `size` does, and a lookup or a copy does not.
+fn only_loads(context: &Context<'_>, (function, node): Point, seen: &mut BTreeSet<FunctionId>) -> bool {
+    let code = &context.code;
+    code.calls.from_node(function, node).first().is_some_and(|&callee| {
+        let mut calls = code.points(callee).filter(|&point| code.call(point).is_some() && code.may_go_on(point, NodeId(0)));
+        code.is_library(callee)
+            && code.loops(callee).is_empty()
+            && (!seen.insert(callee) || calls.all(|call| only_loads(context, call, seen)))
+    })
+}
+
+/// Whether a deviation is worth a lock that all critical sections pay for. That of a function which they call would make them exclusive too.
+fn is_clear(held: &Held<'_>, deviation: &Deviation<'_>) -> bool {
+    // The interface of a library often only forwards.
+    let callers = Vec::from_iter(held.holds.nesting.known_callers(deviation.function));
+    let is_entry = is_entry(held.holds, deviation.function) || matches!(callers[..], [(only, _)] if is_entry(held.holds, only));
+    let is_fault = match deviation.fault {
+        Fault::Updates | Fault::IsExposed => true,
+        Fault::MayUpdate => is_entry && is_changed(held, deviation.uses) && !deviation.faulty.iter().all(|&point| may_be_new(held, point)),
+        Fault::Accesses => {
+            let leaves_it_to_callees = held.holds.nesting.context.code.points(deviation.function).any(|call| held.is_locked_at(call));
+            is_entry && !deviation.may_initialize() && !leaves_it_to_callees
+        }
+        Fault::HoldsAnother => false,
+    };
+    is_fault && (deviation.is_sole || (is_entry && held.holds.is_global(held.guard)))
 }
 
 fn lock(
     held: &Held<'_>,
     (loops, all): (&Loops, &[Uses<'_>]),
-    (deviation, regions, takers): (&Deviation<'_>, Vec<Region>, Option<Vec<Point>>),
+    (deviation, regions, takers): (&Deviation<'_>, Vec<Region>, Option<Taking>),
     candidates: &mut Vec<Candidate>,
 ) -> Option<Group> {
     let (context, function) = (held.holds.nesting.context, deviation.function);
-    // A lock that all critical sections pay for needs more than a doubt.
-    let is_clear = match deviation.fault {
-        Fault::Updates | Fault::IsExposed => true,
-        // To set a field without reading it is what initialization does.
-        Fault::Accesses if deviation.uses.writes().any(|point| deviation.faulty.contains(&point)) => false,
-        Fault::MayUpdate | Fault::Accesses => context.execution.is_called_from_outside(function),
-    };
-    if takers.is_none() && !(is_clear && deviation.is_sole) {
+    if takers.is_none() && !is_clear(held, deviation) {
         return None;
     }
     let name = source_name(&context.code, deviation.uses.place);
@@ -162,9 +221,9 @@ fn lock(
     group.candidates.first()?;
     regions.iter().for_each(|region| group.add_region(context, region, |_| true));
     group.regions = regions;
-    if let Some(takers) = takers {
+    if let Some((address, takers)) = takers {
         takers.into_iter().for_each(|point| group.add_access(context, Site { point, effect: Effect::Write }));
-        return Some(Group { key: Key::Mutex, address: Some(held.guard.clone()), ..group });
+        return Some(Group { key: Key::Mutex, address: Some(address), ..group });
     }
     let mut rivals = &deviation.aliased | &held.virtual_calls();
     for contexts in all.iter().map(|uses| held.contexts(uses.points())) {
@@ -172,6 +231,8 @@ fn lock(
             rivals.extend(contexts.holding);
         }
     }
+    rivals.retain(|point| is_open(context, point.0));
+    rivals.first()?;
     for region in spanning(context, loops, &rivals, &|point| held.holds.is_locked(point)) {
         group.add_region(context, &region, |_| false);
         group.regions.push(region);

@@ -1,39 +1,29 @@
 //! The uses of each global and field that can run beside another thread. Points-to classes would join memory that has different guards.
 //!
-//! A call that is given a member, as in `append(&queue->jobs, job)`, uses that member, and `insert(store->tree, key)` what
-//! that field points to. The accesses within the callee say nothing about the
-//! guard if it serves members of several kinds.
+//! The accesses within a callee say nothing about the guard if it serves members of several kinds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
-use model::program::{NodeKind, Place};
+use model::pair::Rw;
+use model::program::Place;
 
+use super::effects::{Datum, Effects, Reach};
 use super::holds::Holds;
 use super::paths::{Path, Root};
-use crate::base::sets::Set;
 use crate::observed::code::{Point, Site};
-use crate::observed::mutation::Mutation;
-use crate::observed::operands::Memory;
-
-/// Whether the memory is a global or a field, or what that points to.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Reach {
-    Itself,
-    Pointee,
-}
 
 pub(crate) struct Uses<'a> {
     pub(super) place: &'a Place,
-    pub(super) reach: Reach,
+    pub(super) reach: Reach<'a>,
     pub(super) all: BTreeSet<Site>,
     /// Those that read what was there before they write it, which initialization does not.
     pub(super) updates: BTreeSet<Site>,
     /// Whether objects of its record are members of several kinds.
     pub(super) is_generic: bool,
-    /// The mutexes that some use holds, having reached them from the object that has the field, as with `queue->pool->mutex`.
+    /// The mutexes that some use holds, having reached them from the object that has the field, as with `queue->pool->mutex`,
+    /// or else the global ones that some function locks only to update it.
     pub(super) attached: BTreeSet<Address>,
 }
 
@@ -58,81 +48,36 @@ impl<'a> Uses<'a> {
 
 /// Those of all memory that is written.
 pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
-    let (context, code) = (holds.nesting.context, &holds.nesting.context.code);
-    let (mut found, mut mutation) = (BTreeMap::<(&Place, Reach), Uses<'a>>::new(), Mutation::of_own_code(code.program));
-    let mut add = |(place, reach): (&'a Place, Reach), site: Site, is_update: bool| {
-        // A library sets its globals up before it is used by threads.
-        if !matches!(place, Place::Field { .. }) && !context.execution.at(site.point).threaded {
-            return;
-        }
-        let uses = found.entry((place, reach)).or_insert_with(|| Uses {
-            place,
-            reach,
-            all: BTreeSet::new(),
-            updates: BTreeSet::new(),
-            is_generic: false,
-            attached: BTreeSet::new(),
-        });
-        uses.attached.extend(attached(holds, place, site.point, is_update).cloned());
-        uses.all.insert(site);
-        uses.updates.extend(is_update.then_some(site));
-    };
-    let mut library = Mutation::of(code.program);
-    let mut members = BTreeMap::<&str, BTreeSet<&Place>>::new();
-    for function in code.functions() {
-        let (paths, mut read) = (&holds.paths[function.index()], BTreeSet::new());
-        let mut written = BTreeMap::<&Place, Set<NodeId>>::new();
-        let mut points = Vec::from_iter(code.points(function).filter(|&point| context.execution.may_have_rivals(point)));
-        points.sort_by_key(|point| code.flow(function).rank(point.1));
-        for point in
-            points.into_iter().filter(|&point| holds.steps(point).is_empty() && code.call(point).is_none_or(|call| call.sync.is_none()))
-        {
-            match (&code.node(point).kind, code.callee(point)) {
-                (NodeKind::Access(access), _) if !access.atomic && !matches!(access.place, Place::Pointer { .. }) => {
-                    let effect = Effect::of_access(access);
-                    add((&access.place, Reach::Itself), Site { point, effect }, effect.writes() && read.contains(&access.place));
-                    let stores = written.entry(&access.place).or_default();
-                    if effect.writes() {
-                        stores.insert(point.1);
-                    } else if stores.is_empty() || code.flow(function).between(NodeId(0), point.1, stores).is_some() {
-                        read.insert(&access.place);
-                    }
-                }
-                (_, Some(callee)) if is_standard_library(callee) => {
-                    for (memory, effect) in context.operands.of_node(code, point) {
-                        if let Memory::Object(place) = memory {
-                            add((place, Reach::Itself), Site { point, effect }, effect.writes());
-                        }
-                    }
-                    let receiver = paths.arguments(code.node(point).site).first().and_then(|&pointer| paths.holder(pointer?));
-                    if let Some((place, done)) =
-                        receiver.map(|place| (place, library.use_by(callee, 0))).filter(|(_, done)| !done.synchronizes)
-                    {
-                        add(
-                            (place, Reach::Pointee),
-                            Site { point, effect: if done.writes { Effect::Write } else { Effect::Read } },
-                            done.writes,
-                        );
-                    }
-                }
-                (_, Some(callee)) if code.calls.is_defined(callee) => {
-                    let given = paths.arguments(code.node(point).site).iter().enumerate();
-                    let member = |pointer| Some((paths.place(pointer)?, Reach::Itself));
-                    let data = |pointer| member(pointer).or_else(|| Some((paths.holder(pointer)?, Reach::Pointee)));
-                    for (n, (place, reach)) in given.filter_map(|(n, pointer)| Some((n, data((*pointer)?)?))) {
-                        let records = records_behind(holds, point, n).filter(|_| reach == Reach::Itself);
-                        records.for_each(|record| _ = members.entry(record).or_default().insert(place));
-                        let done = mutation.use_by(callee, n);
-                        if !done.synchronizes && !code.calls.from_node(function, point.1).iter().any(|&callee| holds.locks_any(callee)) {
-                            let effect = if done.writes { Effect::Write } else { Effect::Read };
-                            add((place, reach), Site { point, effect }, done.reads && done.writes);
-                        }
-                    }
-                }
-                _ => {}
+    let (mut found, mut effects) = (BTreeMap::<Datum<'a>, Uses<'a>>::new(), Effects::new(holds));
+    let mut globals = BTreeMap::<Datum<'a>, BTreeSet<Address>>::new();
+    for function in holds.nesting.context.code.functions() {
+        let is_built = |record: &str| holds.builders.get(&function).is_some_and(|records| records.contains(record));
+        let own = effects.of(function);
+        for &(point, (place, reach), rw) in &own {
+            let uses = found.entry((place, reach)).or_insert_with(|| Uses {
+                place,
+                reach,
+                all: BTreeSet::new(),
+                updates: BTreeSet::new(),
+                is_generic: false,
+                attached: BTreeSet::new(),
+            });
+            if uses.record().is_some_and(is_built) && !holds.is_locked(point) {
+                continue;
+            }
+            let site = Site { point, effect: if rw.writes() { Effect::Write } else { Effect::Read } };
+            uses.attached.extend(attached(holds, place, point, rw == Rw::Update).cloned());
+            uses.all.insert(site);
+            if rw == Rw::Update {
+                uses.updates.insert(site);
+                globals.entry((place, reach)).or_default().extend(dedicated(holds, &own, point, place).cloned());
             }
         }
     }
+    for (datum, uses) in found.iter_mut().filter(|(_, uses)| uses.attached.is_empty()) {
+        uses.attached = globals.remove(datum).unwrap_or_default();
+    }
+    let members = members(holds);
     // A record that is a member of one kind only is as generic as its owner.
     let only = |record: &&'a str| match Vec::from_iter(members.get(record)?)[..] {
         [Place::Field { record, .. }] => Some(record.as_str()),
@@ -163,6 +108,36 @@ fn attached<'h>(holds: &'h Holds<'_>, field: &Place, point: Point, is_update: bo
         objects.iter().filter_map(loads).any(|loads| loads == 0 || is_update)
     };
     holds.at(point).map(|(_, mutex)| mutex).filter(is_reached).filter_map(|mutex| mutex.name.as_ref())
+}
+
+/// The global mutexes whose critical section around an update writes nothing else and calls nothing, as that of a reference count.
+fn dedicated<'h>(
+    holds: &'h Holds<'_>,
+    effects: &[(Point, Datum<'_>, Rw)],
+    update: Point,
+    place: &Place,
+) -> impl Iterator<Item = &'h Address> {
+    let code = &holds.nesting.context.code;
+    holds.at(update).filter_map(move |hold @ (_, mutex)| {
+        let name = mutex.name.as_ref().filter(|name| holds.is_global(name))?;
+        let is_within = |point: Point| holds.at(point).any(|other| other == hold) && holds.steps(point).is_empty();
+        let writes_more = effects.iter().any(|&(point, (other, _), rw)| rw.writes() && other != place && is_within(point));
+        (!writes_more && !code.points(update.0).any(|point| code.call(point).is_some() && is_within(point))).then_some(name)
+    })
+}
+
+/// By record: the globals and fields that are given to the user's functions as one.
+fn members<'a>(holds: &Holds<'a>) -> BTreeMap<&'a str, BTreeSet<&'a Place>> {
+    let (code, mut found) = (&holds.nesting.context.code, BTreeMap::<_, BTreeSet<_>>::new());
+    let is_own = |&point: &Point| code.callee(point).is_some_and(|name| !is_standard_library(name)) && holds.steps(point).is_empty();
+    for point in code.functions().flat_map(|function| code.points(function)).filter(|&point| holds.has_rivals(point)).filter(is_own) {
+        let paths = &holds.paths[point.0.index()];
+        let given = paths.arguments(code.node(point).site).iter().enumerate();
+        for (n, place) in given.filter_map(|(n, pointer)| Some((n, paths.place((*pointer)?)?))) {
+            records_behind(holds, point, n).for_each(|record| _ = found.entry(record).or_default().insert(place));
+        }
+    }
+    found
 }
 
 /// The records as which a callee accesses one of its parameters.

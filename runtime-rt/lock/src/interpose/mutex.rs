@@ -79,10 +79,7 @@ impl Family {
     /// The program's call of the lock function.
     #[inline(always)]
     fn lock_for_program(&self, mutex: Mutex) -> c_int {
-        if !mutex.seems_free() {
-            return Self::lock_contended(mutex, self);
-        }
-        if is_involved() || live::is_due(Call::Lock) {
+        if !mutex.seems_free() || is_involved() || live::is_due(Call::Lock) {
             return Self::lock_carefully(mutex, self);
         }
         let result = call(self.lock, mutex);
@@ -94,16 +91,6 @@ impl Family {
     extern "C" fn lock_carefully(mutex: Mutex, family: &Self) -> c_int {
         live::tick(Call::Lock);
         Self::finish_hinted(mutex, family.lock(mutex), family)
-    }
-
-    /// To try a mutex that is locked would only take its cache line from the owner once more. Its owner may lock it again.
-    #[inline(never)]
-    extern "C" fn lock_contended(mutex: Mutex, family: &Self) -> c_int {
-        if process::me().is_none_or(|me| mutex.owner() == me.thread.tid.load(Ordering::Relaxed)) {
-            return Self::lock_carefully(mutex, family);
-        }
-        live::tick(Call::Lock);
-        Self::finish_hinted(mutex, contended(mutex, || call(family.lock, mutex)), family)
     }
 
     /// The program's call of `trylock`, which a spinning lock makes in a loop.

@@ -111,6 +111,7 @@ fn attached<'h>(holds: &'h Holds<'_>, field: &Place, point: Point, is_update: bo
 }
 
 /// The global mutexes whose critical section around an update writes nothing else and calls nothing, as that of a reference count.
+/// The object must be an argument: what a global points to says nothing about others of its type.
 fn dedicated<'h>(
     holds: &'h Holds<'_>,
     effects: &[(Point, Datum<'_>, Rw)],
@@ -118,8 +119,10 @@ fn dedicated<'h>(
     place: &Place,
 ) -> impl Iterator<Item = &'h Address> {
     let code = &holds.nesting.context.code;
+    let paths = &holds.paths[update.0.index()];
+    let is_any_object = paths.used(update.1).all(|pointer| matches!(paths.path(pointer).root, Root::Parameter(_)));
     holds.at(update).filter_map(move |hold @ (_, mutex)| {
-        let name = mutex.name.as_ref().filter(|name| holds.is_global(name))?;
+        let name = mutex.name.as_ref().filter(|name| is_any_object && holds.is_global(name))?;
         let is_within = |point: Point| holds.at(point).any(|other| other == hold) && holds.steps(point).is_empty();
         let writes_more = effects.iter().any(|&(point, (other, _), rw)| rw.writes() && other != place && is_within(point));
         (!writes_more && !code.points(update.0).any(|point| code.call(point).is_some() && is_within(point))).then_some(name)

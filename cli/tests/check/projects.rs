@@ -2,6 +2,7 @@
 
 use crate::check::sandbox::Sandbox;
 
+/// Without experiments it gets a precaution, which may pause on a busy machine. So the runs that must be right lift the budget.
 const LIBRARY: &str = "static volatile int n;
 void bump(void) { int old = n; for (volatile int i = 0; i < 20; i++) {} n = old + 1; }
 int total(void) { return n; }
@@ -38,7 +39,7 @@ fn a_hardened_library_is_a_drop_in_that_protects_a_foreign_host() {
     let script = "gcc product.c libcount.so -Wl,-rpath,'$ORIGIN' -o host; atomfix profile libcount.so --seed 1 --no-experiments -- ./host 1
         face() { nm -Dj --defined-only libcount.so; readelf -d libcount.so | grep SONAME; }
         face >before; atomfix harden libcount.so -o hard.so; mv hard.so libcount.so; face | diff before -
-        ATOMFIX_OPTIONS=stats=1 ./host 20000; atomfix check ./unit --require-complete -- 1";
+        ATOMFIX_OPTIONS=stats=1:max_overhead=none ./host 20000; atomfix check ./unit --require-complete -- 1";
     sandbox.shell(script).has(0, &["protects n", "1 failure gone"]);
 }
 
@@ -49,7 +50,8 @@ fn plugins_are_explored_and_work_hardened_side_by_side() {
     let host = CLIENT.replace("void bump(void); int total(void)", "#include <dlfcn.h>\nvoid (*bump)(void); int (*total)(void)");
     sandbox.compile("app.c", &host.replace("turns =", load).replace("2 * turns", "2 * turns + 1"), &[]);
     sandbox.shell("atomfix check ./app -- 1 ./one.so").has(1, &["count.c:2"]);
-    let script = "atomfix profile one.so --seed 1 --no-experiments -- ./app 1 ./one.so; atomfix harden one.so -o a.so; cp a.so b.so; ./app 20000 ./a.so ./b.so";
+    let script = "atomfix profile one.so --seed 1 --no-experiments -- ./app 1 ./one.so; atomfix harden one.so -o a.so; cp a.so b.so
+        ATOMFIX_OPTIONS=max_overhead=none ./app 20000 ./a.so ./b.so";
     sandbox.shell(script).has(0, &["protects n"]);
 }
 
@@ -79,7 +81,7 @@ fn cmake_installs_what_ctest_taught_although_one_test_fails() {
     sandbox.shell("cmake --install 'b d' --prefix out").has(1, &["there is no profile", "NOT"]);
     let script = "atomfix profile --project 'b d' --seed 1 --no-experiments -- ctest --test-dir 'b d'; cmake --install 'b d' --prefix out
         atomfix check out/bin/product --require-complete -- 1; DESTDIR=staged cmake --install 'b d' --prefix /usr --strip
-        rm -r 'b d'; staged/usr/bin/unit 20000";
+        rm -r 'b d'; ATOMFIX_OPTIONS=max_overhead=none staged/usr/bin/unit 20000";
     sandbox.shell(script).has(0, &["Hardening: ", "1 failure gone"]);
 }
 

@@ -89,7 +89,8 @@ fn a_library_is_repaired_and_patched_under_a_command() {
 #[test]
 fn the_repairs_of_a_unit_test_reach_a_program_with_the_same_code() {
     let sandbox = Sandbox::new();
-    sandbox.write("slot.c", SLOT);
+    // With its mutex, the locking discipline would repair each program by itself.
+    sandbox.write("slot.c", SLOT.replace("pthread_mutex_lock(&m);", "").replace("pthread_mutex_unlock(&m);", ""));
     sandbox.write("main.c", SLOT_USER);
     let build = "atomfix cc -g -c slot.c
         atomfix cc -g -pthread -DPAUSE=20000 main.c slot.o -o unit

@@ -27,6 +27,9 @@ pub(super) enum Wanted {
 /// Where glibc keeps the next byte to read and the end of what was read (`_IO_read_ptr`, `_IO_read_end`), in words.
 const READ_AT: usize = 1;
 const READ_END: usize = 2;
+/// Likewise `_IO_write_ptr` and `_IO_write_end`.
+const WRITE_AT: usize = 5;
+const WRITE_END: usize = 6;
 
 /// Whether the stream's buffer has it.
 ///
@@ -91,6 +94,19 @@ pub(super) unsafe fn before_input(stream: Stream, wanted: Wanted) -> Option<Me> 
 pub(super) unsafe fn before_output(stream: Stream) -> Option<Me> {
     // SAFETY: the caller's stream.
     if holds_something() { unsafe { forecast(stream, OUTPUT) }.begin() } else { None }
+}
+
+/// The same for a call that writes so many bytes. If they fit into the buffer, the kernel need not be asked. glibc shows no room in a
+/// stream that is unbuffered or flushed at each line.
+///
+/// # Safety
+/// `stream` is an open stream, unless there are no bytes.
+#[inline(never)]
+unsafe fn before_bytes(stream: Stream, bytes: usize) -> Option<Me> {
+    // SAFETY: as in `is_buffered`.
+    let word = |index: usize| unsafe { stream.cast::<usize>().wrapping_add(index).read_volatile() };
+    // SAFETY: the caller's stream.
+    if bytes == 0 || word(WRITE_END).saturating_sub(word(WRITE_AT)) >= bytes { None } else { unsafe { before_output(stream) } }
 }
 
 /// The standard streams, which some calls do not name.
@@ -167,17 +183,17 @@ interpose_stdio! {
     __fgets_unlocked_chk(line: usize, room: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
     __fread_unlocked_chk(data: usize, room: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
 
-    fputc(byte: c_int, stream: Stream) -> c_int, before_output(stream);
-    putc(byte: c_int, stream: Stream) -> c_int, before_output(stream);
-    putchar(byte: c_int) -> c_int, before_output(standard(Standard::Output));
-    fputc_unlocked(byte: c_int, stream: Stream) -> c_int, before_output(stream);
-    putc_unlocked(byte: c_int, stream: Stream) -> c_int, before_output(stream);
-    putchar_unlocked(byte: c_int) -> c_int, before_output(standard(Standard::Output));
+    fputc(byte: c_int, stream: Stream) -> c_int, before_bytes(stream, 1);
+    putc(byte: c_int, stream: Stream) -> c_int, before_bytes(stream, 1);
+    putchar(byte: c_int) -> c_int, before_bytes(standard(Standard::Output), 1);
+    fputc_unlocked(byte: c_int, stream: Stream) -> c_int, before_bytes(stream, 1);
+    putc_unlocked(byte: c_int, stream: Stream) -> c_int, before_bytes(stream, 1);
+    putchar_unlocked(byte: c_int) -> c_int, before_bytes(standard(Standard::Output), 1);
     fputs(text: usize, stream: Stream) -> c_int, before_output(stream);
     puts(text: usize) -> c_int, before_output(standard(Standard::Output));
-    fwrite(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_output(stream);
+    fwrite(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_bytes(stream, size.saturating_mul(count));
     fputs_unlocked(text: usize, stream: Stream) -> c_int, before_output(stream);
-    fwrite_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_output(stream);
+    fwrite_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_bytes(stream, size.saturating_mul(count));
     // What the headers' macros call when the buffer is full.
     __overflow(stream: Stream, byte: c_int) -> c_int, before_output(stream);
     fflush(stream: Stream) -> c_int, before_output(stream);

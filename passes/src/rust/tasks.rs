@@ -1,8 +1,9 @@
 //! Has tokio, and the workspace's async code, tell the gate of tasks (`model::tasks`).
 //!
-//! tokio's functions are found by their source file and name, in the versions that were tested. One whose signature is not as expected gets
-//! no notice, which only loses choices. Notices are inserted after sites were numbered, so schedules without tasks do not change.
+//! tokio's functions are found by their source file and name, in the versions that were tested. If a notice is missing that another one needs,
+//! tokio gets none, and results say that its tasks are not explored. Notices are inserted after sites were numbered, so schedules without tasks do not change.
 
+use std::cell::RefCell;
 use std::collections::HashMap;
 
 use model::site::Position;
@@ -63,29 +64,45 @@ pub(crate) fn announce_tasks<'m>(module: Module<'m>, bodies: &[Body<'m>]) -> Res
     let of_rust = || bodies.iter().filter(|body| body.refused.is_none() && body.function.name().starts_with("_R"));
     let places = Places(of_rust().map(|body| (body.function, body.function.position())).collect());
     let is_poll = |body: &Body<'m>| Origin::of(&places.0[&body.function].file) == Origin::Tokio(PARK);
-    let has_tokio = of_rust().any(is_poll);
     let knows_queues = of_rust().any(|body| reads_length_of_queue(body.function, &places.0[&body.function]));
-    for body in of_rust() {
-        let position = &places.0[&body.function];
-        let origin = Origin::of(&position.file);
-        if origin == Origin::Other {
-            continue;
-        }
-        let notices = Notices { body, places: &places, builder: Builder::new(module, body.function), declared: Declared::new(module) };
-        if origin == Origin::Workspace && is_async_body(position) {
-            notices.at_entry(Notice::Body, &[]);
-        }
-        match origin {
-            Origin::Workspace if has_tokio => notices.in_workspace(position),
-            Origin::Tokio(file) if !position.function.contains(BLOCKING) => {
-                notices.in_tokio(file, plain(position));
-                notices.at_calls_in_tokio(file, plain(position), knows_queues)?;
+    let walk = |has_tokio: bool, survey: Option<&RefCell<Vec<Notice>>>| {
+        for body in of_rust() {
+            let position = &places.0[&body.function];
+            let origin = Origin::of(&position.file);
+            if origin == Origin::Other {
+                continue;
             }
-            Origin::Futures(file) if has_tokio => notices.in_futures(file, plain(position)),
-            _ => {}
+            let notices =
+                Notices { body, places: &places, survey, builder: Builder::new(module, body.function), declared: Declared::new(module) };
+            if origin == Origin::Workspace && is_async_body(position) {
+                notices.at_entry(Notice::Body, &[]);
+            }
+            match origin {
+                _ if !has_tokio => {}
+                Origin::Workspace => notices.in_workspace(position),
+                Origin::Tokio(file) if !position.function.contains(BLOCKING) => {
+                    notices.in_tokio(file, plain(position));
+                    notices.at_calls_in_tokio(file, plain(position), knows_queues)?;
+                }
+                Origin::Futures(file) => notices.in_futures(file, plain(position)),
+                _ => {}
+            }
         }
-    }
-    Ok(())
+        Ok::<(), PassError>(())
+    };
+    let (has_tokio, found) = (of_rust().any(is_poll), RefCell::default());
+    walk(has_tokio, Some(&found))?;
+    walk(has_tokio && is_whole(&found.take()), None)
+}
+
+/// Whether each of these notices has those that tokio always gives with it. A program has only the functions that it uses.
+fn is_whole(found: &[Notice]) -> bool {
+    use Notice::{Acquire, Await, Budget, End, EndRoot, Poll, PollRoot, Pop, Resource, Spawn, Turn};
+    let needs = [(Spawn, Poll), (Poll, End), (End, Spawn), (PollRoot, EndRoot), (EndRoot, PollRoot), (PollRoot, Budget)];
+    let more = [(Acquire, Resource), (Await, Resource)];
+    // `Runtime::block_on` has the code of both schedulers.
+    let has_queue = found.contains(&Pop) || !(found.contains(&Turn) && found.contains(&PollRoot));
+    has_queue && needs.iter().chain(&more).all(|(given, needed)| !found.contains(given) || found.contains(needed))
 }
 
 /// Whether this is `VecDeque::len`, and finds the length where the gate will look for it.
@@ -111,6 +128,8 @@ fn suspends(store: Instruction<'_>) -> bool {
 struct Notices<'a, 'm> {
     body: &'a Body<'m>,
     places: &'a Places<'m>,
+    /// If given, notices are only added to this, and the body stays as it is.
+    survey: Option<&'a RefCell<Vec<Notice>>>,
     builder: Builder<'m>,
     declared: Declared<'m>,
 }
@@ -242,7 +261,9 @@ impl<'m> Notices<'_, 'm> {
     /// The hook's result; `None` if there are too many words, or one is neither a pointer nor an integer.
     fn before(&self, instruction: Instruction<'m>, notice: Notice, words: &[Value<'m>]) -> Option<Value<'m>> {
         let fits = |word: &Value<'m>| word.ty().is_plain_pointer() || word.ty().integer_bits().is_some_and(|bits| bits <= 64);
-        (words.len() <= 2 && words.iter().all(fits)).then(|| {
+        let is_possible = words.len() <= 2 && words.iter().all(fits);
+        self.survey.iter().filter(|_| is_possible).for_each(|found| found.borrow_mut().push(notice));
+        (is_possible && self.survey.is_none()).then(|| {
             self.builder.before(instruction);
             let word = |at: usize| words.get(at).map_or_else(|| self.declared.u64(0), |word| self.builder.word(*word));
             self.builder.call(self.declared.hook(&GATE_TASK), &[self.declared.u32(notice as u32), word(0), word(1)])
@@ -253,6 +274,14 @@ impl<'m> Notices<'_, 'm> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_runtime_that_lacks_one_hook_is_not_whole() {
+        use Notice::*;
+        let all = [Spawn, Poll, End, PollRoot, EndRoot, Budget, Resource, Pop];
+        let without = |lacking| Vec::from_iter(all.into_iter().chain([Await, Turn]).filter(|&notice| notice != lacking));
+        assert!(is_whole(&without(Await)) && all.into_iter().all(|lacking| !is_whole(&without(lacking))));
+    }
 
     #[test]
     fn only_the_tested_versions_of_tokio_are_known() {

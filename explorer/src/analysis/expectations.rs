@@ -6,6 +6,9 @@ use alloc::vec::Vec;
 pub const ENV_MUST_PRINT: &str = "ATOMFIX_MUST_PRINT";
 /// Likewise: one that its output must not match.
 pub const ENV_MUST_NOT_PRINT: &str = "ATOMFIX_MUST_NOT_PRINT";
+/// Likewise: one by which its output says that it has skipped itself.
+#[doc(hidden)]
+pub const ENV_SKIPS_BY: &str = "ATOMFIX_SKIPS_BY";
 /// Likewise: set if its output is in the Test Anything Protocol.
 pub const ENV_TAP: &str = "ATOMFIX_TAP";
 /// Likewise: the digest that its output must have, in decimal.

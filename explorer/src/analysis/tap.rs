@@ -18,10 +18,9 @@ pub fn fault(output: &str) -> Option<&'static str> {
     plan.is_some_and(|planned| planned != tests).then_some("the test prints another number of results than its plan says")
 }
 
-/// Whether a result has a `todo` or `skip` directive, in any case.
+/// Whether a result has a `todo` directive, in any case. Meson and Automake let no `skip` excuse a failure.
 fn is_excused(line: &str) -> bool {
-    let is_directive =
-        |text: &str| text.trim_start().get(..4).is_some_and(|word| ["todo", "skip"].iter().any(|it| word.eq_ignore_ascii_case(it)));
+    let is_directive = |text: &str| text.trim_start().get(..4).is_some_and(|word| word.eq_ignore_ascii_case("todo"));
     line.match_indices('#').any(|(at, _)| !line[..at].ends_with('\\') && is_directive(&line[at + 1..]))
 }
 
@@ -34,7 +33,7 @@ mod tests {
         for passing in ["1..2\nok 1\nok", "ok 1\n1..1", "1..0 # SKIP no device", "1..1\nnot ok 1 # todo later", "    not ok 1\nok\nokay"] {
             assert_eq!(fault(passing), None, "{passing}");
         }
-        for failing in ["1..1\nnot ok", "1..2\nok 1", "1..1\nok\nBail out! x", "not ok 1 - \\# todo"] {
+        for failing in ["1..1\nnot ok", "not ok # SKIP", "1..2\nok 1", "1..1\nok\nBail out! x", "not ok 1 - \\# todo"] {
             assert!(fault(failing).is_some(), "{failing}");
         }
     }

@@ -45,6 +45,7 @@ use super::total::{class, nothing, total};
 use crate::base::step::{range_text, read_range};
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, escape, unescape};
+use crate::protocol::machine::Machine;
 use crate::protocol::page::{C11, EVERY_STORE, EarlyEnd};
 use crate::protocol::setup::Setup;
 use crate::runner::watch::Explored;
@@ -130,10 +131,13 @@ fn same_subject(there: &Subject, here: &Subject) -> Result<(), Unusable> {
     }
 }
 
-/// The text of a setup, with the flag of its memory model in place of the bits. `EVERY_STORE` follows from other options.
+/// The text of a setup, with flags in place of its machine's bits. `EVERY_STORE` follows from other options, and the search of an older
+/// release goes on with its own machine.
 fn options(setup: &Setup) -> String {
     let model = if setup.habits & C11 == 0 { "" } else { "--memory-model c11\n" };
-    Setup { habits: setup.habits & !(C11 | EVERY_STORE), ..setup.clone() }.to_text() + model
+    let machine = Machine::of(setup.habits).unwrap_or_default();
+    let rest = Setup { habits: setup.habits & !(C11 | EVERY_STORE | machine.habits()), ..setup.clone() }.to_text();
+    format!("{rest}{model}--max-stall {}\n", machine.max_stall)
 }
 
 /// What is different first between two setups, which have a line for each option that is not left out.

@@ -141,6 +141,8 @@ pub enum TaskAct {
     Proceeds,
     /// It yields there.
     Yields,
+    /// It yields there, and its thread stalls, so that timers fire.
+    Stalls,
     /// It is at a `select!`.
     Selects {
         /// The one that it tries first, from 0.
@@ -156,6 +158,7 @@ impl TaskStep {
             ("runs", Some(context)) => TaskAct::Runs { context },
             ("proceeds", None) => TaskAct::Proceeds,
             ("yields", None) => TaskAct::Yields,
+            ("stalls", None) => TaskAct::Stalls,
             ("selects", Some(branch)) => TaskAct::Selects { branch },
             _ => return None,
         };
@@ -210,6 +213,7 @@ impl fmt::Display for Remark<'_> {
                 TaskAct::Runs { context } => write!(f, "{TASK}{step} {task} runs {context}"),
                 TaskAct::Proceeds => write!(f, "{TASK}{step} {task} proceeds"),
                 TaskAct::Yields => write!(f, "{TASK}{step} {task} yields"),
+                TaskAct::Stalls => write!(f, "{TASK}{step} {task} stalls"),
                 TaskAct::Selects { branch } => write!(f, "{TASK}{step} {task} selects {branch}"),
             },
         }
@@ -270,7 +274,7 @@ mod tests {
         for remark in [Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
             assert_eq!(Remark::read(&remark.to_string()), Some(remark));
         }
-        for act in [TaskAct::Runs { context: 64 }, TaskAct::Proceeds, TaskAct::Yields, TaskAct::Selects { branch: 1 }] {
+        for act in [TaskAct::Runs { context: 64 }, TaskAct::Proceeds, TaskAct::Yields, TaskAct::Stalls, TaskAct::Selects { branch: 1 }] {
             let remark = Remark::Task(TaskStep { step: 9, task: 2, act });
             assert_eq!(Remark::read(&remark.to_string()), Some(remark));
         }

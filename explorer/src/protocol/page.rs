@@ -352,12 +352,17 @@ pub const OTHER_TASKS: u64 = 1 << 56;
 /// A further bit: the program has drawn random numbers from the kernel.
 pub const RANDOM_NUMBERS: u64 = 1 << 57;
 
+/// A further bit: timers were held back, since a failure needed too long a stall.
+#[doc(hidden)]
+pub const LIMITED_STALLS: u64 = 1 << 39;
+
 /// The further bits that always leave a search incomplete, with what they say to people.
 pub const HIDDEN: &[(u64, &str)] = &[
     (
         RANDOM_NUMBERS,
         "random numbers: the program gets some from the kernel, as for the keys of a hash table; only a few seeds are explored",
     ),
+    (LIMITED_STALLS, "timers: a schedule failed after a stall beyond `--max-stall`, so such stalls are not explored"),
     (SAMPLED_TASKS, "tasks: their order, their yields and the branches of `select!` are explored, but not all that tokio may do"),
     (FLUSHES_ALL, "streams: `fflush(NULL)` flushes those of other threads; its order with their writes is not explored"),
     (EDITED_ENVIRONMENT, "environment: a thread writes its memory directly; the order with `getenv` and similar calls is not explored"),
@@ -405,6 +410,9 @@ pub const LISTS_TASKS: u64 = 1 << 24;
 /// Likewise: a failure shows up to a megabyte of the program's output, and not only its last lines.
 pub const SHOWS_OUTPUT: u64 = 1 << 25;
 
+/// Likewise: `Setup::replay` is not followed, but schedules near it are sampled.
+#[doc(hidden)]
+pub const NEARBY: u64 = 1 << 41;
 /// A bit of `Setup::habits` that only older schedules have: the program is told a made-up process ID, the same in every run.
 pub const FIXED_PROCESS_ID: u64 = 1 << 27;
 
@@ -415,7 +423,7 @@ pub const LINUX_SIGNALS: u64 = 1 << 29;
 /// A bit of `Setup::habits`: the program reads the time stamps of the files that it has changed in virtual time.
 pub const VIRTUAL_FILE_TIMES: u64 = 1 << 30;
 /// The bits of `Setup::habits` that make a run start over when it learns them, and that hold for every run of the program.
-pub const LEARNED: u64 = 0b1000_1111 | 1 << 14 | 1 << 26;
+pub const LEARNED: u64 = 0b1000_1111 | 1 << 14 | 0b11 << 22 | 1 << 26;
 
 /// Bits of `Setup::habits` that are not reported back: at the first deadlock, this thread's wait on a condition ends spuriously.
 #[must_use]
@@ -426,7 +434,7 @@ pub const fn waking(thread: ThreadId) -> u64 {
 /// The reverse of [`waking`].
 #[must_use]
 pub fn woken(habits: u64) -> Option<ThreadId> {
-    u32::try_from(habits >> 32).ok()?.checked_sub(1).map(ThreadId)
+    u32::try_from(habits >> 32 & 0x1ff).ok()?.checked_sub(1).map(ThreadId)
 }
 
 /// An execution with more steps is not recorded, so its failure has an empty schedule.
@@ -465,6 +473,9 @@ pub const READS_FILE_TIMES: u64 = 1 << 53;
 pub const AWAITS_TIMER: u64 = 1 << 54;
 /// Among the notes: the last thread has waited with a timeout after it started a child process. That may be no step.
 pub const TIMEOUT_BESIDE_CHILD: u64 = 1 << 58;
+/// Among the notes: the output of an execution has said that the test skips itself.
+#[doc(hidden)]
+pub const SKIPS: u64 = 1 << 38;
 /// Among the notes: the process has exited while another thread could run, or waited for a timer.
 pub const LEAVES_THREADS: u64 = 1 << 59;
 

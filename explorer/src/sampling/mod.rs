@@ -2,6 +2,7 @@
 
 mod classes;
 pub mod coverage;
+pub mod nearby;
 pub mod pauses;
 pub mod pct;
 pub mod pos;

@@ -84,7 +84,13 @@ pub(crate) struct Model {
     /// Those of them that the initial thread is to take, unless it blocks them or ends.
     pub(super) for_initial: u64,
     /// How often time was made to pass because nobody could go on.
-    leaps: u32,
+    pub(super) leaps: u32,
+    /// The threads with a timer that has ended after too long a stall of another.
+    pub(crate) too_early: ThreadSet,
+    /// Whether an async task has had its stall.
+    pub(super) has_stalled_task: bool,
+    /// Whether the timeout that is performed next is a spurious wake-up instead.
+    pub(crate) wakes_next: bool,
     /// How many injected holds were taken from threads.
     pub(crate) revoked: u64,
     /// Who is ending the process.
@@ -117,7 +123,7 @@ impl Model {
         (self.exiting, self.is_exit_shared) = (None, false);
         self.calls = 0;
         self.open_to_outside = false;
-        self.leaps = 0;
+        (self.leaps, self.too_early, self.has_stalled_task) = (0, ThreadSet::EMPTY, false);
         self.polled.forget();
         self.revoked = 0;
         self.vacant = None;

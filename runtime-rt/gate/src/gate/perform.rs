@@ -68,11 +68,8 @@ impl Model {
                 }
                 let others = self.changes_by_others(thread);
                 let may_time_out = self.threads[thread.index()].may_time_out(others);
-                if self.may_wake_for_nothing(thread) && (!may_time_out || pick(&Pick::Value { options: 2 }) == 1) {
-                    self.wake_for_nothing(thread)
-                } else {
-                    self.time_out(thread)
-                }
+                let is_spurious = self.may_wake_for_nothing(thread) && (!may_time_out || pick(&Pick::Value { options: 2 }) == 1);
+                if core::mem::take(&mut self.wakes_next) || is_spurious { self.wake_for_nothing(thread) } else { self.time_out(thread) }
             }
             (_, _, EventKind::WaitSpurious { .. }) => {
                 if let Some(condition) = object {

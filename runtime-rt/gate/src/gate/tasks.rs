@@ -88,6 +88,8 @@ pub(crate) struct Tasks {
     pub(crate) live: BTreeMap<u64, Task>,
     /// The semaphores of async locks, each with the addresses of the tasks that hold it.
     pub(crate) locks: BTreeMap<u64, Vec<u64>>,
+    /// Whether a task has read the clock, as it does to set a timer.
+    pub(crate) has_timers: bool,
     count: u32,
     runners: Vec<Runner>,
 }
@@ -97,7 +99,7 @@ impl Tasks {
     pub(crate) fn begin(&mut self) {
         self.live.clear();
         self.locks.clear();
-        self.count = 0;
+        (self.count, self.has_timers) = (0, false);
         self.runners.clear();
     }
 

@@ -3,7 +3,7 @@
 //! By default they may end at any step, as on a machine that stalls a thread for any length of time. A test that fails only then relies
 //! on timing. On a *busy* machine a timer may still end before another thread's step, as long as these stalls add up to little.
 
-use explorer::target::page::{BUSY, IDLE, STALLING, TIMELY};
+use explorer::target::machine;
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 
@@ -32,12 +32,12 @@ pub(crate) enum Pace {
 
 impl Pace {
     pub(crate) fn of(habits: u64) -> Self {
-        match habits & BUSY {
-            BUSY => Self::Real { slack: SLACK },
-            IDLE => Self::Real { slack: Nanoseconds(0) },
-            STALLING => Self::Stalling,
-            TIMELY => Self::Timely,
-            _ => Self::Free,
+        match machine::Pace::of(habits) {
+            machine::Pace::Busy => Self::Real { slack: SLACK },
+            machine::Pace::Idle => Self::Real { slack: Nanoseconds(0) },
+            machine::Pace::Stalling => Self::Stalling,
+            machine::Pace::Timely => Self::Timely,
+            machine::Pace::Free => Self::Free,
         }
     }
 }
@@ -51,6 +51,8 @@ pub(crate) struct ClockReads {
     polls_at: Option<u64>,
     /// The time of its last read.
     at: Option<Nanoseconds>,
+    /// The part of its work that belongs to earlier polling loops.
+    worked_before: Nanoseconds,
 }
 
 impl Thread {
@@ -62,7 +64,8 @@ impl Thread {
     /// How much time may pass before it looks again. It overshoots its deadline by 3 %, unless it has polled for minutes.
     pub(super) fn poll_interval(&self) -> Nanoseconds {
         const LONG: u64 = 100_000_000_000;
-        Nanoseconds(if self.worked.0 > LONG { self.worked.0 } else { (self.worked.0 / 32).max(100_000) })
+        let polled = self.worked.0 - self.clock_reads.worked_before.0;
+        Nanoseconds(if polled > LONG { polled } else { (polled / 32).max(100_000) })
     }
 }
 
@@ -133,6 +136,46 @@ impl Model {
         self.advance(Nanoseconds(span));
         self.changed = true;
         true
+    }
+
+    /// A thread has left one polling loop for another. Leaps have helped it, so they grow no further than a second, and time does not run out.
+    pub(crate) fn polls_anew(&mut self, thread: ThreadId) {
+        const SECOND: u64 = 1_000_000_000;
+        let entry = &mut self.threads[thread.index()];
+        entry.clock_reads.worked_before = Nanoseconds(entry.worked.0.saturating_sub(SECOND));
+        self.leaps = self.leaps.min((SECOND / 1000).ilog2());
+    }
+
+    /// For how long another thread has to stall, so that this one's timer ends now.
+    pub(crate) fn stall_of(&self, thread: ThreadId) -> Nanoseconds {
+        let Some(due) = self.due(thread) else { return Nanoseconds(0) };
+        let goes_on_at = |(other, entry): (ThreadId, &Thread)| match self.found_enabled().contains(other) {
+            _ if entry.polls() => Some(self.now()),
+            true => Some(self.due(other).unwrap_or_default()),
+            // A periodic wait may have used up its timeouts.
+            false => self.due(other).filter(|_| !entry.repeats && !entry.defers_timeouts && !self.is_spinning(other)),
+        };
+        let first = (0..).map(ThreadId).zip(&self.threads).filter_map(goes_on_at).min().unwrap_or(due);
+        Nanoseconds(due.0.saturating_sub(first.max(self.now()).0))
+    }
+
+    /// The stall that an async task may have now. It is short on every machine, since no timer of a task is a step.
+    pub(crate) fn stall_of_task(&self) -> Option<Nanoseconds> {
+        let left = match self.pace {
+            Pace::Real { slack } => slack,
+            Pace::Free => SLACK,
+            Pace::Timely | Pace::Stalling => return None,
+        };
+        (!self.has_stalled_task && left >= POLL_STALL).then_some(left)
+    }
+
+    /// Lets that stall pass.
+    pub(crate) fn stall_task(&mut self) {
+        self.advance(self.stall_of_task().unwrap_or_default());
+        self.has_stalled_task = true;
+        if let Pace::Real { slack } = &mut self.pace {
+            *slack = Nanoseconds(0);
+        }
     }
 
     /// Whether a thread polls a clock, and so could run.

@@ -6,6 +6,7 @@ use ::sandbox::protocol::Request;
 use explorer::strategy::Strategy;
 use explorer::target::detail::Exited;
 use explorer::target::detail::Remark;
+use explorer::target::page::SKIPS;
 use explorer::target::page::{Note, Word};
 use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
@@ -136,6 +137,11 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
 /// How an execution has ended for a suite that judges the test's output.
 fn judge_output(engine: &Engine, ended: Ended) -> Ended {
     let expected = engine.libraries.expected.borrow();
+    let has_exited = matches!(ended, Ended::Passed | Ended::Failed(Failed { kind: FailureKind::ExitStatus, .. }));
+    if has_exited && expected.skips(|| engine.libraries.printed.judged()) {
+        control::note_bit(SKIPS);
+        return Ended::Passed;
+    }
     let is_crash = match &ended {
         Ended::Passed => false,
         Ended::Failed(failed) if expected.ignores_status() && Exited::of(&failed.message, &failed.details).is_some() => {
@@ -143,7 +149,7 @@ fn judge_output(engine: &Engine, ended: Ended) -> Ended {
         }
         _ => return ended,
     };
-    match expected.fault(|| engine.libraries.printed.end_of(usize::MAX)) {
+    match expected.fault(|| engine.libraries.printed.judged()) {
         None => Ended::Passed,
         Some(_) if is_crash => ended,
         Some(why) => Ended::Failed(Failed::new(FailureKind::OutputMismatch, None, None, why)),

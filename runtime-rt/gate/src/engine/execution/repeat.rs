@@ -4,7 +4,7 @@
 //! could have gone on is of no interest, and what there was to keep of these steps is kept. So nobody is asked and nothing is told
 //! or written down: each thread is looked at alone, whether it can go on and is about to do what it did.
 //!
-//! Where it is not, or where more is to be found out (threads that go round, locks that were lost, choices within steps, alarms), the execution goes
+//! Where it is not, or where more is to be found out (threads that go round, locks that were lost, choices within steps, timers), the execution goes
 //! on as others do, and the strategy sees what is different. Only with memory put back (`restore`): another process may die on the way.
 
 use alloc::boxed::Box;
@@ -14,6 +14,7 @@ use model::ids::ThreadId;
 
 use super::run::{Ended, Taking, go_on};
 use crate::engine::runtime::instance::Engine;
+use crate::engine::state::recorder::ends_timer;
 use crate::engine::time::alarm;
 
 /// Takes as many steps as can be taken again; who took the last one, or how the execution ended.
@@ -43,7 +44,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, before: &Step) -> Option<T
     let thread = before.thread;
     let (step, result) = {
         let mut model = engine.model.borrow_mut();
-        if engine.liveness.rounds.is_watching() || model.holds.has_news() || alarm::is_counting(engine) {
+        if engine.liveness.rounds.is_watching() || model.holds.has_news() || alarm::is_counting(engine) || ends_timer(before.event.kind) {
             return None;
         }
         let event = model.ready(thread).filter(|event| event.kind == before.event.kind && event.site == before.event.site)?;

@@ -8,6 +8,7 @@ use model::ids::ThreadId;
 
 use super::run::Ended;
 use crate::engine::host::control;
+use crate::engine::host::failure::Failed;
 use crate::engine::liveness::{endless, waits};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
@@ -53,7 +54,38 @@ pub(super) fn end_timer(
     start.into_iter().for_each(|start| model.stall_for(thread, start));
     let is_judged = engine.points.habits.has(Habit::LateWakeUps);
     let lost = is_judged.then(|| waits::late_wake_up(model, recorder, thread, Nanoseconds(engine.liveness.patience.get()))).flatten();
-    lost.map_or(Ok(()), |failed| Err(Box::new(Ended::Failed(failed))))
+    match lost {
+        // Its schedule ends here, since the search has tested it.
+        Some(failed) if recorder.is_done_with(thread) => return Err(Box::new(Ended::Failed(failed))),
+        Some(failed) if engine.points.habits.is_current() || !engine.search.is_replay.get() => {
+            model.wakes_next = true;
+            engine.liveness.woken.replace(Some((failed, model.event(thread).range, recorder.steps.len())));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Before each step after such a wake-up. It was lost if it lets another thread go on, and was not if its thread waits there again.
+#[cold]
+pub(super) fn follow_woken(engine: &Engine, model: &Model, recorder: &mut Recorder) -> Result<(), Box<Ended>> {
+    let Some((Failed { thread: Some(thread), .. }, condition, _)) = *engine.liveness.woken.borrow() else { return Ok(()) };
+    if model.could_run_beside(thread) {
+        return lost_wake_up(engine, recorder).map_or(Ok(()), |ended| Err(Box::new(ended)));
+    }
+    if model.pending[thread.index()].is_some_and(|event| {
+        matches!(event.kind, EventKind::WaitRelease { .. } | EventKind::WaitTimeout { .. }) && event.range == condition
+    }) {
+        engine.liveness.woken.take();
+    }
+    Ok(())
+}
+
+/// The program has gone on after that wake-up, if there was one. The schedule of the failure ends at the timeout.
+pub(super) fn lost_wake_up(engine: &Engine, recorder: &mut Recorder) -> Option<Ended> {
+    let (failed, _, steps) = engine.liveness.woken.take()?;
+    recorder.keep(steps);
+    Some(Ended::Failed(failed))
 }
 
 /// Whether the program may expect a signal of a POSIX timer, or one through a `signalfd`.

@@ -5,13 +5,14 @@ use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
 use explorer::target::page::{LISTS_TIMERS, Note, Word, woken};
+use explorer::threads::ThreadSet;
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;
 use model::trace::Record;
 
 use super::fibers::add_fiber;
-use super::reviews::{at_rest, end_timer, review};
+use super::reviews::{at_rest, end_timer, follow_woken, lost_wake_up, review};
 use super::{prefix, repeat};
 use crate::engine::host::failure::{Failed, deadlock};
 use crate::engine::host::{control, early, panic};
@@ -26,7 +27,7 @@ use crate::engine::state::rounds::{Digest, is_sign};
 use crate::engine::state::tracing::follower::Follower;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
-use crate::engine::time::{alarm, stalls, timers};
+use crate::engine::time::{alarm, stall_limit, stalls, timers};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::compare::word;
 use crate::gate::model::Model;
@@ -73,7 +74,11 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     engine.come_home();
     engine.follow(|follower| follower.end(&engine.model.borrow()));
     control::raise(Word::Threads, engine.model.borrow().threads.len() as u64);
-    *ended
+    if matches!(*ended, Ended::Passed | Ended::Failed(_)) {
+        lost_wake_up(engine, &mut engine.recorder.borrow_mut()).unwrap_or(*ended)
+    } else {
+        *ended
+    }
 }
 
 fn begin(engine: &Engine) {
@@ -99,6 +104,7 @@ fn begin(engine: &Engine) {
     engine.traps.refuges.borrow_mut().begin();
     engine.traps.caught.set(None);
     engine.liveness.hangs.set(false);
+    engine.liveness.woken.take();
     engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
     engine.syscalls.names.borrow_mut().clear();
     engine.timers.borrow_mut().clear();
@@ -141,6 +147,9 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     if recorder.length() >= limit || recorder.length() % endless::REVIEW == endless::REVIEW - 1 || coarse::is_to_stop(engine) {
         review(engine, &model, &mut recorder, limit)?;
     }
+    if engine.liveness.woken.borrow().is_some() {
+        follow_woken(engine, &model, &mut recorder)?;
+    }
     let at = recorder.steps.len();
     let mut timely = model.is_timely().then(|| model.timely_enabled());
     if let Some(&(_, start)) = timely.as_ref().filter(|(_, start)| *start > model.now() && matches!(model.pace, Pace::Real { .. }))
@@ -150,6 +159,15 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         model.open_to_outside();
         model.find_enabled();
         timely = Some(model.timely_enabled());
+    }
+    if stall_limit::holds_timers(engine) && !model.is_timely() {
+        // A replay has another step limit than its search. Its steps say when timers end.
+        let is_replayed = |thread: ThreadId| recorder.points.is_some() && !recorder.is_done_with(thread);
+        let max_stall = stall_limit::at(engine, recorder.length(), if recorder.points.is_some() { u64::MAX } else { limit });
+        let allowed = max_stall.and_then(|max_stall| stall_limit::allowed(engine, &mut model, max_stall));
+        let with_replayed =
+            |allowed: ThreadSet| model.found_enabled().iter().filter(|&one| allowed.contains(one) || is_replayed(one)).collect();
+        timely = allowed.map(|allowed| (with_replayed(allowed), model.now()));
     }
     let mut earlier = None;
     if alarm::is_counting(engine) {
@@ -181,6 +199,9 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         stalls::measure(engine, &model, thread, recorder.length());
     }
     if is_timer {
+        if !model.is_timely() && stall_limit::at(engine, at as u64, limit).is_some_and(|max_stall| model.stall_of(thread) > max_stall) {
+            model.too_early.insert(thread);
+        }
         end_timer(engine, &mut model, &recorder, thread, timely.map(|(_, start)| start))?;
     }
     let result = model.perform(thread, &step.event, &mut |pick| {

@@ -31,7 +31,7 @@ pub(crate) fn deadlock_beside_others(model: &Model, recorder: &Recorder, limit: 
     Some(failed)
 }
 
-/// The lost wake-up, if the timeout that is the last recorded step is all that keeps the program from a deadlock, comes only after
+/// The wake-up that may be lost, if the timeout that is the last recorded step is all that keeps the program from a deadlock, comes only after
 /// `patience`, and the thread has missed a change and its signal between checking its condition and waiting.
 pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId, patience: Nanoseconds) -> Option<Failed> {
     let request = model.threads[thread.index()].request;
@@ -57,20 +57,26 @@ pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
     Some(failed)
 }
 
-/// The signal that another thread gave in the waiter's last critical section, after it had overwritten what the waiter read there.
+/// The signal that another thread gave since the waiter's previous wait, after it had overwritten what the waiter had read. None counts
+/// once the waiter has read that again.
 fn missed_signal(recorder: &Recorder, waiter: ThreadId, condition: Range) -> Option<Step> {
-    let is_own = |step: &Step, kind: fn(EventKind) -> bool| step.thread == waiter && kind(step.event.kind);
-    let earlier = recorder.steps.iter().rev().map(|recorded| recorded.step);
-    let section = earlier.skip_while(|step| !is_own(step, |kind| matches!(kind, EventKind::WaitRelease { .. })));
-    let section: Vec<Step> =
-        section.take_while(|step| !is_own(step, |kind| matches!(kind, EventKind::Lock | EventKind::WaitReacquire))).collect();
-    let (mut read, mut writers) = (Vec::new(), Vec::new());
-    section.into_iter().rev().find(|&Step { thread, event }| {
-        match (event.kind.access().zip(event.range), thread == waiter) {
-            (Some((_, range)), true) => read.push(range),
-            (Some(((rw, _), range)), false) if rw.writes() && read.iter().any(|own| own.overlaps(range)) => writers.push(thread),
+    let has_waited = |step: Step| step.thread == waiter && matches!(step.event.kind, EventKind::WaitReacquire | EventKind::Join { .. });
+    let since = recorder.steps.iter().rposition(|recorded| has_waited(recorded.step)).unwrap_or(0);
+    let (mut read, mut stale, mut missed) = (Vec::<Range>::new(), Vec::<(ThreadId, Range)>::new(), None);
+    for step @ Step { thread, event } in recorder.steps[since..].iter().map(|recorded| recorded.step) {
+        match event.kind.access().zip(event.range) {
+            Some((_, range)) if thread == waiter => {
+                if stale.iter().any(|(_, written)| written.overlaps(range)) {
+                    (stale, missed) = (Vec::new(), None);
+                }
+                read.extend((!read.contains(&range)).then_some(range));
+            }
+            Some(((rw, _), range)) if rw.writes() && read.iter().any(|own| own.overlaps(range)) => stale.push((thread, range)),
+            _ if matches!(event.kind, EventKind::Signal | EventKind::Broadcast) && event.range == Some(condition) => {
+                missed = missed.or(stale.iter().any(|&(writer, _)| writer == thread).then_some(step));
+            }
             _ => {}
         }
-        matches!(event.kind, EventKind::Signal | EventKind::Broadcast) && event.range == Some(condition) && writers.contains(&thread)
-    })
+    }
+    missed
 }

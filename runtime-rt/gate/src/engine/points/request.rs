@@ -185,6 +185,10 @@ impl Engine {
         if model.goes_in_circle(me, hope, way) {
             self.with_current(|fiber| fiber.circle.borrow_mut().put_back(way));
         }
+        let has_left = || self.with_current(|fiber| core::mem::take(&mut fiber.circle.borrow_mut().has_left));
+        if hope == Hope::Time && self.points.habits.is_current() && has_left() {
+            model.polls_anew(me);
+        }
         match hope {
             Hope::Luck => control::note(Note::Luck),
             // Nothing is lost where nobody else could go on.

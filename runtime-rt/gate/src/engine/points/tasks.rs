@@ -1,4 +1,4 @@
-//! The choices of an async runtime, as steps: whether a resource yields, which ready task runs, and which branch `select!` tries first.
+//! The choices of an async runtime, as steps: whether a resource yields or stalls, which ready task runs, and which branch `select!` tries first.
 //!
 //! Option 0 is always what tokio would do. The others stay within what it documents: a task's budget may run out at any resource, and
 //! ready tasks have no order. A budget is spent as tokio spends it, so it stays so until the poll returns, and never after code has seen that
@@ -188,9 +188,17 @@ fn resource(engine: &Engine, context: u64) {
     if !is_open {
         return;
     }
-    let yields = choose(engine, site, 2) == 1;
-    tell(engine, if yields { TaskAct::Yields } else { TaskAct::Proceeds });
-    if yields {
+    let may_stall = engine.tasks.borrow().has_timers && engine.model.borrow().stall_of_task().is_some();
+    let act = match choose(engine, site, 2 + u64::from(may_stall)) {
+        0 => TaskAct::Proceeds,
+        1 => TaskAct::Yields,
+        _ => TaskAct::Stalls,
+    };
+    tell(engine, act);
+    if act == TaskAct::Stalls {
+        engine.model.borrow_mut().stall_task();
+    }
+    if act != TaskAct::Proceeds {
         // SAFETY: as in `left`.
         unsafe { place::<[u8; 2]>(budget).write([1, 0]) };
         engine.tasks.borrow_mut().polled(me).into_iter().for_each(|task| task.wait = Wait { site, is_forced: true, ..task.wait });
@@ -209,6 +217,12 @@ fn select(engine: &Engine, branches: u64, drawn: u64) -> u64 {
 /// every few tasks.
 fn pop(engine: &Engine, notice: Notice, queue: Queue) {
     let (me, mut tasks) = (engine.current(), engine.tasks.borrow_mut());
+    if !queue.is_plausible() {
+        control::unable(
+            "tokio's queue of tasks does not have the layout that atomfix knows",
+            "build with a version of Rust that `atomfix doctor` accepts",
+        );
+    }
     let ready = queue.length().min(MOST_READY);
     // At shutdown the queue has tasks that have ended, and must be drained.
     let are_live = (0..ready).all(|at| tasks.live.contains_key(&queue.get(at)));
@@ -234,7 +248,7 @@ fn place<T>(address: u64) -> *mut T {
     core::ptr::with_exposed_provenance_mut(usize::try_from(address).unwrap_or(0))
 }
 
-/// The address of a `VecDeque` of pointers to tasks, which the running thread has borrowed. The passes have checked its layout.
+/// The address of a `VecDeque` of pointers to tasks, which the running thread has borrowed.
 #[derive(Clone, Copy)]
 struct Queue(u64);
 
@@ -243,6 +257,12 @@ impl Queue {
     fn words(self) -> [u64; 4] {
         // SAFETY: it is a `VecDeque`.
         unsafe { place::<[u64; 4]>(self.0).read() }
+    }
+
+    /// The passes know only the place of its length. No other order of its words meets this, once it has a buffer.
+    fn is_plausible(self) -> bool {
+        let [capacity, buffer, head, length] = self.words();
+        length == 0 || (head < capacity && length <= capacity && capacity < buffer)
     }
 
     fn length(self) -> u64 {

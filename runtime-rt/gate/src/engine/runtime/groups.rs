@@ -7,8 +7,10 @@ use core::cell::{Cell, RefCell};
 
 use explorer::races::{Race, Races};
 use explorer::target::warning::{Kind, Warning};
+use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
+use crate::engine::host::failure::Failed;
 use crate::engine::state::fault::{Caught, Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::freed::Lifetimes;
@@ -42,6 +44,8 @@ pub(crate) struct Liveness {
     pub(crate) hangs: Cell<bool>,
     /// The nanoseconds by which a wake-up must be late to count as lost.
     pub(crate) patience: Cell<u64>,
+    /// The lost wake-up that is being tested by waking its thread, with the condition and the number of steps up to its timeout.
+    pub(crate) woken: RefCell<Option<(Failed, Option<Range>, usize)>>,
 }
 
 /// What is known of code without instrumentation, and its state.

@@ -9,18 +9,13 @@ use core::fmt::Write;
 
 use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::races::Races;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::pauses::pausing;
 use explorer::strategy::random::RandomWalk;
-use explorer::strategy::reads_from::ReadsFrom;
-use explorer::strategy::replay::{Discipline, Replay, What};
+use explorer::strategy::replay::What;
 use explorer::strategy::{Ending, Outcome, Strategy};
 use explorer::target::found::{Interleaved, TakenStep, class_text, most_steps_text, range_text};
 use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_LONG, ENDED_AT_WEAK, Phase, STOPS_AT_ONCE, UNTIL_WEAK, WEAK_ORDERS, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
-use model::event::EventKind;
-use model::pair::Mode;
 use model::prediction::direction::{LONG_REMARK, LONG_STEPS};
 use model::report::{Estimate, FailureKind};
 
@@ -30,6 +25,7 @@ use super::races;
 use super::refine::refine;
 use super::scouts::Scouts;
 use super::simplify::simplify;
+use super::strategies::{build, replays};
 use crate::engine::drivers::driver::{self, InUse};
 use crate::engine::execution::lenders;
 use crate::engine::execution::run::Ended;
@@ -40,13 +36,14 @@ use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::library::expected::{Expected, variable};
-use crate::engine::state::recorder::{PlainStep, Points, ends_timer, expected};
+use crate::engine::time::stall_limit;
 use crate::gate::model::Spurious;
 
 /// Explores or replays, then does the further parts that there are, and ends the process.
 pub(crate) fn explore(engine: &Engine, line: Option<Line>, mut setup: Setup) -> ! {
     control::set(Word::Phase, Phase::Exploring as u64);
     *engine.libraries.expected.borrow_mut() = Expected::read();
+    engine.libraries.printed.parts_streams.set(engine.libraries.expected.borrow().is_tap);
     let patience = variable(ENV_TIME_LIMIT).and_then(|limit| limit.parse().ok()).unwrap_or(PATIENCE_MS);
     engine.liveness.patience.set(patience.saturating_mul(1_000_000));
     let driver = begin_driver(engine, &setup);
@@ -80,7 +77,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     engine.points.habits.know(&setup.shared);
     engine.points.habits.adopt(setup.habits);
     engine.search.asked.set(setup.habits);
-    engine.search.is_replay.set(setup.replay.is_some());
+    engine.search.is_replay.set(replays(setup));
     control::set(Word::Habits, engine.points.habits.all());
     let (mut scouts, mut limit) = (Scouts::new(setup), Limit::new(setup.steps));
     let strategy = loop {
@@ -114,7 +111,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
 /// Whether a search that covered everything and found nothing is to be repeated with the other allocation policy. Prompt reuse hides
 /// uses after free, so it comes second.
 fn goes_on_with_reuse(engine: &Engine, setup: &Setup, strategy: &dyn Strategy, classes: &Classes) -> bool {
-    let is_whole = setup.part.is_none() && setup.replay.is_none() && setup.sequel == Sequel::Simplify;
+    let is_whole = setup.part.is_none() && !replays(setup) && setup.sequel == Sequel::Simplify;
     let is_clean = strategy.coverage().is_complete() && classes.list.is_empty() && control::get(Word::Stop) == 0;
     let goes_on = is_whole && is_clean && control::get(Word::Notes) & ADDRESS_REUSE != 0;
     if goes_on {
@@ -141,56 +138,6 @@ fn lenders_for(threads: u64) -> usize {
     usize::try_from(parked(threads)).unwrap_or(usize::MAX)
 }
 
-fn build(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
-    let strategy = engine.directed().unwrap_or_else(|| plain(engine, setup));
-    if setup.reads_from { Box::new(ReadsFrom::new(strategy)) } else { strategy }
-}
-
-fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
-    match &setup.replay {
-        Some(steps) => {
-            engine.recorder.borrow_mut().points = (setup.sequel == Sequel::Nothing).then(|| points(steps));
-            Box::new(Replay::new(steps.iter().map(expected).collect(), Discipline::Strict))
-        }
-        None => match (&setup.part, setup.strategy.executions) {
-            (Some(part), Some(executions)) => Box::new(Budget::new(part.build(), executions)),
-            (Some(part), None) => part.build(),
-            (None, _) if engine.points.habits.has(Habit::Coarse) && !engine.search.guide.is_on() => {
-                pausing(setup.strategy.build(), setup.strategy.seed)
-            }
-            (None, _) => engine.search.guide.strategy(&setup.strategy),
-        },
-    }
-}
-
-/// What a schedule says of each thread.
-fn points(steps: &[TakenStep]) -> Vec<Points> {
-    let (mut points, mut at_rest) = (Vec::<Points>::new(), 0);
-    for step in steps {
-        if points.len() <= step.thread.index() {
-            points.resize(step.thread.index() + 1, Points::default());
-        }
-        let own = &mut points[step.thread.index()];
-        own.steps += 1;
-        own.unnumbered |=
-            step.ordinal.is_none() && [Mode::R, Mode::U, Mode::X].map(|mode| EventKind::Acquire { mode }.code()).contains(&step.kind);
-        at_rest &= !1_u64.checked_shl(step.thread.0).unwrap_or(0);
-        if ends_timer(step.kind.kind()) {
-            at_rest |= step.ordinal.unwrap_or(0);
-        } else {
-            own.accesses.extend(step.ordinal);
-        }
-        own.plain.extend(PlainStep::of(step));
-    }
-    (0..u64::BITS).zip(&mut points).for_each(|(bit, own)| own.steps += usize::from((at_rest >> bit) & 1 != 0));
-    // Those of a handler come before the one that the thread was about to make.
-    for own in &mut points {
-        own.accesses.sort_unstable();
-        own.plain.sort_by_key(|step| step.ordinal);
-    }
-    points
-}
-
 /// One pass over the schedules; `false` when it found more shared memory, or that it needs more parked threads or another
 /// driver, and must begin anew.
 fn explore_once(
@@ -207,6 +154,10 @@ fn explore_once(
         let mut ended = driver::execute(engine, *driver, strategy, limit.steps());
         if let Ended::Failed(failed) = &mut ended {
             failed.details.extend(engine.missed_stores());
+            if let Some(habit) = stall_limit::lacking(engine, failed.kind).filter(|_| !replays(setup)) {
+                habits::learn(engine, habit);
+                return false;
+            }
         }
         if must_begin_anew(engine, driver, &ended) {
             return false;
@@ -245,7 +196,7 @@ fn explore_once(
         }
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
             let may_lack_points = engine.shadow.borrow().has_grown() || engine.points.habits.has(Habit::Coarse);
-            if setup.replay.is_none() && engine.search.trace_file.get().is_none() && may_lack_points {
+            if !replays(setup) && engine.search.trace_file.get().is_none() && may_lack_points {
                 engine.points.habits.are_final.set(true);
                 refine(engine, *driver, classes);
             }
@@ -260,7 +211,7 @@ fn explore_once(
         if engine.has_all_stacks() || (outcome == Outcome::Passed && leave_to_prediction(engine)) {
             return true;
         }
-        if setup.replay.is_none() && engine.shadow.borrow().has_grown() {
+        if !replays(setup) && engine.shadow.borrow().has_grown() {
             limit.more_points();
             if !may_go_on(setup) || !strategy.learnt() {
                 return false;

@@ -7,3 +7,4 @@ mod races;
 mod refine;
 mod scouts;
 mod simplify;
+mod strategies;

@@ -20,6 +20,7 @@ use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::expected;
 use crate::engine::state::rounds::Ignored;
+use crate::engine::time::stall_limit;
 
 /// A failure that does not end the execution, or ends it only because it is long, is not looked for in shorter ones.
 fn can_be_simplified(class: &FoundFailure) -> bool {
@@ -45,7 +46,7 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
             engine.libraries.printed.clear();
             control::add(Word::Executions, 1);
             match driver::execute(engine, driver, &mut *strategy, limit) {
-                Ended::Failed(failed) if output::shows(engine, &failed, class) => {
+                Ended::Failed(failed) if output::shows(engine, &failed, class) && stall_limit::lacking(engine, failed.kind).is_none() => {
                     let recorder = engine.recorder.borrow();
                     taken.push((recorder.traced(), recorder.taken()));
                     Some(recorder.traced())

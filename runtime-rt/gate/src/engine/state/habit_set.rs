@@ -2,6 +2,7 @@
 
 use core::cell::Cell;
 
+use explorer::target::machine::{CURRENT, STALL_BITS};
 use explorer::target::page::{
     COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, REUSES_THREADS, TASKS, UNTIL_WEAK, VIRTUAL_FILE_TIMES,
 };
@@ -29,6 +30,10 @@ pub(crate) enum Habit {
     Random = 14,
     /// It hands out pointers to pointers, whose number of accesses does not depend on uninitialized memory. In older schedules it does.
     FixedNumbers = 26,
+    /// It has failed after too long a stall across a timer of the initial thread (`time::stall_limit`).
+    HoldsInitialTimers = 22,
+    /// The same for any other thread.
+    HoldsOtherTimers = 23,
     /// Not learned but asked for: `page::LATE_WAKE_UPS`.
     LateWakeUps = 11,
     /// Likewise: `page::REUSES_THREADS`.
@@ -64,6 +69,8 @@ const LEARNED_HABITS: [Habit; LEARNED.count_ones() as usize] = [
     Habit::InitializesLate,
     Habit::Random,
     Habit::FixedNumbers,
+    Habit::HoldsInitialTimers,
+    Habit::HoldsOtherTimers,
 ];
 const _: () = {
     let mut rest = LEARNED_HABITS.as_slice();
@@ -76,7 +83,7 @@ const _: () = {
 /// The habits of a program.
 #[derive(Default)]
 pub(crate) struct Habits {
-    known: Cell<u32>,
+    known: Cell<u64>,
     /// Set while failing schedules are run again. They are stored with the habits that they were found with, so none may be added.
     pub(crate) are_final: Cell<bool>,
 }
@@ -98,13 +105,18 @@ impl Habits {
     /// Takes over what is known from another run.
     pub(crate) fn adopt(&self, habits: u64) {
         const REPORTED: u64 =
-            (0xffff & !UNTIL_WEAK) | 1 << Habit::FixedNumbers as u8 | FIXED_PROCESS_ID | COARSE | LINUX_SIGNALS | VIRTUAL_FILE_TIMES;
-        self.known.set(self.known.get() | u32::try_from(habits & REPORTED).unwrap_or(0));
+            (0xffff & !UNTIL_WEAK) | LEARNED | CURRENT | STALL_BITS | FIXED_PROCESS_ID | COARSE | LINUX_SIGNALS | VIRTUAL_FILE_TIMES;
+        self.known.set(self.known.get() | habits & REPORTED);
     }
 
     /// All of them, as others are told.
     pub(crate) fn all(&self) -> u64 {
-        u64::from(self.known.get())
+        self.known.get()
+    }
+
+    /// False in the schedules and checkpoints of older releases.
+    pub(crate) fn is_current(&self) -> bool {
+        self.known.get() & CURRENT != 0
     }
 
     /// Whether it is one of the program's.

@@ -25,6 +25,11 @@ pub(crate) struct Circle {
     found: Option<Way>,
     /// Whether it was found to go in a circle since it last changed something.
     repeats: bool,
+    /// The number of passes, now and when a circle was last found.
+    passes: u64,
+    found_at: u64,
+    /// Whether it has been outside of its circle since then.
+    pub(crate) has_left: bool,
     /// What may end the circle, as far as it has looked since.
     hope: Hope,
     /// Where the thread writes at most a word after its last pass, and what was there.
@@ -45,7 +50,7 @@ impl Circle {
         self.bits = 0;
         self.hope = Hope::None;
         self.doubt = None;
-        self.repeats = false;
+        (self.repeats, self.has_left) = (false, true);
     }
 
     /// The thread is about to write here, or to try to, where this is now: it is progress if something else is there at the next pass.
@@ -100,17 +105,19 @@ impl Circle {
             self.progress();
             self.others = changes.others;
         }
+        self.passes += 1;
         let bit = 1 << (site.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 58);
         let known = if self.bits & bit == 0 { None } else { self.find(site) };
         let Some(at) = known else {
             self.bits |= bit;
             self.latest = self.passed.len();
-            self.passed.push(Passed { site, times: 1, last: None, own: 0 });
+            self.passed.push(Passed { site, times: 1, at: self.passes, last: None, own: 0 });
             return;
         };
         self.latest = at;
         let passed = &mut self.passed[at];
         passed.times = passed.times.saturating_add(1);
+        let before = core::mem::replace(&mut passed.at, self.passes);
         if passed.is_looked_at() {
             let now = state(passed.last);
             let own = core::mem::replace(&mut passed.own, changes.own);
@@ -118,6 +125,8 @@ impl Circle {
                 let way = if own == changes.own { Way::Idle } else { Way::Changing };
                 self.found = self.found.max(Some(way));
                 self.repeats = true;
+                self.has_left |= self.passed.iter().any(|other| self.found_at < other.at && other.at < before);
+                self.found_at = self.passes;
             }
         }
     }
@@ -136,6 +145,8 @@ struct Passed {
     site: SiteKey,
     /// How often.
     times: u32,
+    /// The number of its last pass.
+    at: u64,
     /// The state at the pass before, when it was taken.
     last: Option<State>,
     /// How many changes the thread itself had made then.

@@ -69,6 +69,10 @@ pub(crate) fn note_read(engine: &Engine) {
     if !engine.model.borrow().is_last() && engine.unseen.clock_reader.replace(Some(me)).is_some_and(|last| last != me) {
         control::note_bit(CLOCK_READS);
     }
+    if engine.points.habits.has(Habit::Tasks) && engine.points.habits.is_current() {
+        let tasks = &mut *engine.tasks.borrow_mut();
+        tasks.has_timers |= tasks.polled(me).is_some();
+    }
     if engine.model.borrow().may_stall() {
         let here = 0_u8;
         let place =

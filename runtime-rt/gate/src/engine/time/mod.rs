@@ -2,6 +2,7 @@
 
 pub(crate) mod clock;
 pub(crate) mod clocks;
+pub(crate) mod stall_limit;
 pub(crate) mod stalls;
 pub(crate) mod timers;
 

@@ -160,6 +160,9 @@ fn print(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Optio
     match number {
         libc::SYS_write if engine.libraries.printed.take(descriptor, address, length) => isize::try_from(length).ok(),
         libc::SYS_write | libc::SYS_writev => {
+            if number == libc::SYS_writev {
+                engine.libraries.printed.note_stream(descriptor, 0);
+            }
             engine.libraries.printed.pass(descriptor);
             None
         }

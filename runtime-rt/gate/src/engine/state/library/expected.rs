@@ -4,7 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ffi::CStr;
 
-use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_TAP};
+use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_SKIPS_BY, ENV_TAP};
 use regex_automata::nfa::thompson;
 use regex_automata::nfa::thompson::pikevm::PikeVM;
 use regex_automata::util::syntax;
@@ -17,7 +17,8 @@ use crate::engine::host::control;
 pub(crate) struct Expected {
     required: Option<PikeVM>,
     forbidden: Option<PikeVM>,
-    is_tap: bool,
+    skipping: Option<PikeVM>,
+    pub(crate) is_tap: bool,
     /// The digests of what plain runs print and write.
     output: Option<u64>,
     pub(crate) files: Option<u64>,
@@ -46,6 +47,7 @@ impl Expected {
         Self {
             required: pattern(ENV_MUST_PRINT),
             forbidden: pattern(ENV_MUST_NOT_PRINT),
+            skipping: pattern(ENV_SKIPS_BY),
             is_tap: variable(ENV_TAP).is_some(),
             output,
             files,
@@ -55,6 +57,11 @@ impl Expected {
     /// Whether the output alone decides.
     pub(crate) fn ignores_status(&self) -> bool {
         self.required.is_some()
+    }
+
+    /// Whether an output says that the test has skipped itself.
+    pub(crate) fn skips(&self, output: impl FnOnce() -> Vec<u8>) -> bool {
+        self.skipping.as_ref().is_some_and(|pattern| pattern.is_match(&mut pattern.create_cache(), &output()[..]))
     }
 
     /// Why an output fails the test, if it does.

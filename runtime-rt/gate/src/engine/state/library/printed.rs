@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
+use core::ops::Range;
 use core::sync::atomic::AtomicI32;
 use core::sync::atomic::Ordering::Relaxed;
 
@@ -23,6 +24,10 @@ pub(crate) struct Printed {
     kept: Cell<[bool; 2]>,
     /// Whether there may be anything in the file.
     spilled: Cell<bool>,
+    /// Whether `errors` is kept.
+    pub(crate) parts_streams: Cell<bool>,
+    /// The parts that went to standard error. They outlast `clear` until they are overwritten, since a restored prefix has them too.
+    errors: RefCell<Vec<Range<usize>>>,
 }
 
 impl Printed {
@@ -43,6 +48,7 @@ impl Printed {
 
     /// Keeps what the program writes to a descriptor; `false` when the kernel has to see to it.
     pub(crate) fn take(&self, descriptor: usize, address: usize, length: usize) -> bool {
+        self.note_stream(descriptor, length);
         let mut bytes = self.bytes.borrow_mut();
         if !self.is_kept(descriptor) || length > SMALL || bytes.len() + length > MOST {
             return false;
@@ -54,6 +60,24 @@ impl Printed {
             bytes.truncate(before);
         }
         complete
+    }
+
+    /// So many bytes are about to be written to a descriptor.
+    pub(crate) fn note_stream(&self, descriptor: usize, length: usize) {
+        if self.parts_streams.get() && i32::try_from(descriptor).is_ok_and(is_kept) {
+            let (end, mut errors) = (call::length(FILE.load(Relaxed)).unwrap_or(0) + self.bytes.borrow().len(), self.errors.borrow_mut());
+            while errors.pop_if(|part| part.start >= end).is_some() {}
+            errors.extend((descriptor == 2).then_some(end..end.saturating_add(length)));
+        }
+    }
+
+    /// What a suite judges: all of it, or standard output alone.
+    pub(crate) fn judged(&self) -> Vec<u8> {
+        let mut all = self.end_of(usize::MAX);
+        for part in self.errors.borrow().iter().rev() {
+            all.drain(part.start.min(all.len())..part.end.min(all.len()));
+        }
+        all
     }
 
     /// Counts these bytes as printed.

@@ -1,0 +1,79 @@
+//! The strategy that a setup asks for.
+
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+
+use explorer::strategy::Strategy;
+use explorer::strategy::budget::Budget;
+use explorer::strategy::nearby::Nearby;
+use explorer::strategy::pauses::pausing;
+use explorer::strategy::reads_from::ReadsFrom;
+use explorer::strategy::replay::{Discipline, Replay};
+use explorer::target::found::TakenStep;
+use explorer::target::page::NEARBY;
+use explorer::target::setup::{Sequel, Setup};
+use model::event::EventKind;
+use model::pair::Mode;
+
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
+use crate::engine::state::recorder::{PlainStep, Points, ends_timer, expected};
+
+/// Whether it follows one schedule.
+pub(super) fn replays(setup: &Setup) -> bool {
+    setup.replay.is_some() && setup.habits & NEARBY == 0
+}
+
+pub(super) fn build(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
+    let strategy = engine.directed().unwrap_or_else(|| plain(engine, setup));
+    if setup.reads_from { Box::new(ReadsFrom::new(strategy)) } else { strategy }
+}
+
+fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
+    match &setup.replay {
+        Some(steps) if !replays(setup) => {
+            let nearby = Nearby::new(&Vec::from_iter(steps.iter().map(expected)), setup.strategy.seed);
+            Box::new(Budget::new(Box::new(nearby), setup.strategy.executions.unwrap_or(u64::MAX)))
+        }
+        Some(steps) => {
+            engine.recorder.borrow_mut().points = (setup.sequel == Sequel::Nothing).then(|| points(steps));
+            Box::new(Replay::new(steps.iter().map(expected).collect(), Discipline::Strict))
+        }
+        None => match (&setup.part, setup.strategy.executions) {
+            (Some(part), Some(executions)) => Box::new(Budget::new(part.build(), executions)),
+            (Some(part), None) => part.build(),
+            (None, _) if engine.points.habits.has(Habit::Coarse) && !engine.search.guide.is_on() => {
+                pausing(setup.strategy.build(), setup.strategy.seed)
+            }
+            (None, _) => engine.search.guide.strategy(&setup.strategy),
+        },
+    }
+}
+
+/// What a schedule says of each thread.
+fn points(steps: &[TakenStep]) -> Vec<Points> {
+    let (mut points, mut at_rest) = (Vec::<Points>::new(), 0);
+    for step in steps {
+        if points.len() <= step.thread.index() {
+            points.resize(step.thread.index() + 1, Points::default());
+        }
+        let own = &mut points[step.thread.index()];
+        own.steps += 1;
+        own.unnumbered |=
+            step.ordinal.is_none() && [Mode::R, Mode::U, Mode::X].map(|mode| EventKind::Acquire { mode }.code()).contains(&step.kind);
+        at_rest &= !1_u64.checked_shl(step.thread.0).unwrap_or(0);
+        if ends_timer(step.kind.kind()) {
+            at_rest |= step.ordinal.unwrap_or(0);
+        } else {
+            own.accesses.extend(step.ordinal);
+        }
+        own.plain.extend(PlainStep::of(step));
+    }
+    (0..u64::BITS).zip(&mut points).for_each(|(bit, own)| own.steps += usize::from((at_rest >> bit) & 1 != 0));
+    // Those of a handler come before the one that the thread was about to make.
+    for own in &mut points {
+        own.accesses.sort_unstable();
+        own.plain.sort_by_key(|step| step.ordinal);
+    }
+    points
+}

@@ -1,0 +1,59 @@
+//! No machine stalls a thread for an hour, so a failure that needs that is none (`--max-stall`).
+//!
+//! At first timers end at any step, since a library must be right whenever its own timer ends. Once an execution has failed after too long a stall,
+//! the search begins anew and holds such timers back: those of the initial thread, which are the test's, and only if need be all others.
+
+use explorer::target::machine::Machine;
+use explorer::target::page::LIMITED_STALLS;
+use explorer::threads::ThreadSet;
+use model::ids::ThreadId;
+use model::report::FailureKind;
+
+use crate::engine::host::control;
+use crate::engine::runtime::instance::Engine;
+use crate::engine::state::habit_set::Habit;
+use crate::gate::ask::Nanoseconds;
+use crate::gate::model::Model;
+
+/// The limit at this step, if any. Threads that have used half of an execution's steps are not stalled but busy, as in a stress test that
+/// runs for a minute.
+pub(crate) fn at(engine: &Engine, step: u64, most_steps: u64) -> Option<Nanoseconds> {
+    const BUSY: u64 = 200_000;
+    let time = Machine::of(engine.points.habits.all())?.max_stall.time().filter(|_| step < BUSY.min(most_steps / 2))?;
+    u64::try_from(time.as_nanos()).ok().map(Nanoseconds)
+}
+
+fn habit_of(thread: ThreadId) -> Habit {
+    if thread == ThreadId(0) { Habit::HoldsInitialTimers } else { Habit::HoldsOtherTimers }
+}
+
+/// Whether any timers are held back.
+#[inline]
+pub(crate) fn holds_timers(engine: &Engine) -> bool {
+    engine.points.habits.has(Habit::HoldsInitialTimers) || engine.points.habits.has(Habit::HoldsOtherTimers)
+}
+
+/// The enabled threads without those that are held back; `None` if none would be left.
+#[inline(never)]
+pub(crate) fn allowed(engine: &Engine, model: &mut Model, limit: Nanoseconds) -> Option<ThreadSet> {
+    control::note_bit(LIMITED_STALLS);
+    let allowed = |model: &Model| {
+        let is_held = |thread: ThreadId| engine.points.habits.has(habit_of(thread)) && model.stall_of(thread) > limit;
+        Some(model.found_enabled().iter().filter(|&thread| !is_held(thread)).collect()).filter(|set: &ThreadSet| !set.is_empty())
+    };
+    allowed(model).or_else(|| {
+        (model.free_timeouts() | model.let_hope()).then(|| model.find_enabled())?;
+        allowed(model)
+    })
+}
+
+/// What would have kept the last execution from a stall that may be the cause of its failure.
+pub(crate) fn lacking(engine: &Engine, kind: FailureKind) -> Option<Habit> {
+    use FailureKind::{Assert, BadFree, DoubleFree, ExitStatus, Misuse, OutputMismatch, StepLimit, UseAfterFree};
+    let is_excused = |&thread: &ThreadId| match kind {
+        BadFree | DoubleFree | Misuse | UseAfterFree | StepLimit => false,
+        Assert | ExitStatus | OutputMismatch => true,
+        _ => thread == ThreadId(0),
+    };
+    engine.model.borrow().too_early.iter().filter(is_excused).map(habit_of).find(|&habit| !engine.points.habits.has(habit))
+}

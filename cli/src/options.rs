@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use driver::check::Method;
+use driver::{MaxStall, SearchSettings};
 use explorer::parts::campaign::Shard;
 use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
@@ -137,6 +138,31 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
 pub(crate) fn step_timeout() -> &'static str {
     static SECONDS: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| driver::check::STEP_TIMEOUT.as_secs_f64().to_string());
     &SECONDS
+}
+
+/// The machine that `check`, `test` and `fix` simulate.
+#[derive(clap::Args)]
+pub(crate) struct Machine {
+    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
+    #[arg(help_heading = "What to check", long, value_name = "MODEL", value_parser = memory_model)]
+    memory_model: Option<MemoryModel>,
+    /// Stall no thread for longer than this, to let a sleep or a timeout end first
+    #[arg(help_heading = "What to check", long, value_name = "SECONDS|none", default_value_t, value_parser = max_stall)]
+    max_stall: MaxStall,
+}
+
+impl Machine {
+    /// The same, for the driver.
+    pub(crate) fn settings(&self) -> SearchSettings {
+        let mut settings = SearchSettings::from(self.memory_model.unwrap_or_default());
+        settings.max_stall = self.max_stall;
+        settings
+    }
+}
+
+fn max_stall(text: &str) -> Result<MaxStall, &'static str> {
+    let limit = if text == "none" { Some(MaxStall::NONE) } else { seconds(text).ok().and_then(MaxStall::new) };
+    limit.ok_or("neither a number of seconds from 0.01 to 3600, nor `none`")
 }
 
 /// Reads `I/N`.

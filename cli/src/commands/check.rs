@@ -9,7 +9,6 @@ use driver::check::{CheckedBuild, Cluster, Guide, Heuristic, Job, Options, Verdi
 use explorer::parts::campaign::Shard;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
-use model::memory::MemoryModel;
 
 use super::{check_prediction, check_swap};
 use crate::options;
@@ -73,9 +72,8 @@ pub(crate) struct Arguments {
     /// Report data races as failures
     #[arg(help_heading = "What to check", long)]
     races: bool,
-    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
-    #[arg(help_heading = "What to check", conflicts_with = "swap", long, value_name = "MODEL", value_parser = options::memory_model)]
-    memory_model: Option<MemoryModel>,
+    #[command(flatten)]
+    machine: options::Machine,
     /// Allow spurious wake-ups from condition waits (can hide lost wake-ups)
     #[arg(help_heading = "What to check", long)]
     spurious: bool,
@@ -114,7 +112,7 @@ pub(crate) struct Arguments {
     /// Merge the checkpoints of all shards into one result
     #[arg(help_heading = "Long searches", long, value_name = "FILE", num_args = 1.., conflicts_with_all = [
         "checkpoint", "shard", "against", "strategy", "preemptions", "max_schedules", "until_failure", "max_steps", "seed", "driver",
-        "spurious", "races", "memory_model", "kept", "arguments",
+        "spurious", "races", "memory_model", "max_stall", "kept", "arguments",
     ])]
     merge: Vec<PathBuf>,
     /// Explore N shards as a Slurm job array and merge them; --checkpoint then names a folder
@@ -169,8 +167,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let junit = arguments.junit.filter(|_| options.job.is_none());
     junit.as_deref().map(driver::refuse_unwritable).transpose()?;
     interruption::catch()?;
-    let checked =
-        progress::shown(|observer| driver::check::check_with(&options, arguments.memory_model.unwrap_or_default().into(), observer))?;
+    let checked = progress::shown(|observer| driver::check::check_with(&options, arguments.machine.settings(), observer))?;
     render::check::show(&options, &checked, detail);
     if interruption::requested() {
         let schedules = checked.builds.iter().map(|build| build.result.schedules).sum();

@@ -26,7 +26,7 @@ pub(super) struct Choices {
     /// With assetfuzzer, run the command after `--` and pause the program's real threads; the command's exit status judges each run
     #[arg(long, requires = "arguments", conflicts_with_all = [
         "units", "save_trace", "trace", "preemptions", "driver", "max_steps", "step_timeout", "races", "spurious", "kept", "against",
-        "outcomes", "reads_from", "require_complete", "jobs", "checkpoint", "slurm", "changed_since", "trust",
+        "outcomes", "reads_from", "require_complete", "jobs", "checkpoint", "slurm", "changed_since", "trust", "memory_model", "max_stall",
     ])]
     pub(super) swap: bool,
 }

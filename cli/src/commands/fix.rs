@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use driver::check::Verdict;
 use driver::fix::Options;
 use driver::{Event, SearchSettings};
-use model::memory::MemoryModel;
 use report::bugs::Diagnosed;
 
 use crate::options::{self, Choices, Json};
@@ -50,9 +49,8 @@ pub(crate) struct Arguments {
     /// Start from this failing schedule
     #[arg(long, value_name = "FILE")]
     schedule: Option<PathBuf>,
-    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
-    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
-    memory_model: Option<MemoryModel>,
+    #[command(flatten)]
+    machine: options::Machine,
     /// The program's arguments
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<OsString>,
@@ -64,10 +62,9 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, tried, timeout, max_schedules, seed, schedule, memory_model, arguments, json, choices } =
-        arguments;
+    let Arguments { program, output, patch, tried, timeout, max_schedules, seed, schedule, machine, arguments, json, choices } = arguments;
     json.prepare()?;
-    let mut settings = SearchSettings::from(memory_model.unwrap_or_default());
+    let mut settings = machine.settings();
     (settings.seed, settings.max_schedules) = (seed, max_schedules);
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();

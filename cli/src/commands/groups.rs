@@ -1,16 +1,22 @@
-//! Lists the commands in `--help` by purpose. clap has only one heading for all of them.
+//! Lists the commands in `--help` by purpose, since clap has only one heading for all of them, and leaves rare options to `--help-all`.
 
 use std::fmt::Write;
 
-use clap::Command;
+use clap::{Arg, ArgAction, Command};
 
 /// Each heading with its commands, in the order of their use.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Build", &["cc", "c++", "doctor"]),
-    ("Find bugs", &["check", "test", "api", "cargo", "replay"]),
+    ("Find bugs", &["test", "check", "api", "cargo", "replay"]),
     ("Repair them", &["fix", "report"]),
     ("Harden a program", &["profile", "infer", "harden", "enforce"]),
     ("Improve tests", &["migrate"]),
+];
+
+/// The commands with many options, each with those that `--help` shows.
+const COMMON: [(&str, &str); 2] = [
+    ("check", "seed timeout max-schedules until-failure races memory-model max-stall against json junit jobs"),
+    ("fix", "output patch try timeout max-schedules seed schedule memory-model max-stall json"),
 ];
 
 /// The command line with its commands under those headings.
@@ -26,7 +32,19 @@ pub(super) fn listed(line: Command) -> Command {
     }
     let template =
         format!("{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{lists}{header}Options:{header:#}\n{{options}}{{after-help}}");
-    line.help_template(template)
+    COMMON.into_iter().fold(line.help_template(template), |line, (name, common)| line.mut_subcommand(name, |own| shortened(own, common)))
+}
+
+fn shortened(command: Command, common: &str) -> Command {
+    let help = |name: &'static str, action: ArgAction| Arg::new(name).long(name).action(action).help_heading(None).display_order(101);
+    command
+        .mut_args(|option| {
+            let is_rare = option.get_long().is_some_and(|name| common.split(' ').all(|own| own != name));
+            option.hide_short_help(is_rare)
+        })
+        .disable_help_flag(true)
+        .arg(help("help", ArgAction::HelpShort).short('h').help("Print the common options"))
+        .arg(help("help-all", ArgAction::HelpLong).help("Print all options"))
 }
 
 #[cfg(test)]

@@ -67,7 +67,7 @@ it also writes source patches, and injects locks that keep atomicity violations 
 
 const EPILOG: &str = "Example:
   atomfix cc -g -O2 -pthread main.c -o app
-  atomfix check ./app
+  atomfix test ./app
   atomfix fix ./app --patch app.patch
 
 Exit codes (cc and c++ return the compiler's):

@@ -9,8 +9,7 @@ use std::time::Duration;
 use anyhow::Context;
 use driver::check::Cluster;
 use driver::suite::{Options, Outcome, Status, Tested};
-use driver::{Failure, Observer};
-use model::memory::MemoryModel;
+use driver::{Failure, Observer, SearchSettings};
 
 use crate::options::{self, NO_SANDBOX};
 use crate::render::{self, Detail};
@@ -34,6 +33,9 @@ pub(crate) struct Arguments {
     /// Run only tests whose name contains this text; repeatable
     #[arg(long, value_name = "TEXT")]
     filter: Vec<String>,
+    /// Skip tests whose name contains this text; repeatable
+    #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    exclude: Vec<String>,
     #[command(flatten)]
     search: Search,
 }
@@ -44,6 +46,9 @@ pub(super) struct Search {
     /// Spend this time on all tests together, after building
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
     timeout: Duration,
+    /// End each search of a test after N executions
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    max_schedules: Option<u64>,
     /// Give an execution up after this time without a step
     #[arg(long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
     step_timeout: Duration,
@@ -57,14 +62,19 @@ pub(super) struct Search {
     #[arg(long, value_name = "S", default_value_t = 0)]
     seed: u64,
     /// Count data races as failures; otherwise they are only listed
-    #[arg(long)]
+    #[arg(help_heading = "What to check", long)]
     races: bool,
-    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
-    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
-    memory_model: Option<MemoryModel>,
+    #[command(flatten)]
+    machine: options::Machine,
     /// Count a failure that needs a long stall across a sleep or a timeout of the test
-    #[arg(long)]
+    #[arg(help_heading = "What to check", long)]
     fail_on_timing: bool,
+    /// Fail only for failures that this file does not list
+    #[arg(long, value_name = "FILE")]
+    known_failures: Option<PathBuf>,
+    /// Add this run's failures to the file of --known-failures
+    #[arg(long, requires = "known_failures")]
+    record_failures: bool,
     /// Then look for a verified source patch for each bug, as `atomfix fix --patch` does
     #[arg(long)]
     fix: bool,
@@ -100,9 +110,9 @@ impl Reports {
 }
 
 /// Runs the command.
-pub(crate) fn run(Arguments { target, arguments, filter, search }: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(Arguments { target, arguments, filter, exclude, search }: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let mut options = search.options(target)?;
-    (options.arguments, options.filters) = (arguments, filter);
+    (options.arguments, options.filters, options.excluded) = (arguments, filter, exclude);
     search.run(&options, detail, |observer, ended| driver::test(&options, observer, ended))
 }
 
@@ -115,7 +125,9 @@ impl Search {
         (options.races, options.timing_fails) = (self.races, self.fail_on_timing);
         self.reports.set(&mut options);
         options.cluster = self.slurm.map(Cluster::of_this_command).transpose()?;
-        options.memory_model = self.memory_model.unwrap_or_default();
+        SearchSettings { memory_model: options.memory_model, max_stall: options.max_stall, .. } = self.machine.settings();
+        (options.known_failures, options.records_failures) = (self.known_failures.clone(), self.record_failures);
+        options.max_schedules = self.max_schedules;
         options.stop = interruption::requested;
         Ok(options)
     }
@@ -133,7 +145,7 @@ impl Search {
         render::test::show(&tested, detail);
         tested.finished.clone()?;
         if self.fix && !options.is_job() {
-            fix(&tested)?;
+            fix(&tested, options)?;
         }
         Ok(match self.why_incomplete(&tested.outcomes) {
             _ if !tested.bugs.is_empty() => Exit::Found,
@@ -156,7 +168,7 @@ impl Search {
         if let Some(hung) = outcomes.iter().find(has_hung) {
             return Some(format!("an execution of {} hung, or needs a higher --timeout", hung.name));
         }
-        if !outcomes.iter().any(|outcome| matches!(outcome.status, Status::Passed | Status::Timing)) {
+        if !outcomes.iter().any(|outcome| matches!(outcome.status, Status::Passed | Status::Timing | Status::Known)) {
             return Some("no test was explored".to_owned());
         }
         let open = outcomes.iter().find(|outcome| self.require_complete && !is_settled(outcome))?;
@@ -165,11 +177,11 @@ impl Search {
 }
 
 /// Runs `fix` on the first test of each bug. It is a process of its own, because it needs that test's folder and environment.
-fn fix(tested: &Tested) -> anyhow::Result<()> {
+fn fix(tested: &Tested, options: &Options) -> anyhow::Result<()> {
     let atomfix = std::env::current_exe().context("--fix: cannot find atomfix")?;
     let (tests, mut patches): (BTreeSet<usize>, _) = (tested.bugs.iter().map(|bug| bug.tests[0]).collect(), Vec::new());
     for outcome in tests.into_iter().map(|test| &tested.outcomes[test]).take_while(|_| !interruption::requested()) {
-        let Some(fix) = outcome.fix(&atomfix) else { continue };
+        let Some(fix) = outcome.fix_with(&atomfix, options) else { continue };
         patches.push((outcome, run_fix(&outcome.name, fix)?));
     }
     render::test::show_patches(&patches);

@@ -20,9 +20,10 @@ const BACKTRACES_SHOWN: usize = 4;
 const BACKTRACE_FRAMES_SHOWN: usize = 8;
 
 /// Each status with its label and its word in the counts.
-const WORDS: [(Status, &str, &str); 5] = [
+const WORDS: [(Status, &str, &str); 6] = [
     (Status::Passed, "PASS", "passed"),
     (Status::Failed, "FAIL", "failed"),
+    (Status::Known, "KNOWN", "known to fail"),
     (Status::Timing, "TIMING", "timing-dependent"),
     (Status::Inconclusive, "INCONCLUSIVE", "inconclusive"),
     (Status::Skipped, "SKIP", "skipped"),
@@ -150,6 +151,7 @@ fn show_backtraces(backtraces: &[Backtrace], detail: Detail) {
         let when = match role {
             Role::Freed => " when it freed the memory",
             Role::Destroyed => " when it destroyed the object",
+            Role::Locked => " when it took the lock",
             _ => "",
         };
         println!("  stack of t{}{others}{when}", threads[0]);

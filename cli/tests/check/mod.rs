@@ -5,6 +5,7 @@
 //! `compare` hardens a program first; `blocks` explores orders of atomic blocks; `races` looks for data races, and for names of
 //! what went wrong; `ends` has steps that end the process.
 
+mod adoption;
 mod backtraces;
 mod bad_input;
 mod blocks;
@@ -32,6 +33,7 @@ mod kernel_patches;
 mod libraries;
 mod litmus;
 mod long_runs;
+mod machine;
 mod mechanisms;
 mod memory;
 mod memory_orders;

@@ -37,8 +37,8 @@ fn a_signal_to_the_process_goes_to_the_initial_thread_unless_it_is_blocked() {
     let sandbox = built("kills.c", &[]);
     for (name, code, text) in [("initial", 0, "PASS"), ("worker", 0, "PASS"), ("blocked", 1, "assert at kills.c:17")] {
         expect(&sandbox, name, code, &[text]);
+        sandbox.shell(&format!("atomfix check ./app -- {name}")).has(code, &[]);
     }
-    sandbox.shell("atomfix check ./app -- worker").has(1, &["kills.c:17"]);
 }
 
 #[test]

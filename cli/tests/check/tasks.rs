@@ -10,7 +10,8 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let sandbox = unpacked(PACKAGE);
     let said = shell(&sandbox, "cargo atomfix test --timeout 600 --json out.json");
     let said = said.has(1, &["shop sequential: no threads", "shop other_executor: its async tasks are not explored"]);
-    let bugs = ["cycle", "order", "permits", "select", "threads", "yield"].map(|name| format!("shop bug_{name} failed"));
+    let bugs =
+        ["cancel", "cycle", "dependency", "order", "permits", "select", "threads", "yield"].map(|name| format!("shop bug_{name} failed"));
     let others =
         ["shop ok_assumptions passed", "shop other_executor skipped", "shop sequential skipped", "shop timed timing"].map(String::from);
     assert_eq!(statuses(&sandbox), [&bugs[..], &others[..]].concat());
@@ -32,7 +33,9 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     has_line(&["not tokio's usual order, but one that it allows: task ", " yields at src/lib.rs:"]);
     has_line(&["not tokio's usual order", "runs before its turn"]);
     has_line(&["timed: only if a thread stalls", "across an async task's sleep or timeout"]);
-    has_line(&["6 distinct bugs"]);
+    has_line(&["and timers fire", &at("The cancellation.")]);
+    has_line(&["interleaved pair", &at("The first call."), &at("The second call.")]);
+    has_line(&["8 distinct bugs"]);
     assert!(!said.out.contains("/registry/src/"), "{said:?}");
 
     let replay_of = |test: &str| {

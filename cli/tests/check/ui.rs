@@ -137,6 +137,15 @@ fn help_texts_are_the_golden_ones() {
 }
 
 #[test]
+fn rare_options_are_in_the_long_help_and_the_manual_knows_this_release() {
+    let sandbox = Sandbox::new();
+    sandbox.shell("atomfix check --help-all && atomfix fix --help-all").has(0, &["--strategy", "--slurm", "--max-overhead"]);
+    let version = env!("CARGO_PKG_VERSION");
+    assert!(include_str!("../../../docs/compatibility.md").contains(&format!("| {version} |")));
+    assert!(report::sarif(&report::Subject::default()).contains(&format!("\"{version}\"")));
+}
+
+#[test]
 fn programs_without_a_bug_pass() {
     check("pass", 0);
 }

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::{Note, TIMELY};
+use explorer::target::machine::{self, Machine};
+use explorer::target::page::Note;
 use explorer::target::process::{Orders, Program};
 use explorer::target::setup::{Driver, End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Ending, Explored, Limits, Pause, Watched};
@@ -77,7 +78,7 @@ pub(super) struct Worker<'a> {
 /// What all searches of generated tests have in common. Timers are timely, as in the sequential orders.
 pub(super) fn setup(name: Name, executions: u64, options: &suite::Options) -> Setup {
     let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed: options.seed };
-    let setup = Setup { habits: TIMELY, end: End::FirstFailure, races: options.races, ..Setup::exploring(strategy) };
+    let setup = Setup { end: End::FirstFailure, races: options.races, ..Machine::from(machine::Pace::Timely).exploring(strategy) };
     memory::in_model(setup, options.memory_model)
 }
 
@@ -156,7 +157,9 @@ impl<'a> Worker<'a> {
                 Mode::Concurrent => setup(Name::Dpor, SYSTEMATIC, options),
                 Mode::FewestPreemptions => setup(Name::DepthFirst, BOUNDED, options),
                 Mode::Ordered(_, Pace::Eager) => Setup { races: false, ..setup(Name::Dpor, EAGER, options) },
-                Mode::Ordered(..) => Setup { races: false, habits: TIMELY, ..setup(Name::DepthFirst, 1, options) },
+                Mode::Ordered(..) => {
+                    Setup { races: false, habits: Machine::from(machine::Pace::Timely).habits(), ..setup(Name::DepthFirst, 1, options) }
+                }
             },
         )?;
         let is_complete = explored.found.coverage.is_some_and(|coverage| coverage.is_complete());

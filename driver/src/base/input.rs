@@ -28,8 +28,8 @@ pub(crate) fn read_framed(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A text file of at most `mebibytes`, without a byte order mark and with `\n` for every line end.
-pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
+/// A text file of at most `mebibytes`, in any encoding that extends ASCII.
+pub(crate) fn read_at_most(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> {
     refuse_endless(path)?;
     let (file, limit, mut bytes) = (fs::File::open(path)?, mebibytes << 20, Vec::new());
     // A pipe has no length to ask for.
@@ -38,10 +38,15 @@ pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
     if length > limit || file.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than the limit of {mebibytes} MiB")));
     }
-    let why = match bytes[..] {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => "it is UTF-16 text; save it as UTF-8",
-        _ => "it is not UTF-8 text",
-    };
+    match bytes[..] {
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err(io::Error::new(io::ErrorKind::InvalidData, "it is UTF-16 text; save it as UTF-8")),
+        _ => Ok(bytes),
+    }
+}
+
+/// The same in UTF-8, without a byte order mark and with `\n` for every line end.
+pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
+    let (mut bytes, why) = (read_at_most(path, mebibytes)?, "it is not UTF-8 text");
     // In place, since the file may be large.
     if bytes.contains(&b'\r') {
         let mut last = 0;

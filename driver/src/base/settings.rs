@@ -1,5 +1,6 @@
 //! What a caller may choose about a search besides a stage's own options. Those types were released with all their fields, and cannot grow.
 
+use explorer::target::machine::MaxStall;
 use model::memory::MemoryModel;
 
 /// The settings of `check_with`, `replay_with`, `fix_with` and `find_and_patch_with`. The default is that of the commands.
@@ -12,6 +13,8 @@ pub struct SearchSettings {
     pub seed: u64,
     /// For `fix` and patches: the executions of one search; by default as many as suit the test's length. `check` has an option of its own.
     pub max_schedules: Option<u64>,
+    /// For how long a thread may be stalled, so that a timer ends first.
+    pub max_stall: MaxStall,
 }
 
 impl From<MemoryModel> for SearchSettings {

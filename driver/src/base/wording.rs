@@ -51,7 +51,9 @@ pub fn pasted(path: &Path) -> String {
 /// Why the tasks of a program that runs async code are not explored.
 pub(crate) fn unknown_runtime() -> String {
     let [oldest, newest] = model::tasks::TOKIO_VERSIONS;
-    format!("its async tasks are not explored: they do not run on tokio 1.{oldest} to 1.{newest} from a registry")
+    format!(
+        "its async tasks are not explored: they do not run on tokio 1.{oldest} to 1.{newest} from a registry, or atomfix did not find all its hooks"
+    )
 }
 
 /// A text with every linkage name of C++ or Rust in it replaced by the name in the source, without parameters and long template arguments, and

@@ -1,6 +1,6 @@
 //! Where sites stand in the source and what they access, found out only when something is to be shown.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use capture::Unit;
 use explorer::timeline::Words;
 use model::event::KindCode;
-use model::external;
+use model::external::{self, SyncOp, handed};
 use model::ids::{FunctionId, SiteKey};
 use model::memory::OrderSite;
 use model::operation::is_standard_library;
@@ -18,6 +18,7 @@ use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 use crate::base::event::{Event, Observer};
 use crate::base::wording::{from_crate, readable};
 use crate::build::gated::Subject;
+use crate::build::source_files::SourceFiles;
 use crate::build::units;
 use crate::project::linked::Linked;
 
@@ -28,6 +29,8 @@ pub(crate) struct Sources<'a> {
     sites: Arc<OnceLock<Sites>>,
     orders: OnceCell<Vec<OrderSite>>,
     library_modules: OnceCell<BTreeSet<String>>,
+    files: OnceCell<SourceFiles>,
+    paths: RefCell<BTreeMap<String, Option<PathBuf>>>,
 }
 
 /// What was read of the program that was last asked about. The tests of one program follow each other, and a suite may have more
@@ -39,6 +42,8 @@ struct Sites {
     by_key: BTreeMap<SiteKey, Site>,
     /// By `FunctionId`: the linkage name and the module.
     functions: Vec<(String, String)>,
+    /// Those that may run without hooks, and so have no frame.
+    unhooked: BTreeSet<FunctionId>,
 }
 
 struct Site {
@@ -53,13 +58,22 @@ struct Site {
     /// The function that it calls by name, unless it stands in a closure of Rust.
     callee: Option<FunctionId>,
     calls_prebuilt: bool,
+    never_calls_back: bool,
     is_last_call: bool,
 }
 
 impl<'a> Sources<'a> {
     /// Nothing is read yet.
     pub(crate) fn of(subject: &'a Subject, observer: Observer<'a>) -> Self {
-        Self { subject, observer, sites: Arc::default(), orders: OnceCell::new(), library_modules: OnceCell::new() }
+        Self {
+            subject,
+            observer,
+            sites: Arc::default(),
+            orders: OnceCell::new(),
+            library_modules: OnceCell::new(),
+            files: OnceCell::new(),
+            paths: RefCell::default(),
+        }
     }
 
     /// The same, without reading again what `last` has.
@@ -105,6 +119,34 @@ impl<'a> Sources<'a> {
     /// Whether a site calls a function by name that was not built with `atomfix cc`.
     pub(crate) fn calls_prebuilt(&self, site: SiteKey) -> bool {
         self.site(site).is_some_and(|site| site.calls_prebuilt)
+    }
+
+    /// Whether the call at a site can lead to a function with no frame of the user's code between them.
+    pub(crate) fn may_enter(&self, site: SiteKey, function: FunctionId) -> bool {
+        let leads_there = |callee: FunctionId| {
+            let [called, entered] = [callee, function].map(|one| &self.sites().functions[one.index()].0);
+            called == entered || is_standard_library(called) || self.sites().unhooked.contains(&callee)
+        };
+        self.site(site).is_none_or(|site| !site.never_calls_back && site.callee.is_none_or(leads_there))
+    }
+
+    /// What ThreadSanitizer matches its suppressions against: a function's signature, the whole path of a site's file, and its module.
+    pub(crate) fn symbolized(&self, site: SiteKey) -> Vec<String> {
+        let Some(Site { function, position, .. }) = self.site(site) else { return Vec::new() };
+        let (name, module) = &self.sites().functions[function.index()];
+        let signature = cpp_demangle::Symbol::new(name).ok().filter(|_| name.starts_with("_Z")).and_then(|symbol| symbol.demangle().ok());
+        let files = self.files.get_or_init(|| SourceFiles::of(&self.subject.project.program, &self.subject.linked));
+        let whole = |file: &str| self.paths.borrow_mut().entry(file.to_owned()).or_insert_with(|| files.find(file)).clone();
+        let path = position.as_ref().and_then(|position| whole(position.split(':').next()?));
+        let is_own = |unit: &Unit| Path::new(&unit.module).file_name() == Path::new(module).file_name();
+        let linked = self.subject.linked.iter().rfind(|linked| linked.capture.units.iter().any(is_own)).map(|linked| &linked.path);
+        path.iter().chain(linked).map(|path| path.display().to_string()).chain(signature).collect()
+    }
+
+    /// Whether a site is in a crate that the workspace depends on.
+    pub(crate) fn is_in_dependency(&self, site: SiteKey) -> bool {
+        let file = self.position(site).and_then(|place| place.split(':').next());
+        file.is_some_and(|file| model::rust::is_source(file) && !model::rust::is_in_workspace(file))
     }
 
     /// Whether a site is a call after which its function may return without another one.
@@ -220,11 +262,24 @@ fn sites_of(program: &Program) -> Sites {
                 function: id,
                 callee: callee(node),
                 calls_prebuilt: matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if !ids.contains_key(name)),
+                never_calls_back: callee(node).is_none() && never_calls_back(node),
                 is_last_call: matches!(node.kind, NodeKind::Call(_)) && returns_without_call(function, node),
             });
         }
     }
-    Sites { by_key: sites, functions: program.functions.iter().map(|function| (function.name.clone(), function.module.clone())).collect() }
+    let unhooked =
+        (0..).map(FunctionId).zip(&program.functions).filter_map(|(id, function)| function.refused.as_ref().map(|_| id)).collect();
+    Sites {
+        by_key: sites,
+        unhooked,
+        functions: program.functions.iter().map(|function| (function.name.clone(), function.module.clone())).collect(),
+    }
+}
+
+/// Whether a node calls the C library to print or to unlock, with which many functions end.
+fn never_calls_back(node: &Node) -> bool {
+    let NodeKind::Call(Call { callee: Callee::Direct(name), sync, .. }) = &node.kind else { return false };
+    matches!(sync, Some((SyncOp::Unlock, _))) || handed::stream(name).is_some() || handed::standard(name).is_some()
 }
 
 fn returns_without_call(function: &Function, from: &Node) -> bool {

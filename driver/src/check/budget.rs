@@ -23,6 +23,8 @@ pub(crate) struct Budget {
 pub(crate) enum Stage {
     /// The first schedules of DPOR, after which a small test is often done.
     Opening,
+    /// The schedules near a stored one that no longer fails.
+    Nearby,
     /// A pass of `--changed-since` or `--trust`.
     Guided,
     /// Prediction, when executions are long.
@@ -35,6 +37,8 @@ pub(crate) enum Stage {
 
 /// The executions of the opening.
 const OPENING: u64 = 100;
+/// Those near a stored schedule.
+const NEARBY: u64 = 1000;
 /// The fewest executions of a recheck: those of the portfolio's own opening.
 const LEAST_RECHECK: u64 = 1000;
 /// The limits of a stage that comes on top of a search without any.
@@ -50,6 +54,7 @@ impl Budget {
         let is_unlimited = self.executions.is_none() && self.time.is_none();
         match stage {
             Stage::Opening => self.part(|most| most.div_ceil(2), |time| time / 2).at_most(OPENING),
+            Stage::Nearby => self.part(|most| most, |time| time / 4).at_most(NEARBY),
             Stage::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
             Stage::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
             Stage::WeakMemory { .. } if is_unlimited => DEFAULT,

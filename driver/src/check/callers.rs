@@ -20,18 +20,34 @@ pub(crate) struct Callers {
     of_site: BTreeMap<(ThreadId, SiteKey), SiteKey>,
 }
 
+/// Where a failure is; inside the library, at the user's call.
+pub(crate) fn location(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> String {
+    exploration::location(&Callers::of(task, &exploration::replay_of(found, habits), found.site, sources).failure(found), sources)
+}
+
 impl Callers {
     /// Replays a schedule, if it leads through the library. Where that fails, positions stay those in the headers.
     pub(crate) fn of(task: &Task<'_>, replay: &Setup, end: Option<SiteKey>, sources: &Sources<'_>) -> Self {
+        Self::outside(&|site| sources.is_in_library(site), task, replay, end, sources)
+    }
+
+    /// The same for any code that the user has not written.
+    pub(super) fn outside(
+        is_foreign: &dyn Fn(SiteKey) -> bool,
+        task: &Task<'_>,
+        replay: &Setup,
+        end: Option<SiteKey>,
+        sources: &Sources<'_>,
+    ) -> Self {
         let mut callers = Self::default();
-        if !replay.replay.iter().flatten().filter_map(|step| step.site).chain(end).any(|site| sources.is_in_library(site)) {
+        if !replay.replay.iter().flatten().filter_map(|step| step.site).chain(end).any(is_foreign) {
             return callers;
         }
         let records = exploration::trace(&Task { setup: replay, ..*task }).map(|(_, records)| records).unwrap_or_default();
-        let (execution, mut step) = (Execution::of(&records, &|site| sources.users_function(site)), 0);
+        let (execution, mut step) = (Execution::of(&records, &|site| sources.users_function(site).filter(|_| !is_foreign(site))), 0);
         for ((thread, site), event) in records.iter().filter_map(Record::origin).zip(execution.events()) {
             let is_step = std::mem::replace(&mut step, event.step) < event.step;
-            if let Some((site, call)) = site.zip(event.operation.site).filter(|&(site, call)| site != call && sources.is_in_library(site)) {
+            if let Some((site, call)) = site.zip(event.operation.site).filter(|&(site, call)| site != call && is_foreign(site)) {
                 callers.of_site.insert((thread, site), call);
                 callers.of_step.extend(is_step.then_some((event.step, call)));
             }

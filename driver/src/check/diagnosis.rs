@@ -17,13 +17,15 @@ use predictor::execution::Execution;
 
 use super::callers::Callers;
 use super::exploration::{self, Task};
+use super::holds;
 use super::memory::misses_store;
 use super::missed::missed_stores;
 use super::passing::Passing;
 use super::tasks::{self, Story};
 use super::unprotected::{Protection, Unprotected};
 use super::verdict::stacks::Stacks;
-use super::verdict::{Needs, timing};
+use super::verdict::{Needs, is_deadlock, timing};
+use super::violated::{by_calls, likeliest};
 use crate::build::sources::Sources;
 
 /// So many failures are replayed to find the user's calls.
@@ -160,10 +162,13 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 let missed = stall.missed_signal.as_ref().map(|missed| format!("; {missed}")).unwrap_or_default();
                 Some(format!("timing: in this schedule {stall}{missed}"))
             }
+            Some(Ok(Needs::Little)) => {
+                timing::short_stall(task, explored, found, sources).map(|stall| format!("timing: in this schedule {stall}"))
+            }
             Some(Ok(Needs::StillClock)) => Some("timing: in this schedule no time passes between two readings of the clock".to_owned()),
             _ => None,
         };
-        let replay = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), explored.habits);
+        let replay = exploration::replay_of(found, explored.habits);
         let unmapped = found.minimized.as_ref().unwrap_or(&found.steps);
         let found = &if is_replayed { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
         let steps = found.minimized.as_deref().unwrap_or_default();
@@ -173,6 +178,17 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let fatal = if is_explained { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
         let story = is_explained.then(|| Story::of(&Task { setup: &replay, ..*task })).flatten();
         let order = story.as_ref().and_then(|story| story.departures(steps, sources));
+        let stall = story.as_ref().and_then(|story| story.stall(steps, sources)).filter(|_| stall.is_none()).or(stall);
+        let hangs = is_explained && (is_deadlock(found.kind) || found.kind == FailureKind::DeadlockSelf);
+        let records = hangs.then(|| exploration::trace(&Task { setup: &replay, ..*task }).ok()).flatten();
+        let holds = records.map(|(_, records)| holds::told(&records, sources)).unwrap_or_default();
+        let in_package = || {
+            let is_foreign = |site| sources.is_in_library(site) || sources.is_in_dependency(site);
+            Callers::outside(&is_foreign, task, &replay, None, sources).steps(unmapped)
+        };
+        let uses_dependency =
+            story.is_none() && is_explained && steps.iter().filter_map(|step| step.site).any(|site| sources.is_in_dependency(site));
+        let calls = uses_dependency.then(in_package);
         let is_shown =
             |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
         Diagnosis {
@@ -193,13 +209,14 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 .chain(&stall)
                 .chain(&order)
                 .chain(&missed)
+                .chain(&holds)
                 .chain(&found.details)
                 .map(|detail| sources.resolve(detail))
                 .collect(),
             interleavings: match story.filter(|_| fatal.is_none() && has_pairs(found.kind)) {
                 _ if depth == Depth::Steps || is_weak => None,
                 Some(story) => Some(story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect()),
-                None => interleavings(found, (unmapped, fatal), (sources, &passing), protection.as_ref()),
+                None => interleavings(found, (unmapped, calls.as_deref(), fatal), (sources, &passing), protection.as_ref()),
             },
         }
     };
@@ -232,10 +249,11 @@ fn has_pairs(kind: FailureKind) -> bool {
     !matches!(kind, DataRace | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock)
 }
 
-/// `unmapped` are the failure's steps with their own sites, in place of the user's calls. `fatal` comes first.
+/// `unmapped` are the failure's steps with their own sites, in place of the user's calls. `calls` have the package's calls in
+/// place of its dependencies' sites. `fatal` comes first.
 fn interleavings(
     found: &FoundFailure,
-    (unmapped, fatal): (&[TakenStep], Option<Violation>),
+    (unmapped, calls, fatal): (&[TakenStep], Option<&[TakenStep]>, Option<Violation>),
     (sources, passing): (&Sources<'_>, &Passing<'_>),
     protection: Option<&Protection<'_>>,
 ) -> Option<Vec<Interleaving>> {
@@ -244,10 +262,12 @@ fn interleavings(
     }
     let steps = &without_rusts_own(found, unmapped, sources);
     let critical = found.critical.and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
-    // A pair that is open at the critical step is the likeliest cause.
-    let mut violated = separating(steps, consecutive(steps, critical), passing);
+    // Within one call of a dependency, the fault would be that dependency's.
+    let across_calls = |violation: &Violation| calls.filter(|calls| calls[violation.first].site != calls[violation.second].site);
+    let mut violated = calls.map(|calls| likeliest(&by_calls(steps, calls), critical, passing)).unwrap_or_default();
+    violated.retain(|violation| across_calls(violation).is_some());
     if violated.is_empty() {
-        violated = separating(steps, consecutive(steps, None), passing);
+        violated = likeliest(steps, critical, passing);
     }
     if critical.is_none() && steps.len() > LONG_STEPS {
         // In a long schedule, code that runs all the time is interleaved by any context switch.
@@ -260,25 +280,14 @@ fn interleavings(
         violated.insert(0, fatal);
     }
     let described = |violation: Violation| {
-        let step = |at: usize| Step { operation: sources.verb(unmapped[at].site, steps[at].kind), ..Step::of(&steps[at], sources) };
+        let shown = across_calls(&violation).unwrap_or(steps);
+        let step = |at: usize| Step { operation: sources.verb(unmapped[at].site, steps[at].kind), ..Step::of(&shown[at], sources) };
         let [first, remote, second] = [violation.first, violation.remote, violation.second].map(step);
         let accesses = steps[violation.first].site.zip(steps[violation.second].site);
         let unprotected = protection.zip(accesses).map(|(protection, accesses)| protection.explain(accesses, first.variable.as_deref()));
         Interleaving { first, remote, second, unprotected }
     };
     Some(violated.into_iter().map(described).collect())
-}
-
-/// The violations of some pairs, without those that passing schedules have too.
-fn separating(steps: &[TakenStep], mut pairs: Pairs, passing: &Passing<'_>) -> Vec<Violation> {
-    loop {
-        let (found, count) = (violations(steps, &pairs), pairs.len());
-        let sites = found.iter().filter_map(|own| Some([steps[own.first].site?, steps[own.remote].site?, steps[own.second].site?]));
-        sites.filter(|&sites| passing.interleave(sites)).for_each(|[first, _, second]| _ = pairs.remove(&(first, second)));
-        if pairs.len() == count {
-            return found;
-        }
-    }
 }
 
 /// For the use of something that another thread freed or destroyed: the user's last step before that, the end, and the use.
@@ -310,29 +319,6 @@ fn without_rusts_own(found: &FoundFailure, unmapped: &[TakenStep], sources: &Sou
         TakenStep { range: step.range.filter(|_| at < panic && !is_internal && in_library(step).is_none()), ..step.clone() }
     };
     found.minimized.as_ref().unwrap_or(&found.steps).iter().zip(unmapped).enumerate().map(shown).collect()
-}
-
-/// Consecutive accesses of one thread to one address, if given only those that span the step `around`. A thread that creates or joins
-/// another between two accesses expects a change, so those are no pair.
-fn consecutive(steps: &[TakenStep], around: Option<usize>) -> Pairs {
-    let mut last: BTreeMap<ThreadId, BTreeMap<u64, usize>> = BTreeMap::new();
-    let mut pairs = Pairs::new();
-    for (at, step) in steps.iter().enumerate() {
-        let (own, child) = (last.entry(step.thread).or_default(), step.thread);
-        if [EventKind::Create { child }.code(), EventKind::Join { child }.code()].contains(&step.kind) {
-            own.clear();
-        }
-        let Some((rw, range)) = step.kind.access().zip(step.range) else { continue };
-        let Some(before) = own.insert(range.address, at) else { continue };
-        if let Some(sites) = steps[before].site.zip(step.site)
-            && around.is_none_or(|around| (before..=at).contains(&around))
-        {
-            // A remote read is serializable unless it falls between two writes.
-            let both_write = rw.writes() && steps[before].kind.access().is_some_and(Rw::writes);
-            pairs.insert(sites, if both_write { Atomicity::Exclusive } else { Atomicity::Read });
-        }
-    }
-    pairs
 }
 
 fn critical(found: &FoundFailure, sources: &Sources<'_>) -> Option<Critical> {

@@ -9,9 +9,8 @@ use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::page::{
-    BLOCK_EVENTS, BUSY, EarlyEnd, HIDDEN, IDLE, NOTES, OTHER_TASKS, OUT_OF_SIGHT, STOPS_AT_ONCE, TASKS, UNFOLLOWED,
-};
+use explorer::target::machine::Pace;
+use explorer::target::page::{BLOCK_EVENTS, EarlyEnd, HIDDEN, NOTES, OTHER_TASKS, OUT_OF_SIGHT, STOPS_AT_ONCE, TASKS, UNFOLLOWED};
 use explorer::target::setup::{Driver, MostSteps, Sequel, Setup};
 use explorer::target::watch::{self, Ending, Explored, Limits};
 use explorer::violation::{Pairs, Violation, violations};
@@ -92,6 +91,16 @@ pub(crate) fn replaying(steps: Vec<TakenStep>, failure: Option<FailureKind>, hab
     }
 }
 
+/// The simplest schedule of a failure.
+pub(crate) fn steps(found: &FoundFailure) -> &[TakenStep] {
+    found.minimized.as_ref().unwrap_or(&found.steps)
+}
+
+/// The setup that leads to a failure again.
+pub(crate) fn replay_of(found: &FoundFailure, habits: u64) -> Setup {
+    replaying(steps(found).to_vec(), Some(found.kind), habits)
+}
+
 /// Ends that are nobody's failure but the input's, or ours, are errors.
 pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure> {
     match &explored.ending {
@@ -132,7 +141,7 @@ pub(crate) fn endless_after(steps: u64) -> u64 {
 
 /// The setup in which each thread runs until it waits, on an idle machine. That may starve a thread for ever.
 pub(crate) fn without_preemption(habits: u64, steps: u64) -> Setup {
-    Setup { steps: MostSteps::Number(steps), ..replaying(Vec::new(), None, habits & !BUSY | IDLE) }
+    Setup { steps: MostSteps::Number(steps), ..replaying(Vec::new(), None, Pace::Idle.applied_to(habits)) }
 }
 
 /// Whether the test passes in that schedule. No sampler tries it in a long test: they all go on as a random walk.
@@ -170,6 +179,15 @@ pub(crate) fn fails(explored: &Explored) -> bool {
     explored.found.failures.iter().any(is_failure)
 }
 
+/// A search once for each of its failures, with only that one.
+pub(crate) fn each_failure(mut explored: Explored) -> impl Iterator<Item = Explored> {
+    std::mem::take(&mut explored.found.failures).into_iter().map(move |found| {
+        let mut one = explored.clone();
+        one.found.failures.push(found);
+        one
+    })
+}
+
 /// Whether the program runs async code, but only its threads are explored.
 pub(crate) fn has_unexplored_tasks(explored: &Explored) -> bool {
     explored.notes & OTHER_TASKS != 0 && explored.habits & TASKS == 0
@@ -178,7 +196,9 @@ pub(crate) fn has_unexplored_tasks(explored: &Explored) -> bool {
 /// How many schedules hit a limit.
 pub(crate) fn cut(explored: &Explored) -> u64 {
     let limited = explored.found.failures.iter().filter(|found| !is_failure(found)).map(|found| found.count);
-    explored.counts.cut.max(limited.sum()).min(explored.counts.schedules)
+    // Joined searches may have dropped those schedules. The limit on threads counts among the failed ones.
+    let unlisted = if fails(explored) { 0 } else { explored.counts.failed };
+    (explored.counts.cut + unlisted).max(limited.sum()).min(explored.counts.schedules)
 }
 
 /// What an exploration says; stores its failing schedules.

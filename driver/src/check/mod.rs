@@ -9,6 +9,7 @@ mod compat;
 pub(crate) mod diagnosis;
 pub(crate) mod exploration;
 mod guided;
+pub(crate) mod holds;
 pub(crate) mod isolation;
 pub(crate) mod job;
 mod kept;
@@ -29,6 +30,7 @@ mod task;
 pub(crate) mod tasks;
 mod unprotected;
 pub(crate) mod verdict;
+mod violated;
 
 pub use compat::check_in;
 pub use diagnosis::{Critical, Diagnosis, Interleaving, Step};

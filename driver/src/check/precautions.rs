@@ -2,6 +2,7 @@
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use explorer::target::machine::Machine;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::Limits;
 use model::hardening::Class;
@@ -21,13 +22,19 @@ const LEAST_EXECUTIONS: u64 = 1000;
 
 /// Explores a hardened program in which no failure was found again, with its precautions off. `effort` is the number of executions that
 /// found the last failure of its original. Returns a note if a failure comes back.
-pub(super) fn note(options: &Options, subject: &Subject, effort: u64, observer: Observer<'_>) -> Result<Option<String>, Failure> {
+pub(super) fn note(
+    options: &Options,
+    machine: Machine,
+    subject: &Subject,
+    effort: u64,
+    observer: Observer<'_>,
+) -> Result<Option<String>, Failure> {
     let Some(plan) = subject.plan.as_ref().filter(|plan| plan.of_class(Class::Precaution).next().is_some()) else { return Ok(None) };
     let subject = &Subject { plan: Some(plan.repairs()), ..subject.clone() };
     let executions = Some(effort.saturating_mul(EFFORT).max(LEAST_EXECUTIONS));
     let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions, seed: options.seed };
     let steps = options.max_steps.map_or(MostSteps::AsMeasured, MostSteps::Number);
-    let setup = Setup { end: End::FirstFailure, steps, spurious: options.spurious, ..Setup::exploring(strategy) };
+    let setup = Setup { end: End::FirstFailure, steps, spurious: options.spurious, ..machine.exploring(strategy) };
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
     let gated = subject.gated(Build::Hardened, observer)?;
     let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, end: None, observer };

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::{Config, Name};
+use explorer::target::machine::Machine;
 use explorer::target::page::{Note, REUSES_THREADS};
 use explorer::target::pool::Workers;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::surroundings::observe;
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Pairs;
-use model::memory::MemoryModel;
 use model::report::{Build, CheckResult, Report};
 
 use super::budget::Budget;
@@ -73,7 +73,7 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
     for (subject, build) in builds.into_iter().take_while(|_| !(options.stop)()) {
         let sources = Sources::of(subject, observer);
         let (explored, found) = observe(|| match options.merge.is_empty() {
-            true => explore((options, model), subject, build, &sources, company, observer),
+            true => explore((options, settings), subject, build, &sources, company, observer),
             false => join(options, subject, build, &sources, observer),
         });
         let is_named = company == Company::Alone || !checked.builds.is_empty();
@@ -89,7 +89,7 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
             original.explored.found.failures.iter().filter(|found| exploration::is_failure(found)).map(|found| found.first).max()
         });
         if let Some(effort) = effort.filter(|_| build.result.failures.is_empty() && options.job.is_none() && !(options.stop)()) {
-            let note = precautions::note(options, subject, effort, observer);
+            let note = precautions::note(options, settings.max_stall.into(), subject, effort, observer);
             let note = note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what)));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
@@ -127,7 +127,7 @@ enum Company {
 }
 
 fn explore(
-    (options, model): (&Options, MemoryModel),
+    (options, SearchSettings { memory_model: model, max_stall, .. }): (&Options, SearchSettings),
     subject: &Subject,
     build: Build,
     sources: &Sources<'_>,
@@ -153,7 +153,7 @@ fn explore(
         spurious: options.spurious,
         debug: None,
         kept: if options.kept { kept_pairs(subject, observer)? } else { Pairs::new() },
-        ..Setup::exploring(strategy)
+        ..Machine::from(max_stall).exploring(strategy)
     };
     let setup = memory::in_model(setup, model);
     let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };

@@ -1,6 +1,7 @@
 //! The last exploration of each build, kept for `report` beside the builds themselves.
 
 use explorer::compare;
+use explorer::target::machine::{Machine, MaxStall};
 use explorer::target::watch::Explored;
 use model::report::{Build, CheckResult, Failure as Reported, FailureKind};
 use report::{Finding, Search};
@@ -105,7 +106,9 @@ struct Stored {
 pub(super) fn store(task: &Task<'_>, checked: &CheckedBuild) -> Result<(), Failure> {
     let input = std::fs::read_link("/proc/self/fd/0").ok().filter(|path| path.is_file());
     let model = if task.setup.habits & explorer::target::page::C11 == 0 { "" } else { " c11" };
-    let conditions = format!("{:?}{model}", (task.arguments, input, task.setup.races, task.setup.spurious));
+    let max_stall = Machine::of(task.setup.habits).map(|machine| machine.max_stall).filter(|&own| own != MaxStall::default());
+    let max_stall = max_stall.map(|own| format!(" {own}")).unwrap_or_default();
+    let conditions = format!("{:?}{model}{max_stall}", (task.arguments, input, task.setup.races, task.setup.spurious));
     let stored = Stored { search: checked.summary(), conditions, cut: checked.result.cut };
     let text = serde_json::to_string(&stored).expect("a summary has a JSON form");
     task.subject.project.store_text(&name(task.subject, checked.result.build), &text).map(drop)

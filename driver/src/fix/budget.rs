@@ -6,6 +6,7 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
+use explorer::target::machine::Machine;
 use explorer::target::watch::Explored;
 use model::trace::Record;
 
@@ -43,6 +44,7 @@ pub(crate) struct Bound {
 /// The limits of all searches of one command.
 pub(crate) struct Budget<'a> {
     pub(super) seed: u64,
+    pub(super) machine: Machine,
     /// The round that the user chose.
     chosen: Option<u64>,
     round: Cell<u64>,
@@ -68,13 +70,24 @@ impl<'a> Budget<'a> {
     /// That of `fix`, whose searches may take `timeout` from now.
     pub(crate) fn new(settings: SearchSettings, timeout: Duration, observer: Observer<'a>) -> Self {
         let own = Self::of(WORK, timeout / SHARES, Instant::now() + timeout, observer);
-        Self { seed: settings.seed, chosen: settings.max_schedules, ..own }
+        Self { seed: settings.seed, machine: settings.max_stall.into(), chosen: settings.max_schedules, ..own }
     }
 
     /// One whose rounds do this `work`, and get this `share` of the time.
     pub(super) fn of(work: Duration, share: Duration, deadline: Instant, observer: Observer<'a>) -> Self {
         let (round, directed) = (Cell::new(LEAST_ROUND), Cell::new(LEAST_ROUND));
-        Self { seed: 0, chosen: None, round, directed, work, share, deadline, has_timed_out: Cell::new(false), observer }
+        Self {
+            seed: 0,
+            machine: Machine::default(),
+            chosen: None,
+            round,
+            directed,
+            work,
+            share,
+            deadline,
+            has_timed_out: Cell::new(false),
+            observer,
+        }
     }
 
     /// Sets the round from the full trace of an execution, which is empty if that was too long to trace.

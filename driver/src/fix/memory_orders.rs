@@ -44,7 +44,7 @@ pub(crate) struct Strengthening {
 /// How these searches are set up: data races count, since plain accesses show a missing order in no other way.
 pub(super) fn searching(budget: &Budget<'_>) -> Setup {
     let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: budget.seed };
-    in_model(Setup { races: true, ..Setup::exploring(strategy) }, MemoryModel::C11)
+    in_model(Setup { races: true, ..budget.machine.exploring(strategy) }, MemoryModel::C11)
 }
 
 /// Whether a failure misses a store, or is a data race that stronger orders would exclude.

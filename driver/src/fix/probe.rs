@@ -4,7 +4,7 @@ use std::path::Path;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::TIMELY;
+use explorer::target::machine::Pace;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
 use inference::remedy::UserCode;
@@ -20,7 +20,7 @@ use super::trial::{Conditions, Trial, steps};
 use crate::base::error::Failure;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
-use crate::check::callers::Callers;
+use crate::check::callers;
 use crate::check::exploration::{self, replaying};
 use crate::check::verdict::timing;
 
@@ -72,7 +72,7 @@ impl<'a> Probe<'a> {
             Goal::TimelyFailures => {
                 let setup = self.trial.searching();
                 let strategy = Config { name: Name::Pos, ..setup.strategy };
-                self.trial.within(bound, Setup { habits: TIMELY, strategy, end, ..setup }, exploration::run)
+                self.trial.within(bound, Setup { habits: Pace::Timely.applied_to(setup.habits), strategy, end, ..setup }, exploration::run)
             }
         }
     }
@@ -117,8 +117,7 @@ impl<'a> Probe<'a> {
 
     /// Where a failure is; inside the C++ library, the user's call that led there.
     pub(crate) fn location(&self, found: &FoundFailure, habits: u64) -> String {
-        let (setup, sources) = (replay(found, habits), self.sources());
-        exploration::location(&Callers::of(&self.trial.task(&setup), &setup, found.site, &sources).failure(found), &sources)
+        callers::location(&self.trial.task(&self.trial.searching()), found, habits, &self.sources())
     }
 
     /// The trace of a failure, with its critical step.

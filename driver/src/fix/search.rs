@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use explorer::target::found::FoundFailure;
+use explorer::target::page::TASKS;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;
@@ -358,7 +359,10 @@ impl<'a> Search<'a> {
             locks.push((n, own_locks));
             orders.push((n, own_orders));
         }
-        for (n, constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
+        for (n, mut constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
+            // A lock in an async runtime only makes one order of tasks rarer.
+            let is_in_workspace = |site| self.code[n].0.place(site).split(':').next().is_some_and(model::rust::is_in_workspace);
+            constraints.retain(|constraint| explored.habits & TASKS == 0 || constraint.sites().into_iter().all(is_in_workspace));
             let inputs = &parts[n].inputs;
             let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);

@@ -62,7 +62,7 @@ impl<'a> Trial<'a> {
     pub(super) fn searching(&self) -> Setup {
         let seed = self.conditions.budget.seed;
         let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed };
-        Setup { steps: MostSteps::AsMeasured, outcomes: true, ..Setup::exploring(strategy) }
+        Setup { steps: MostSteps::AsMeasured, outcomes: true, ..self.conditions.budget.machine.exploring(strategy) }
     }
 
     pub(super) fn task<'t>(&'t self, setup: &'t Setup) -> Task<'t> {

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use explorer::target::machine::Machine;
 use explorer::target::setup::{Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
 use inference::schedules::log::PointId;
@@ -209,7 +210,10 @@ impl Code {
                 break;
             }
             let strategy = Config { name: Name::Random, preemptions: Preemptions::Unlimited, executions: Some(1), seed };
-            trace = traced(&Task { setup: &Setup { sequel: Sequel::Nothing, ..Setup::exploring(strategy) }, ..*task })?.1.events().to_vec();
+            trace = traced(&Task { setup: &Setup { sequel: Sequel::Nothing, ..Machine::default().exploring(strategy) }, ..*task })?
+                .1
+                .events()
+                .to_vec();
         }
         Ok(roots)
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::TIMELY;
+use explorer::target::machine::{Machine, Pace};
 use explorer::target::setup::{End, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
 use judge::{Refusal, Rule};
@@ -162,7 +162,7 @@ fn search(
 ) -> Result<Explored, Failure> {
     let name = if schedules == 1 { Name::Pairs } else { Name::Pos };
     let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(schedules), seed: conditions.budget.seed() };
-    let setup = Setup { habits: TIMELY, sequel: Sequel::Nothing, end: End::FirstFailure, ..Setup::exploring(strategy) };
+    let setup = Setup { sequel: Sequel::Nothing, end: End::FirstFailure, ..Machine::from(Pace::Timely).exploring(strategy) };
     let limits = Limits { whole: Some(time), step: time, ..conditions.limits };
     exploration::run(&Task { subject, gated, arguments: &case.arguments, setup: &setup, limits, end: None, observer: &|_| () })
 }

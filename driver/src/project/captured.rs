@@ -48,7 +48,7 @@ fn precious(path: &Path) -> Option<&'static str> {
     }
 }
 
-fn refuse_without_place(path: &Path) -> Result<(), Failure> {
+pub(crate) fn refuse_without_place(path: &Path) -> Result<(), Failure> {
     if path.is_dir() {
         return Err(Failure::usage(format!("{}: cannot write: it is a folder", path.display()), "name a file in it"));
     }

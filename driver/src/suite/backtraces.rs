@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::frames::Frame;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
+use crate::check::holds;
 use crate::check::verdict::is_deadlock;
 use crate::check::verdict::stacks::Stacks;
 
@@ -45,6 +46,8 @@ pub enum Role {
     Freed,
     /// It destroyed the synchronization object that is used.
     Destroyed,
+    /// It took a lock that a thread waits for.
+    Locked,
 }
 
 /// What makes failures at one position different bugs: the calls within libraries that lead to them. Without those, the nearest caller counts.
@@ -61,7 +64,7 @@ pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &S
     if !has_place || matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (task.limits.stop)() {
         return Vec::new();
     }
-    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
+    let setup = exploration::replay_of(found, habits);
     let Ok((again, records)) = exploration::trace(&Task { setup: &setup, ..*task }) else { return Vec::new() };
     let is_same = |again: &&FoundFailure| (again.kind, again.site, &again.location) == (found.kind, found.site, &found.location);
     let Some(found) = again.found.failures.iter().find(is_same) else { return Vec::new() };
@@ -79,7 +82,7 @@ pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &S
         Frame::trim(&mut stack);
         // Idle workers wait for something else.
         let wants_lock = matches!(record, Record::Pending(own) if matches!(own.kind.kind(), EventKind::Lock | EventKind::ReadLock));
-        all.push(([!is_first, !wants_lock], Backtrace { threads: vec![thread.0], role, stack, telling }));
+        all.push(([!is_first, !wants_lock, role != Role::Locked], Backtrace { threads: vec![thread.0], role, stack, telling }));
     }
     all.sort_by_key(|&(rank, _)| rank);
     merged(all.into_iter().map(|(_, backtrace)| backtrace))
@@ -89,7 +92,8 @@ pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &S
 fn roles(found: &FoundFailure, records: &[Record]) -> BTreeMap<usize, Role> {
     if is_deadlock(found.kind) {
         let waits = |record: &Record| matches!(record, Record::Pending(operation) if operation.kind.access().is_none());
-        return (0..records.len()).filter(|&at| waits(&records[at])).map(|at| (at, Role::Waits)).collect();
+        let holds = holds::blocking(records).into_iter().map(|hold| (hold.since, Role::Locked));
+        return (0..records.len()).filter(|&at| waits(&records[at])).map(|at| (at, Role::Waits)).chain(holds).collect();
     }
     let Some(thread) = found.thread else { return BTreeMap::new() };
     let Some(last) = records.iter().rposition(|record| record.origin() == Some((thread, found.site))) else { return BTreeMap::new() };

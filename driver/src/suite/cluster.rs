@@ -11,6 +11,7 @@ use explorer::parts::campaign::Shard;
 use serde::{Deserialize, Serialize};
 
 use super::inversions::Inversion;
+use super::known::Entry;
 use super::options::Options;
 use super::outcome::{Outcome, Status};
 use super::races::Race;
@@ -40,6 +41,8 @@ struct Verdict {
     inversions: Vec<Inversion>,
     #[serde(default)]
     warnings: Vec<Warning>,
+    #[serde(default)]
+    entries: Vec<Entry>,
     /// False if its job was told to stop, so that another attempt may find more.
     is_final: bool,
 }
@@ -64,9 +67,9 @@ pub(super) fn work<'a>(
     trials.retain(|(_, trial)| if trial.case.is_serial { Some(1) } else { shards.next() } == Some(job.shard.index));
     trials.retain(|trial| !verdict(&job.folder, trial).is_some_and(|earlier| earlier.is_final));
     explore(trials, &mut |test, outcome| {
-        let Outcome { name, status, summary, time, checked, races, inversions, warnings, .. } = outcome.clone();
+        let Outcome { name, status, summary, time, checked, races, inversions, warnings, entries, .. } = outcome.clone();
         let explored = checked.map(|checked| JobResult::of(&checked.explored));
-        let verdict = Verdict { name, status, summary, time, explored, races, inversions, warnings, is_final: !(options.stop)() };
+        let verdict = Verdict { name, status, summary, time, explored, races, inversions, warnings, entries, is_final: !(options.stop)() };
         stored =
             stored.clone().and(input::write(&path(&job.folder, test), &serde_json::to_vec(&verdict).expect("a verdict has a JSON form")));
         record(test, outcome);
@@ -112,6 +115,7 @@ pub(super) fn submit(
                 races,
                 inversions,
                 warnings: Vec::new(),
+                entries: Vec::new(),
                 is_final: true,
             };
             adopt(trial, verdict(&folder, trial).unwrap_or(lost), record);
@@ -127,6 +131,15 @@ pub(super) fn submit(
 fn adopt((test, trial): &mut (usize, Trial<'_>), verdict: Verdict, record: Record<'_>) {
     let explored = verdict.explored.as_ref().map(JobResult::explored);
     if let Some(outcome) = trial.advance(|trial| trial.adopt(verdict.status, &verdict.summary, verdict.time, explored.clone())) {
-        record(*test, Outcome { races: verdict.races, inversions: verdict.inversions, warnings: verdict.warnings, ..outcome });
+        record(
+            *test,
+            Outcome {
+                races: verdict.races,
+                inversions: verdict.inversions,
+                warnings: verdict.warnings,
+                entries: verdict.entries,
+                ..outcome
+            },
+        );
     }
 }

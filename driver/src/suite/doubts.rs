@@ -67,7 +67,7 @@ pub(super) fn simplify(
     habits: u64,
     fits: impl Fn(&FoundFailure) -> bool,
 ) -> Result<(), Failure> {
-    let setup = exploration::replaying(found.minimized.as_ref().unwrap_or(&found.steps).clone(), Some(found.kind), habits);
+    let setup = exploration::replay_of(found, habits);
     let again = exploration::run(&Task { setup: &Setup { sequel: Sequel::Simplify, ..setup }, ..*task })?;
     if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && fits(again)) {
         (found.minimized, found.critical, found.comes_out) = (again.minimized, again.critical, again.comes_out);

@@ -26,15 +26,29 @@ pub(crate) struct Prepared<'c> {
     done: BTreeSet<&'c str>,
 }
 
-/// The tests that set a fixture up or clean one up. Among `commands` they are excluded from then on.
+/// The tests that set a fixture up or clean one up, and those that others come after and that cannot be explored. Among `commands` they are excluded from then on.
 pub(super) fn take_helpers(commands: &mut [Case]) -> Vec<Case> {
-    let is_helper = |case: &&mut Case| !(case.fixtures.sets_up.is_empty() && case.fixtures.cleans_up.is_empty()) && case.excluded.is_none();
+    let awaited: BTreeSet<String> = commands.iter().flat_map(|case| case.fixtures.after.clone()).collect();
+    let is_helper =
+        |case: &&mut Case| case.excluded.is_none() && (is_of_fixture(case) || (awaited.contains(&case.name) && is_foreign(case)));
     let take = |case: &mut Case| {
         let helper = case.clone();
-        case.excluded = Some("it belongs to a fixture, and is run plainly");
+        case.excluded = Some(if is_of_fixture(case) {
+            "it belongs to a fixture, and is run plainly"
+        } else {
+            "it is run plainly, before the tests that depend on it"
+        });
         helper
     };
     commands.iter_mut().filter(is_helper).map(take).collect()
+}
+
+fn is_of_fixture(case: &Case) -> bool {
+    !(case.fixtures.sets_up.is_empty() && case.fixtures.cleans_up.is_empty())
+}
+
+fn is_foreign(case: &Case) -> bool {
+    capture::find::record_of(&case.program).is_none()
 }
 
 /// The suite that a test program belongs to, if any.
@@ -110,6 +124,13 @@ impl<'c> Prepared<'c> {
                 if self.done.insert(&helper.name) && (self.lacks(helper).is_some() || !passes(helper, stop)) {
                     self.failed.extend(helper.fixtures.sets_up.iter().map(String::as_str));
                 }
+            }
+        }
+        // As in CTest, only the order matters, and not whether they pass.
+        for helper in helpers.iter().filter(|helper| !is_of_fixture(helper) && test.fixtures.after.contains(&helper.name)) {
+            if self.done.insert(&helper.name) {
+                self.prepare(helper, helpers, stop);
+                passes(helper, stop);
             }
         }
     }

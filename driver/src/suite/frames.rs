@@ -16,6 +16,9 @@ pub struct Frame {
     /// There is no hook for returns, so a function that returns to prebuilt code looks like a caller of what that code calls next.
     #[serde(skip)]
     may_have_returned: bool,
+    /// Its further names for suppressions.
+    #[serde(skip)]
+    symbolized: Vec<String>,
 }
 
 impl Frame {
@@ -28,8 +31,9 @@ impl Frame {
                 .unwrap_or_default(),
             location: site.and_then(|site| sources.position(site)).unwrap_or("?").to_owned(),
             may_have_returned,
+            symbolized: site.map(|site| sources.symbolized(site)).unwrap_or_default(),
         };
-        let (sites, mut stack): (Vec<SiteKey>, Vec<Self>) = (sites.collect(), Vec::new());
+        let (sites, mut stack) = (without_returned(sites.collect(), sources), Vec::<Self>::new());
         for run in sites.chunk_by(|_, &outer| !sources.calls_prebuilt(outer)) {
             let may_have_returned = !stack.is_empty() && run.iter().all(|&site| sources.is_last_call(site));
             stack.extend(run.iter().map(|&site| frame(Some(site), may_have_returned)));
@@ -43,14 +47,27 @@ impl Frame {
         stack.retain(|frame| !frame.may_have_returned);
     }
 
-    pub(super) fn file(&self) -> &str {
-        file_of(&self.location)
+    /// What a suppression may match.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.symbolized.iter().map(String::as_str).chain([&self.function, file_of(&self.location)])
     }
 
     /// The places of a call and of its caller. They tell calls apart, since many projects wrap their mutexes and threads.
     pub(super) fn call_places(stack: &[Self]) -> Vec<&str> {
         stack.iter().take(2).map(|frame| frame.location.as_str()).collect()
     }
+}
+
+/// Leaves out the functions that have returned to code without frames: each is at its last call, which cannot have led to the next frame.
+fn without_returned(mut sites: Vec<SiteKey>, sources: &Sources<'_>) -> Vec<SiteKey> {
+    for inner in 0..sites.len() {
+        let Some(function) = sites.get(inner).and_then(|&site| sources.users_function(site)) else { continue };
+        let Some(caller) = (inner + 1..sites.len()).find(|&at| sources.may_enter(sites[at], function)) else { continue };
+        if sites[inner + 1..caller].iter().all(|&site| sources.is_last_call(site)) {
+            sites.drain(inner + 1..caller);
+        }
+    }
+    sites
 }
 
 pub(super) fn file_of(location: &str) -> &str {

@@ -90,7 +90,7 @@ pub(super) fn of(records: &[Record], suppressions: &Suppressions, sources: &Sour
     let mut found: Vec<Inversion> = Vec::new();
     for mut inversion in order.cycles().into_iter().map(|cycle| Inversion { locks: cycle.into_iter().map(nested).collect() }) {
         let mut all = inversion.locks.iter().flat_map(|lock| lock.held.iter().chain(&lock.stack));
-        let is_suppressed = all.any(|frame| [&frame.function, frame.file()].iter().any(|name| suppressions.cover_deadlock(name)));
+        let is_suppressed = all.any(|frame| frame.names().any(|name| suppressions.cover_deadlock(name)));
         inversion.locks.iter_mut().flat_map(|lock| [&mut lock.held, &mut lock.stack]).for_each(Frame::trim);
         if !is_suppressed && found.iter().all(|known| known.places() != inversion.places()) {
             found.push(inversion);

@@ -7,6 +7,7 @@ mod options;
 mod discovery;
 mod fixtures;
 mod frames;
+mod known;
 mod neighborhood;
 mod program;
 mod searches;

@@ -4,6 +4,8 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use explorer::target::machine::MaxStall;
+
 use crate::check::{Cluster, Job, STEP_TIMEOUT};
 
 /// The options of [`test()`](super::test).
@@ -16,6 +18,18 @@ pub struct Options {
     pub arguments: Vec<OsString>,
     /// If not empty, only tests whose name contains one of these are run.
     pub filters: Vec<String>,
+    /// Tests whose name contains one of these are skipped.
+    pub excluded: Vec<String>,
+    /// A file of failures that do not fail the run.
+    pub known_failures: Option<PathBuf>,
+    /// Whether new failures are added to that file, and count as known.
+    pub records_failures: bool,
+    /// The most executions of each search of a test.
+    pub max_schedules: Option<u64>,
+    /// For how long a thread may be stalled, so that a timer ends first.
+    pub max_stall: MaxStall,
+    /// The option that sets `timeout`, for advice.
+    pub(crate) time_option: &'static str,
     /// The time for all tests together, without the time to build.
     pub timeout: Duration,
     /// How long an execution may go without a step before it is given up.
@@ -51,6 +65,12 @@ impl Options {
             target: target.into(),
             arguments: Vec::new(),
             filters: Vec::new(),
+            excluded: Vec::new(),
+            known_failures: None,
+            records_failures: false,
+            max_schedules: None,
+            max_stall: MaxStall::default(),
+            time_option: "--timeout",
             timeout: Duration::from_secs(60),
             step_timeout: STEP_TIMEOUT,
             jobs: 1,

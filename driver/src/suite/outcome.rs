@@ -4,12 +4,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use model::memory::MemoryModel;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::backtraces::{self, Backtrace};
 use super::discovery::Case;
 use super::inversions::Inversion;
+use super::known::Entry;
+use super::options::Options;
 use super::races::Race;
 use super::warnings::Warning;
 use crate::base::error::Failure;
@@ -31,6 +34,8 @@ pub enum Status {
     Inconclusive,
     /// It has no threads, or is not to be run.
     Skipped,
+    /// A schedule fails, as the file of known failures says.
+    Known,
 }
 
 /// The result of one test.
@@ -55,6 +60,8 @@ pub struct Outcome {
     pub warnings: Vec<Warning>,
     /// By the index of a failure.
     pub(super) backtraces: Vec<Vec<Backtrace>>,
+    /// Its failures, as the file of known ones would have them.
+    pub(super) entries: Vec<Entry>,
     pub(super) case: Case,
 }
 
@@ -68,9 +75,18 @@ impl Outcome {
     /// The command of this atomfix that looks for patches of the test's bugs, and the file that it writes. `None` without a failure.
     #[must_use]
     pub fn fix(&self, atomfix: &Path) -> Option<(Command, PathBuf)> {
+        self.fix_with(atomfix, &Options::new(""))
+    }
+
+    /// The same, on the machine that these options have found the failure on.
+    #[must_use]
+    pub fn fix_with(&self, atomfix: &Path, options: &Options) -> Option<(Command, PathBuf)> {
         let schedule = Path::new(&self.checked.as_ref()?.result.failures.first()?.schedule);
         let (patch, mut command) = (std::path::absolute(schedule.parent()?).ok()?.with_extension("patch"), Command::new(atomfix));
-        command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).arg("--").args(&self.case.arguments);
+        command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).args(["--max-stall", &options.max_stall.to_string()]);
+        let model =
+            [(MemoryModel::Sequential, "sc"), (MemoryModel::C11, "c11")].into_iter().find(|(model, _)| *model == options.memory_model);
+        command.args(model.map(|(_, name)| format!("--memory-model={name}"))).arg("--").args(&self.case.arguments);
         self.case.surroundings.apply(&mut command);
         Some((command, patch))
     }

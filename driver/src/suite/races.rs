@@ -54,8 +54,7 @@ impl Race {
     }
 
     fn is_covered_by(&self, suppressions: &Suppressions) -> bool {
-        let covers =
-            |(depth, frame): (usize, &Frame)| suppressions.cover(&frame.function, depth) || suppressions.cover(frame.file(), depth);
+        let covers = |(depth, frame): (usize, &Frame)| frame.names().any(|name| suppressions.cover(name, depth));
         self.variable.as_ref().is_some_and(|variable| suppressions.cover(variable, 1))
             || self.accesses.iter().any(|access| access.stack.iter().enumerate().any(covers))
     }
@@ -64,7 +63,7 @@ impl Race {
 /// The setup that looks for races in some random schedules on an idle machine, from that of a test's searches. It stops at a race only if they do.
 pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
     Setup {
-        strategy: Config { name: Name::Pos, executions, ..search.strategy },
+        strategy: Config { name: Name::Pos, executions: executions.into_iter().chain(search.strategy.executions).min(), ..search.strategy },
         races: true,
         // The detector's memory grows with the steps.
         steps: MostSteps::Number(MOST_RECORDED),
@@ -134,9 +133,9 @@ fn suppressed_sites(suppressions: &Suppressions, sources: &Sources<'_>) -> Vec<S
     let mut verdicts = BTreeMap::new();
     let mut is_covered = |site: SiteKey, function: FunctionId| {
         let file = file_of(sources.position(site).unwrap_or_default());
-        *verdicts
-            .entry((function, file))
-            .or_insert_with(|| [&sources.function_name(function), file].iter().any(|name| suppressions.cover(name, 1)))
+        *verdicts.entry((function, file)).or_insert_with(|| {
+            Frame::stack([site].into_iter(), None, sources).iter().flat_map(Frame::names).any(|name| suppressions.cover(name, 1))
+        })
     };
     sources.users_functions().into_iter().filter_map(|(site, function)| is_covered(site, function).then_some(site)).collect()
 }

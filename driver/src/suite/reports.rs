@@ -47,7 +47,7 @@ pub(crate) fn case(name: &str, status: Status, summary: &str, time: Duration, fa
     let verdict = match status {
         Status::Passed => Verdict::Passed,
         Status::Failed => Verdict::Failed,
-        Status::Timing | Status::Inconclusive | Status::Skipped => Verdict::Skipped,
+        Status::Timing | Status::Inconclusive | Status::Skipped | Status::Known => Verdict::Skipped,
     };
     let mut case = Case::new(name, verdict, summary, time.as_secs_f64());
     case.failures = failures;
@@ -110,7 +110,7 @@ impl Results for Tested {
 
     fn as_search(&self, name: &str) -> (Search, Vec<Option<&SourceFiles>>) {
         let results = || self.outcomes.iter().filter_map(|outcome| Some(&outcome.checked.as_ref()?.result));
-        let is_open = |outcome: &&Outcome| matches!(outcome.status, Status::Timing | Status::Inconclusive);
+        let is_open = |outcome: &&Outcome| matches!(outcome.status, Status::Timing | Status::Inconclusive | Status::Known);
         let notes: Vec<_> = self.outcomes.iter().filter(is_open).map(|outcome| format!("{}: {}", outcome.name, outcome.summary)).collect();
         let failure = |bug: &Bug| {
             let mut finding = finding(self, bug);

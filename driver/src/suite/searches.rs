@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
-use explorer::target::page::{BUSY, HUNG, REUSES_THREADS, STOPS_AT_ONCE};
+use explorer::target::page::{BUSY, HUNG, REUSES_THREADS, STOPS_AT_ONCE, WEAK_ORDERS};
 use explorer::target::setup::{MostSteps, Setup};
 use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
@@ -90,7 +90,7 @@ pub(super) fn search(task: &Task<'_>, model: MemoryModel, length: &mut Length) -
 
 /// Searches on a busy machine, where timers end on time but for short stalls. The systematic searches do not know that one step can
 /// make another thread's timer due, so this one samples.
-pub(super) fn search_busy(task: &Task<'_>, known: Length) -> Result<Explored, Failure> {
+pub(super) fn search_busy(task: &Task<'_>, model: MemoryModel, known: Length) -> Result<Explored, Failure> {
     let (begin, time) = (Instant::now(), task.limits.whole.unwrap_or(Duration::MAX));
     let task = &Task { setup: &Setup { habits: task.setup.habits | BUSY, ..task.setup.clone() }, ..*task };
     // A test that waits for its timers is longer here.
@@ -109,8 +109,26 @@ pub(super) fn search_busy(task: &Task<'_>, known: Length) -> Result<Explored, Fa
         let left = time.saturating_sub(begin.elapsed());
         let share = Budget::of(task).after(time - left / (after + 1)).at_most(SAMPLES);
         done = Some(both(done, Some(share.spend(task, |task| sample(task, name, length))?)));
+        // The first sampler shows whether the C11 model is due its share. Only a failure comes of that.
+        if name == samplers[0]
+            && model == MemoryModel::Auto
+            && done.as_ref().is_some_and(|done| done.notes & WEAK_ORDERS != 0 && !fails(done))
+        {
+            let task = &Task { setup: &memory::in_model(task.setup.clone(), MemoryModel::C11), ..*task };
+            let share = Budget::of(task).share(Stage::WeakMemory { used: begin.elapsed() }).at_most(SAMPLES);
+            done = Some(share.spend(task, |task| sample(task, Name::Pos, length))?).filter(fails).or(done);
+        }
     }
     Ok(both(done, None))
+}
+
+/// One search that no failure ends.
+pub(super) fn search_on(task: &Task<'_>, model: MemoryModel, length: Length, is_timed: bool) -> Result<Explored, Failure> {
+    if length.is_short() && !is_timed && task.setup.habits & REUSES_THREADS == 0 {
+        return Ok(memory::portfolio(task, model)?.explored);
+    }
+    let task = &Task { setup: &Setup { habits: task.setup.habits | BUSY, ..task.setup.clone() }, ..*task };
+    Budget::of(task).at_most(SAMPLES).spend(task, |task| sample(task, Name::Pos, length))
 }
 
 fn both(first: Option<Explored>, later: Option<Explored>) -> Explored {

@@ -14,6 +14,7 @@ use capture::cache::Cache;
 use super::cluster;
 use super::discovery::{self, Case, Framework};
 use super::fixtures::{self, Prepared};
+use super::known::Known;
 use super::neighborhood::Neighborhood;
 use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
@@ -47,14 +48,16 @@ type Opened = (Subject, Option<Framework>);
 /// Explores the tests of a build directory, or the cases of one test program. `ended` gets each test's result as soon as it is final.
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
     refuse_unwritable_reports(options)?;
+    let known = Known::of(options)?;
     let mut commands = discovery::commands(options)?;
     let helpers = fixtures::take_helpers(&mut commands);
-    let (cases, subjects) = find(options, commands, observer)?;
+    let (mut cases, subjects) = find(options, commands, observer)?;
+    exclude(options, &mut cases, observer);
     let (programs, mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
     for case in cases.iter().filter(|case| case.excluded.is_none() && !options.is_job()) {
         prepared.prepare(case, &helpers, options.stop);
     }
-    let tested = run(options, &cases, (&programs, &prepared), observer, ended);
+    let tested = run(options, &cases, (&programs, &prepared, &known), observer, ended);
     prepared.clean_up(&helpers, observer);
     tested
 }
@@ -62,11 +65,21 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
 /// The same for tests that the caller has found, whose programs have no units in common.
 pub(crate) fn test_cases(options: &Options, cases: &[Case], observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
     refuse_unwritable_reports(options)?;
-    let mut subjects = Programs::new();
+    let (known, mut subjects, cases) = (Known::of(options)?, Programs::new(), &mut cases.to_vec());
+    exclude(options, cases, observer);
     for case in cases.iter().filter(|case| case.excluded.is_none()).take_while(|_| !(options.stop)()) {
         subjects.entry(case.program.clone()).or_insert_with(|| Ok((open(case, None, observer)?, None)));
     }
-    run(options, cases, (&build(options, cases, subjects, observer), &Prepared::default()), observer, ended)
+    run(options, cases, (&build(options, cases, subjects, observer), &Prepared::default(), &known), observer, ended)
+}
+
+fn exclude(options: &Options, cases: &mut [Case], observer: Observer<'_>) {
+    for text in &options.excluded {
+        let matching = cases.iter_mut().filter(|case| case.name.contains(text));
+        if matching.map(|case| case.excluded.get_or_insert("it is excluded by --exclude")).count() == 0 {
+            observer(Event::Warning(&format!("--exclude {text}: no selected test's name contains that")));
+        }
+    }
 }
 
 fn refuse_unwritable_reports(options: &Options) -> Result<(), Failure> {
@@ -105,7 +118,7 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
 fn run(
     options: &Options,
     cases: &[Case],
-    (programs, prepared): (&Programs<Program>, &Prepared<'_>),
+    (programs, prepared, known): (&Programs<Program>, &Prepared<'_>, &Known),
     observer: Observer<'_>,
     ended: &dyn Fn(&Outcome),
 ) -> Result<Tested, Failure> {
@@ -128,7 +141,7 @@ fn run(
             (None, _) if let Some(fixture) = prepared.lacks(case) => {
                 record(index, unexplored(case, Status::Inconclusive, &format!("its fixture {fixture} could not be set up")));
             }
-            (None, Some(Ok(program))) => trials.push((index, Trial::new(options, case, program, (&neighborhood, index)))),
+            (None, Some(Ok(program))) => trials.push((index, Trial::new((options, known), case, program, (&neighborhood, index)))),
             (None, Some(Err(failure))) if !(options.stop)() => {
                 // A suite may have scripts among its tests.
                 let is_foreign =
@@ -158,6 +171,9 @@ fn run(
     let outcomes: Vec<Outcome> = outcomes.into_values().collect();
     let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, time: begin.elapsed(), finished: Ok(()) };
     tested.finished = if job.is_some() { explored } else { explored.and(reports::write(options, &tested)) };
+    if let Some(path) = options.known_failures.as_ref().filter(|_| options.records_failures && job.is_none()) {
+        tested.finished = tested.finished.and(known.record(path, tested.outcomes.iter().flat_map(|outcome| &outcome.entries)));
+    }
     Ok(tested)
 }
 
@@ -201,6 +217,7 @@ fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
         inversions: Vec::new(),
         warnings: Vec::new(),
         backtraces: Vec::new(),
+        entries: Vec::new(),
         case: case.clone(),
     }
 }
@@ -231,7 +248,7 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         round(options, trials, end, record, |trial, share| {
             let shares = [share, (share * part).max(LEAST_SEARCH)];
             trial.reserved = reserved(shares[1]);
-            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.detect_races(shares, left()) })
+            trial.advance(|trial| if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.detect_races(shares, left()) })
         })
     });
     let (mut trials, mut long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);
@@ -242,7 +259,9 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         let end = Instant::now() + first_round(for_short, trials.len(), options.jobs);
         trials = round(options, trials, end, record, |trial, share| {
             trial.reserved = reserved(share);
-            trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) })
+            trial.advance(|trial| {
+                if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) }
+            })
         });
     }
     // The slowest come last, since an execution that is under way can overrun a share.
@@ -252,12 +271,15 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         trial.reserved = reserved(share);
         trial.advance(|trial| match is_divided && trial.length.is_short() {
             _ if left().is_zero() => Ok(None),
+            _ if trial.has_known_failure() => trial.search_past_known(share.max(LEAST_SEARCH)),
             true if until(turn_of_long).is_zero() => Ok(None),
             true => trial.search_last(share.max(LEAST_SEARCH), 1),
             false => trial.search_last(share.max(least_first(trial)), is_divided.into()),
         })
     });
-    round(options, trials, deadline, record, |trial, _| trial.advance(Trial::finish));
+    round(options, trials, deadline, record, |trial, share| {
+        trial.advance(|trial| if trial.has_known_failure() { trial.search_past_known(share.max(LEAST_SEARCH)) } else { trial.finish() })
+    });
 }
 
 /// The first round's part of the short tests' time. If that is scarce, one search for each test comes before a second for any.

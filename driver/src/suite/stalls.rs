@@ -4,7 +4,6 @@
 //! test's main thread on time, and goes on after a failure.
 
 use explorer::strategy::config::{Config, Name};
-use explorer::target::found::FoundFailure;
 use explorer::target::page::{STALLING, STOPS_AT_ONCE};
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
@@ -37,7 +36,7 @@ pub(super) fn search(task: &Task<'_>) -> Result<Vec<Explored>, Failure> {
 
 fn sample(task: &Task<'_>, name: Name) -> Result<Vec<Explored>, Failure> {
     let setup = Setup {
-        strategy: Config { name, executions: Some(RUNS), ..task.setup.strategy },
+        strategy: Config { name, executions: Some(RUNS.min(task.setup.strategy.executions.unwrap_or(RUNS))), ..task.setup.strategy },
         steps: MostSteps::Number(MOST_STEPS),
         habits: task.setup.habits | STALLING | STOPS_AT_ONCE,
         end: End::Strategy,
@@ -45,15 +44,9 @@ fn sample(task: &Task<'_>, name: Name) -> Result<Vec<Explored>, Failure> {
         ..task.setup.clone()
     };
     let mut explored = exploration::run(&Task { setup: &setup, ..*task })?;
-    let mut fatal = std::mem::take(&mut explored.found.failures);
-    fatal.retain(|found| is_fatal(found.kind));
-    fatal.sort_by_key(|found| !is_seen(found.kind));
-    let with = |found: FoundFailure| {
-        let mut one = explored.clone();
-        one.found.failures.push(found);
-        one
-    };
-    Ok(fatal.into_iter().map(with).collect())
+    explored.found.failures.retain(|found| is_fatal(found.kind));
+    explored.found.failures.sort_by_key(|found| !is_seen(found.kind));
+    Ok(exploration::each_failure(explored).collect())
 }
 
 /// One of those with its evidence, if it is a bug. Its schedule is made simple, unless a timer of the test would then excuse it.

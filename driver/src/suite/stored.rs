@@ -1,8 +1,11 @@
 //! The failing schedules that earlier runs of a test have stored.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use explorer::target::page::C11;
+use explorer::target::machine::{Machine, STALL_BITS};
+use explorer::target::page::{C11, COARSE, NEARBY};
+use explorer::target::setup::{MostSteps, Setup};
 use explorer::target::watch::Explored;
 use model::ids::fnv1a;
 use model::memory::MemoryModel;
@@ -12,6 +15,7 @@ use super::discovery::Case;
 use super::options::Options;
 use super::suppressions::Suppressions;
 use crate::base::error::Failure;
+use crate::check::budget::{Budget, Stage};
 use crate::check::exploration::{self, Task, is_failure};
 use crate::replay;
 
@@ -25,9 +29,19 @@ pub(super) fn folder(case: &Case, state: &Path) -> PathBuf {
     case.cargo_folder.as_deref().unwrap_or(state).join(format!("tests/{plain}-{hash:08x}"))
 }
 
-/// The failure that a stored schedule still leads to. One that is damaged or no longer fits is passed over: the search follows anyway.
-/// So is that of a race if some are suppressed, since a replay ends at any race.
-pub(super) fn failure(task: &Task<'_>, path: &Path, options: &Options, case: &Case) -> Result<Option<Explored>, Failure> {
+/// What has come of a stored failure.
+pub(super) enum Recalled {
+    Replayed(Explored),
+    /// It no longer replays. `what` is its kind and place, and `near` the search around its schedule.
+    Sought {
+        what: String,
+        near: Explored,
+    },
+}
+
+/// A schedule that is damaged is passed over: the search follows anyway. So is that of a race if some are suppressed, since a replay ends
+/// at any race. One that no longer fails is sought once, which a file beside it notes.
+pub(super) fn recall(task: &Task<'_>, path: &Path, options: &Options, case: &Case) -> Result<Option<Recalled>, Failure> {
     let Ok(schedule) = replay::read(path) else { return Ok(None) };
     let any_race_fails = options.races && Suppressions::of(case)?.is_empty();
     let failure = schedule.failure.as_ref().filter(|failure| failure.kind != FailureKind::StepLimit);
@@ -36,10 +50,31 @@ pub(super) fn failure(task: &Task<'_>, path: &Path, options: &Options, case: &Ca
     if setup.habits & C11 != 0 && options.memory_model == MemoryModel::Sequential {
         return Ok(None);
     }
+    // It may need a stall that this run does not allow.
+    let allowed = |machine: Machine| machine.max_stall.time().unwrap_or(Duration::MAX);
+    if Machine::of(setup.habits).is_some_and(|own| allowed(own) > allowed(options.max_stall.into())) {
+        return Ok(None);
+    }
     let mut replayed = exploration::run(&Task { setup: &setup, ..*task })?;
     replayed.found.failures.retain(is_failure);
     for found in &mut replayed.found.failures {
         (found.minimized, found.critical) = (setup.replay.clone(), failure.critical);
     }
-    Ok((replayed.found.divergence.is_none() && !replayed.found.failures.is_empty()).then_some(replayed))
+    let (note, digest) = (path.with_extension("sought"), fnv1a(schedule.to_string().as_bytes()).to_string());
+    if replayed.found.divergence.is_none() && !replayed.found.failures.is_empty() {
+        let _ = std::fs::remove_file(note);
+        return Ok(Some(Recalled::Replayed(replayed)));
+    }
+    if replayed.timed_out || std::fs::read_to_string(&note).is_ok_and(|noted| noted == digest) {
+        return Ok(None);
+    }
+    let (steps, habits) = (MostSteps::AsMeasured, setup.habits & !(COARSE | STALL_BITS) | task.setup.habits | NEARBY);
+    let setup = Setup { steps, habits, replay: setup.replay, threads: setup.threads, ..task.setup.clone() };
+    let task = &Task { setup: &setup, ..*task };
+    let near = Budget::of(task).share(Stage::Nearby).spend(task, exploration::run)?;
+    if !exploration::fails(&near) && !(options.stop)() {
+        // Without it the search is only repeated.
+        let _ = std::fs::write(note, digest);
+    }
+    Ok(Some(Recalled::Sought { what: format!("{} at {}", failure.kind, failure.location), near }))
 }

@@ -31,10 +31,12 @@ impl Suppressions {
         let options = case.variable(OPTIONS).unwrap_or_default().to_string_lossy().into_owned();
         let Some(file) = named(&options) else { return Ok(Self::default()) };
         let path = case.surroundings.folder.as_deref().unwrap_or(Path::new("")).join(file);
-        let text = input::read_text(&path, 16).map_err(|error| {
+        let beside = case.program.with_file_name(file);
+        let path = if !path.exists() && beside.exists() { beside } else { path };
+        let bytes = input::read_at_most(&path, 16).map_err(|error| {
             Failure::usage(format!("{}: cannot read the suppressions of {OPTIONS}: {error}", path.display()), "correct or unset it")
         })?;
-        Ok(Self::parse(&text))
+        Ok(Self::parse(&String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').replace('\r', "\n")))
     }
 
     fn parse(text: &str) -> Self {

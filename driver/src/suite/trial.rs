@@ -2,13 +2,16 @@
 
 mod advance;
 mod detector;
+mod earlier;
+mod known;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::page::{LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, Note, REUSES_THREADS, TASKS, TIMELY, TIMERS, VIRTUAL_FILE_TIMES};
+use explorer::target::machine::Machine;
+use explorer::target::page::{LEARNED, Note, REUSES_THREADS, SKIPS, TASKS, TIMELY, TIMERS, VIRTUAL_FILE_TIMES};
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::{Ending, Explored, Limits};
 use model::report::{Estimate, FailureKind};
@@ -18,6 +21,7 @@ use super::backtraces::{self, Backtrace};
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
+use super::known::Known;
 use super::neighborhood::{Neighborhood, Ports, Resident};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
@@ -43,6 +47,11 @@ const LEAST_WEIGHT: f64 = 0.05;
 
 pub(super) struct Trial<'a> {
     options: &'a Options,
+    known: &'a Known,
+    /// Its verdict, unless a new failure is found.
+    known_failure: Option<Portable<Outcome>>,
+    /// What has become of a stored failure, for the end of its line.
+    remark: String,
     pub(super) case: &'a Case,
     pub(super) program: &'a Program,
     home: (&'a Neighborhood, Resident),
@@ -92,9 +101,17 @@ pub(super) type Trials<'a> = Vec<(usize, Trial<'a>)>;
 type Judged = Result<Option<Outcome>, Failure>;
 
 impl<'a> Trial<'a> {
-    pub(super) fn new(options: &'a Options, case: &'a Case, program: &'a Program, home: (&'a Neighborhood, Resident)) -> Self {
+    pub(super) fn new(
+        (options, known): (&'a Options, &'a Known),
+        case: &'a Case,
+        program: &'a Program,
+        home: (&'a Neighborhood, Resident),
+    ) -> Self {
         Self {
             options,
+            known,
+            known_failure: None,
+            remark: String::new(),
             case,
             program,
             home,
@@ -113,7 +130,7 @@ impl<'a> Trial<'a> {
             weight: 1.0,
             timing: None,
             may_hide: false,
-            habits: LATE_WAKE_UPS | LINUX_SIGNALS,
+            habits: Machine::from(options.max_stall).habits(),
             learned: 0,
             is_timed: false,
             is_over: false,
@@ -124,12 +141,8 @@ impl<'a> Trial<'a> {
 
     /// Replays the schedules that failed before, and runs the default schedule.
     pub(super) fn probe(&mut self, time: Duration) -> Judged {
-        for path in std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path()) {
-            if let Some(replayed) = stored::failure(&self.task(&self.setup(0), time), &path, self.options, self.case)?
-                && let Some(outcome) = self.judge(replayed, Origin::Stored, time)?
-            {
-                return Ok(Some(outcome));
-            }
+        if let Some(outcome) = self.recall(time)? {
+            return Ok(Some(outcome));
         }
         let setup = doubts::first_run(&self.setup(0));
         let task = self.task(&setup, time);
@@ -155,7 +168,9 @@ impl<'a> Trial<'a> {
         self.learn(&run);
         let has = |note: Note| run.notes & note.bit() != 0;
         let (status, why) = match first {
-            Some(found) if self.case.is_skipped_by(found) => (Status::Skipped, "it skips itself".to_owned()),
+            _ if run.notes & SKIPS != 0 || first.is_some_and(|found| self.case.is_skipped_by(found)) => {
+                (Status::Skipped, "it skips itself".to_owned())
+            }
             _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
             _ if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
@@ -198,7 +213,11 @@ impl<'a> Trial<'a> {
             return Ok(Some(outcome));
         }
         let setup = memory::in_model(self.setup(0), self.options.memory_model);
-        let explored = searches::search_busy(&self.task(&setup, time.saturating_sub(begin.elapsed()).max(time / 10)), self.length)?;
+        let explored = searches::search_busy(
+            &self.task(&setup, time.saturating_sub(begin.elapsed()).max(time / 10)),
+            self.options.memory_model,
+            self.length,
+        )?;
         if self.learn(&explored) {
             return Ok(None);
         }
@@ -260,7 +279,7 @@ impl<'a> Trial<'a> {
         if (needs_busy || self.timing.is_some()) && !(self.options.stop)() {
             let (setup, was_over) = (memory::in_model(self.setup(round), self.options.memory_model), self.is_over || self.timing.is_some());
             // The search before may have taken all the time, if it was the first to meet a timer.
-            let explored = searches::search_busy(&self.task(&setup, left().max(time / 10)), self.length)?;
+            let explored = searches::search_busy(&self.task(&setup, left().max(time / 10)), self.options.memory_model, self.length)?;
             if self.learn(&explored) {
                 return Ok(None);
             }
@@ -337,7 +356,8 @@ impl<'a> Trial<'a> {
         };
         let limit = searched.found.failures.first().map(|found| found.message.clone());
         let checked = self.describe(searched, Status::Inconclusive)?;
-        let (status, summary) = wording::search(&checked, (self.length, self.is_over), limit, self.unfinished("a schedule ended"));
+        let (status, summary) =
+            wording::search(&checked, (self.length, self.is_over), limit, self.unfinished("a schedule ended"), self.options.time_option);
         let summary =
             if exploration::has_unexplored_tasks(&checked.explored) { format!("{summary}; {}", unknown_runtime()) } else { summary };
         Ok(Some(self.outcome(status, summary, Some(checked))))
@@ -377,7 +397,7 @@ impl<'a> Trial<'a> {
     /// Stores the schedules in the folder for this status, and finds their source positions.
     fn describe(&self, mut explored: Explored, status: Status) -> Result<CheckedBuild, Failure> {
         let folder = &match status {
-            Status::Failed => self.folder(),
+            Status::Failed | Status::Known => self.folder(),
             Status::Timing => self.folder().join("timing"),
             _ => self.folder().join("inconclusive"),
         };
@@ -412,7 +432,7 @@ impl<'a> Trial<'a> {
     fn setup(&self, round: u64) -> Setup {
         // The portfolio's members take the seeds that follow its own.
         let seed = self.options.seed.wrapping_add(round << 32);
-        let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed };
+        let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: self.options.max_schedules, seed };
         Setup { end: End::FirstFailure, races: self.seeks_races, threads: self.threads, habits: self.habits, ..Setup::exploring(strategy) }
     }
 
@@ -444,10 +464,17 @@ impl<'a> Trial<'a> {
         let may_hide_races =
             matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.length.is_short());
         let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
+        let is_gone = status == Status::Passed && self.known.names(&self.case.name);
+        let remarks = [
+            (is_partial, "; races were sought only in its beginning"),
+            (is_gone, "; its known failure was not found"),
+            (true, &self.remark),
+        ];
         Outcome {
+            entries: Vec::new(),
             name: self.case.name.clone(),
             status,
-            summary: readable(summary.as_ref()) + if is_partial { "; races were sought only in its beginning" } else { "" },
+            summary: remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark),
             time: self.spent,
             backtraces: checked
                 .iter()
@@ -466,7 +493,7 @@ impl<'a> Trial<'a> {
         if (self.options.stop)() {
             format!("interrupted before {what}")
         } else {
-            format!("its time ran out before {what}; raise --timeout")
+            format!("its time ran out before {what}; raise {}", self.options.time_option)
         }
     }
 }

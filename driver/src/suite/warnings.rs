@@ -85,7 +85,7 @@ impl Warnings {
         new.retain(|found| again.iter().all(|again| key(again) != key(found)));
         for found @ warning::Warning { kind, thread, site, stack, .. } in again.iter().chain(&new) {
             let mut stack = Frame::stack(stack.0.iter().copied(), Some(*site), sources);
-            if !stack.iter().flat_map(|frame| [&frame.function, frame.file()]).any(|name| suppressions.cover_warning(*kind, name)) {
+            if !stack.iter().flat_map(Frame::names).any(|name| suppressions.cover_warning(*kind, name)) {
                 let kind = match kind {
                     Kind::BadUnlock => WarningKind::BadUnlock,
                     Kind::DestroysLocked => WarningKind::DestroysLocked,

@@ -66,6 +66,7 @@ pub(super) fn search(
     (length, is_over): (Length, bool),
     limit: Option<String>,
     unfinished: String,
+    time_option: &str,
 ) -> (Status, String) {
     let (ended, cut) = (checked.result.schedules - checked.result.cut, checked.result.cut);
     let schedules = counted(ended, "schedule");
@@ -83,7 +84,10 @@ pub(super) fn search(
         (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => format!("an execution goes on and on; {schedules} ended"),
         (Verdict::Hung, _) if ended > 0 => format!("an execution took no step within its time limit; {schedules} ended"),
         (Verdict::NoResult, Length::Beyond(steps)) if cut > 0 => {
-            format!("an execution has over {steps} steps; no failure in the beginnings of {}; raise --timeout", counted(cut, "schedule"))
+            format!(
+                "an execution has over {steps} steps; no failure in the beginnings of {}; raise {time_option}",
+                counted(cut, "schedule")
+            )
         }
         _ => limit.unwrap_or(unfinished),
     };

@@ -54,6 +54,7 @@ impl Story {
             let does = match own.act {
                 TaskAct::Runs { .. } => "runs".to_owned(),
                 TaskAct::Yields => "yields".to_owned(),
+                TaskAct::Stalls => "yields and stalls".to_owned(),
                 TaskAct::Selects { branch } => format!("tries branch {} first", branch + 1),
                 _ => "goes on".to_owned(),
             };
@@ -71,7 +72,7 @@ impl Story {
             let (&at, own) = self.acts.range(number..).next()?;
             let place = step.site.and_then(|site| sources.position(site)).map(|place| format!(" at {place}")).unwrap_or_default();
             match own.act {
-                TaskAct::Yields if at == number => Some(format!("task {} yields{place}", own.task)),
+                TaskAct::Yields | TaskAct::Stalls if at == number => Some(format!("task {} yields{place}", own.task)),
                 TaskAct::Runs { .. } if at > number => Some(format!("task {} runs before its turn", own.task)),
                 _ => None,
             }
@@ -81,11 +82,22 @@ impl Story {
         Some(format!("not tokio's usual order, but one that it allows: {}{more}", all.first()?))
     }
 
+    /// A line that says where a task stalls, and which `select!` is the first to see the timers that this fires.
+    pub(crate) fn stall(&self, steps: &[TakenStep], sources: &Sources<'_>) -> Option<String> {
+        let place = |own: &TaskStep| sources.position(steps.get(usize::try_from(own.step).ok()?.checked_sub(1)?)?.site?);
+        let mut acts = self.acts.values();
+        let stalled = acts.find(|own| own.act == TaskAct::Stalls)?;
+        let select = acts.filter(|own| matches!(own.act, TaskAct::Selects { .. })).find_map(place);
+        let select = select.map(|place| format!("; one that wins the `select!` at {place} drops its other futures")).unwrap_or_default();
+        let at = place(stalled).map(|place| format!(" at {place}")).unwrap_or_default();
+        Some(format!("timing: in this schedule task {} stalls for less than 10 ms{at}, and timers fire{select}", stalled.task))
+    }
+
     /// The verb of a step that is a task's choice.
     pub(crate) fn verb(&self, number: usize) -> Option<&'static str> {
         Some(match self.acts.get(&(number as u64))?.act {
             TaskAct::Runs { .. } => "run",
-            TaskAct::Yields => "yield",
+            TaskAct::Yields | TaskAct::Stalls => "yield",
             TaskAct::Selects { .. } => "select",
             _ => "proceed",
         })

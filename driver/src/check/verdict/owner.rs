@@ -1,6 +1,6 @@
 //! Whose a sleep or a timeout is, by the stacks at which it ran and at which its thread was created.
 //!
-//! A timer on a thread of the test is the test's, even inside a library, since the test may have chosen its length. In doubt it is the
+//! A timer on a thread of the test is the test's, even inside a library, since the test may have chosen its length (`timers` has one exception). In doubt it is the
 //! test's too, so that a failure is called a matter of timing and not a bug.
 
 use model::ids::FunctionId;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use explorer::target::detail::Timer;
+use explorer::target::detail::{Disposal, Timer};
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::Record;
@@ -27,8 +27,13 @@ pub(super) struct Ended {
     owner: Owner,
 }
 
-/// By step.
-pub(super) fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sources<'_>) -> BTreeMap<u64, Ended> {
+/// By step. `disposal` has ended the life of what the failure uses.
+pub(super) fn ended(
+    records: &[Record],
+    timers: &BTreeSet<Timer>,
+    disposal: Option<Disposal>,
+    sources: &Sources<'_>,
+) -> BTreeMap<u64, Ended> {
     let steps: BTreeSet<u64> = timers.iter().map(|timer| timer.step).collect();
     let (mut stacks, mut last, mut all) = (Stacks::default(), None, BTreeMap::new());
     for (at, record) in records.iter().enumerate() {
@@ -40,6 +45,12 @@ pub(super) fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sour
                 let (frames, creation) = (described(&stack, sources), described(stacks.creation(thread), sources));
                 let owner = match owner::owner(kind, &frames, &creation) {
                     Owner::CodeUnderTest if passes_on(&records[at + 1..], thread) => Owner::Caller,
+                    Owner::Test
+                        if frames.last().is_some_and(|frame| frame.is_from_library)
+                            && disposal.is_some_and(|own| own.by == thread && is_within_call(&records[at + 1..], own, sources)) =>
+                    {
+                        Owner::CodeUnderTest
+                    }
                     owner => owner,
                 };
                 last = Some(Ended { thread, at, is_in_library_thread: owner::is_library_thread(&frames, &creation), kind, stack, owner });
@@ -50,6 +61,13 @@ pub(super) fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sour
         }
     }
     all
+}
+
+/// Whether a thread in a library disposes of something before it is back in the test. Then the test had no say in what followed the timer.
+fn is_within_call(later: &[Record], disposal: Disposal, sources: &Sources<'_>) -> bool {
+    let sites = later.iter().filter_map(Record::origin).filter_map(|(thread, site)| site.filter(|_| thread == disposal.by));
+    let mut inside = sites.take_while(|&site| sources.users_function(site).is_none_or(|function| sources.is_from_library(function)));
+    inside.any(|site| Some(site) == disposal.site)
 }
 
 /// Whether a thread notifies before its next wait, and does not end instead.
@@ -101,10 +119,7 @@ pub(super) fn longest(
 
 /// A timer, at the innermost line that the user has written.
 fn named(Ended { thread, kind, stack, .. }: &Ended, has_tasks: bool, sources: &Sources<'_>) -> String {
-    let is_in_dependency = |frame: &Frame| {
-        let file = sources.position(frame.site).and_then(|place| place.split(':').next());
-        file.is_some_and(|file| model::rust::is_source(file) && !model::rust::is_in_workspace(file))
-    };
+    let is_in_dependency = |frame: &Frame| sources.is_in_dependency(frame.site);
     // The runtime waits for the earliest timer of any task, so its stack shows none of them.
     if has_tasks && *kind == TimerKind::Timeout && stack.last().is_some_and(is_in_dependency) {
         return "an async task's sleep or timeout".to_owned();

@@ -3,34 +3,29 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::target::detail::{Disposal, Remark, Timer};
-use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::found::FoundFailure;
 use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, STALLING, STILL_CLOCK, TASKS, TIMELY, TIMEOUT_BESIDE_CHILD, TIMERS};
-use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::report::FailureKind;
 use model::trace::Record;
 
-use super::judge::{Needs, Replay, is_fatal};
+use super::judge::{Needs, Replay, Stall, is_fatal};
 use super::owner::Owner;
 use super::timers::{self, Ended};
 use super::{missed_signal, noticed};
 use crate::base::error::Failure;
 use crate::base::seeded::Seeded;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
-
-fn steps(found: &FoundFailure) -> &[TakenStep] {
-    found.minimized.as_ref().unwrap_or(&found.steps)
-}
+use crate::check::exploration::{self, Task, steps};
 
 /// Whether a failure comes again in a fresh process, with `more` habits.
 pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure, more: u64) -> Result<Replay, Failure> {
     if (task.limits.stop)() {
         return Ok(Replay::Unknown);
     }
-    let scheduled = || exploration::replaying(steps(found).to_vec(), Some(found.kind), explored.habits | more);
+    let scheduled = || exploration::replay_of(found, explored.habits | more);
     let setup = Seeded::of(explored, found).map_or_else(scheduled, Seeded::setup);
     let again = exploration::run(&Task { setup: &setup, ..*task })?;
     Ok(match again.found.divergence {
@@ -79,21 +74,17 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
             Replay::Differs => {}
         }
     }
-    let setup = exploration::replaying(steps(found).to_vec(), Some(found.kind), explored.habits | LISTS_TIMERS);
-    let (traced, records) = exploration::trace(&Task { setup: &setup, ..*task })?;
+    let (traced, records, timers) = timers_of(task, explored, found)?;
     if traced.timed_out && traced.counts.schedules == 0 {
         return Ok(Needs::Unknown);
     }
-    let timer = |remark: &String| if let Remark::Timer(timer) = Remark::read(remark)? { Some(timer) } else { None };
-    // A replay that starts over reports them again.
-    let timers: BTreeSet<Timer> = traced.found.remarks.iter().filter_map(timer).collect();
-    let (ended, crossed) = (timers::ended(&records, &timers, sources), timers::crossed(&timers));
+    let (ended, crossed) = (timers::ended(&records, &timers, disposal(found), sources), timers::crossed(&timers));
     let has_tasks = explored.habits & TASKS != 0;
     let Some(mut stall) = timers::longest(&timers, &crossed, &ended, has_tasks, sources) else {
         let is_measured = is_stalling && crossed.is_empty() && traced.found.failures.iter().any(|again| again.kind == found.kind);
         return Ok(if is_measured { Needs::Little } else { Needs::Stall(None) });
     };
-    let replay = &Task { setup: &Setup { habits: explored.habits, ..setup.clone() }, ..*task };
+    let replay = &Task { setup: &exploration::replay_of(found, explored.habits), ..*task };
     let crossed: Vec<&Ended> = crossed.iter().filter_map(|timer| ended.get(&timer.step)).collect();
     // An async runtime waits for the timers of all tasks, those of the test among them. And a test that is told of a timeout may go
     // wrong all by itself.
@@ -110,6 +101,26 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
     Ok(if task.left().is_zero() && stall.missed_signal.is_none() { Needs::Unknown } else { Needs::Stall(Some(stall)) })
 }
 
+/// The stall in the schedule of a failure that needs little. A test may rely on a short sleep too, and its reader has to know.
+pub(crate) fn short_stall(task: &Task<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Option<Stall> {
+    let (_, records, timers) = is_timed(explored, found).then(|| timers_of(task, explored, found))?.ok()?;
+    let early: Vec<Timer> = timers.iter().copied().filter(|timer| timer.stall > 0).collect();
+    timers::longest(&timers, &early, &timers::ended(&records, &timers, None, sources), explored.habits & TASKS != 0, sources)
+}
+
+/// A traced replay, and the timers that end in it.
+fn timers_of(task: &Task<'_>, explored: &Explored, found: &FoundFailure) -> Result<(Explored, Vec<Record>, BTreeSet<Timer>), Failure> {
+    let (traced, records) = exploration::trace(&Task { setup: &exploration::replay_of(found, explored.habits | LISTS_TIMERS), ..*task })?;
+    let timer = |remark: &String| if let Remark::Timer(timer) = Remark::read(remark)? { Some(timer) } else { None };
+    // A replay that starts over reports them again.
+    let timers = traced.found.remarks.iter().filter_map(timer).collect();
+    Ok((traced, records, timers))
+}
+
+fn disposal(found: &FoundFailure) -> Option<Disposal> {
+    found.details.iter().find_map(|line| Disposal::read(line))
+}
+
 /// Whether the test takes another path after one of these timers of the code under test.
 fn is_noticed(replay: &Task<'_>, owner: Owner, crossed: &[&Ended], records: &[Record], sources: &Sources<'_>) -> Result<bool, Failure> {
     let beside_test: BTreeSet<ThreadId> = crossed.iter().filter(|timer| !timer.is_in_library_thread).map(|timer| timer.thread).collect();
@@ -123,6 +134,6 @@ fn is_noticed(replay: &Task<'_>, owner: Owner, crossed: &[&Ended], records: &[Re
 
 /// Whether the failing thread runs none of the timers, and has itself freed or destroyed what it uses.
 fn is_callers_own(found: &FoundFailure, ended: &BTreeMap<u64, Ended>) -> bool {
-    let ender = found.details.iter().find_map(|line| Disposal::read(line)).map(|disposal| disposal.by);
+    let ender = disposal(found).map(|disposal| disposal.by);
     found.thread.is_some_and(|thread| ender == Some(thread) && ended.values().all(|timer| timer.thread != thread))
 }

@@ -45,6 +45,8 @@ pub(crate) struct Fixtures {
     pub(crate) requires: Vec<String>,
     pub(crate) sets_up: Vec<String>,
     pub(crate) cleans_up: Vec<String>,
+    /// The names of the tests that run before it.
+    pub(crate) after: Vec<String>,
 }
 
 impl Case {

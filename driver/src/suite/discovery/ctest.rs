@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT};
+use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SKIPS_BY};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -59,7 +59,6 @@ fn list(folder: &Path, options: &[&str], stop: fn() -> bool) -> Result<Vec<Case>
 
 fn case(folder: &Path, test: Test) -> Case {
     let mut case = Case::new(test.name, folder, test.command);
-    let (mut passing, mut skipping) = (Vec::new(), Vec::new());
     for Property { name, value } in test.properties {
         let texts = || value.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect::<Vec<_>>();
         let settings = value.as_array().into_iter().flatten().filter_map(|setting| setting.as_str()?.split_once('='));
@@ -71,8 +70,9 @@ fn case(folder: &Path, test: Test) -> Case {
             ("RUN_SERIAL", Some(true)) | ("RESOURCE_LOCK", _) => case.is_serial = true,
             ("DISABLED", Some(true)) => case.excluded = Some("it is disabled"),
             ("WILL_FAIL", Some(true)) => case.excluded = Some("it is expected to fail"),
-            ("PASS_REGULAR_EXPRESSION", _) => passing = texts(),
-            ("SKIP_REGULAR_EXPRESSION", _) => skipping = texts(),
+            ("PASS_REGULAR_EXPRESSION", _) if !texts().is_empty() => case.set(ENV_MUST_PRINT, any_of(&texts())),
+            ("SKIP_REGULAR_EXPRESSION", _) if !texts().is_empty() => case.set(ENV_SKIPS_BY, any_of(&texts())),
+            ("DEPENDS", _) => case.fixtures.after = texts(),
             ("FAIL_REGULAR_EXPRESSION", _) if !texts().is_empty() => case.set(ENV_MUST_NOT_PRINT, any_of(&texts())),
             ("TIMEOUT", _) => case.limit_time(value.as_f64().unwrap_or_default()),
             ("FIXTURES_REQUIRED", _) => case.fixtures.requires = texts(),
@@ -80,9 +80,6 @@ fn case(folder: &Path, test: Test) -> Case {
             ("FIXTURES_CLEANUP", _) => case.fixtures.cleans_up = texts(),
             _ => {}
         }
-    }
-    if !passing.is_empty() {
-        case.set(ENV_MUST_PRINT, any_of(&[passing, skipping].concat()));
     }
     case
 }

@@ -1,4 +1,4 @@
-//! The tests of a Meson build, from its introspection file. Only Meson's own test data says which are expected to fail.
+//! The tests of a Meson build, from its introspection file. Only Meson's own data has the default test setup, and says which are expected to fail.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,13 +13,31 @@ use crate::base::input;
 /// Where the file is in a build directory.
 pub(super) const LISTING: &str = "meson-info/intro-tests.json";
 
-/// Prints the names of those tests, one a line. Meson has renamed the attribute.
-const EXPECTED_TO_FAIL: &str = "import pickle\nfor test in pickle.load(open('meson-private/meson_test_setup.dat', 'rb')):\n \
-                                if getattr(test, 'should_fail', False) or getattr(test, 'expected_fail', False): print(test.name)";
+/// Prints a [`Private`]. Meson has renamed `should_fail`.
+const PRIVATE: &str = "import json, os, pickle
+from mesonbuild import build
+data = build.load('.')
+setup = data.test_setups.get(data.test_setup_default_name)
+tests = pickle.load(open('meson-private/meson_test_setup.dat', 'rb'))
+print(json.dumps(dict(
+    failing=[test.name for test in tests if getattr(test, 'should_fail', False) or getattr(test, 'expected_fail', False)],
+    env=dict(setup.env.get_env(dict(os.environ)).items() - os.environ.items()) if setup else {},
+    exclude_suites=getattr(setup, 'exclude_suites', []),
+    timeout_multiplier=getattr(setup, 'timeout_multiplier', None))))";
+
+#[derive(Default, Deserialize)]
+struct Private {
+    failing: Vec<String>,
+    env: BTreeMap<String, String>,
+    exclude_suites: Vec<String>,
+    timeout_multiplier: Option<f64>,
+}
 
 #[derive(Deserialize)]
 struct Test {
     name: String,
+    #[serde(default)]
+    suite: Vec<String>,
     cmd: Vec<String>,
     env: BTreeMap<String, String>,
     workdir: Option<String>,
@@ -34,22 +52,32 @@ pub(super) fn commands(folder: &Path, stop: fn() -> bool) -> Result<Vec<Case>, F
         .and_then(|bytes| Ok(serde_json::from_slice(&bytes)?))
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "write it anew with `meson setup --reconfigure`"))?;
     // Without Meson such a test is explored like the others, and fails as it would in a plain run.
-    let failing = ask("meson", &["runpython", "-c", EXPECTED_TO_FAIL], folder, stop).unwrap_or_default();
+    let printed = ask("meson", &["runpython", "-c", PRIVATE], folder, stop).unwrap_or_default();
+    let private: Private = printed.lines().find_map(|line| serde_json::from_str(line).ok()).unwrap_or_default();
     let case = |test: Test| {
         let mut case = Case { is_serial: !test.is_parallel, ..Case::new(test.name, folder, test.cmd) };
         case.surroundings.folder = Some(test.workdir.map_or_else(|| folder.to_owned(), |own| folder.join(own)));
-        case.surroundings.variables = test.env.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
-        case.limit_time(test.timeout.unwrap_or_default());
+        case.surroundings.variables =
+            BTreeMap::from_iter(private.env.iter().chain(&test.env)).into_iter().map(|(name, value)| (name.into(), value.into())).collect();
+        case.limit_time(test.timeout.unwrap_or_default() * private.timeout_multiplier.unwrap_or(1.0));
         if test.protocol.as_deref() == Some("tap") {
             case.set(ENV_TAP, "1");
         }
         if case.program.starts_with(std::path::absolute(folder).unwrap_or_default()) && !case.program.exists() {
             case.excluded = Some("its program is not built");
         }
-        if failing.lines().any(|name| name == case.name) {
+        if private.exclude_suites.iter().any(|wanted| test.suite.iter().any(|suite| names_suite(wanted, suite))) {
+            case.excluded = Some("the default test setup excludes its suite");
+        }
+        if private.failing.contains(&case.name) {
             case.excluded = Some("it is expected to fail");
         }
         case
     };
     Ok(tests.into_iter().map(case).collect())
+}
+
+/// A test's suite is `PROJECT:SUITE`. Either part names it, and so does `:SUITE`.
+fn names_suite(wanted: &str, suite: &str) -> bool {
+    wanted == suite || suite.split(':').any(|part| part == wanted) || (wanted.starts_with(':') && suite.ends_with(wanted))
 }

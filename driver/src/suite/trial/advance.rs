@@ -35,7 +35,7 @@ impl Trial<'_> {
                 break outcome;
             }
         };
-        let outcome = outcome.map(|outcome| self.settled(outcome));
+        let outcome = outcome.and_then(|outcome| self.unless_known(self.settled(outcome)));
         self.spent += begin.elapsed();
         outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
     }

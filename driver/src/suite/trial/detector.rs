@@ -86,7 +86,6 @@ impl Trial<'_> {
             return Ok(None);
         }
         self.detection.add(&self.confirming(setup, time), &mut explored, &self.sources())?;
-        explored.counts.cut = exploration::cut(&explored);
         explored.found.failures.retain(|found| is_failure(found) && (found.kind != FailureKind::DataRace || self.options.races));
         if fails(&explored) {
             return self.judge(explored, Origin::Search(self.first), time);
@@ -124,7 +123,7 @@ impl Trial<'_> {
 
     /// The detector's second turn, unless the first had more schedules than the test has. Then the verdict, if the search is over.
     pub(super) fn detect_and_finish(&mut self, time: Duration, round: u64) -> Judged {
-        let (begin, mut runs) = (Instant::now(), LATER_RACE_RUNS);
+        let (begin, mut runs) = (Instant::now(), LATER_RACE_RUNS.min(self.options.max_schedules.unwrap_or(u64::MAX)));
         let left = || time.saturating_sub(begin.elapsed());
         while runs > 0 && self.detection.fits(left()) && !self.is_small && !(self.options.stop)() {
             // A race gets its stacks by a repetition of all runs before it, so long ones go in batches.

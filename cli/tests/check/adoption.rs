@@ -1,0 +1,104 @@
+//! `atomfix test` on a suite that fails today, and that has its own conventions and suppressions.
+
+use crate::check::machine::BOUNDED;
+use crate::check::sandbox::{Sandbox, compiled};
+use crate::check::suites::statuses;
+use crate::check::verdicts::built;
+
+const COUNTS: &str = "#include <assert.h>
+#include <pthread.h>
+static _Atomic int hits, misses;
+static void *count(void *unused) { hits = hits + 1; misses++; return unused; }
+int main(void) {
+  pthread_t thread; pthread_create(&thread, 0, count, 0); count(0); pthread_join(thread, 0);
+  assert(hits == 2);
+  assert(misses == 2);
+}
+";
+
+#[test]
+fn a_known_failure_survives_edits_and_hides_no_new_one() {
+    let sandbox = compiled(COUNTS);
+    let test = |more: &str| sandbox.shell(&format!("atomfix test ./app {BOUNDED} --json out.json --known-failures known.toml {more}"));
+    test("").has(2, &["known.toml: cannot read", "--record-failures"]);
+    sandbox.write("known.toml", "# Ours.");
+    test("").has(1, &["FAIL"]);
+    test("--record-failures").has(0, &["KNOWN", "1 known to fail"]);
+    test("--record-failures").has(0, &[]);
+    assert_eq!(
+        sandbox.read("known.toml"),
+        "# Ours.\n[[failure]]\ntest = \"app\"\nkind = \"assert\"\nfile = \"app.c\"\nsource = \"assert(hits == 2);\"\n"
+    );
+
+    sandbox.compile("app.c", &COUNTS.replace("  assert(hits == 2)", "\n\n\tassert(hits==2)"), &[]);
+    test("").has(0, &[]);
+    assert_eq!(statuses(&sandbox), ["app known"]);
+    sandbox.compile("app.c", &COUNTS.replace("misses++", "misses = misses + 1"), &[]);
+    test("").has(1, &["FAIL", "misses == 2"]);
+    sandbox.compile("app.c", &COUNTS.replace("hits = hits + 1", "hits++"), &[]);
+    test("").has(0, &["PASS", "its known failure was not found"]);
+
+    for (text, error) in [("[[failure]]\ntset = 'app'\n", "known.toml:2"), ("[[failure]]\n", "neither a test nor a file")] {
+        sandbox.write("known.toml", text);
+        test("--record-failures").has(2, &[error]);
+        assert_eq!(sandbox.read("known.toml"), text);
+    }
+}
+
+#[test]
+fn a_stored_failure_that_no_longer_replays_is_sought_and_reported_once() {
+    let sandbox = compiled(COUNTS);
+    let test = || sandbox.shell(&format!("atomfix test ./app {BOUNDED}"));
+    test().has(1, &[]);
+    sandbox.compile("app.c", &COUNTS.replace("hits = hits + 1; misses++", "misses += 2; misses--; hits = hits + 1"), &[]);
+    test().has(1, &["the stored assert at app.c:7 no longer replays, but a schedule near it fails"]);
+    sandbox.shell("atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced: the same failure"]);
+    sandbox.compile("app.c", &COUNTS.replace("hits = hits + 1", "hits++"), &[]);
+    test().has(0, &["no longer replays, and 300 schedules near it did not fail"]);
+    assert!(!test().has(0, &["PASS"]).out.contains("stored"));
+}
+
+#[test]
+fn tests_are_excluded_skipped_and_ordered_as_their_suite_says() {
+    let sandbox = built("conventions.c", &[]);
+    let tests = "add_test(skips app skips)
+add_test(make touch made.txt)
+add_test(uses app uses)
+add_test(setup app setup)
+set_tests_properties(skips PROPERTIES SKIP_REGULAR_EXPRESSION \"no device\")
+set_tests_properties(uses PROPERTIES DEPENDS make)";
+    sandbox.write("CTestTestfile.cmake", tests);
+    sandbox.shell("atomfix test . --exclude set --exclude typo --json out.json").has(0, &["--exclude typo: no selected test"]);
+    let mut found = statuses(&sandbox);
+    found.sort();
+    assert_eq!(found, ["make skipped", "setup skipped", "skips skipped", "uses passed"]);
+
+    let tests = "project('p')
+app = find_program('app')
+add_test_setup('usual', is_default: true, env: ['WANTED=1'], exclude_suites: ['manual'])
+test('wipe', app, args: 'wipe', suite: 'manual')
+foreach name : ['setup', 'progress', 'lost']
+  test(name, app, args: name, protocol: name == 'setup' ? 'exitcode' : 'tap')
+endforeach";
+    sandbox.write("meson.build", tests);
+    sandbox.shell("meson setup build; atomfix test build --json out.json").has(1, &[]);
+    assert_eq!(statuses(&sandbox), ["wipe skipped", "setup passed", "progress passed", "lost failed"]);
+}
+
+#[test]
+fn suppressions_match_what_thread_sanitizer_shows_and_no_call_that_has_returned() {
+    let sandbox = Sandbox::new();
+    sandbox.write("stats.cpp", "int total;\nvoid add(int amount) { total += amount; }\n");
+    sandbox.write("runner.cpp", "void run(void (*set_up)(), void (*body)()) { set_up(); body(); }\n");
+    let main = "#include <pthread.h>\n#include <stdio.h>\nvoid add(int), run(void (*)(), void (*)());\n\
+                void say() { puts(\"ready\"); }\nvoid set_up() { say(); }\nvoid *work(void *) { add(1); return 0; }\n\
+                void body() { pthread_t t; pthread_create(&t, 0, work, 0); add(2); pthread_join(t, 0); }\nint main() { run(set_up, body); }\n";
+    sandbox.write("main.cpp", main);
+    let build = "mkdir bin vendor && mv stats.cpp vendor && atomfix c++ -g -fPIC -shared vendor/stats.cpp -o bin/libstats.so && \
+                 c++ -c runner.cpp && atomfix c++ -g -pthread main.cpp runner.o -Lbin -lstats -Wl,-rpath,$PWD/bin -o bin/app";
+    sandbox.shell(build).has(0, &[]);
+    for (pattern, code) in [("libstats.so", 0), ("^add(int)$", 0), ("^/*/vendor/*", 0), ("^say", 1), ("^set_up", 1)] {
+        sandbox.write("bin/list", [&b"# Ren\xe9\nrace:"[..], pattern.as_bytes()].concat());
+        sandbox.shell(&format!("TSAN_OPTIONS=suppressions=list atomfix test bin/app --races {BOUNDED}")).has(code, &[]);
+    }
+}

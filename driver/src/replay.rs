@@ -25,10 +25,11 @@ use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::check::STEP_TIMEOUT;
-use crate::check::callers::Callers;
+use crate::check::explanation::callers::Callers;
+use crate::check::explanation::tasks::Story;
 use crate::check::exploration::{self, Task};
 use crate::check::missed::missed_stores;
-use crate::check::tasks::Story;
+use crate::check::traced::Traced;
 
 /// The options of [`replay`].
 #[derive(Clone, Debug)]
@@ -177,7 +178,8 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
     }
     let critical = schedule.failure.as_ref().and_then(|failure| failure.critical);
     let stop = critical.unwrap_or(schedule.len()).max(1);
-    let callers = Callers::of(&task, &setup, explored.found.failures.first().and_then(|found| found.site), &sources);
+    let traced = Traced::new(&task, setup.clone());
+    let callers = Callers::of(&traced, explored.found.failures.first().and_then(|found| found.site), &sources);
     let mut shown = Schedule { failure: None, runs: Vec::new(), ..schedule.clone() };
     for mut step in callers.steps(setup.replay.as_deref().unwrap_or_default()) {
         // A choice of store is told in words.
@@ -185,7 +187,7 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
         shown.push(exploration::to_schedule(&step));
     }
     let missed = explored.found.failures.iter().flat_map(missed_stores).map(|(number, text)| (number, sources.resolve(text)));
-    let notes = missed.chain(Story::of(&task).iter().flat_map(Story::notes)).collect();
+    let notes = missed.chain(Story::of(&traced).iter().flat_map(Story::notes)).collect();
     Ok(Replayed {
         verdict: judge(&schedule, &explored, &sources, &callers, age),
         age,

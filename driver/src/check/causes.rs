@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::diagnosis::{Critical, Diagnosis, Step};
+use super::explanation::diagnosis::{Critical, Diagnosis, Step};
 use super::summary::CheckedBuild;
 
 impl CheckedBuild {

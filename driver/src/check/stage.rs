@@ -16,7 +16,7 @@ use explorer::violation::Pairs;
 use model::report::{Build, CheckResult, Report};
 
 use super::budget::Budget;
-use super::diagnosis::{Depth, diagnose};
+use super::explanation::explain::{Depth, diagnose};
 use super::exploration::{self, Concluded, Task};
 use super::options::Options;
 use super::parts::{self, Joined, Parts};

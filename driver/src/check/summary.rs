@@ -7,7 +7,7 @@ use model::report::{Build, CheckResult, Failure as Reported, FailureKind};
 use report::{Finding, Search};
 use serde::{Deserialize, Serialize};
 
-use super::diagnosis::{Critical, Diagnosis, Step};
+use super::explanation::diagnosis::{Critical, Diagnosis, Step};
 use super::exploration::{Task, driver_note};
 use super::verdict::Verdict;
 use crate::base::error::Failure;

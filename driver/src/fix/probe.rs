@@ -16,12 +16,12 @@ use model::trace::Record;
 use super::budget::Bound;
 use super::memory_orders::{Classes, Strengthening};
 use super::proposals::{Passing, Traced};
-use super::trial::{Conditions, Trial, steps};
+use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
-use crate::check::callers;
-use crate::check::exploration::{self, replaying};
+use crate::check::explanation::callers;
+use crate::check::exploration::{self, replay_of, steps};
 use crate::check::verdict::timing;
 
 /// Passing executions that are traced, and the random schedules tried to get them.
@@ -123,7 +123,7 @@ impl<'a> Probe<'a> {
     /// The trace of a failure, with its critical step.
     pub(crate) fn failing(&self, found: &FoundFailure, habits: u64) -> Result<(Vec<Record>, u32), Failure> {
         let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-        Ok((self.trial.records(&replay(found, habits))?.1, critical))
+        Ok((self.trial.records(&replay_of(found, habits))?.1, critical))
     }
 
     /// Hands over the traces of some random executions that pass.
@@ -135,8 +135,4 @@ impl<'a> Probe<'a> {
     pub(crate) fn exclusions(&self, program: &Program, found: &FoundFailure, habits: u64) -> Result<Vec<Constraint>, Failure> {
         Ok(Traced::of(&self.trial, &UserCode::of(program), (found, habits))?.locks(Passing::UNKNOWN))
     }
-}
-
-fn replay(found: &FoundFailure, habits: u64) -> Setup {
-    replaying(steps(found).to_vec(), Some(found.kind), habits)
 }

@@ -10,10 +10,10 @@ use model::ids::SiteKey;
 use model::observation::{Observations, Outcome};
 use model::trace::Record;
 
-use super::trial::{Trial, steps};
+use super::trial::Trial;
 use crate::base::error::Failure;
 use crate::base::wording::{readable, span};
-use crate::check::exploration::replaying;
+use crate::check::exploration::{replay_of, replaying, steps};
 
 /// Passing executions that an order must hold in, and the random schedules tried to get them.
 const PASSING: usize = 16;
@@ -55,7 +55,7 @@ pub(super) struct Traced {
 
 impl Traced {
     pub(super) fn of(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Self, Failure> {
-        let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+        let (_, trace) = trial.records(&replay_of(found, habits))?;
         let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
         let failing = Execution::of_records(code, &trace);
         Ok(Self { failing, continued: Execution::of_records(code, &continued(trial, steps(found), habits, trace)?), critical })
@@ -98,7 +98,7 @@ impl Traced {
 
 /// The locks that would keep a thread of a deadlock from missing its signal.
 pub(super) fn wake_ups(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Vec<Constraint>, Failure> {
-    let (_, trace) = trial.records(&replaying(steps(found).to_vec(), Some(found.kind), habits))?;
+    let (_, trace) = trial.records(&replay_of(found, habits))?;
     Ok(remedy::wake_ups(&Execution::of_records(code, &trace)))
 }
 

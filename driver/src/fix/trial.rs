@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::found::FoundFailure;
 use explorer::target::page::WEAK_ORDERS;
 use explorer::target::setup::{End, MostSteps, Sequel, Setup};
 use explorer::target::watch::{Explored, Limits};
@@ -169,9 +169,4 @@ impl<'a> Trial<'a> {
         let (checked, stored) = stage::described(&task, exploration::conclude(&task, &explored, &sources)?, explored, &sources);
         stored.map(|()| checked)
     }
-}
-
-/// The simplest schedule of a failure.
-pub(super) fn steps(found: &FoundFailure) -> &[TakenStep] {
-    found.minimized.as_ref().unwrap_or(&found.steps)
 }

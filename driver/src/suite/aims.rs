@@ -9,7 +9,7 @@ use explorer::target::setup::{MostSteps, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::ids::SiteKey;
 
-use super::races;
+use super::findings::races;
 use crate::base::error::Failure;
 use crate::check::exploration::{self, MOST_STEPS, Task};
 

@@ -10,13 +10,13 @@ use std::time::Duration;
 use explorer::parts::campaign::Shard;
 use serde::{Deserialize, Serialize};
 
-use super::inversions::Inversion;
+use super::findings::inversions::Inversion;
+use super::findings::races::Race;
+use super::findings::warnings::Warning;
 use super::known::Entry;
 use super::options::Options;
 use super::outcome::{Outcome, Status};
-use super::races::Race;
 use super::trial::{Trial, Trials};
-use super::warnings::Warning;
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::base::input;

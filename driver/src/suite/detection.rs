@@ -5,12 +5,12 @@ use std::time::Duration;
 use explorer::target::watch::Explored;
 
 use super::aims::Aims;
-use super::inversions::Inversion;
+use super::findings::inversions::Inversion;
+use super::findings::races::{self, Race};
+use super::findings::suppressions::Suppressions;
+use super::findings::warnings::Warnings;
 use super::portable::Portable;
-use super::races::{self, Race};
 use super::searches::joined;
-use super::suppressions::Suppressions;
-use super::warnings::Warnings;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::exploration::{Task, has_ended};

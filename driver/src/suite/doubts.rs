@@ -15,6 +15,7 @@ use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::check::isolation::{self, sampling};
 use crate::check::plain::{self, Plain};
+use crate::check::traced::Traced;
 use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule, timing};
 
 /// How many random schedules must fail before all are taken to.
@@ -104,7 +105,7 @@ pub(super) fn gather(
     let Some(found) = last_failure(explored) else { return Ok(evidence) };
     (evidence.kind, evidence.escape) = (found.kind, escape(found));
     if policy == Policy::ExcusesTiming {
-        evidence.needs = timing::needs(task, explored, found, sources)?;
+        evidence.needs = timing::needs(&Traced::of(task, found, explored.habits), explored, found, sources)?;
     }
     let Origin::Search(first) = origin else { return Ok(evidence) };
     let is_timing = rule(&evidence, policy) == Ruling::Timing;

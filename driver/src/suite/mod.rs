@@ -5,23 +5,18 @@
 mod options;
 
 mod discovery;
+mod findings;
 mod fixtures;
-mod frames;
 mod known;
 mod neighborhood;
 mod program;
 mod searches;
-mod suppressions;
 
 mod doubts;
-mod races;
 mod stored;
 
 mod aims;
-mod backtraces;
-mod inversions;
 mod stalls;
-mod warnings;
 
 mod outcome;
 
@@ -39,14 +34,14 @@ pub(crate) mod reports;
 
 mod stage;
 
-pub use backtraces::{Backtrace, Role};
 pub(crate) use discovery::{Case, LISTING};
+pub use findings::backtraces::{Backtrace, Role};
+pub use findings::frames::Frame;
+pub use findings::inversions::{Inversion, NestedLock};
+pub use findings::races::{Access, Race};
+pub use findings::warnings::{Warning, WarningKind};
 pub(crate) use fixtures::{Prepared, Suite, with_fixtures};
-pub use frames::Frame;
-pub use inversions::{Inversion, NestedLock};
 pub use options::Options;
 pub use outcome::{Bug, Outcome, Status, Tested};
-pub use races::{Access, Race};
 pub use stage::test;
 pub(crate) use stage::test_cases;
-pub use warnings::{Warning, WarningKind};

@@ -8,13 +8,13 @@ use model::memory::MemoryModel;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
-use super::backtraces::{self, Backtrace};
 use super::discovery::Case;
-use super::inversions::Inversion;
+use super::findings::backtraces::{self, Backtrace};
+use super::findings::inversions::Inversion;
+use super::findings::races::Race;
+use super::findings::warnings::Warning;
 use super::known::Entry;
 use super::options::Options;
-use super::races::Race;
-use super::warnings::Warning;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 use crate::check::CheckedBuild;

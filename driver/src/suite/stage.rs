@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 
 use capture::cache::Cache;
 
-use super::cluster;
 use super::discovery::{self, Case, Framework};
 use super::fixtures::{self, Prepared};
 use super::known::Known;
@@ -21,8 +20,8 @@ use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::portable::Portable;
 use super::program::Program;
-use super::reports;
 use super::trial::{Trial, Trials};
+use super::{cluster, reports};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};

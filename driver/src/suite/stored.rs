@@ -12,8 +12,8 @@ use model::memory::MemoryModel;
 use model::report::FailureKind;
 
 use super::discovery::Case;
+use super::findings::suppressions::Suppressions;
 use super::options::Options;
-use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::check::budget::{Budget, Stage};
 use crate::check::exploration::{self, Task, is_failure};

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::target::detail::{Disposal, Remark, Timer};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{BUSY, IDLE, LISTS_TIMERS, Note, STALLING, STILL_CLOCK, TASKS, TIMELY, TIMEOUT_BESIDE_CHILD, TIMERS};
+use explorer::target::machine::Pace;
+use explorer::target::page::{BUSY, IDLE, Note, STILL_CLOCK, TASKS, TIMELY, TIMEOUT_BESIDE_CHILD, TIMERS};
 use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
@@ -19,6 +20,7 @@ use crate::base::error::Failure;
 use crate::base::seeded::Seeded;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, steps};
+use crate::check::traced::Traced;
 
 /// Whether a failure comes again in a fresh process, with `more` habits.
 pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure, more: u64) -> Result<Replay, Failure> {
@@ -47,8 +49,8 @@ pub(crate) fn needs_early_timer(task: &Task<'_>, explored: &Explored, found: &Fo
 }
 
 /// What a failure needs of the machine's timing.
-pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Result<Needs, Failure> {
-    let is_stalling = explored.habits & BUSY == STALLING;
+pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Result<Needs, Failure> {
+    let (task, is_stalling) = (&traced.task, Pace::of(explored.habits) == Pace::Stalling);
     if explored.habits & TIMELY != 0 && !is_stalling {
         return Ok(Needs::Little);
     }
@@ -74,47 +76,42 @@ pub(crate) fn needs(task: &Task<'_>, explored: &Explored, found: &FoundFailure, 
             Replay::Differs => {}
         }
     }
-    let (traced, records, timers) = timers_of(task, explored, found)?;
-    if traced.timed_out && traced.counts.schedules == 0 {
+    let (again, records, timers) = (traced.explored()?, traced.records(), timers_of(traced));
+    if again.timed_out && again.counts.schedules == 0 {
         return Ok(Needs::Unknown);
     }
-    let (ended, crossed) = (timers::ended(&records, &timers, disposal(found), sources), timers::crossed(&timers));
+    let (ended, crossed) = (timers::ended(records, &timers, disposal(found), sources), timers::crossed(&timers));
     let has_tasks = explored.habits & TASKS != 0;
     let Some(mut stall) = timers::longest(&timers, &crossed, &ended, has_tasks, sources) else {
-        let is_measured = is_stalling && crossed.is_empty() && traced.found.failures.iter().any(|again| again.kind == found.kind);
+        let is_measured = is_stalling && crossed.is_empty() && again.found.failures.iter().any(|again| again.kind == found.kind);
         return Ok(if is_measured { Needs::Little } else { Needs::Stall(None) });
     };
-    let replay = &Task { setup: &exploration::replay_of(found, explored.habits), ..*task };
+    let replay = &Task { setup: &traced.setup, ..*task };
     let crossed: Vec<&Ended> = crossed.iter().filter_map(|timer| ended.get(&timer.step)).collect();
     // An async runtime waits for the timers of all tasks, those of the test among them. And a test that is told of a timeout may go
     // wrong all by itself.
     if has_tasks
         || (stall.owner == Owner::Caller && is_callers_own(found, &ended))
-        || (is_fatal(found.kind) && is_noticed(replay, stall.owner, &crossed, &records, sources)?)
+        || (is_fatal(found.kind) && is_noticed(replay, stall.owner, &crossed, records, sources)?)
     {
         stall.owner = Owner::Test;
     }
     if matches!(found.kind, FailureKind::DeadlockCondition | FailureKind::LostWakeUp) {
-        stall.missed_signal = missed_signal::of(replay, &records, sources)?;
+        stall.missed_signal = missed_signal::of(replay, records, sources)?;
     }
     // Runs that were left out must not excuse a failure.
     Ok(if task.left().is_zero() && stall.missed_signal.is_none() { Needs::Unknown } else { Needs::Stall(Some(stall)) })
 }
 
 /// The stall in the schedule of a failure that needs little. A test may rely on a short sleep too, and its reader has to know.
-pub(crate) fn short_stall(task: &Task<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Option<Stall> {
-    let (_, records, timers) = is_timed(explored, found).then(|| timers_of(task, explored, found))?.ok()?;
+pub(crate) fn short_stall(traced: &Traced<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Option<Stall> {
+    let (records, timers) = is_timed(explored, found).then(|| (traced.records(), timers_of(traced)))?;
     let early: Vec<Timer> = timers.iter().copied().filter(|timer| timer.stall > 0).collect();
-    timers::longest(&timers, &early, &timers::ended(&records, &timers, None, sources), explored.habits & TASKS != 0, sources)
+    timers::longest(&timers, &early, &timers::ended(records, &timers, None, sources), explored.habits & TASKS != 0, sources)
 }
 
-/// A traced replay, and the timers that end in it.
-fn timers_of(task: &Task<'_>, explored: &Explored, found: &FoundFailure) -> Result<(Explored, Vec<Record>, BTreeSet<Timer>), Failure> {
-    let (traced, records) = exploration::trace(&Task { setup: &exploration::replay_of(found, explored.habits | LISTS_TIMERS), ..*task })?;
-    let timer = |remark: &String| if let Remark::Timer(timer) = Remark::read(remark)? { Some(timer) } else { None };
-    // A replay that starts over reports them again.
-    let timers = traced.found.remarks.iter().filter_map(timer).collect();
-    Ok((traced, records, timers))
+fn timers_of(traced: &Traced<'_>) -> BTreeSet<Timer> {
+    traced.remarks().filter_map(|remark| if let Remark::Timer(timer) = remark { Some(timer) } else { None }).collect()
 }
 
 fn disposal(found: &FoundFailure) -> Option<Disposal> {

@@ -11,9 +11,9 @@ use super::{Judged, LEAST_RUN, Trial};
 use crate::base::error::Failure;
 use crate::check::exploration::{self, MOST_STEPS, Task, fails, is_failure};
 use crate::suite::doubts::{self, First, Origin};
-use crate::suite::races::{self, RACE_RUNS};
-use crate::suite::suppressions::Suppressions;
-use crate::suite::{inversions, warnings};
+use crate::suite::findings::races::{self, RACE_RUNS};
+use crate::suite::findings::suppressions::Suppressions;
+use crate::suite::findings::{inversions, warnings};
 
 /// The schedules under the race detector that follow the search, within this part of its time.
 const LATER_RACE_RUNS: u64 = 512;

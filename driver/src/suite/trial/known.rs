@@ -8,8 +8,9 @@ use explorer::target::watch::Explored;
 
 use super::{Judged, Trial};
 use crate::build::source_files::SourceFiles;
+use crate::check::explanation::callers;
 use crate::check::exploration::{self, Task, is_failure};
-use crate::check::{callers, memory};
+use crate::check::memory;
 use crate::suite::doubts::Origin;
 use crate::suite::known::Entry;
 use crate::suite::outcome::{Outcome, Status};

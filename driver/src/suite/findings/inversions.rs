@@ -78,7 +78,7 @@ struct Order {
 }
 
 /// The distinct inversions of a full trace that are not suppressed.
-pub(super) fn of(records: &[Record], suppressions: &Suppressions, sources: &Sources<'_>) -> Vec<Inversion> {
+pub(crate) fn of(records: &[Record], suppressions: &Suppressions, sources: &Sources<'_>) -> Vec<Inversion> {
     // Stacks need the program's functions, which take long to read.
     if Order::of(records, |_| Vec::new()).cycles().is_empty() {
         return Vec::new();

@@ -23,7 +23,7 @@ pub struct Frame {
 
 impl Frame {
     /// The frames at these sites, which come innermost first; or else that of `site` alone.
-    pub(super) fn stack(sites: impl Iterator<Item = SiteKey>, site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
+    pub(crate) fn stack(sites: impl Iterator<Item = SiteKey>, site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
         let frame = |site: Option<SiteKey>, may_have_returned: bool| Self {
             function: site
                 .and_then(|site| sources.users_function(site))
@@ -43,17 +43,17 @@ impl Frame {
     }
 
     /// Leaves out the frames that may have returned. Suppressions are matched before that.
-    pub(super) fn trim(stack: &mut Vec<Self>) {
+    pub(crate) fn trim(stack: &mut Vec<Self>) {
         stack.retain(|frame| !frame.may_have_returned);
     }
 
     /// What a suppression may match.
-    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         self.symbolized.iter().map(String::as_str).chain([&self.function, file_of(&self.location)])
     }
 
     /// The places of a call and of its caller. They tell calls apart, since many projects wrap their mutexes and threads.
-    pub(super) fn call_places(stack: &[Self]) -> Vec<&str> {
+    pub(crate) fn call_places(stack: &[Self]) -> Vec<&str> {
         stack.iter().take(2).map(|frame| frame.location.as_str()).collect()
     }
 }
@@ -70,6 +70,6 @@ fn without_returned(mut sites: Vec<SiteKey>, sources: &Sources<'_>) -> Vec<SiteK
     sites
 }
 
-pub(super) fn file_of(location: &str) -> &str {
+pub(crate) fn file_of(location: &str) -> &str {
     location.split(':').next().unwrap_or_default()
 }

@@ -11,8 +11,8 @@ use model::ids::SiteKey;
 use model::trace::Operation;
 use predictor::execution::Execution;
 
-use super::exploration::{self, Task};
 use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
 
 /// So many random schedules are run, until they have so many steps or accesses in all.
 const SAMPLES: u64 = 12;

@@ -61,15 +61,15 @@ impl WarningKind {
 
 /// The warnings of one test.
 #[derive(Default)]
-pub(super) struct Warnings {
-    pub(super) listed: Vec<Warning>,
+pub(crate) struct Warnings {
+    pub(crate) listed: Vec<Warning>,
     /// The sites of those.
     seen: BTreeSet<(Kind, SiteKey)>,
 }
 
 impl Warnings {
     /// Takes the warnings out of the remarks of some runs. `task` repeats those for the stacks of new ones.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         task: &Task<'_>,
         explored: &mut Explored,
@@ -104,12 +104,12 @@ impl Warnings {
 }
 
 /// Whether some runs have given any.
-pub(super) fn any(explored: &Explored) -> bool {
+pub(crate) fn any(explored: &Explored) -> bool {
     explored.found.remarks.iter().any(|remark| warning::Warning::read(remark).is_some())
 }
 
 /// Takes them out of the remarks.
-pub(super) fn take(explored: &mut Explored) -> Vec<warning::Warning> {
+pub(crate) fn take(explored: &mut Explored) -> Vec<warning::Warning> {
     let mut warnings = Vec::new();
     explored.found.remarks.retain(|remark| warning::Warning::read(remark).map(|warning| warnings.push(warning)).is_none());
     warnings

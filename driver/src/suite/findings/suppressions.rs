@@ -4,15 +4,15 @@ use std::path::Path;
 
 use explorer::target::warning::Kind;
 
-use super::discovery::Case;
 use crate::base::error::Failure;
 use crate::base::input;
+use crate::suite::discovery::Case;
 
 const OPTIONS: &str = "TSAN_OPTIONS";
 
 /// The patterns of a file.
 #[derive(Debug, Default)]
-pub(super) struct Suppressions {
+pub(crate) struct Suppressions {
     /// For any frame, or the variable.
     anywhere: Vec<String>,
     /// For the innermost frame.
@@ -27,7 +27,7 @@ pub(super) struct Suppressions {
 
 impl Suppressions {
     /// Those of a test.
-    pub(super) fn of(case: &Case) -> Result<Self, Failure> {
+    pub(crate) fn of(case: &Case) -> Result<Self, Failure> {
         let options = case.variable(OPTIONS).unwrap_or_default().to_string_lossy().into_owned();
         let Some(file) = named(&options) else { return Ok(Self::default()) };
         let path = case.surroundings.folder.as_deref().unwrap_or(Path::new("")).join(file);
@@ -50,27 +50,27 @@ impl Suppressions {
         }
     }
 
-    pub(super) fn cover_deadlock(&self, name: &str) -> bool {
+    pub(crate) fn cover_deadlock(&self, name: &str) -> bool {
         self.deadlocks.iter().any(|pattern| matches(pattern, name))
     }
 
-    pub(super) fn cover_warning(&self, kind: Kind, name: &str) -> bool {
+    pub(crate) fn cover_warning(&self, kind: Kind, name: &str) -> bool {
         let patterns = if kind == Kind::ThreadLeak { &self.threads } else { &self.mutexes };
         patterns.iter().any(|pattern| matches(pattern, name))
     }
 
     /// Whether it may suppress a warning.
-    pub(super) fn has_warnings(&self) -> bool {
+    pub(crate) fn has_warnings(&self) -> bool {
         !self.mutexes.is_empty() || !self.threads.is_empty()
     }
 
     /// Whether it suppresses no race.
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.anywhere.is_empty() && self.top.is_empty()
     }
 
     /// Whether one matches a function, file or variable of a race. `depth` is that of its frame, from the innermost.
-    pub(super) fn cover(&self, name: &str, depth: usize) -> bool {
+    pub(crate) fn cover(&self, name: &str, depth: usize) -> bool {
         self.anywhere.iter().chain(self.top.iter().filter(|_| depth == 0)).any(|pattern| matches(pattern, name))
     }
 }

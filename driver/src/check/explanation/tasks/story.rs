@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use explorer::target::detail::{Remark, TaskAct, TaskStep};
 use explorer::target::found::TakenStep;
-use explorer::target::page::{LISTS_TASKS, TASKS};
-use explorer::target::setup::Setup;
+use explorer::target::page::TASKS;
 use model::event::EventKind;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Record;
@@ -14,7 +13,7 @@ use predictor::execution::Execution;
 use super::pairs::{self, Entry};
 use crate::base::wording::counted;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
+use crate::check::traced::Traced;
 
 /// In a diagnosis a task stands in the place of a thread, with this number and the following ones.
 const FIRST_TASK: u32 = 1 << 16;
@@ -27,25 +26,23 @@ pub(crate) fn actor(thread: ThreadId) -> String {
 }
 
 /// One execution with tasks.
-pub(crate) struct Story {
+pub(crate) struct Story<'t> {
     /// By the number of the step.
     acts: BTreeMap<u64, TaskStep>,
     /// The beginnings of polls, by their thread and step.
     polls: BTreeMap<(ThreadId, u64), TaskStep>,
-    records: Vec<Record>,
+    records: &'t [Record],
 }
 
-impl Story {
-    /// Runs a replay. `None` if it has no tasks, or cannot be traced.
-    pub(crate) fn of(replay: &Task<'_>) -> Option<Self> {
-        let steps = replay.setup.replay.as_ref().filter(|_| replay.setup.habits & TASKS != 0)?;
-        let setup = Setup { habits: replay.setup.habits | LISTS_TASKS, ..replay.setup.clone() };
-        let (explored, records) = exploration::trace(&Task { setup: &setup, ..*replay }).ok()?;
-        let act = |remark: &String| if let Remark::Task(act) = Remark::read(remark)? { Some((act.step, act)) } else { None };
-        let acts: BTreeMap<u64, TaskStep> = explored.found.remarks.iter().filter_map(act).collect();
+impl<'t> Story<'t> {
+    /// `None` if the replay has no tasks, or cannot be traced.
+    pub(crate) fn of(traced: &'t Traced<'_>) -> Option<Self> {
+        let steps = traced.setup.replay.as_ref().filter(|_| traced.setup.habits & TASKS != 0 && traced.explored().is_ok())?;
+        let act = |remark| if let Remark::Task(act) = remark { Some((act.step, act)) } else { None };
+        let acts: BTreeMap<u64, TaskStep> = traced.remarks().filter_map(act).collect();
         let polls = (1..).zip(steps).filter_map(|(number, step)| Some(((step.thread, number), *acts.get(&number)?)));
         let polls = polls.filter(|(_, own)| matches!(own.act, TaskAct::Runs { .. })).collect();
-        Some(Self { acts, polls, records })
+        Some(Self { acts, polls, records: traced.records() })
     }
 
     /// What the task does at each of its choices, by the number of the step.
@@ -82,7 +79,7 @@ impl Story {
         Some(format!("not tokio's usual order, but one that it allows: {}{more}", all.first()?))
     }
 
-    /// A line that says where a task stalls, and which `select!` is the first to see the timers that this fires.
+    /// Where a task stalls, and which `select!` is the first to see the timers that this fires.
     pub(crate) fn stall(&self, steps: &[TakenStep], sources: &Sources<'_>) -> Option<String> {
         let place = |own: &TaskStep| sources.position(steps.get(usize::try_from(own.step).ok()?.checked_sub(1)?)?.site?);
         let mut acts = self.acts.values();
@@ -90,7 +87,7 @@ impl Story {
         let select = acts.filter(|own| matches!(own.act, TaskAct::Selects { .. })).find_map(place);
         let select = select.map(|place| format!("; one that wins the `select!` at {place} drops its other futures")).unwrap_or_default();
         let at = place(stalled).map(|place| format!(" at {place}")).unwrap_or_default();
-        Some(format!("timing: in this schedule task {} stalls for less than 10 ms{at}, and timers fire{select}", stalled.task))
+        Some(format!("task {} stalls for less than 10 ms{at}, and timers fire{select}", stalled.task))
     }
 
     /// The verb of a step that is a task's choice.
@@ -111,9 +108,9 @@ impl Story {
 
     /// The pairs in the workspace that another task or thread has interleaved, the likeliest cause first.
     pub(crate) fn pairs(&self, critical: Option<u64>, sources: &Sources<'_>) -> Vec<[TakenStep; 3]> {
-        let execution = Execution::of(&self.records, &|site| sources.users_function(site));
+        let execution = Execution::of(self.records, &|site| sources.users_function(site));
         let (mut events, mut entries, mut last) = (execution.events().iter(), Vec::new(), None);
-        for record in &self.records {
+        for record in self.records {
             entries.extend(last.filter(|_| *record == Record::Freed).map(Entry::Free));
             let Some(((thread, own), event)) = record.origin().and_then(|origin| Some((origin, events.next()?))) else { continue };
             let (operation, step) = (event.operation, u64::from(event.step));

@@ -1,132 +1,37 @@
-//! What a failing schedule shows, in terms of the source.
+//! Makes the diagnosis of each failure.
 
-use std::collections::BTreeMap;
 use std::time::Instant;
 
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::page::C11;
 use explorer::target::watch::{Explored, Limits};
-use explorer::violation::{Pairs, Violation, violations};
+use explorer::violation::Violation;
 use model::event::EventKind;
-use model::ids::ThreadId;
-use model::pair::{Atomicity, Rw};
+use model::pair::Rw;
 use model::prediction::direction::LONG_STEPS;
 use model::report::{Build, FailureKind};
 use model::rust;
 use predictor::execution::Execution;
 
 use super::callers::Callers;
-use super::exploration::{self, Task};
+use super::diagnosis::{CALLED_FROM, Critical, Diagnosis, Interleaving, Step};
 use super::holds;
-use super::memory::misses_store;
-use super::missed::missed_stores;
 use super::passing::Passing;
-use super::tasks::{self, Story};
-use super::unprotected::{Protection, Unprotected};
-use super::verdict::stacks::Stacks;
-use super::verdict::{Needs, is_deadlock, timing};
+use super::tasks::Story;
+use super::unprotected::Protection;
 use super::violated::{by_calls, likeliest};
 use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+use crate::check::memory::misses_store;
+use crate::check::missed::missed_stores;
+use crate::check::traced::Traced;
+use crate::check::verdict::stacks::Stacks;
+use crate::check::verdict::{Needs, is_deadlock, timing};
 
 /// So many failures are replayed to find the user's calls.
 const MOST_REPLAYED: usize = 40;
 /// A timeline has so many steps on each side of the critical one, and at its end.
 const AROUND: u64 = 40;
-const CALLED_FROM: &str = "called from ";
-
-/// What is known about a failure beyond its entry in the report.
-#[derive(Clone, Debug)]
-pub struct Diagnosis {
-    /// Where it is; inside the C++ library, the user's call that led there.
-    pub location: String,
-    /// The number of steps in its schedule.
-    pub length: usize,
-    /// The steps around the critical one and at the end, with their numbers from 1.
-    pub timeline: Vec<(usize, Step)>,
-    /// From where on the schedule fails, if that was sampled.
-    pub critical: Option<Critical>,
-    /// Further lines: what each thread of a deadlock waits for, where a block was freed.
-    pub details: Vec<String>,
-    /// The pairs that the schedule interleaves, the likeliest cause first. `None` for kinds of failure that atomicity does not explain.
-    pub interleavings: Option<Vec<Interleaving>>,
-}
-
-impl Diagnosis {
-    /// Where the function was called that has called `abort`. Many projects have one such function for all their checks.
-    pub(crate) fn caller(&self) -> Option<&str> {
-        self.details.first()?.strip_prefix(CALLED_FROM)
-    }
-}
-
-/// Two consecutive accesses of one thread to one address, and a remote access between them that no serial order explains.
-/// For a use after free: the thread's last step before the free, the free, and the use.
-#[derive(Clone, Debug)]
-pub struct Interleaving {
-    /// The first access.
-    pub first: Step,
-    /// The other thread's access.
-    pub remote: Step,
-    /// The second access.
-    pub second: Step,
-    /// In a hardened build: why no lock prevented it.
-    pub unprotected: Option<Unprotected>,
-}
-
-/// From where on every sampled continuation of a schedule failed. This is no proof.
-#[derive(Clone, Debug)]
-pub enum Critical {
-    /// Some continuations of the whole schedule pass.
-    Never,
-    /// Every random schedule failed.
-    Start,
-    /// After this step.
-    After {
-        /// Its number, from 1.
-        number: usize,
-        /// The length of the schedule.
-        of: usize,
-        /// What it does.
-        step: Step,
-    },
-}
-
-/// One step of a schedule.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
-    /// The thread that takes it. In a pair or a critical step it may stand for an async task, so name it by [`Self::actor`].
-    pub thread: ThreadId,
-    /// The operation: `read`, `lock`, `free`.
-    pub operation: String,
-    /// The variable, if it has a name.
-    pub variable: Option<String>,
-    /// `FILE:LINE:COLUMN`, if known.
-    pub position: Option<String>,
-}
-
-impl Step {
-    /// The name of its thread or task: `t1`, `task 2`.
-    #[must_use]
-    pub fn actor(&self) -> String {
-        tasks::actor(self.thread)
-    }
-
-    fn of(step: &TakenStep, sources: &Sources<'_>) -> Self {
-        Self {
-            thread: step.thread,
-            operation: sources.verb(step.site, step.kind),
-            variable: step.site.and_then(|site| sources.variable(site)).map(str::to_owned),
-            position: step.site.and_then(|site| sources.position(site)).map(str::to_owned),
-        }
-    }
-}
-
-impl Interleaving {
-    fn of(steps: &[TakenStep; 3], sources: &Sources<'_>) -> Self {
-        let [first, remote, second] = steps.each_ref().map(|step| Step::of(step, sources));
-        Self { first, remote, second, unprotected: None }
-    }
-}
-
 /// How much is found out about a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Depth {
@@ -137,7 +42,7 @@ pub(crate) enum Depth {
 }
 
 /// One diagnosis for each failure of an exploration. All replays share the time of the task; the later ones are left out when it is over.
-pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>, depth: Depth) -> Vec<Diagnosis> {
+pub(crate) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>, depth: Depth) -> Vec<Diagnosis> {
     let (subject, build) = (task.subject, task.gated.build);
     let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
     // `sources` warns if the program cannot be extracted.
@@ -156,78 +61,91 @@ pub(super) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let task = &Task { limits: Limits { whole, ..task.limits }, ..*task };
         let is_replayed =
             n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !task.left().is_zero() && !(task.limits.stop)();
-        let is_explained = is_replayed && depth == Depth::Cause;
-        let stall = match (is_explained && found.kind != FailureKind::DataRace).then(|| timing::needs(task, explored, found, sources)) {
-            Some(Ok(Needs::Stall(Some(stall)))) => {
-                let missed = stall.missed_signal.as_ref().map(|missed| format!("; {missed}")).unwrap_or_default();
-                Some(format!("timing: in this schedule {stall}{missed}"))
-            }
-            Some(Ok(Needs::Little)) => {
-                timing::short_stall(task, explored, found, sources).map(|stall| format!("timing: in this schedule {stall}"))
-            }
-            Some(Ok(Needs::StillClock)) => Some("timing: in this schedule no time passes between two readings of the clock".to_owned()),
-            _ => None,
-        };
-        let replay = exploration::replay_of(found, explored.habits);
-        let unmapped = found.minimized.as_ref().unwrap_or(&found.steps);
-        let found = &if is_replayed { Callers::of(task, &replay, found.site, sources) } else { Callers::default() }.failure(found);
-        let steps = found.minimized.as_deref().unwrap_or_default();
-        let is_weak = explored.habits & C11 != 0 && misses_store(found);
-        let missed = if is_weak && is_replayed { missed(&Task { setup: &replay, ..*task }, found.kind) } else { Vec::new() };
-        let caller = is_explained.then(|| caller_of_abort(&Task { setup: &replay, ..*task }, found, sources)).flatten();
-        let fatal = if is_explained { use_after_end(&Task { setup: &replay, ..*task }, found) } else { None };
-        let story = is_explained.then(|| Story::of(&Task { setup: &replay, ..*task })).flatten();
-        let order = story.as_ref().and_then(|story| story.departures(steps, sources));
-        let stall = story.as_ref().and_then(|story| story.stall(steps, sources)).filter(|_| stall.is_none()).or(stall);
-        let hangs = is_explained && (is_deadlock(found.kind) || found.kind == FailureKind::DeadlockSelf);
-        let records = hangs.then(|| exploration::trace(&Task { setup: &replay, ..*task }).ok()).flatten();
-        let holds = records.map(|(_, records)| holds::told(&records, sources)).unwrap_or_default();
-        let in_package = || {
-            let is_foreign = |site| sources.is_in_library(site) || sources.is_in_dependency(site);
-            Callers::outside(&is_foreign, task, &replay, None, sources).steps(unmapped)
-        };
-        let uses_dependency =
-            story.is_none() && is_explained && steps.iter().filter_map(|step| step.site).any(|site| sources.is_in_dependency(site));
-        let calls = uses_dependency.then(in_package);
-        let is_shown =
-            |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
-        Diagnosis {
-            location: exploration::location(found, sources),
-            length: steps.len(),
-            timeline: (1..)
-                .zip(steps)
-                .filter(|(number, _)| is_shown(*number))
-                .map(|(number, step)| (number, Step::of(step, sources)))
-                .collect(),
-            critical: match &story {
-                // The last step is in the runtime or the standard library, and says nothing.
-                Some(_) if found.critical == Some(steps.len() as u64) && !found.comes_out => None,
-                story => story.as_ref().and_then(|story| critical_of_task(found, story, sources)).or_else(|| critical(found, sources)),
-            },
-            details: caller
-                .iter()
-                .chain(&stall)
-                .chain(&order)
-                .chain(&missed)
-                .chain(&holds)
-                .chain(&found.details)
-                .map(|detail| sources.resolve(detail))
-                .collect(),
-            interleavings: match story.filter(|_| fatal.is_none() && has_pairs(found.kind)) {
-                _ if depth == Depth::Steps || is_weak => None,
-                Some(story) => Some(story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect()),
-                None => interleavings(found, (unmapped, calls.as_deref(), fatal), (sources, &passing), protection.as_ref()),
-            },
+        let traced = &Traced::of(task, found, explored.habits);
+        let shown = &if is_replayed { Callers::of(traced, found.site, sources) } else { Callers::default() }.failure(found);
+        let (mut diagnosis, is_weak) = (outline(shown, sources), explored.habits & C11 != 0 && misses_store(found));
+        let explained = Some(traced).filter(|_| is_replayed && depth == Depth::Cause);
+        let story = explained.and_then(Story::of);
+        let mut lines = explained.map(|traced| causes(traced, (explored, found), shown, story.as_ref(), sources)).unwrap_or_default();
+        lines.extend(if is_weak && is_replayed { missed(traced, found.kind) } else { Vec::new() });
+        diagnosis.details.splice(..0, lines.iter().map(|line| sources.resolve(line)));
+        if let Some(story) = &story {
+            // The last step is in the runtime or the standard library, and says nothing.
+            let is_last = found.critical == Some(diagnosis.length as u64) && !found.comes_out;
+            diagnosis.critical = critical_of_task(shown, story, sources).or(diagnosis.critical).filter(|_| !is_last);
         }
+        if depth == Depth::Cause && !is_weak && has_pairs(found.kind) {
+            diagnosis.interleavings = Some(match (story, explained.and_then(|traced| use_after_end(traced, shown))) {
+                (Some(story), None) => story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect(),
+                (story, fatal) => {
+                    let calls = explained.filter(|_| story.is_none()).and_then(|traced| calls_of_package(traced, shown, sources));
+                    interleavings(shown, (traced.steps(), calls.as_deref(), fatal), (sources, &passing), protection.as_ref())
+                }
+            });
+        }
+        diagnosis
     };
     explored.found.failures.iter().enumerate().map(diagnosis).collect()
 }
 
+/// What the search itself has said of a failure.
+fn outline(found: &FoundFailure, sources: &Sources<'_>) -> Diagnosis {
+    let steps = exploration::steps(found);
+    let is_shown =
+        |number: usize| [found.critical, Some(steps.len() as u64)].iter().flatten().any(|at| at.abs_diff(number as u64) < AROUND);
+    Diagnosis {
+        location: exploration::location(found, sources),
+        length: steps.len(),
+        timeline: (1..)
+            .zip(steps)
+            .filter(|(number, _)| is_shown(*number))
+            .map(|(number, step)| (number, Step::of(step, sources)))
+            .collect(),
+        critical: critical(found, sources),
+        details: found.details.iter().map(|detail| sources.resolve(detail)).collect(),
+        interleavings: None,
+    }
+}
+
+/// The lines on a failure's caller, timer, order of tasks and locks. `shown` is the failure at the user's calls.
+fn causes(
+    traced: &Traced<'_>,
+    (explored, found): (&Explored, &FoundFailure),
+    shown: &FoundFailure,
+    story: Option<&Story<'_>>,
+    sources: &Sources<'_>,
+) -> Vec<String> {
+    let steps = exploration::steps(shown);
+    let timing = match (found.kind != FailureKind::DataRace).then(|| timing::needs(traced, explored, found, sources)) {
+        Some(Ok(Needs::Stall(Some(stall)))) => {
+            Some(stall.missed_signal.iter().fold(stall.to_string(), |stall, missed| format!("{stall}; {missed}")))
+        }
+        Some(Ok(Needs::Little)) => timing::short_stall(traced, explored, found, sources).map(|stall| stall.to_string()),
+        Some(Ok(Needs::StillClock)) => Some("no time passes between two readings of the clock".to_owned()),
+        _ => None,
+    };
+    let timing = timing.or_else(|| story?.stall(steps, sources)).map(|what| format!("timing: in this schedule {what}"));
+    let holds = if is_deadlock(found.kind) || found.kind == FailureKind::DeadlockSelf {
+        holds::told(traced.records(), sources)
+    } else {
+        Vec::new()
+    };
+    let order = story.and_then(|story| story.departures(steps, sources));
+    [caller_of_abort(traced, shown, sources), timing, order].into_iter().flatten().chain(holds).collect()
+}
+
+/// The steps at the calls of a Rust package, if any lies in one of its dependencies.
+fn calls_of_package(traced: &Traced<'_>, shown: &FoundFailure, sources: &Sources<'_>) -> Option<Vec<TakenStep>> {
+    exploration::steps(shown).iter().filter_map(|step| step.site).find(|&site| sources.is_in_dependency(site))?;
+    let is_foreign = |site| sources.is_in_library(site) || sources.is_in_dependency(site);
+    Some(Callers::outside(&is_foreign, traced, None, sources).steps(traced.steps()))
+}
+
 /// A line that says where the function was called that has called `abort`.
-fn caller_of_abort(replay: &Task<'_>, found: &FoundFailure, sources: &Sources<'_>) -> Option<String> {
+fn caller_of_abort(traced: &Traced<'_>, found: &FoundFailure, sources: &Sources<'_>) -> Option<String> {
     let origin = (found.thread.filter(|_| found.kind == FailureKind::Assert && found.location.is_none())?, found.site);
     let (mut stacks, mut caller) = (Stacks::default(), None);
-    for record in &exploration::trace(replay).ok()?.1 {
+    for record in traced.records() {
         let stack = stacks.follow(record, sources);
         if let ([.., outer, inner], true) = (stack, record.origin() == Some(origin)) {
             caller = Some(outer.site).filter(|&call| sources.callee(call) == Some(inner.function));
@@ -237,8 +155,8 @@ fn caller_of_abort(replay: &Task<'_>, found: &FoundFailure, sources: &Sources<'_
 }
 
 /// A line for each store that a replay misses on its way to a failure of this kind.
-fn missed(replay: &Task<'_>, kind: FailureKind) -> Vec<String> {
-    let failures = exploration::run(replay).map(|explored| explored.found.failures).unwrap_or_default();
+fn missed(traced: &Traced<'_>, kind: FailureKind) -> Vec<String> {
+    let failures = traced.explored().map_or(&[][..], |explored| &explored.found.failures);
     let missed = failures.iter().find(|found| found.kind == kind).map(missed_stores).unwrap_or_default();
     missed.into_values().map(|text| format!("weak memory: {text}")).collect()
 }
@@ -256,10 +174,7 @@ fn interleavings(
     (unmapped, calls, fatal): (&[TakenStep], Option<&[TakenStep]>, Option<Violation>),
     (sources, passing): (&Sources<'_>, &Passing<'_>),
     protection: Option<&Protection<'_>>,
-) -> Option<Vec<Interleaving>> {
-    if !has_pairs(found.kind) {
-        return None;
-    }
+) -> Vec<Interleaving> {
     let steps = &without_rusts_own(found, unmapped, sources);
     let critical = found.critical.and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
     // Within one call of a dependency, the fault would be that dependency's.
@@ -287,14 +202,14 @@ fn interleavings(
         let unprotected = protection.zip(accesses).map(|(protection, accesses)| protection.explain(accesses, first.variable.as_deref()));
         Interleaving { first, remote, second, unprotected }
     };
-    Some(violated.into_iter().map(described).collect())
+    violated.into_iter().map(described).collect()
 }
 
 /// For the use of something that another thread freed or destroyed: the user's last step before that, the end, and the use.
-fn use_after_end(replay: &Task<'_>, found: &FoundFailure) -> Option<Violation> {
+fn use_after_end(traced: &Traced<'_>, found: &FoundFailure) -> Option<Violation> {
     let thread =
         found.thread.filter(|_| matches!(found.kind, FailureKind::UseAfterFree | FailureKind::DoubleFree | FailureKind::Misuse))?;
-    let (steps, execution) = (found.minimized.as_ref()?, Execution::of(&exploration::trace(replay).ok()?.1, &|_| None));
+    let (steps, execution) = (found.minimized.as_ref()?, Execution::of(traced.records(), &|_| None));
     // Steps have no addresses of synchronization objects.
     let events = execution.events().iter().rev().filter(|event| event.does().is_some_and(|does| does != EventKind::Fail));
     let mut events =
@@ -331,7 +246,7 @@ fn critical(found: &FoundFailure, sources: &Sources<'_>) -> Option<Critical> {
 }
 
 /// The first step in the workspace after which the failure is certain. The critical one itself may be a choice within the runtime.
-fn critical_of_task(found: &FoundFailure, story: &Story, sources: &Sources<'_>) -> Option<Critical> {
+fn critical_of_task(found: &FoundFailure, story: &Story<'_>, sources: &Sources<'_>) -> Option<Critical> {
     let (from, steps) = (usize::try_from(found.critical?).ok().filter(|_| !found.comes_out)?, found.minimized.as_ref()?);
     let (number, step) = story.next_in_workspace(steps, from, sources)?;
     let step = Step::of(&step, sources);

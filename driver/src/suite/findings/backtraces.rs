@@ -13,8 +13,8 @@ use serde::Serialize;
 
 use super::frames::Frame;
 use crate::build::sources::Sources;
+use crate::check::explanation::holds;
 use crate::check::exploration::{self, Task};
-use crate::check::holds;
 use crate::check::verdict::is_deadlock;
 use crate::check::verdict::stacks::Stacks;
 
@@ -51,13 +51,13 @@ pub enum Role {
 }
 
 /// What makes failures at one position different bugs: the calls within libraries that lead to them. Without those, the nearest caller counts.
-pub(super) fn places(backtraces: &[Backtrace]) -> BTreeSet<Vec<&str>> {
+pub(crate) fn places(backtraces: &[Backtrace]) -> BTreeSet<Vec<&str>> {
     let telling = backtraces.iter().filter(|own| own.telling > 0);
     telling.map(|own| own.stack.iter().take(own.telling).map(|frame| frame.location.as_str()).collect()).collect()
 }
 
 /// Those of a failure, the failing thread's first. None if its schedule is too long to trace, or does not fail again in time.
-pub(super) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> Vec<Backtrace> {
+pub(crate) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> Vec<Backtrace> {
     use FailureKind::{DataRace, ExitStatus, OutputMismatch};
     // A failed expectation is known only from the output, and has no site.
     let has_place = is_deadlock(found.kind) || found.site.is_some();

@@ -6,8 +6,8 @@ use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::{Operation, Record};
 
-use super::verdict::stacks::Stacks;
 use crate::build::sources::Sources;
+use crate::check::verdict::stacks::Stacks;
 
 /// A hold that keeps a thread waiting at the end of a trace.
 pub(crate) struct Blocking {

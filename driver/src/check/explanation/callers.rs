@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::setup::Setup;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Record;
 use predictor::execution::Execution;
 
-use super::exploration::{self, Task};
 use crate::build::sources::Sources;
+use crate::check::exploration::{self, Task};
+use crate::check::traced::Traced;
 
 /// The user's calls in one execution.
 #[derive(Default)]
@@ -22,29 +22,23 @@ pub(crate) struct Callers {
 
 /// Where a failure is; inside the library, at the user's call.
 pub(crate) fn location(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> String {
-    exploration::location(&Callers::of(task, &exploration::replay_of(found, habits), found.site, sources).failure(found), sources)
+    exploration::location(&Callers::of(&Traced::of(task, found, habits), found.site, sources).failure(found), sources)
 }
 
 impl Callers {
-    /// Replays a schedule, if it leads through the library. Where that fails, positions stay those in the headers.
-    pub(crate) fn of(task: &Task<'_>, replay: &Setup, end: Option<SiteKey>, sources: &Sources<'_>) -> Self {
-        Self::outside(&|site| sources.is_in_library(site), task, replay, end, sources)
+    /// Those of a replay that ends at this site. Without its trace, positions stay those in the headers.
+    pub(crate) fn of(traced: &Traced<'_>, end: Option<SiteKey>, sources: &Sources<'_>) -> Self {
+        Self::outside(&|site| sources.is_in_library(site), traced, end, sources)
     }
 
     /// The same for any code that the user has not written.
-    pub(super) fn outside(
-        is_foreign: &dyn Fn(SiteKey) -> bool,
-        task: &Task<'_>,
-        replay: &Setup,
-        end: Option<SiteKey>,
-        sources: &Sources<'_>,
-    ) -> Self {
+    pub(super) fn outside(is_foreign: &dyn Fn(SiteKey) -> bool, traced: &Traced<'_>, end: Option<SiteKey>, sources: &Sources<'_>) -> Self {
         let mut callers = Self::default();
-        if !replay.replay.iter().flatten().filter_map(|step| step.site).chain(end).any(is_foreign) {
+        if !traced.steps().iter().filter_map(|step| step.site).chain(end).any(is_foreign) {
             return callers;
         }
-        let records = exploration::trace(&Task { setup: replay, ..*task }).map(|(_, records)| records).unwrap_or_default();
-        let (execution, mut step) = (Execution::of(&records, &|site| sources.users_function(site).filter(|_| !is_foreign(site))), 0);
+        let records = traced.records();
+        let (execution, mut step) = (Execution::of(records, &|site| sources.users_function(site).filter(|_| !is_foreign(site))), 0);
         for ((thread, site), event) in records.iter().filter_map(Record::origin).zip(execution.events()) {
             let is_step = std::mem::replace(&mut step, event.step) < event.step;
             if let Some((site, call)) = site.zip(event.operation.site).filter(|&(site, call)| site != call && is_foreign(site)) {

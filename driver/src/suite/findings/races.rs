@@ -20,7 +20,7 @@ use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 
 /// The schedules that run under the race detector before a search.
-pub(super) const RACE_RUNS: u64 = 16;
+pub(crate) const RACE_RUNS: u64 = 16;
 
 /// Two accesses to one place, one of them a write, that nothing orders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +61,7 @@ impl Race {
 }
 
 /// The setup that looks for races in some random schedules on an idle machine, from that of a test's searches. It stops at a race only if they do.
-pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
+pub(crate) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
     Setup {
         strategy: Config { name: Name::Pos, executions: executions.into_iter().chain(search.strategy.executions).min(), ..search.strategy },
         races: true,
@@ -73,21 +73,21 @@ pub(super) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
 }
 
 /// The same for the schedule without preemption and those that differ from it last. They may end where no fair one does, as when producers outrun a consumer for ever.
-pub(super) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
+pub(crate) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
     let fair = detecting(search, Some(executions));
     let strategy = Config { name: Name::DepthFirst, ..fair.strategy };
     Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !(IDLE | COARSE), ..fair }
 }
 
 /// The same as `detecting` with the habits of another machine. It goes on after a failure, which may need a long stall there.
-pub(super) fn detecting_on(search: &Setup, machine: u64) -> Setup {
+pub(crate) fn detecting_on(search: &Setup, machine: u64) -> Setup {
     let idle = detecting(search, Some(RACE_RUNS / 4));
     let (steps, habits) = (MostSteps::Number(exploration::MOST_STEPS), idle.habits & !(IDLE | COARSE) | machine);
     Setup { steps, habits, end: End::Strategy, sequel: Sequel::Nothing, ..idle }
 }
 
 /// Adds the new races among the failures of a search. Those that are known or suppressed are taken out of it.
-pub(super) fn add(
+pub(crate) fn add(
     races: &mut Vec<Race>,
     task: &Task<'_>,
     explored: &mut Explored,
@@ -124,7 +124,7 @@ pub(super) fn add(
 }
 
 /// How many executions of a search are repeated for what its suppressed reports hide, the last of which is of this execution.
-pub(super) fn past_suppressed(last: u64, explored: &Explored) -> u64 {
+pub(crate) fn past_suppressed(last: u64, explored: &Explored) -> u64 {
     last.max(explored.counts.schedules.min(RACE_RUNS))
 }
 
@@ -164,13 +164,13 @@ fn with_stacks(task: &Task<'_>, explored: &Explored, suppressed: &[SiteKey], sou
 }
 
 /// The setup that repeats so many of a sampler's executions, and spends no time on their failures.
-pub(super) fn repeating(setup: &Setup, executions: u64) -> Setup {
+pub(crate) fn repeating(setup: &Setup, executions: u64) -> Setup {
     let strategy = Config { executions: Some(setup.strategy.executions.map_or(executions, |all| all.min(executions))), ..setup.strategy };
     Setup { strategy, habits: setup.habits | ONLY_NAMES_RACES, sequel: Sequel::Nothing, ..setup.clone() }
 }
 
 /// Runs a setup with its calls followed, so that these races and all warnings get their stacks.
-pub(super) fn run_for_stacks(
+pub(crate) fn run_for_stacks(
     task: &Task<'_>,
     setup: &Setup,
     races: Vec<[SiteKey; 2]>,
@@ -185,7 +185,7 @@ pub(super) fn run_for_stacks(
 }
 
 /// The sites of a failure that is a data race.
-pub(super) fn sites(found: &FoundFailure) -> Option<[SiteKey; 2]> {
+pub(crate) fn sites(found: &FoundFailure) -> Option<[SiteKey; 2]> {
     parties(found).map(|parties| parties.map(|party| party.site))
 }
 

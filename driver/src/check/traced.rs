@@ -1,0 +1,54 @@
+//! One replay of a schedule with its trace, its timers and its tasks. It runs when it is first needed.
+
+use std::cell::OnceCell;
+
+use explorer::target::detail::Remark;
+use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::page::{LISTS_TASKS, LISTS_TIMERS};
+use explorer::target::setup::Setup;
+use explorer::target::watch::Explored;
+use model::trace::Record;
+
+use super::exploration::{self, Task};
+use crate::base::error::Failure;
+
+pub(crate) struct Traced<'t> {
+    pub(crate) task: Task<'t>,
+    pub(crate) setup: Setup,
+    run: OnceCell<Result<(Explored, Vec<Record>), Failure>>,
+}
+
+impl<'t> Traced<'t> {
+    /// That of a failure, within the limits of a task.
+    pub(crate) fn of(task: &Task<'t>, found: &FoundFailure, habits: u64) -> Self {
+        Self::new(task, exploration::replay_of(found, habits))
+    }
+
+    pub(crate) fn new(task: &Task<'t>, setup: Setup) -> Self {
+        Self { task: *task, setup, run: OnceCell::new() }
+    }
+
+    /// The schedule's steps, at their own sites.
+    pub(crate) fn steps(&self) -> &[TakenStep] {
+        self.setup.replay.as_deref().unwrap_or_default()
+    }
+
+    pub(crate) fn explored(&self) -> Result<&Explored, Failure> {
+        self.run().map(|(explored, _)| explored).map_err(Clone::clone)
+    }
+
+    /// Empty if the replay has failed to run, or is too long to trace.
+    pub(crate) fn records(&self) -> &[Record] {
+        self.run().map_or(&[], |(_, records)| records)
+    }
+
+    /// A replay that starts over makes them again.
+    pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark<'_>> {
+        self.run().into_iter().flat_map(|(explored, _)| &explored.found.remarks).filter_map(|line| Remark::read(line))
+    }
+
+    fn run(&self) -> Result<&(Explored, Vec<Record>), &Failure> {
+        let listing = || Setup { habits: self.setup.habits | LISTS_TIMERS | LISTS_TASKS, ..self.setup.clone() };
+        self.run.get_or_init(|| exploration::trace(&Task { setup: &listing(), ..self.task })).as_ref()
+    }
+}

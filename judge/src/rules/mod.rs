@@ -12,3 +12,6 @@ mod waits;
 mod judge;
 
 pub use judge::Judge;
+
+#[cfg(test)]
+mod tests;

@@ -151,3 +151,90 @@ fn ordered(plan: &Plan, order: &[u8], pace: Pace, engine: &mut dyn Engine) -> Op
     let run = engine.run(plan, Mode::Ordered(order, pace));
     run.passes().then(|| run.outcomes.into_iter().map(|outcome| outcome.results).collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use FailureKind::{LostWakeUp, Signal};
+
+    use super::*;
+    use crate::calls::{Callee, Operation, OperationId, Role};
+    use crate::declarations::Language;
+    use crate::scenario::Call;
+    use crate::search::engine::{Fault, Run};
+
+    struct Fake<F>(F);
+
+    impl<F: Fn(Mode<'_>) -> Run> Engine for Fake<F> {
+        fn run(&mut self, _: &Plan, mode: Mode<'_>) -> Run {
+            self.0(mode)
+        }
+    }
+
+    /// Judges two threads with one call each. The engine gives `concurrent` for their schedules, and `ordered` for the order that begins with a thread.
+    fn judged(concurrent: &Run, ordered: impl Fn(u8, Pace) -> Run) -> Result<Verdict, Symptom> {
+        let operation = |role| Operation {
+            name: "next".into(),
+            place: String::new(),
+            role,
+            callee: Callee::Function("next".into()),
+            arguments: Vec::new(),
+            resolved: None,
+            reach: Default::default(),
+        };
+        let (operations, rules) = ([Role::Make, Role::Call].map(operation).into(), Default::default());
+        let api = Api { name: "ids".into(), spelling: "ids".into(), language: Language::C, headers: Vec::new(), operations, rules };
+        let [make, call] = [0, 1].map(|number| Call { operation: OperationId(number), object: 0, values: Vec::new() });
+        let scenario =
+            Scenario { make, prefix: Vec::new(), threads: vec![vec![call]; 2], observers: Vec::new(), nested: None, destroy: None };
+        let run = |mode: Mode<'_>| if let Mode::Ordered(order, pace) = mode { ordered(order[0], pace) } else { concurrent.clone() };
+        match judge(&api, &scenario, Mode::Concurrent, &mut Fake(run)) {
+            Verdict::Failed { symptom, .. } => Err(symptom),
+            verdict => Ok(verdict),
+        }
+    }
+
+    /// A word is an outcome, with a letter for each step.
+    fn gives(words: &str) -> Run {
+        let outcome = |word: &str| Outcome { results: word.chars().map(String::from).collect(), interrupted: None };
+        Run { outcomes: words.split(' ').map(outcome).collect(), is_complete: true, ..Run::default() }
+    }
+
+    fn fails(kind: FailureKind) -> Run {
+        Run { fault: Some(Fault { kind, interrupted: None, open: vec![1], assertion: None }), ..Run::default() }
+    }
+
+    fn counter(first: u8, _: Pace) -> Run {
+        gives(if first == 0 { "-12" } else { "-21" })
+    }
+
+    #[test]
+    fn results_must_be_those_of_some_order() {
+        assert_eq!(judged(&gives("-12 -21"), counter), Ok(Verdict::Passed));
+        assert_eq!(judged(&gives("-12 -11"), counter), Err(Symptom::Results(["-", "1", "1"].map(String::from).into())));
+    }
+
+    #[test]
+    fn results_that_the_clock_or_an_unexplored_schedule_may_explain_pass() {
+        assert_eq!(
+            judged(&gives("-11"), |first, pace| if pace == Pace::Late { gives("-89") } else { counter(first, pace) }),
+            Ok(Verdict::Passed)
+        );
+        assert_eq!(judged(&gives("-11"), |first, pace| Run { is_complete: false, ..counter(first, pace) }), Ok(Verdict::Passed));
+    }
+
+    #[test]
+    fn a_crash_counts_only_if_no_order_has_one() {
+        assert!(matches!(judged(&fails(Signal), counter), Err(Symptom::Fault { kind: Signal, .. })));
+        assert_eq!(
+            judged(&fails(Signal), |first, pace| if first == 1 { fails(Signal) } else { counter(first, pace) }),
+            Ok(Verdict::Illegal)
+        );
+    }
+
+    #[test]
+    fn a_blocked_call_has_lost_a_wake_up_if_it_returns_when_it_comes_last() {
+        let blocked = || Run { is_stuck: true, blocked: vec![1], ..Run::default() };
+        assert!(judged(&fails(LostWakeUp), |first, pace| if first == 0 { blocked() } else { counter(first, pace) }).unwrap_err().is_hang());
+        assert_eq!(judged(&fails(LostWakeUp), |_, _| blocked()), Ok(Verdict::Illegal));
+    }
+}

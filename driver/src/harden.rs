@@ -110,8 +110,35 @@ pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hard
     let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
     let Some(command) = command.filter(|_| sandbox::is_on()) else { return Ok((hardened, None)) };
     observer(Event::Running);
-    let tried = Trial { command: &command, original: &project.program, hardened: &options.output }.run(&plan)?;
-    Ok((hardened, Some(tried)))
+    let trial = Trial { command: &command, original: &project.program, hardened: &options.output };
+    let tried = trial.run(&plan)?;
+    let Some((inferred, plan)) = hardened.inferred.as_ref().and_then(|inferred| Some((inferred, without_stalls(plan, &tried, observer)?)))
+    else {
+        return Ok((hardened, Some(tried)));
+    };
+    let linked = Linked::open(&project.program)?;
+    let mut program = extracted(&project, std::slice::from_ref(&linked), &|_| ())?;
+    let _ = program.mark_blocking(&plan.blocking);
+    let inferred = Inferred { certificate: inference::decide::check(&program, &plan), ..inferred.clone() };
+    let again = apply(&project, &linked, Decision { plan: plan.clone(), inferred }, &options.output, observer)?;
+    Ok((Hardened { measured: hardened.measured, ..again }, Some(trial.run(&plan)?)))
+}
+
+/// Makes a precaution of each repair that has stalled the program, and that only its locking discipline speaks for. `None` if there is none.
+fn without_stalls(mut plan: Hardening, tried: &Tried, observer: Observer<'_>) -> Option<Hardening> {
+    let mut is_changed = false;
+    for (id, doubt) in &tried.doubts {
+        let lock = &plan.plan.locks[id.index()];
+        if matches!(doubt, Doubt::Stalled(_)) && reliance::is_of_discipline(lock) {
+            observer(Event::Warning(&format!(
+                "{id} ({}) stalled other threads and removes no known fault, so it becomes a precaution",
+                lock.variable
+            )));
+            plan.terms.entry(*id).or_default().class = Class::Precaution;
+            is_changed = true;
+        }
+    }
+    is_changed.then_some(plan)
 }
 
 /// Refuses an output that cannot be written, or would replace something else than a hardened program.

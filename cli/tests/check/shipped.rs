@@ -185,5 +185,36 @@ static int jobs, processors;
 static void *work(void *p) { cpu_set_t own; sched_getaffinity(0, sizeof own, &own); processors = CPU_COUNT(&own), jobs++; return p; }
 int main(void) { pthread_t t[2]; for (int i = 0; i < 2; i++) pthread_create(&t[i], 0, work, 0); pthread_join(t[0], 0); pthread_join(t[1], 0); return processors > 1; }\n";
     let script = "atomfix profile ./app --seed 1 --runs 6 --no-experiments; atomfix harden ./app -o hard";
-    built("app.c", source, &[]).shell(script).has(0, &["protects jobs"]);
+    let sandbox = built("app.c", source, &[]);
+    sandbox.shell(script).has(0, &["protects jobs"]);
+    sandbox
+        .shell("mkdir out; mv app out; atomfix profile --project out --no-experiments -- sh -c 'out/app; out/app'")
+        .has(0, &["1 run passed"]);
+}
+
+#[test]
+fn a_repair_that_stalls_and_removes_no_known_fault_becomes_a_precaution() {
+    // The owner of the mutex lends its data to a helper.
+    let source = "#include <pthread.h>\n#include <semaphore.h>
+pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+sem_t lent, back;
+int total;
+void add(int n) { pthread_mutex_lock(&mutex); total += n; pthread_mutex_unlock(&mutex); }
+void halve(void) { pthread_mutex_lock(&mutex); total /= 2; pthread_mutex_unlock(&mutex); }
+void triple(void) { total *= 3; }
+static void *help(void *p) { add(2); sem_wait(&lent); triple(); sem_post(&back); halve(); return p; }
+static void *own(void *p) {
+  for (int seen = 0; !seen; pthread_mutex_unlock(&mutex)) { pthread_mutex_lock(&mutex); if ((seen = total)) sem_post(&lent), sem_wait(&back); }
+  add(2);
+  return p;
+}
+int main(void) {
+  pthread_t t[2]; sem_init(&lent, 0, 0); sem_init(&back, 0, 0);
+  pthread_create(t, 0, help, 0); pthread_create(t + 1, 0, own, 0); pthread_join(t[0], 0); pthread_join(t[1], 0);
+}\n";
+    let sandbox = built("app.c", source, &[]);
+    sandbox
+        .shell("atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard && ./hard")
+        .has(0, &["so it becomes a precaution"]);
+    assert!(!sandbox.read("app.atomfix/plan.toml").contains("class = \"repair\""));
 }

@@ -31,6 +31,11 @@ pub(crate) fn verify(hardened: &Path, capture: &Capture, plan: &Hardening, obser
     judge(hardened, plan, || capture::bypasses(capture, Some(hardened)), observer)
 }
 
+/// Whether a lock comes from the program's locking discipline alone. Its pairs then have no risk class.
+pub(crate) fn is_of_discipline(lock: &Lock) -> bool {
+    !lock.pairs.is_empty() && lock.pairs.iter().all(|pair| pair.risk.is_none())
+}
+
 fn judge(
     file: &Path,
     plan: &Hardening,
@@ -41,8 +46,7 @@ fn judge(
     if relying.is_empty() {
         return Ok(());
     }
-    // Pairs without a risk class come from the locking discipline, which concerns the file's own calls only.
-    let is_of_discipline = |lock: &Lock| !lock.pairs.is_empty() && lock.pairs.iter().all(|pair| pair.risk.is_none());
+    // The locking discipline concerns the file's own calls only.
     let missed = |bypass: Bypass| {
         let mut concerned = relying.iter().filter(|lock| bypass.route != Route::Library || !is_of_discipline(lock));
         Some((*concerned.find(|lock| lock.by == Key::Mutex || bypass.is_wait())?, bypass))

@@ -80,10 +80,12 @@ impl Task<'_> {
     }
 
     /// Whether a command gets one more run than its default. The recorder widens races, so a test with a bug often fails, and failing runs
-    /// implicate pairs only beside a passing one.
-    fn needs_a_pass(&self, tally: &Tally, runs: u32, started: Instant) -> bool {
-        let is_default = self.target.shape == Shape::Swapped && self.options.runs.is_none() && self.options.duration.is_none();
-        is_default && tally.passed == 0 && !tally.conflicting.is_empty() && runs < MOST_FAILING && started.elapsed() < LONGEST_ROUND
+    /// implicate pairs only beside a passing one. A whole suite gets only the serial run that is due.
+    fn needs_a_pass(&self, tally: &Tally, next: &Adaptation, runs: u32, started: Instant) -> bool {
+        let is_default = self.options.runs.is_none() && self.options.duration.is_none();
+        let may_go_on =
+            next.is_serial() || (self.target.shape == Shape::Swapped && !tally.conflicting.is_empty() && started.elapsed() < LONGEST_ROUND);
+        is_default && may_go_on && tally.passed == 0 && runs < MOST_FAILING
     }
 
     fn is_given_up(&self, tally: &Tally) -> bool {
@@ -128,7 +130,9 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     let mut starts = is_by_command.then(|| Starts::ask(&task.target.project, task.recordings));
     let started = Instant::now();
     for number in 0.. {
-        if task.options.interrupt.requested() || task.is_given_up(&tally) || (number >= runs && !task.needs_a_pass(&tally, number, started))
+        if task.options.interrupt.requested()
+            || task.is_given_up(&tally)
+            || (number >= runs && !task.needs_a_pass(&tally, &adaptation, number, started))
         {
             break;
         }

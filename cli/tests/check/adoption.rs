@@ -46,6 +46,20 @@ fn a_known_failure_survives_edits_and_hides_no_new_one() {
 }
 
 #[test]
+fn a_known_race_hides_no_new_one() {
+    let source = COUNTS
+        .replace("_Atomic int hits, misses", "volatile int hits; _Atomic int misses")
+        .replace("assert(", "(void)(")
+        .replace(" misses++", "\nmisses++");
+    let sandbox = compiled(&source);
+    let test = |more: &str| sandbox.shell(&format!("atomfix test ./app {BOUNDED} --races --known-failures known.toml {more}"));
+    test("--record-failures").has(0, &["KNOWN"]);
+    test("--seed 7").has(0, &["KNOWN"]);
+    sandbox.compile("app.c", &source.replace("_Atomic", "volatile"), &[]);
+    test("").has(1, &["data-race at app.c:5"]);
+}
+
+#[test]
 fn a_stored_failure_that_no_longer_replays_is_sought_and_reported_once() {
     let sandbox = compiled(COUNTS);
     let test = || sandbox.shell(&format!("atomfix test ./app {BOUNDED}"));

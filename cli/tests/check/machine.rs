@@ -39,7 +39,7 @@ fn the_limit_of_stalls_is_an_option_and_reports_name_the_timer() {
         assert!(!said.out.contains("not deterministic"), "{said:?}");
     }
     run("check --checkpoint saved", "patient").has(0, &["beyond `--max-stall`"]);
-    run("check --checkpoint saved --max-stall 1", "patient").has(2, &["`--max-stall 5`, not `--max-stall 1`"]);
+    run("check --checkpoint saved --max-stall 1", "patient").has(2, &["`--max-stall 10`, not `--max-stall 1`"]);
 }
 
 #[test]
@@ -78,6 +78,20 @@ fn a_library_answers_for_what_it_frees_after_its_own_timeout() {
         let build = format!("atomfix cc -g -D{form} -c pump.c && ar rc pump.a pump.o && atomfix cc -g -pthread main.c pump.a -o app");
         sandbox.shell(&format!("{build} && atomfix test ./app {BOUNDED}")).has(code, &[text]);
     }
+}
+
+#[test]
+fn a_test_answers_for_what_it_frees_after_a_sleep_in_a_library() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "util.c",
+        "#include <stdlib.h>\n#include <unistd.h>\nvoid drop(void *p) { free(p); }\nvoid nap(void) { usleep(200000); drop(malloc(4)); }\n",
+    );
+    let test = "#include <pthread.h>\n#include <stdlib.h>\nvoid drop(void *), nap(void);\nstatic void *set(void *p) { *(int *)p = 1; return p; }\n\
+                int main(void) { pthread_t t; void *p = malloc(4); pthread_create(&t, 0, set, p); nap(); drop(p); pthread_join(t, 0); }\n";
+    sandbox.write("main.c", test);
+    let build = "atomfix cc -g -c util.c && ar rc util.a util.o && atomfix cc -g -pthread main.c util.a -o app";
+    sandbox.shell(&format!("{build} && atomfix test ./app {BOUNDED}")).has(0, &["TIMING"]);
 }
 
 #[test]

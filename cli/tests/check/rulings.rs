@@ -56,7 +56,7 @@ fn no_timer_overtakes_the_kernel_or_a_child_process() {
     for (name, verdict) in
         [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("reaps", "TIMING"), ("peer", "TIMING"), ("ticks", "PASS")]
     {
-        sandbox.shell(&format!("atomfix test ./app --timeout 10 -- {name}")).has(0, &[verdict]);
+        sandbox.shell(&format!("atomfix test ./app --timeout 10 --max-stall none -- {name}")).has(0, &[verdict]);
     }
 }
 
@@ -105,7 +105,7 @@ fn the_wrappers_of_a_test_get_no_call_of_the_runtime() {
 #[test]
 fn a_test_that_the_detector_has_not_seen_to_its_end_says_so() {
     let sandbox = built("outlasts.c", &[]);
-    sandbox.shell("atomfix test ./app --timeout 10").has(0, &["TIMING", "; races were sought only in its beginning"]);
+    sandbox.shell("atomfix test ./app --timeout 10 --max-stall none").has(0, &["TIMING", "; races were sought only in its beginning"]);
 }
 
 #[test]

@@ -16,7 +16,7 @@
 // case poll-not-restarted: 0 | 4
 // case read-restarted: 0
 // case process: 1
-// case process-any: 1 | 2
+// case process-any: 2
 // covers process-any: what is seen
 // note process-any: signals that may interrupt one of several threads
 // case process-waited: 10
@@ -185,7 +185,7 @@ int main(int argc, char **argv) {
     kill(getpid(), SIGUSR1);
     printf("%d", taken == 2);
   } else if (!strcmp(is, "process-any")) {
-    // Both could take it: who does is a choice.
+    // Both could take it, and Linux prefers the initial thread.
     pthread_create(&t, NULL, process, NULL);
     while (!taken) { }
     printf("%d", (int)taken);

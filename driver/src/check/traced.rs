@@ -2,11 +2,14 @@
 
 use std::cell::OnceCell;
 
-use explorer::target::detail::Remark;
+use explorer::target::detail::{Disposal, Remark};
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::page::{LISTS_TASKS, LISTS_TIMERS};
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
+use model::event::EventKind;
+use model::ids::ThreadId;
+use model::pair::Rw;
 use model::trace::Record;
 
 use super::exploration::{self, Task};
@@ -51,4 +54,15 @@ impl<'t> Traced<'t> {
         let listing = || Setup { habits: self.setup.habits | LISTS_TIMERS | LISTS_TASKS, ..self.setup.clone() };
         self.run.get_or_init(|| exploration::trace(&Task { setup: &listing(), ..self.task })).as_ref()
     }
+}
+
+/// The record that ends the life of what this thread has used last.
+pub(crate) fn disposed_at(disposal: Disposal, user: ThreadId, records: &[Record]) -> Option<usize> {
+    let mut operations = records.iter().enumerate().rev().filter_map(|(at, record)| match record {
+        Record::Done(operation) if operation.kind != EventKind::Fail.code() => Some((at, operation, operation.range?)),
+        _ => None,
+    });
+    let (.., used) = operations.find(|(_, operation, _)| operation.thread == user)?;
+    let mut writes = operations.filter(|(_, operation, range)| operation.kind.access() == Some(Rw::Write) && range.overlaps(used));
+    writes.find(|(_, operation, _)| (operation.thread, operation.site) == (disposal.by, disposal.site)).map(|(at, ..)| at)
 }

@@ -28,7 +28,12 @@ pub(crate) struct Prepared<'c> {
 
 /// The tests that set a fixture up or clean one up, and those that others come after and that cannot be explored. Among `commands` they are excluded from then on.
 pub(super) fn take_helpers(commands: &mut [Case]) -> Vec<Case> {
-    let awaited: BTreeSet<String> = commands.iter().flat_map(|case| case.fixtures.after.clone()).collect();
+    let mut waiting =
+        Vec::from_iter(commands.iter().filter(|case| !case.fixtures.after.is_empty() && !is_of_fixture(case) && !is_foreign(case)));
+    let mut awaited = BTreeSet::new();
+    while let Some(case) = waiting.pop() {
+        waiting.extend(commands.iter().filter(|other| case.fixtures.after.contains(&other.name) && awaited.insert(other.name.clone())));
+    }
     let is_helper =
         |case: &&mut Case| case.excluded.is_none() && (is_of_fixture(case) || (awaited.contains(&case.name) && is_foreign(case)));
     let take = |case: &mut Case| {

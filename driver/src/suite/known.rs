@@ -52,6 +52,13 @@ impl Entry {
         Self { test: Some(test.to_owned()), kind: Some(kind), file, source }
     }
 
+    /// A data race, from the entries of its two accesses in any order.
+    pub(super) fn of_race(mut sides: [Self; 2]) -> Self {
+        sides.sort();
+        let [first, second] = sides;
+        Self { source: first.source.zip(second.source).map(|(one, other)| format!("{one} and {other}")), ..first }
+    }
+
     /// A source that cannot be read here does not make a failure new.
     fn covers(&self, found: &Self) -> bool {
         let unspaced = |source: &String| source.split_whitespace().collect::<String>();

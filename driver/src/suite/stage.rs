@@ -49,7 +49,8 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
     refuse_unwritable_reports(options)?;
     let known = Known::of(options)?;
     let mut commands = discovery::commands(options)?;
-    let helpers = fixtures::take_helpers(&mut commands);
+    let mut helpers = fixtures::take_helpers(&mut commands);
+    helpers.retain(|helper| !options.excluded.iter().any(|text| helper.name.contains(text)));
     let (mut cases, subjects) = find(options, commands, observer)?;
     exclude(options, &mut cases, observer);
     let (programs, mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
@@ -75,7 +76,7 @@ pub(crate) fn test_cases(options: &Options, cases: &[Case], observer: Observer<'
 fn exclude(options: &Options, cases: &mut [Case], observer: Observer<'_>) {
     for text in &options.excluded {
         let matching = cases.iter_mut().filter(|case| case.name.contains(text));
-        if matching.map(|case| case.excluded.get_or_insert("it is excluded by --exclude")).count() == 0 {
+        if matching.map(|case| case.excluded.insert("it is excluded by --exclude")).count() == 0 {
             observer(Event::Warning(&format!("--exclude {text}: no selected test's name contains that")));
         }
     }

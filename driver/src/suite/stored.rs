@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use explorer::strategy::config::{Config, Name};
 use explorer::target::machine::{Machine, STALL_BITS};
 use explorer::target::page::{C11, COARSE, NEARBY};
 use explorer::target::setup::{MostSteps, Setup};
@@ -69,7 +70,9 @@ pub(super) fn recall(task: &Task<'_>, path: &Path, options: &Options, case: &Cas
         return Ok(None);
     }
     let (steps, habits) = (MostSteps::AsMeasured, setup.habits & !(COARSE | STALL_BITS) | task.setup.habits | NEARBY);
-    let setup = Setup { steps, habits, replay: setup.replay, threads: setup.threads, ..task.setup.clone() };
+    // A schedule that was too long to store has only its sampler.
+    let (strategy, Setup { replay, threads, races, .. }) = (Config { name: Name::Pos, ..task.setup.strategy }, setup);
+    let setup = Setup { strategy, steps, habits, replay, threads, races, ..task.setup.clone() };
     let task = &Task { setup: &setup, ..*task };
     let near = Budget::of(task).share(Stage::Nearby).spend(task, exploration::run)?;
     if !exploration::fails(&near) && !(options.stop)() {

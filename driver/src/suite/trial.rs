@@ -379,6 +379,7 @@ impl<'a> Trial<'a> {
             self.habits |= VIRTUAL_FILE_TIMES;
             return Ok(None);
         }
+        self.prefer_new(&task, &mut explored);
         doubts::probe_livelock(&task, &mut explored)?;
         let evidence = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
         let ruling = rule(&evidence, policy);

@@ -13,6 +13,7 @@ use core::time::Duration;
 
 use super::page::{BUSY, IDLE, LATE_WAKE_UPS, LINUX_SIGNALS, STALLING, TIMELY};
 use super::setup::Setup;
+use crate::analysis::expectations::PATIENCE_MS;
 use crate::select::config::Config;
 
 /// Stalls have a limit, time never runs out for a thread that gets on, and async tasks stall too.
@@ -62,14 +63,15 @@ impl Pace {
     }
 }
 
-/// For how long a thread that could run may be stalled, so that another's timer ends first. The default is 5 s.
+/// For how long a thread that could run may be stalled, so that another's timer ends first. The default is 10 s, from which on
+/// a late wake-up counts as lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MaxStall(u64);
 
 impl MaxStall {
     /// No limit.
     pub const NONE: Self = Self(STALL_BITS >> STALL_SHIFT);
-    const DEFAULT: Duration = Duration::from_secs(5);
+    const DEFAULT: Duration = Duration::from_millis(PATIENCE_MS);
 
     /// `None` unless the time is from 10 ms, which any machine takes, to an hour.
     #[must_use]
@@ -145,7 +147,7 @@ mod tests {
 
     #[test]
     fn a_machine_reads_back_among_other_habits() {
-        let limits = [10, 5_000, 3_600_000].map(|milliseconds| MaxStall::new(Duration::from_millis(milliseconds)).unwrap());
+        let limits = [10, 10_000, 3_600_000].map(|milliseconds| MaxStall::new(Duration::from_millis(milliseconds)).unwrap());
         for pace in [Pace::Free, Pace::Timely, Pace::Idle, Pace::Busy, Pace::Stalling] {
             for max_stall in limits.into_iter().chain([MaxStall::NONE]) {
                 let machine = Machine { pace, max_stall };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use explorer::target::detail::{Disposal, Timer};
+use explorer::target::detail::Timer;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::Record;
@@ -27,13 +27,8 @@ pub(super) struct Ended {
     owner: Owner,
 }
 
-/// By step. `disposal` has ended the life of what the failure uses.
-pub(super) fn ended(
-    records: &[Record],
-    timers: &BTreeSet<Timer>,
-    disposal: Option<Disposal>,
-    sources: &Sources<'_>,
-) -> BTreeMap<u64, Ended> {
+/// By step.
+pub(super) fn ended(records: &[Record], timers: &BTreeSet<Timer>, sources: &Sources<'_>) -> BTreeMap<u64, Ended> {
     let steps: BTreeSet<u64> = timers.iter().map(|timer| timer.step).collect();
     let (mut stacks, mut last, mut all) = (Stacks::default(), None, BTreeMap::new());
     for (at, record) in records.iter().enumerate() {
@@ -45,12 +40,6 @@ pub(super) fn ended(
                 let (frames, creation) = (described(&stack, sources), described(stacks.creation(thread), sources));
                 let owner = match owner::owner(kind, &frames, &creation) {
                     Owner::CodeUnderTest if passes_on(&records[at + 1..], thread) => Owner::Caller,
-                    Owner::Test
-                        if frames.last().is_some_and(|frame| frame.is_from_library)
-                            && disposal.is_some_and(|own| own.by == thread && is_within_call(&records[at + 1..], own, sources)) =>
-                    {
-                        Owner::CodeUnderTest
-                    }
                     owner => owner,
                 };
                 last = Some(Ended { thread, at, is_in_library_thread: owner::is_library_thread(&frames, &creation), kind, stack, owner });
@@ -63,11 +52,25 @@ pub(super) fn ended(
     all
 }
 
-/// Whether a thread in a library disposes of something before it is back in the test. Then the test had no say in what followed the timer.
-fn is_within_call(later: &[Record], disposal: Disposal, sources: &Sources<'_>) -> bool {
-    let sites = later.iter().filter_map(Record::origin).filter_map(|(thread, site)| site.filter(|_| thread == disposal.by));
-    let mut inside = sites.take_while(|&site| sources.users_function(site).is_none_or(|function| sources.is_from_library(function)));
-    inside.any(|site| Some(site) == disposal.site)
+/// Gives a library the timer after which its thread makes the last of these records without having been back in the test. The test had no
+/// say in that.
+pub(super) fn assign_to_library(ended: &mut BTreeMap<u64, Ended>, records: &[Record], sources: &Sources<'_>) {
+    let Some((thread, _)) = records.last().and_then(Record::origin) else { return };
+    let in_test = |record: &Record| {
+        let function = record.origin().filter(|(own, _)| *own == thread).and_then(|(_, site)| sources.users_function(site?));
+        function.is_some_and(|function| !sources.is_from_library(function))
+    };
+    let call = records.iter().rposition(in_test).map_or(records.len(), |at| at + 1)..records.len();
+    let place = |timer: &Ended| {
+        Vec::from_iter(timer.stack.iter().rev().take_while(|frame| sources.is_from_library(frame.function)).map(|frame| frame.site))
+    };
+    let own: Vec<_> = ended
+        .values()
+        .filter(|timer| timer.thread == thread && call.contains(&timer.at))
+        .map(place)
+        .filter(|sites| !sites.is_empty())
+        .collect();
+    ended.values_mut().filter(|timer| own.contains(&place(timer))).for_each(|timer| timer.owner = Owner::CodeUnderTest);
 }
 
 /// Whether a thread notifies before its next wait, and does not end instead.

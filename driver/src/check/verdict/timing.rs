@@ -20,7 +20,7 @@ use crate::base::error::Failure;
 use crate::base::seeded::Seeded;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task, steps};
-use crate::check::traced::Traced;
+use crate::check::traced::{Traced, disposed_at};
 
 /// Whether a failure comes again in a fresh process, with `more` habits.
 pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure, more: u64) -> Result<Replay, Failure> {
@@ -80,7 +80,12 @@ pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailu
     if again.timed_out && again.counts.schedules == 0 {
         return Ok(Needs::Unknown);
     }
-    let (ended, crossed) = (timers::ended(records, &timers, disposal(found), sources), timers::crossed(&timers));
+    let (mut ended, crossed) = (timers::ended(records, &timers, sources), timers::crossed(&timers));
+    // If the caller itself uses what the library has freed, it may have ignored the timeout.
+    let by_other = again.found.failures.iter().find_map(|again| disposal(again).zip(again.thread)).filter(|(own, user)| own.by != *user);
+    if let Some(at) = by_other.and_then(|(own, user)| disposed_at(own, user, records)) {
+        timers::assign_to_library(&mut ended, &records[..=at], sources);
+    }
     let has_tasks = explored.habits & TASKS != 0;
     let Some(mut stall) = timers::longest(&timers, &crossed, &ended, has_tasks, sources) else {
         let is_measured = is_stalling && crossed.is_empty() && again.found.failures.iter().any(|again| again.kind == found.kind);
@@ -107,7 +112,7 @@ pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailu
 pub(crate) fn short_stall(traced: &Traced<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Option<Stall> {
     let (records, timers) = is_timed(explored, found).then(|| (traced.records(), timers_of(traced)))?;
     let early: Vec<Timer> = timers.iter().copied().filter(|timer| timer.stall > 0).collect();
-    timers::longest(&timers, &early, &timers::ended(records, &timers, None, sources), explored.habits & TASKS != 0, sources)
+    timers::longest(&timers, &early, &timers::ended(records, &timers, sources), explored.habits & TASKS != 0, sources)
 }
 
 fn timers_of(traced: &Traced<'_>) -> BTreeSet<Timer> {

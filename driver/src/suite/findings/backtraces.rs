@@ -5,8 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use explorer::target::detail::Disposal;
 use explorer::target::found::FoundFailure;
 use model::event::EventKind;
-use model::ids::ThreadId;
-use model::pair::Rw;
 use model::report::FailureKind;
 use model::trace::Record;
 use serde::Serialize;
@@ -15,6 +13,7 @@ use super::frames::Frame;
 use crate::build::sources::Sources;
 use crate::check::explanation::holds;
 use crate::check::exploration::{self, Task};
+use crate::check::traced::disposed_at;
 use crate::check::verdict::is_deadlock;
 use crate::check::verdict::stacks::Stacks;
 
@@ -100,17 +99,6 @@ fn roles(found: &FoundFailure, records: &[Record]) -> BTreeMap<usize, Role> {
     let disposal = found.details.iter().find_map(|line| Disposal::read(line));
     let end = disposal.and_then(|own| Some((disposed_at(own, thread, records)?, if own.frees { Role::Freed } else { Role::Destroyed })));
     end.into_iter().chain([(last, Role::Fails)]).collect()
-}
-
-/// The record that ends the life of what this thread has used last.
-fn disposed_at(disposal: Disposal, user: ThreadId, records: &[Record]) -> Option<usize> {
-    let mut operations = records.iter().enumerate().rev().filter_map(|(at, record)| match record {
-        Record::Done(operation) if operation.kind != EventKind::Fail.code() => Some((at, operation, operation.range?)),
-        _ => None,
-    });
-    let (.., used) = operations.find(|(_, operation, _)| operation.thread == user)?;
-    let mut writes = operations.filter(|(_, operation, range)| operation.kind.access() == Some(Rw::Write) && range.overlaps(used));
-    writes.find(|(_, operation, _)| (operation.thread, operation.site) == (disposal.by, disposal.site)).map(|(at, ..)| at)
 }
 
 /// One for all threads that do the same, as those of a pool.

@@ -1,9 +1,10 @@
 //! Waits that are failures although some thread can still go on: a deadlock beside a heartbeat, and a lost wake-up that a timeout hides.
 
+use alloc::collections::BTreeMap;
 use alloc::format;
-use alloc::vec::Vec;
 
 use explorer::strategy::Step;
+use explorer::threads::ThreadSet;
 use model::event::{EventKind, Range};
 use model::ids::ThreadId;
 use model::report::FailureKind;
@@ -62,18 +63,25 @@ pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
 fn missed_signal(recorder: &Recorder, waiter: ThreadId, condition: Range) -> Option<Step> {
     let has_waited = |step: Step| step.thread == waiter && matches!(step.event.kind, EventKind::WaitReacquire | EventKind::Join { .. });
     let since = recorder.steps.iter().rposition(|recorded| has_waited(recorded.step)).unwrap_or(0);
-    let (mut read, mut stale, mut missed) = (Vec::<Range>::new(), Vec::<(ThreadId, Range)>::new(), None);
+    // Ranges by their address.
+    let (mut read, mut stale, mut writers, mut missed) = (BTreeMap::new(), BTreeMap::new(), ThreadSet::EMPTY, None);
+    let has = |all: &BTreeMap<u64, Range>, range: Range| {
+        all.range(..range.address.saturating_add(range.length.into())).next_back().is_some_and(|(_, own)| own.overlaps(range))
+    };
     for step @ Step { thread, event } in recorder.steps[since..].iter().map(|recorded| recorded.step) {
         match event.kind.access().zip(event.range) {
             Some((_, range)) if thread == waiter => {
-                if stale.iter().any(|(_, written)| written.overlaps(range)) {
-                    (stale, missed) = (Vec::new(), None);
+                if has(&stale, range) {
+                    (stale, writers, missed) = (BTreeMap::new(), ThreadSet::EMPTY, None);
                 }
-                read.extend((!read.contains(&range)).then_some(range));
+                read.insert(range.address, range);
             }
-            Some(((rw, _), range)) if rw.writes() && read.iter().any(|own| own.overlaps(range)) => stale.push((thread, range)),
+            Some(((rw, _), range)) if rw.writes() && has(&read, range) => {
+                stale.insert(range.address, range);
+                writers.insert(thread);
+            }
             _ if matches!(event.kind, EventKind::Signal | EventKind::Broadcast) && event.range == Some(condition) => {
-                missed = missed.or(stale.iter().any(|&(writer, _)| writer == thread).then_some(step));
+                missed = missed.or(writers.contains(thread).then_some(step));
             }
             _ => {}
         }

@@ -46,7 +46,7 @@ pub(crate) fn read_at_most(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> {
 
 /// The same in UTF-8, without a byte order mark and with `\n` for every line end.
 pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
-    let (mut bytes, why) = (read_at_most(path, mebibytes)?, "it is not UTF-8 text");
+    let mut bytes = read_at_most(path, mebibytes)?;
     // In place, since the file may be large.
     if bytes.contains(&b'\r') {
         let mut last = 0;
@@ -56,7 +56,7 @@ pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
             !is_second
         });
     }
-    let mut text = String::from_utf8(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, why))?;
+    let mut text = String::from_utf8(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))?;
     text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
     Ok(text)
 }

@@ -4,6 +4,7 @@ mod advance;
 mod detector;
 mod earlier;
 mod known;
+mod report;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -11,16 +12,15 @@ use std::time::{Duration, Instant};
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::machine::Machine;
-use explorer::target::page::{LEARNED, Note, REUSES_THREADS, SKIPS, TASKS, TIMELY, TIMERS, VIRTUAL_FILE_TIMES};
+use explorer::target::page::{LEARNED, Note, REUSES_THREADS, SKIPS, TASKS, TIMERS, VIRTUAL_FILE_TIMES};
 use explorer::target::setup::{End, MostSteps, Setup};
-use explorer::target::watch::{Ending, Explored, Limits};
+use explorer::target::watch::{Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
 use self::detector::LATER_RACE_PART;
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
-use super::findings::backtraces::{self, Backtrace};
 use super::findings::races::{self, RACE_RUNS};
 use super::findings::suppressions::Suppressions;
 use super::known::Known;
@@ -32,13 +32,12 @@ use super::program::Program;
 use super::searches::{self, Length, joined};
 use super::{stalls, stored, wording};
 use crate::base::error::Failure;
-use crate::base::wording::{readable, unknown_runtime};
+use crate::base::wording::unknown_runtime;
 use crate::build::sources::Sources;
-use crate::check::explanation::explain::Depth;
 use crate::check::exploration::{self, MOST_STEPS, Task, fails, has_ended, is_failure};
 use crate::check::plain::Plain;
 use crate::check::verdict::{Baseline, Needs, Policy, Ruling, is_seen, rule};
-use crate::check::{CheckedBuild, memory, stage};
+use crate::check::{CheckedBuild, memory};
 
 /// A run that confirms or explains a failure gets this time even when little is left.
 const LEAST_RUN: Duration = Duration::from_secs(1);
@@ -395,37 +394,6 @@ impl<'a> Trial<'a> {
         Ok(Some(self.outcome(Status::of(ruling), summary, Some(checked))))
     }
 
-    /// Stores the schedules in the folder for this status, and finds their source positions.
-    fn describe(&self, mut explored: Explored, status: Status) -> Result<CheckedBuild, Failure> {
-        let folder = &match status {
-            Status::Failed | Status::Known => self.folder(),
-            Status::Timing => self.folder().join("timing"),
-            _ => self.folder().join("inconclusive"),
-        };
-        if !explored.found.failures.is_empty() {
-            // Storing the schedules reports what went wrong here.
-            let _ = std::fs::create_dir_all(folder);
-            self.program.subject.project.store_surroundings(&self.folder(), &self.case.surroundings)?;
-        }
-        // To be stopped at the end of its share of the time is a test's ordinary end.
-        if std::mem::take(&mut explored.timed_out) {
-            explored.ending = Ending::Ended;
-        }
-        let (setup, name) = (self.setup(0), if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos });
-        let (task, sources) = (self.confirming(&setup, self.options.step_timeout), self.sources());
-        let concluded = exploration::conclude_in(folder, &task, name.to_string(), &explored, &sources);
-        // The time for explaining what is no bug would be missing from the search of other tests.
-        let depth = if status == Status::Failed { Depth::Cause } else { Depth::Steps };
-        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth))
-    }
-
-    /// For each failure.
-    fn backtraces(&self, explored: &Explored) -> Vec<Vec<Backtrace>> {
-        let (setup, sources) = (self.setup(0), self.sources());
-        let task = self.confirming(&setup, self.options.step_timeout);
-        explored.found.failures.iter().map(|found| backtraces::of(&task, found, explored.habits, &sources)).collect()
-    }
-
     fn folder(&self) -> PathBuf {
         stored::folder(self.case, &self.program.subject.project.folder)
     }
@@ -459,42 +427,5 @@ impl<'a> Trial<'a> {
 
     fn sources(&self) -> Sources<'a> {
         Sources::sharing(&self.program.subject, &self.program.last_read)
-    }
-
-    fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
-        let may_hide_races =
-            matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.length.is_short());
-        let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
-        let is_gone = status == Status::Passed && self.known.names(&self.case.name);
-        let remarks = [
-            (is_partial, "; races were sought only in its beginning"),
-            (is_gone, "; its known failure was not found"),
-            (true, &self.remark),
-        ];
-        Outcome {
-            entries: Vec::new(),
-            name: self.case.name.clone(),
-            status,
-            summary: remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark),
-            time: self.spent,
-            backtraces: checked
-                .iter()
-                .filter(|_| status == Status::Failed)
-                .flat_map(|checked| self.backtraces(&checked.explored))
-                .collect(),
-            checked,
-            races: self.detection.races.clone(),
-            inversions: self.detection.inversions.clone(),
-            warnings: self.detection.warnings.listed.clone(),
-            case: self.case.clone(),
-        }
-    }
-
-    fn unfinished(&self, what: &str) -> String {
-        if (self.options.stop)() {
-            format!("interrupted before {what}")
-        } else {
-            format!("its time ran out before {what}; raise {}", self.options.time_option)
-        }
     }
 }

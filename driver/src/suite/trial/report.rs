@@ -1,0 +1,84 @@
+//! A test's verdict with its stored schedules, its stacks and its line.
+
+use explorer::strategy::config::Name;
+use explorer::target::page::TIMELY;
+use explorer::target::watch::{Ending, Explored};
+
+use super::Trial;
+use crate::base::error::Failure;
+use crate::base::wording::readable;
+use crate::check::explanation::explain::Depth;
+use crate::check::exploration::{self};
+use crate::check::{CheckedBuild, stage};
+use crate::suite::findings::backtraces::{self, Backtrace};
+use crate::suite::outcome::{Outcome, Status};
+
+impl Trial<'_> {
+    /// Stores the schedules in the folder for this status, and finds their source positions.
+    pub(super) fn describe(&self, mut explored: Explored, status: Status) -> Result<CheckedBuild, Failure> {
+        let folder = &match status {
+            Status::Failed | Status::Known => self.folder(),
+            Status::Timing => self.folder().join("timing"),
+            _ => self.folder().join("inconclusive"),
+        };
+        if !explored.found.failures.is_empty() {
+            // Storing the schedules reports what went wrong here.
+            let _ = std::fs::create_dir_all(folder);
+            self.program.subject.project.store_surroundings(&self.folder(), &self.case.surroundings)?;
+        }
+        // To be stopped at the end of its share of the time is a test's ordinary end.
+        if std::mem::take(&mut explored.timed_out) {
+            explored.ending = Ending::Ended;
+        }
+        let (setup, name) = (self.setup(0), if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos });
+        let (task, sources) = (self.confirming(&setup, self.options.step_timeout), self.sources());
+        let concluded = exploration::conclude_in(folder, &task, name.to_string(), &explored, &sources);
+        // The time for explaining what is no bug would be missing from the search of other tests.
+        let depth = if status == Status::Failed { Depth::Cause } else { Depth::Steps };
+        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth))
+    }
+
+    /// For each failure.
+    fn backtraces(&self, explored: &Explored) -> Vec<Vec<Backtrace>> {
+        let (setup, sources) = (self.setup(0), self.sources());
+        let task = self.confirming(&setup, self.options.step_timeout);
+        explored.found.failures.iter().map(|found| backtraces::of(&task, found, explored.habits, &sources)).collect()
+    }
+
+    pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
+        let may_hide_races =
+            matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.length.is_short());
+        let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
+        let is_gone = status == Status::Passed && self.known.names(&self.case.name);
+        let remarks = [
+            (is_partial, "; races were sought only in its beginning"),
+            (is_gone, "; its known failure was not found"),
+            (true, &self.remark),
+        ];
+        Outcome {
+            entries: Vec::new(),
+            name: self.case.name.clone(),
+            status,
+            summary: remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark),
+            time: self.spent,
+            backtraces: checked
+                .iter()
+                .filter(|_| status == Status::Failed)
+                .flat_map(|checked| self.backtraces(&checked.explored))
+                .collect(),
+            checked,
+            races: self.detection.races.clone(),
+            inversions: self.detection.inversions.clone(),
+            warnings: self.detection.warnings.listed.clone(),
+            case: self.case.clone(),
+        }
+    }
+
+    pub(super) fn unfinished(&self, what: &str) -> String {
+        if (self.options.stop)() {
+            format!("interrupted before {what}")
+        } else {
+            format!("its time ran out before {what}; raise {}", self.options.time_option)
+        }
+    }
+}

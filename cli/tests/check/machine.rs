@@ -9,7 +9,8 @@ pub(crate) const BOUNDED: &str = "--max-schedules 300 --timeout 100";
 #[test]
 fn all_commands_find_the_same_failure_or_none() {
     let sandbox = built("machine.c", &[]);
-    let correct = ["signal", "patient", "watchdog", "tests-again", "unrelated"].map(|name| (name, None));
+    let correct =
+        ["signal", "patient", "watchdog", "tests-again", "unrelated", "beating patient", "beating unrelated"].map(|name| (name, None));
     let buggy = [("patient-racy", "assert"), ("naps", "assert"), ("tests-early", "lost-wake-up")].map(|(name, kind)| (name, Some(kind)));
     for (name, kind) in correct.into_iter().chain(buggy) {
         for (command, failures) in [("check", "/results/0/failures"), ("test", "/bugs"), ("fix --patch out.patch", "/results/0/bugs")] {
@@ -45,7 +46,7 @@ fn the_limit_of_stalls_is_an_option_and_reports_name_the_timer() {
 #[test]
 fn a_failure_beside_a_long_timer_is_found_and_replays() {
     let sandbox = built("machine.c", &[]);
-    for name in ["patient-racy", "stress", "tests-early"] {
+    for name in ["patient-racy", "stress", "tests-early", "beating tests-early"] {
         sandbox.shell(&format!("rm -rf app.atomfix/schedules; atomfix check ./app {BOUNDED} --until-failure -- {name}")).has(1, &[]);
         sandbox.atomfix(&["replay", &sandbox.schedules()[0]]).has(1, &["reproduced: the same failure"]);
     }

@@ -1,4 +1,4 @@
-// Programs whose ruling depends on the machine. The argument names one.
+// Programs whose ruling depends on the machine. The last argument names one, and another adds a heartbeat.
 #include <assert.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -10,7 +10,7 @@
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
-static _Atomic int done, stop, count, never;
+static _Atomic int done, stop, count, never, beats;
 static const char *name;
 static sem_t quit;
 #define IS(own) (!strcmp(name, own))
@@ -23,7 +23,7 @@ static int await(int seconds) {
 }
 
 static void handle(int number) { stop = number; }
-
+static void *beat(void *counts) { while (!stop) if (usleep(500000), counts) beats++; return 0; }
 static void *work(void *unused) {
   if (IS("signal")) while (sem_wait(&quit)) {}
   if (IS("watchdog")) sleep(3600), abort();
@@ -37,10 +37,10 @@ static void *work(void *unused) {
 }
 
 int main(int argc, char **argv) {
-  pthread_t worker;
+  pthread_t worker, heart;
   name = argv[argc - 1];
-  sem_init(&quit, 0, 0);
-  if (IS("signal")) signal(SIGHUP, handle);
+  if (argc > 2) pthread_create(&heart, 0, beat, IS("patient") ? argv : 0);
+  if (IS("signal")) sem_init(&quit, 0, 0), signal(SIGHUP, handle);
   pthread_create(&worker, 0, work, 0);
   if (IS("watchdog")) return 0;
   if (IS("signal")) {

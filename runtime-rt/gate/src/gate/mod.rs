@@ -20,6 +20,7 @@ pub(crate) mod pending;
 pub(crate) mod perform;
 pub(crate) mod readiness;
 pub(crate) mod shadow;
+mod stalls;
 pub(crate) mod stamp;
 mod stuck;
 pub(crate) mod tasks;

@@ -23,6 +23,7 @@ use super::lock::{Lock, LockKind};
 use super::memory::Atomics;
 use super::objects::{Objects, State};
 use super::readiness::{Polled, Readiness};
+use super::stalls::Progress;
 use super::thread::{Cancellation, Hope, Life, Thread};
 use super::timely::{ClockReads, Pace};
 use super::waiting::{Barrier, Condition, Once};
@@ -67,6 +68,8 @@ pub(crate) struct Model {
     pub(crate) holds: Holds,
     /// Virtual time since the beginning.
     pub(super) clock: Nanoseconds,
+    /// The clock of `stalls`.
+    pub(super) elapsed: Nanoseconds,
     /// Whether waits on conditions may end without a cause.
     pub(crate) spurious: Spurious,
     /// When sleeps and timeouts end.
@@ -115,7 +118,7 @@ impl Model {
         self.objects.clear();
         self.holds.clear();
         self.atomics.begin();
-        self.clock = Nanoseconds(0);
+        (self.clock, self.elapsed) = Default::default();
         self.changes = 0;
         self.living = 0;
         self.unjoined = 0;
@@ -163,6 +166,7 @@ impl Model {
             spinning_at: None,
             hope: Hope::None,
             worked: Nanoseconds(0),
+            progress: Progress::at(self.elapsed),
             clock_reads: ClockReads::default(),
             is_detached: false,
             ending: false,
@@ -297,6 +301,7 @@ impl Model {
         self.changed |= any;
         if any && self.leaps < LONGEST {
             self.advance(Nanoseconds(span));
+            self.elapsed.0 = self.elapsed.0.saturating_add(span);
             self.leaps += 1;
         }
         any

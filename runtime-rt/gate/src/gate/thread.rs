@@ -11,6 +11,7 @@ use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
 use super::events::HeldEvent;
 use super::holds::Hold;
+use super::stalls::Progress;
 use super::timely::ClockReads;
 
 /// One more iteration that a spinning thread makes, to find where in its loop it has the fewest holds.
@@ -143,6 +144,7 @@ pub(crate) struct Thread {
     pub(super) hope: Hope,
     /// How long it has worked, as clocks of that say.
     pub(crate) worked: Nanoseconds,
+    pub(super) progress: Progress,
     /// Where it has read the clock, on a busy machine.
     pub(super) clock_reads: ClockReads,
     /// Whether nobody will wait for its end.

@@ -146,19 +146,6 @@ impl Model {
         self.leaps = self.leaps.min((SECOND / 1000).ilog2());
     }
 
-    /// For how long another thread has to stall, so that this one's timer ends now.
-    pub(crate) fn stall_of(&self, thread: ThreadId) -> Nanoseconds {
-        let Some(due) = self.due(thread) else { return Nanoseconds(0) };
-        let goes_on_at = |(other, entry): (ThreadId, &Thread)| match self.found_enabled().contains(other) {
-            _ if entry.polls() => Some(self.now()),
-            true => Some(self.due(other).unwrap_or_default()),
-            // A periodic wait may have used up its timeouts.
-            false => self.due(other).filter(|_| !entry.repeats && !entry.defers_timeouts && !self.is_spinning(other)),
-        };
-        let first = (0..).map(ThreadId).zip(&self.threads).filter_map(goes_on_at).min().unwrap_or(due);
-        Nanoseconds(due.0.saturating_sub(first.max(self.now()).0))
-    }
-
     /// The stall that an async task may have now. It is short on every machine, since no timer of a task is a step.
     pub(crate) fn stall_of_task(&self) -> Option<Nanoseconds> {
         let left = match self.pace {

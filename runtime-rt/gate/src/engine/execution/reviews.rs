@@ -8,8 +8,8 @@ use model::ids::ThreadId;
 
 use super::run::Ended;
 use crate::engine::host::control;
-use crate::engine::host::failure::Failed;
 use crate::engine::liveness::{endless, waits};
+use crate::engine::runtime::groups::Woken;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::Recorder;
@@ -59,7 +59,15 @@ pub(super) fn end_timer(
         Some(failed) if recorder.is_done_with(thread) => return Err(Box::new(Ended::Failed(failed))),
         Some(failed) if engine.points.habits.is_current() || !engine.search.is_replay.get() => {
             model.wakes_next = true;
-            engine.liveness.woken.replace(Some((failed, model.event(thread).range, recorder.steps.len())));
+            let blocked =
+                (0..model.threads.len()).map(ThreadId::new).filter(|&other| other != thread && !model.is_spinning(other)).collect();
+            engine.liveness.woken.replace(Some(Woken {
+                failed,
+                thread,
+                condition: model.event(thread).range,
+                steps: recorder.steps.len(),
+                blocked,
+            }));
         }
         _ => {}
     }
@@ -69,8 +77,8 @@ pub(super) fn end_timer(
 /// Before each step after such a wake-up. It was lost if it lets another thread go on, and was not if its thread waits there again.
 #[cold]
 pub(super) fn follow_woken(engine: &Engine, model: &Model, recorder: &mut Recorder) -> Result<(), Box<Ended>> {
-    let Some((Failed { thread: Some(thread), .. }, condition, _)) = *engine.liveness.woken.borrow() else { return Ok(()) };
-    if model.could_run_beside(thread) {
+    let Some(Woken { thread, condition, blocked, .. }) = *engine.liveness.woken.borrow() else { return Ok(()) };
+    if model.found_enabled().iter().any(|other| blocked.contains(other)) {
         return lost_wake_up(engine, recorder).map_or(Ok(()), |ended| Err(Box::new(ended)));
     }
     if model.pending[thread.index()].is_some_and(|event| {
@@ -83,7 +91,7 @@ pub(super) fn follow_woken(engine: &Engine, model: &Model, recorder: &mut Record
 
 /// The program has gone on after that wake-up, if there was one. The schedule of the failure ends at the timeout.
 pub(super) fn lost_wake_up(engine: &Engine, recorder: &mut Recorder) -> Option<Ended> {
-    let (failed, _, steps) = engine.liveness.woken.take()?;
+    let Woken { failed, steps, .. } = engine.liveness.woken.take()?;
     recorder.keep(steps);
     Some(Ended::Failed(failed))
 }

@@ -5,7 +5,6 @@ use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
 use explorer::target::page::{LISTS_TIMERS, Note, Word, woken};
-use explorer::threads::ThreadSet;
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;
@@ -161,13 +160,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         timely = Some(model.timely_enabled());
     }
     if stall_limit::holds_timers(engine) && !model.is_timely() {
-        // A replay has another step limit than its search. Its steps say when timers end.
-        let is_replayed = |thread: ThreadId| recorder.points.is_some() && !recorder.is_done_with(thread);
-        let max_stall = stall_limit::at(engine, recorder.length(), if recorder.points.is_some() { u64::MAX } else { limit });
-        let allowed = max_stall.and_then(|max_stall| stall_limit::allowed(engine, &mut model, max_stall));
-        let with_replayed =
-            |allowed: ThreadSet| model.found_enabled().iter().filter(|&one| allowed.contains(one) || is_replayed(one)).collect();
-        timely = allowed.map(|allowed| (with_replayed(allowed), model.now()));
+        timely = stall_limit::allowed(engine, &mut model, &recorder, limit).map(|allowed| (allowed, model.now()));
     }
     let mut earlier = None;
     if alarm::is_counting(engine) {
@@ -199,11 +192,10 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         stalls::measure(engine, &model, thread, recorder.length());
     }
     if is_timer {
-        if !model.is_timely() && stall_limit::at(engine, at as u64, limit).is_some_and(|max_stall| model.stall_of(thread) > max_stall) {
-            model.too_early.insert(thread);
-        }
+        stall_limit::note_timer(engine, &mut model, thread, at as u64, limit);
         end_timer(engine, &mut model, &recorder, thread, timely.map(|(_, start)| start))?;
     }
+    model.note_progress(thread);
     let result = model.perform(thread, &step.event, &mut |pick| {
         let option = strategy.pick(pick);
         recorder.pick(at, option);

@@ -40,9 +40,9 @@ pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
     let span = model.span_of_timer(thread).filter(|&span| span >= patience)?;
     let others = || (0..model.threads.len()).map(ThreadId::new).filter(|&other| other != thread && model.pending[other.index()].is_some());
     let may_act =
-        |other: ThreadId| model.found_enabled().contains(other) || model.span_of_timer(other).is_some() || model.is_spinning(other);
+        |other: ThreadId| !model.is_spinning(other) && (model.found_enabled().contains(other) || model.span_of_timer(other).is_some());
     let State::Condition(state) = &model.objects.get(model.pending[thread.index()]?.object?).state else { return None };
-    if !state.signalled_in_vain || others().any(may_act) {
+    if !state.signalled_in_vain || model.has_poller() || others().any(may_act) {
         return None;
     }
     let signal = missed_signal(recorder, thread, condition)?;
@@ -51,7 +51,7 @@ pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
     let at = signal.event.site.map(|site| format!(" at {site}")).unwrap_or_default();
     failed.details.push(format!(
         "{thread} waits for {} s, although {} changed its condition and signaled{at}",
-        span.0 / 1_000_000_000,
+        span.0.div_ceil(1_000_000_000),
         signal.thread
     ));
     failed.details.extend(others().map(|other| describe(model, other)));

@@ -7,6 +7,7 @@ use core::cell::{Cell, RefCell};
 
 use explorer::races::{Race, Races};
 use explorer::target::warning::{Kind, Warning};
+use explorer::threads::ThreadSet;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
@@ -44,8 +45,7 @@ pub(crate) struct Liveness {
     pub(crate) hangs: Cell<bool>,
     /// The nanoseconds by which a wake-up must be late to count as lost.
     pub(crate) patience: Cell<u64>,
-    /// The lost wake-up that is being tested by waking its thread, with the condition and the number of steps up to its timeout.
-    pub(crate) woken: RefCell<Option<(Failed, Option<Range>, usize)>>,
+    pub(crate) woken: RefCell<Option<Woken>>,
 }
 
 /// What is known of code without instrumentation, and its state.
@@ -185,4 +185,15 @@ pub(crate) struct Search {
     pub(crate) stops_if_long: Cell<bool>,
     /// After how many steps a debugger is told to stop.
     pub(crate) stop_at: Cell<Option<u64>>,
+}
+
+/// A wake-up that may be lost, while that is tested by waking its thread.
+pub(crate) struct Woken {
+    pub(crate) failed: Failed,
+    pub(crate) thread: ThreadId,
+    pub(crate) condition: Option<Range>,
+    /// The steps up to its timeout.
+    pub(crate) steps: usize,
+    /// The other threads that were blocked then. One that spins runs again after any change.
+    pub(crate) blocked: ThreadSet,
 }

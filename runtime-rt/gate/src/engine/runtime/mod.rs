@@ -2,7 +2,7 @@
 
 pub(crate) mod debugger;
 mod following;
-mod groups;
+pub(crate) mod groups;
 pub(crate) mod habits;
 pub(crate) mod heap;
 pub(crate) mod instance;

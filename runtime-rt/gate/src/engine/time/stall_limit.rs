@@ -12,12 +12,13 @@ use model::report::FailureKind;
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
+use crate::engine::state::recorder::Recorder;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 
 /// The limit at this step, if any. Threads that have used half of an execution's steps are not stalled but busy, as in a stress test that
 /// runs for a minute.
-pub(crate) fn at(engine: &Engine, step: u64, most_steps: u64) -> Option<Nanoseconds> {
+fn at(engine: &Engine, step: u64, most_steps: u64) -> Option<Nanoseconds> {
     const BUSY: u64 = 200_000;
     let time = Machine::of(engine.points.habits.all())?.max_stall.time().filter(|_| step < BUSY.min(most_steps / 2))?;
     u64::try_from(time.as_nanos()).ok().map(Nanoseconds)
@@ -35,16 +36,31 @@ pub(crate) fn holds_timers(engine: &Engine) -> bool {
 
 /// The enabled threads without those that are held back; `None` if none would be left.
 #[inline(never)]
-pub(crate) fn allowed(engine: &Engine, model: &mut Model, limit: Nanoseconds) -> Option<ThreadSet> {
+pub(crate) fn allowed(engine: &Engine, model: &mut Model, recorder: &Recorder, most_steps: u64) -> Option<ThreadSet> {
+    // A replay has another step limit than its search. Its steps say when timers end.
+    let limit = at(engine, recorder.length(), if recorder.points.is_some() { u64::MAX } else { most_steps })?;
+    let is_replayed = |thread: ThreadId| recorder.points.is_some() && !recorder.is_done_with(thread);
     control::note_bit(LIMITED_STALLS);
     let allowed = |model: &Model| {
         let is_held = |thread: ThreadId| engine.points.habits.has(habit_of(thread)) && model.stall_of(thread) > limit;
         Some(model.found_enabled().iter().filter(|&thread| !is_held(thread)).collect()).filter(|set: &ThreadSet| !set.is_empty())
     };
-    allowed(model).or_else(|| {
+    let allowed = allowed(model).or_else(|| {
         (model.free_timeouts() | model.let_hope()).then(|| model.find_enabled())?;
         allowed(model)
-    })
+    })?;
+    Some(model.found_enabled().iter().filter(|&thread| allowed.contains(thread) || is_replayed(thread)).collect())
+}
+
+/// A thread's timer ends at this step.
+#[inline(never)]
+pub(crate) fn note_timer(engine: &Engine, model: &mut Model, thread: ThreadId, step: u64, most_steps: u64) {
+    if let Some(limit) = at(engine, step, most_steps).filter(|_| !model.is_timely()) {
+        if model.stall_of(thread) > limit {
+            model.too_early.insert(thread);
+        }
+        model.elapse(thread);
+    }
 }
 
 /// What would have kept the last execution from a stall that may be the cause of its failure.

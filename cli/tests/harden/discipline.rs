@@ -168,6 +168,39 @@ fn a_callee_that_unlocks_in_order_to_work_leaves_no_gap() {
 }
 
 #[test]
+fn the_way_around_work_that_is_done_unlocked_is_no_gap() {
+    let code = "static long done;
+        static void work_unlocked(void) { free(malloc(8)); }
+        static void operation(long round) {
+            pthread_mutex_lock(&mutex);
+            done++;
+            pthread_mutex_unlock(&mutex);
+            if (round == WHEN) work_unlocked();
+            pthread_mutex_lock(&mutex);
+            done++;
+            pthread_mutex_unlock(&mutex);
+        }
+        static int is_right(long operations) { return done == 2 * operations; }";
+    let (_, summary) = hardened(&code.replace("WHEN", "1"));
+    assert!(!summary.contains("always on"), "{summary}");
+    let (_, summary) = hardened(&code.replace("WHEN", "-1"));
+    assert!(summary.contains("split critical section"), "work that no run did shows nothing: {summary}");
+}
+
+/// The worker makes the first call of `kind`, with the mutex.
+#[test]
+fn a_global_that_its_function_sets_once_has_no_guard() {
+    let code = "static long total;
+        static long kind(void) { static long known; if (!known) known = random() + 1; return known; }
+        static void add(void) { pthread_mutex_lock(&mutex); total += kind() > 0; pthread_mutex_unlock(&mutex); }
+        static int is_stable(void) { return kind() == kind(); }
+        static void operation(long round) { static long calls; if (++calls > rounds) add(), is_stable(); }
+        static int is_right(long operations) { return 1; }";
+    let (_, summary) = hardened(code);
+    assert!(!summary.contains("always on"), "{summary}");
+}
+
+#[test]
 fn an_initialization_and_a_private_use_in_several_functions_are_no_faults() {
     let code = "struct list { long length; };
         static struct list shared;

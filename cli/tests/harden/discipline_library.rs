@@ -229,3 +229,31 @@ fn a_lock_comes_before_a_mutex_under_which_no_run_has_taken_it() {
     assert!(summary.contains("(take)") && summary.contains("0 guarded"), "{summary}");
     sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
+
+/// The host's callback waits, under the library's read lock, for a thread that calls the function at fault.
+#[test]
+fn a_lock_in_place_of_a_global_one_ends_before_a_callback_that_was_seen_to_wait() {
+    let library = "#include <pthread.h>
+        static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
+        static long listeners, changes;
+        void add(void) { pthread_rwlock_wrlock(&lock); listeners++, changes++; pthread_rwlock_unlock(&lock); }
+        void drop(void) { listeners--, changes++; }
+        void notify(void (*listener)(long)) { pthread_rwlock_rdlock(&lock); listener(listeners); pthread_rwlock_unlock(&lock); }";
+    let host = "#include <pthread.h>
+        #include <semaphore.h>
+        void add(void), drop(void), notify(void (*)(long));
+        static sem_t asked;
+        static pthread_t other;
+        static void *drops(void *unused) { return sem_wait(&asked), drop(), unused; }
+        static void listen(long count) { sem_post(&asked), pthread_join(other, 0); }
+        int main(void) { sem_init(&asked, 0, 0), pthread_create(&other, 0, drops, 0), add(), drop(), add(), notify(listen); }";
+    let sandbox = Sandbox::new();
+    sandbox.write("part.c", library);
+    sandbox.write("host.c", host);
+    let build = "atomfix cc -g -O1 -shared -fPIC part.c -o libpart.so && cc -pthread host.c -L. -lpart -o host && mkdir hard";
+    let harden = "LD_LIBRARY_PATH=. atomfix profile libpart.so --no-experiments -- ./host &&
+        atomfix harden libpart.so --no-experiments --max-overhead 0 -o hard/libpart.so";
+    sandbox.shell(&format!("{build} && {harden}")).has(0, &["1 repair, always on", "(drop)"]);
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 LD_LIBRARY_PATH=hard ./host").has(0, &["atomfix"]);
+    assert!(!said.err.contains("timeout") && !said.err.contains("blocked"), "{}", said.err);
+}

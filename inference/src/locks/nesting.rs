@@ -13,6 +13,7 @@ use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
+use crate::pairs::loops::Loops;
 
 /// Which calls the order takes into account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +30,7 @@ pub(super) enum Paths {
 pub(super) struct Nesting<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) locks: &'a ProgramLocks,
+    loops: &'a Loops,
     paths: Paths,
     /// Nodes that take a lock of the program, themselves or in a call.
     pub(super) mutexes: BTreeSet<Point>,
@@ -40,12 +42,12 @@ pub(super) struct Nesting<'a> {
 pub(super) type Sections = BTreeMap<NodeId, Set<NodeId>>;
 
 impl<'a> Nesting<'a> {
-    pub(super) fn of(context: &'a Context<'a>, locks: &'a ProgramLocks, paths: Paths) -> Self {
+    pub(super) fn of(context: &'a Context<'a>, locks: &'a ProgramLocks, loops: &'a Loops, paths: Paths) -> Self {
         let code = &context.code;
         let locks_mutex = |call: &Call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::Wait, _)));
         let callers = code.calls.functions().map(|function| context.execution.callers(function).to_vec()).collect();
         let sections = code.calls.functions().map(|_| OnceCell::new()).collect();
-        let mut nesting = Self { context, locks, paths, callers, sections, mutexes: context.executed_calls(locks_mutex) };
+        let mut nesting = Self { context, locks, loops, paths, callers, sections, mutexes: context.executed_calls(locks_mutex) };
         for function in code.calls.functions() {
             for (node, callees) in code.calls.of_function(function) {
                 let is_direct = code.callee((function, node)).is_some() && !code.is_library(function);
@@ -77,10 +79,15 @@ impl<'a> Nesting<'a> {
             for (&head, held) in &mut all {
                 let is_doubtful = code.call((function, head)).is_some_and(|call| call.sync.is_none());
                 let iterates = |node: NodeId| is_doubtful && code.loops(function).get(&node).is_some_and(|body| body.contains(head));
-                *held = code.flow(function).after(head, |node| held.contains(node) && !iterates(node));
+                *held = self.coverable((function, head), |node| held.contains(node) && !iterates(node));
             }
             all
         })
+    }
+
+    /// The part of a critical section that an injected lock may cover too. It ends before any wait that the runtime does not see.
+    pub(super) fn coverable(&self, (function, head): Point, is_within: impl Fn(NodeId) -> bool) -> Set<NodeId> {
+        self.context.code.flow(function).after(head, |node| is_within(node) && !self.loops.waits_unseen(self.context, (function, node)))
     }
 
     /// Takes these critical sections in place of all that the program's locks may have.

@@ -37,7 +37,7 @@ pub(crate) struct Chosen {
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
 pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Chosen> {
     let [possible, executed, named] =
-        [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, paths));
+        [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);

@@ -1,4 +1,5 @@
-//! The calls of code without bitcode in which the runs saw a thread wait or do the program's work, as in an event loop.
+//! The calls of code without bitcode in which the runs saw a thread wait or do the program's work, as in an event loop. A callback
+//! into another linked file is such code too.
 //!
 //! The lock runtime gives up a thread's holds before the waits that it sees. It sees none of these, so no lock may be held over one.
 
@@ -24,6 +25,14 @@ pub(crate) fn foreign_waits(code: &Code<'_>, execution: &Execution, shared: &Sha
     let works = |&callee: &FunctionId| {
         !is_of_libraries(&code.program.function(callee).name) && code.points(callee).any(|point| shared.writers.contains(&point))
     };
-    let waits = |&point: &Point| (execution.at(point).spun || execution.at(point).callees.keys().any(works)) && is_foreign(code, point);
+    let waits = |&point: &Point| {
+        let call = execution.at(point);
+        if code.is_callback(point) {
+            // The runtime in a library sees no call of its host.
+            call.spun || (execution.is_open() && call.waits > 0.0 && call.callees.is_empty())
+        } else {
+            (call.spun || call.callees.keys().any(works)) && is_foreign(code, point)
+        }
+    };
     execution.with_callers(code.functions().flat_map(|function| code.points(function)).filter(waits))
 }

@@ -2,7 +2,8 @@
 //!
 //! The code between them must be straight and call nothing but accessors. A gap that a loop passes without another release, a write or a count is left
 //! open: the loop may wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
-//! A reader has to unlock before it can write, so that gap is no break of the discipline.
+//! A reader has to unlock before it can write, so that gap is no break of the discipline. Nor is the way around work that is done in the
+//! gap at other times, as in `unlock(); if (callback) callback(); lock();`.
 
 use std::collections::BTreeSet;
 
@@ -127,7 +128,8 @@ fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (fu
             is_in(Some(tail), pair.frontier.tail) && is_in(None, pair.frontier.head) && flow.rank(pair.frontier.head) < flow.rank(head)
         })
     };
-    let tails = Vec::from_iter(reached.iter().filter(|&tail| relocks(tail) && (!is_element || shares_memory(tail))));
+    let is_gap = |tail: NodeId| relocks(tail) && !is_for_work(holds, mutex, Frontier { function, head, tail }, &between);
+    let tails = Vec::from_iter(reached.iter().filter(|&tail| is_gap(tail) && (!is_element || shares_memory(tail))));
     let does_not_poll = |point: Point| lets_in(point) || writes.contains(&point) || is_counted(context, point);
     let open: Set<NodeId> = code.points(function).filter(|&point| !tails.is_empty() && does_not_poll(point)).map(|point| point.1).collect();
     let regions = tails.into_iter().filter(|&tail| flow.between(tail, head, &open).is_none()).map(|tail| {
@@ -137,4 +139,14 @@ fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (fu
         Region { ends_at: ends_at.iter().collect(), ..measured(context, Frontier { function, head, tail }, interior) }
     });
     regions.collect()
+}
+
+/// Whether another way from an unlock to a lock leaves the `straight` code. If runs passed the unlock and never took that way, it may only
+/// handle an error.
+fn is_for_work(holds: &Holds<'_>, mutex: &Path, Frontier { function, head, tail }: Frontier, straight: &Set<NodeId>) -> bool {
+    let context = holds.nesting.context;
+    let (flow, has_run) = (context.code.flow(function), |node: NodeId| context.execution.at((function, node)).ran);
+    let is_ahead = |node: NodeId| flow.rank(head) < flow.rank(node) && flow.rank(node) < flow.rank(tail);
+    let unlocked = flow.after(head, |node| is_ahead(node) && holds.steps((function, node)).iter().all(|step| !step.1.is(mutex)));
+    flow.inside(head, tail, &unlocked).iter().any(|node| !straight.contains(node) && (has_run(node) || !has_run(head)))
 }

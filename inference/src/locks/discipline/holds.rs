@@ -228,8 +228,7 @@ impl<'a> Holds<'a> {
             heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
         }
         for (&head, within) in &mut all {
-            let is_open = |node: NodeId| within.contains(node) && !self.waits_unseen((function, node));
-            *within = self.nesting.context.code.flow(function).after(head, is_open);
+            *within = self.nesting.coverable((function, head), |node| within.contains(node) && !self.waits_unseen((function, node)));
         }
         all
     }

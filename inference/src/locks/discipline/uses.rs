@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
 use model::pair::Rw;
 use model::program::Place;
@@ -87,7 +88,18 @@ pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
         let outermost = std::iter::successors(uses.record(), only).take(members.len() + 1).last();
         outermost.and_then(|record| members.get(record)).is_some_and(|kinds| kinds.len() > 1)
     };
-    found.into_values().filter(|uses| uses.writes().next().is_some()).map(|uses| Uses { is_generic: is_generic(&uses), ..uses }).collect()
+    let changed = found.into_values().filter(|uses| uses.writes().next().is_some() && !is_set_once(holds, uses));
+    changed.map(|uses| Uses { is_generic: is_generic(&uses), ..uses }).collect()
+}
+
+/// Whether a function sets a global of its own at one call in each process, and only reads it at the others. As in Eraser, that is
+/// initialization: the locks that the first caller happened to hold are not its guard.
+fn is_set_once(holds: &Holds<'_>, uses: &Uses<'_>) -> bool {
+    let execution = &holds.nesting.context.execution;
+    let Some((function, _)) = uses.points().next() else { return false };
+    let is_own = uses.record().is_none() && uses.points().all(|point| point.0 == function) && !holds.locks_any(function);
+    let most = uses.writes().map(|point| execution.at(point).count).fold(0.0, f64::max);
+    is_own && 0.0 < most && most <= 1.0 && most < execution.at((function, NodeId(0))).count
 }
 
 /// The mutexes that a node's function holds, and has reached from the object whose field the node uses. Those in another

@@ -119,7 +119,7 @@ pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hard
     let linked = Linked::open(&project.program)?;
     let mut program = extracted(&project, std::slice::from_ref(&linked), &|_| ())?;
     let _ = program.mark_blocking(&plan.blocking);
-    let inferred = Inferred { certificate: inference::decide::check(&program, &plan), ..inferred.clone() };
+    let inferred = Inferred { plan: plan.clone().into(), certificate: inference::decide::check(&program, &plan), ..inferred.clone() };
     let again = apply(&project, &linked, Decision { plan: plan.clone(), inferred }, &options.output, observer)?;
     Ok((Hardened { measured: hardened.measured, ..again }, Some(trial.run(&plan)?)))
 }

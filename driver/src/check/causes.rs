@@ -1,10 +1,43 @@
-//! Groups the failures of an exploration by their likely cause. One bug often fails in many ways: a lost update of a reference count is a
-//! use after free at every later access.
+//! Which failures are one bug: those that share a mark. That is a guess.
+//!
+//! One bug often fails in many ways: a lost update of a reference count is a use after free at every later access. Which marks a failure
+//! has depends on what it is compared with.
+//!
+//! | Failures of | are marked by |
+//! |---|---|
+//! | one exploration | their place, and the lines and variables of the accesses that they hinge on |
+//! | several tests | their kind, their place and the calls that lead there |
+//! | several versions of the source | the statements and variables of their accesses, since lines move |
 
 use std::collections::BTreeSet;
 
+use model::report::FailureKind;
+use report::bugs::Bug;
+
+use super::explanation::backtraces::CallStacks;
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};
 use super::summary::CheckedBuild;
+
+/// What tells a failure's bug from others.
+pub(crate) struct Identity<'a>(BTreeSet<Mark<'a>>);
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Mark<'a> {
+    Place(&'a str),
+    /// A variable, or the struct of a field.
+    Data(&'a str),
+    Statement {
+        function: &'a str,
+        code: &'a str,
+    },
+    Symptom {
+        kind: FailureKind,
+        place: &'a str,
+        caller: Option<&'a str>,
+        calls: BTreeSet<Vec<&'a str>>,
+        test: Option<usize>,
+    },
+}
 
 impl CheckedBuild {
     /// The indices of `result.failures`, grouped into bugs, in the order of their first failures.
@@ -13,40 +46,60 @@ impl CheckedBuild {
     /// struct. That is a guess.
     #[must_use]
     pub fn bugs(&self) -> Vec<Vec<usize>> {
-        let mut bugs: Vec<(Vec<usize>, BTreeSet<&str>)> = Vec::new();
-        for (index, diagnosis) in self.diagnoses.iter().enumerate() {
-            let own = marks(diagnosis);
-            let mut bug = (vec![index], own.clone());
-            for (failures, marks) in bugs.extract_if(.., |(_, marks)| !marks.is_disjoint(&own)) {
-                bug.0.extend(failures);
-                bug.1.extend(marks);
-            }
-            bug.0.sort_unstable();
-            bugs.push(bug);
-        }
-        let mut bugs: Vec<Vec<usize>> = bugs.into_iter().map(|(failures, _)| failures).collect();
-        bugs.sort();
-        bugs
+        grouped(self.diagnoses.iter().map(Identity::in_exploration))
     }
 }
 
-/// A failure's place, and the variables and lines of the accesses that it hinges on.
-fn marks(diagnosis: &Diagnosis) -> BTreeSet<&str> {
-    let pair = diagnosis.interleavings.iter().flatten().next().into_iter().flat_map(|pair| [&pair.first, &pair.remote, &pair.second]);
-    let critical = match &diagnosis.critical {
-        Some(Critical::After { step, .. }) => Some(step),
-        _ => None,
-    };
-    let is_access = |step: &&Step| ["read", "write", "update", "free", "delete"].contains(&step.operation.trim_start_matches("atomic-"));
-    let named = pair.chain(critical).filter(is_access).flat_map(|step| [owner(step), line(step)]);
-    named.flatten().chain(Some(&*diagnosis.location).filter(|place| *place != "?")).collect()
+/// The indices of some failures, grouped into bugs, in the order of their first failures.
+pub(crate) fn grouped<'a>(identities: impl Iterator<Item = Identity<'a>>) -> Vec<Vec<usize>> {
+    let mut bugs: Vec<(Vec<usize>, Identity<'a>)> = Vec::new();
+    for (index, mut own) in identities.enumerate() {
+        let (mut failures, same) = (vec![index], Vec::from_iter(bugs.extract_if(.., |(_, known)| known.is_same(&own))));
+        for (earlier, identity) in same {
+            failures.extend(earlier);
+            own.0.extend(identity.0);
+        }
+        failures.sort_unstable();
+        bugs.push((failures, own));
+    }
+    let mut bugs: Vec<Vec<usize>> = bugs.into_iter().map(|(failures, _)| failures).collect();
+    bugs.sort();
+    bugs
 }
 
-/// The global, or the struct of the field, that a step accesses.
-fn owner(step: &Step) -> Option<&str> {
-    step.variable.as_deref()?.split('.').next()
-}
+impl<'a> Identity<'a> {
+    fn in_exploration(diagnosis: &'a Diagnosis) -> Self {
+        let pair = diagnosis.interleavings.iter().flatten().next().into_iter().flat_map(|pair| [&pair.first, &pair.remote, &pair.second]);
+        let critical = match &diagnosis.critical {
+            Some(Critical::After { step, .. }) => Some(step),
+            _ => None,
+        };
+        let is_access =
+            |step: &&Step| ["read", "write", "update", "free", "delete"].contains(&step.operation.trim_start_matches("atomic-"));
+        let owner = |step: &'a Step| step.variable.as_deref()?.split('.').next().map(Mark::Data);
+        let line = |step: &'a Step| Some(Mark::Place(step.position.as_deref()?.rsplit_once(':')?.0));
+        let named = pair.chain(critical).filter(is_access).flat_map(|step| [owner(step), line(step)]);
+        Self(named.flatten().chain((diagnosis.location != "?").then_some(Mark::Place(&diagnosis.location))).collect())
+    }
 
-fn line(step: &Step) -> Option<&str> {
-    Some(step.position.as_deref()?.rsplit_once(':')?.0)
+    /// That of a failure of the test with this number.
+    pub(crate) fn in_suite(test: usize, kind: FailureKind, place: &'a str, stacks: &'a CallStacks) -> Self {
+        // These places say nothing about the cause: an exit status is found at the end of `main`.
+        let test = (kind == FailureKind::ExitStatus || report::line_of(place).is_none()).then_some(test);
+        Self([Mark::Symptom { kind, place, caller: stacks.caller.as_deref(), calls: stacks.telling(), test }].into())
+    }
+
+    /// A line stands for a statement whose source is missing.
+    pub(crate) fn across_versions(bug: &'a Bug) -> Self {
+        let frames = bug.accesses.iter().map(|access| &access.stack[0]);
+        let statements =
+            frames.map(|own| Mark::Statement { function: &own.function, code: if own.code.is_empty() { &own.place } else { &own.code } });
+        Self(
+            bug.accesses.iter().filter(|access| !access.data.is_empty()).map(|access| Mark::Data(&access.data)).chain(statements).collect(),
+        )
+    }
+
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        !self.0.is_disjoint(&other.0)
+    }
 }

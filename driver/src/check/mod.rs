@@ -2,7 +2,7 @@
 
 pub(crate) mod array;
 pub(crate) mod budget;
-mod causes;
+pub(crate) mod causes;
 mod cluster;
 mod compat;
 pub(crate) mod explanation;

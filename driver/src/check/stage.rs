@@ -16,6 +16,8 @@ use explorer::violation::Pairs;
 use model::report::{Build, CheckResult, Report};
 
 use super::budget::Budget;
+use super::explanation::Explanation;
+use super::explanation::backtraces::CallStacks;
 use super::explanation::explain::{Depth, diagnose};
 use super::exploration::{self, Concluded, Task};
 use super::options::Options;
@@ -108,15 +110,23 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
 type Described = (CheckedBuild, Result<(), Failure>);
 
 pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
-    let checked = diagnosed(task, result, explored, sources, Depth::Cause);
+    let (checked, _) = diagnosed(task, result, explored, sources, Depth::Cause, None);
     let stored = stored.and_then(|()| summary::store(task, &checked));
     (checked, stored)
 }
 
-pub(crate) fn diagnosed(task: &Task<'_>, result: CheckResult, mut explored: Explored, sources: &Sources<'_>, depth: Depth) -> CheckedBuild {
+pub(crate) fn diagnosed<'t>(
+    task: &Task<'t>,
+    result: CheckResult,
+    mut explored: Explored,
+    sources: &Sources<'_>,
+    depth: Depth,
+    ruled: Option<Explanation<'t>>,
+) -> (CheckedBuild, Vec<CallStacks>) {
     explored.found.failures.retain(exploration::is_failure);
     let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
-    CheckedBuild { result, diagnoses: diagnose(task, &explored, sources, depth), explored, files }
+    let (diagnoses, stacks) = diagnose(task, &explored, sources, depth, ruled);
+    (CheckedBuild { result, diagnoses, explored, files }, stacks)
 }
 
 /// Whether a build is explored to be compared with another.

@@ -10,7 +10,7 @@ use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::pair::Rw;
-use model::trace::Record;
+use model::trace::{Operation, Record};
 
 use super::exploration::{self, Task};
 use crate::base::error::Failure;
@@ -58,11 +58,15 @@ impl<'t> Traced<'t> {
 
 /// The record that ends the life of what this thread has used last.
 pub(crate) fn disposed_at(disposal: Disposal, user: ThreadId, records: &[Record]) -> Option<usize> {
+    writes_before_use(user, records).find(|(_, write)| (write.thread, write.site) == (disposal.by, disposal.site)).map(|(at, _)| at)
+}
+
+/// The writes to what this thread has used last, with their indices, the latest first.
+pub(crate) fn writes_before_use(user: ThreadId, records: &[Record]) -> impl Iterator<Item = (usize, &Operation)> {
     let mut operations = records.iter().enumerate().rev().filter_map(|(at, record)| match record {
         Record::Done(operation) if operation.kind != EventKind::Fail.code() => Some((at, operation, operation.range?)),
         _ => None,
     });
-    let (.., used) = operations.find(|(_, operation, _)| operation.thread == user)?;
-    let mut writes = operations.filter(|(_, operation, range)| operation.kind.access() == Some(Rw::Write) && range.overlaps(used));
-    writes.find(|(_, operation, _)| (operation.thread, operation.site) == (disposal.by, disposal.site)).map(|(at, ..)| at)
+    let used = operations.find(|(_, operation, _)| operation.thread == user).map(|(.., used)| used);
+    operations.filter_map(move |(at, own, range)| (own.kind.access() == Some(Rw::Write) && range.overlaps(used?)).then_some((at, own)))
 }

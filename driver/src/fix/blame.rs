@@ -9,7 +9,7 @@ use model::hardening::Class;
 use model::ids::SiteKey;
 
 use super::parts::Part;
-use super::proposals::{self, Passing, Traced};
+use super::proposals;
 use super::search::{Goal, schedule_name};
 use super::trial::Trial;
 use crate::base::error::Failure;
@@ -58,7 +58,7 @@ pub(super) fn is_excluded(original: &Trial<'_>, parts: &[Part], replayed: &Explo
 
 /// The locks that would exclude the schedule of a replay, best first. `None` if one of them is stored.
 fn untried(original: &Trial<'_>, part: &Part, code: &UserCode<'_>, replayed: &Explored) -> Result<Option<Vec<Proposal>>, Failure> {
-    let locks = Traced::of(original, code, (&replayed.found.failures[0], replayed.habits))?.locks(Passing::UNKNOWN);
+    let locks = proposals::locks(code, &original.explain(replayed, &replayed.found.failures[0]))?;
     let (proposals, stored) = (part.inputs.proposals(locks), part.project.constraints()?);
     let is_stored = proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint));
     Ok((!is_stored).then_some(proposals))

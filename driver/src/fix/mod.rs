@@ -13,7 +13,7 @@ pub(crate) mod memory_orders;
 
 pub(crate) mod trial;
 
-mod proposals;
+pub(crate) mod proposals;
 
 mod parts;
 

@@ -7,21 +7,17 @@ use explorer::target::found::FoundFailure;
 use explorer::target::machine::Pace;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
-use inference::remedy::UserCode;
-use model::constraint::Constraint;
-use model::program::Program;
 use model::report::Build;
 use model::trace::Record;
 
 use super::budget::Bound;
 use super::memory_orders::{Classes, Strengthening};
-use super::proposals::{Passing, Traced};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
-use crate::check::explanation::callers;
-use crate::check::exploration::{self, replay_of, steps};
+use crate::check::explanation::Explanation;
+use crate::check::exploration;
 use crate::check::verdict::timing;
 
 /// Passing executions that are traced, and the random schedules tried to get them.
@@ -115,24 +111,12 @@ impl<'a> Probe<'a> {
             && exploration::conclude_in(Path::new(""), &self.trial.task(&setup), String::new(), explored, &sources).result.complete
     }
 
-    /// Where a failure is; inside the C++ library, the user's call that led there.
-    pub(crate) fn location(&self, found: &FoundFailure, habits: u64) -> String {
-        callers::location(&self.trial.task(&self.trial.searching()), found, habits, &self.sources())
-    }
-
-    /// The trace of a failure, with its critical step.
-    pub(crate) fn failing(&self, found: &FoundFailure, habits: u64) -> Result<(Vec<Record>, u32), Failure> {
-        let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-        Ok((self.trial.records(&replay_of(found, habits))?.1, critical))
+    pub(crate) fn explain(&self, explored: &Explored, found: &FoundFailure) -> Explanation<'_> {
+        self.trial.explain(explored, found)
     }
 
     /// Hands over the traces of some random executions that pass.
     pub(crate) fn passing(&self, mut add: impl FnMut(&[Record])) -> Result<(), Failure> {
         self.trial.passing(SAMPLES)?.take(PASSING).try_for_each(|trace| trace.map(|trace| add(&trace)))
-    }
-
-    /// The locks that would exclude a failure's schedule, the best first.
-    pub(crate) fn exclusions(&self, program: &Program, found: &FoundFailure, habits: u64) -> Result<Vec<Constraint>, Failure> {
-        Ok(Traced::of(&self.trial, &UserCode::of(program), (found, habits))?.locks(Passing::UNKNOWN))
     }
 }

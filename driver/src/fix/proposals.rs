@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::found::{FoundFailure, TakenStep};
 use inference::remedy::{self, Execution, UserCode};
 use model::constraint::{Constraint, Region};
 use model::event::EventKind;
@@ -13,7 +12,8 @@ use model::trace::Record;
 use super::trial::Trial;
 use crate::base::error::Failure;
 use crate::base::wording::{readable, span};
-use crate::check::exploration::{replay_of, replaying, steps};
+use crate::check::explanation::Explanation;
+use crate::check::exploration::{self, Task, replaying};
 
 /// Passing executions that an order must hold in, and the random schedules tried to get them.
 const PASSING: usize = 16;
@@ -38,8 +38,6 @@ pub(super) struct Passing<'a> {
 }
 
 impl Passing<'_> {
-    pub(super) const UNKNOWN: Self = Self { samples: &[], profile: None };
-
     fn has_run(self, site: SiteKey) -> bool {
         let mut runs = self.profile.into_iter().flat_map(|profile| profile.runs.values()).filter(|run| run.outcome != Outcome::Failed);
         runs.any(|run| run.activity.contains_key(&site) || run.run.sites.contains_key(&site))
@@ -47,18 +45,16 @@ impl Passing<'_> {
 }
 
 /// A failing schedule, analyzed.
-pub(super) struct Traced {
+pub(super) struct Remedies {
     failing: Execution,
     continued: Execution,
     critical: u32,
 }
 
-impl Traced {
-    pub(super) fn of(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Self, Failure> {
-        let (_, trace) = trial.records(&replay_of(found, habits))?;
-        let critical = u32::try_from(found.critical.unwrap_or(steps(found).len() as u64)).unwrap_or(u32::MAX);
-        let failing = Execution::of_records(code, &trace);
-        Ok(Self { failing, continued: Execution::of_records(code, &continued(trial, steps(found), habits, trace)?), critical })
+impl Remedies {
+    pub(super) fn of(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Result<Self, Failure> {
+        let [failing, continued] = [explanation.trace()?, &continued(explanation)?].map(|trace| Execution::of_records(code, trace));
+        Ok(Self { failing, continued, critical: explanation.critical() })
     }
 
     /// Whether [`Self::locks`] depends on passing executions.
@@ -96,18 +92,19 @@ impl Traced {
     }
 }
 
-/// The locks that would keep a thread of a deadlock from missing its signal.
-pub(super) fn wake_ups(trial: &Trial<'_>, code: &UserCode<'_>, (found, habits): (&FoundFailure, u64)) -> Result<Vec<Constraint>, Failure> {
-    let (_, trace) = trial.records(&replay_of(found, habits))?;
-    Ok(remedy::wake_ups(&Execution::of_records(code, &trace)))
+/// The locks that would exclude a failure's schedule, the best first, if nothing is known of passing executions.
+pub(crate) fn locks(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Result<Vec<Constraint>, Failure> {
+    Ok(Remedies::of(code, explanation)?.locks(Passing { samples: &[], profile: None }))
 }
 
 /// A failing trace, followed by what each preempted thread would have done next. A reader may fail before the writer's second access.
-fn continued(trial: &Trial<'_>, steps: &[TakenStep], habits: u64, trace: Vec<Record>) -> Result<Vec<Record>, Failure> {
-    let (mut trace, mut seen) = (performed(trace), BTreeSet::new());
+fn continued(explanation: &Explanation<'_>) -> Result<Vec<Record>, Failure> {
+    let (traced, steps) = (&explanation.traced, explanation.traced.steps());
+    let (mut trace, mut seen) = (performed(explanation.trace()?.to_vec()), BTreeSet::new());
     let last_steps = steps.iter().enumerate().rev().filter(|(_, step)| seen.insert(step.thread)).skip(1);
     for (last, step) in last_steps.filter(|(_, step)| step.kind != EventKind::Exit.code()).take(THREADS_FOLLOWED) {
-        let (_, other) = trial.records(&replaying(steps[..=last].to_vec(), None, habits))?;
+        let (_, other) =
+            exploration::trace(&Task { setup: &replaying(steps[..=last].to_vec(), None, traced.setup.habits), ..traced.task })?;
         let is_own = |record: &Record| record.origin().is_some_and(|(thread, _)| thread == step.thread);
         let done = trace.iter().copied().filter(is_own).count();
         trace.extend(other.into_iter().filter(is_own).skip(done).take(ENTRIES_FOLLOWED));

@@ -10,7 +10,7 @@ use explorer::target::page::TASKS;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;
-use inference::remedy::{Execution, UserCode};
+use inference::remedy::{self, Execution, UserCode};
 use model::hardening::Hardening;
 use model::ids::fnv1a;
 use model::memory::Strengthened;
@@ -19,7 +19,7 @@ use model::report::{Build, FailureKind};
 use super::forcing::Forcing;
 use super::options::Unrepaired;
 use super::parts::Part;
-use super::proposals::{self, Passing, Traced};
+use super::proposals::{self, Passing, Remedies};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -336,18 +336,18 @@ impl<'a> Search<'a> {
         if let Some(why) = goal.declines(found.kind).or((tried >= goal.most_tried()).then_some(Unrepaired::NoConstraint(tried))) {
             return Ok(Err(why));
         }
-        let [mut locks, mut orders] = [Vec::new(), Vec::new()];
+        let (explanation, [mut locks, mut orders]) = (trial.explain(explored, found), [Vec::new(), Vec::new()]);
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
             if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
-                locks.push((n, proposals::wake_ups(trial, code, (found, explored.habits))?));
+                locks.push((n, remedy::wake_ups(&Execution::of_records(code, explanation.trace()?))));
                 if found.kind == FailureKind::LostWakeUp || goal == Goal::Atomicity {
                     continue;
                 }
             }
-            let traced = Traced::of(trial, code, (found, explored.habits))?;
+            let remedies = Remedies::of(code, &explanation)?;
             let passing: &[Execution] = match passing {
                 Some(passing) => passing,
-                None if goal == Goal::Atomicity && !traced.may_start_early() => &[],
+                None if goal == Goal::Atomicity && !remedies.may_start_early() => &[],
                 None => passing.insert(proposals::passing(original, code)?),
             };
             if goal == Goal::Everything && passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
@@ -355,7 +355,7 @@ impl<'a> Search<'a> {
             }
             let passing = Passing { samples: passing, profile: Some(&parts[n].inputs.observations) };
             let [own_locks, own_orders] =
-                if goal == Goal::Everything { traced.locks_and_orders(passing) } else { [traced.locks(passing), Vec::new()] };
+                if goal == Goal::Everything { remedies.locks_and_orders(passing) } else { [remedies.locks(passing), Vec::new()] };
             locks.push((n, own_locks));
             orders.push((n, own_orders));
         }

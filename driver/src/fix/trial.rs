@@ -19,6 +19,7 @@ use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
+use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, Task};
 use crate::check::parts::Joined;
 use crate::check::{CheckedBuild, STEP_TIMEOUT, memory, prediction, stage};
@@ -39,6 +40,8 @@ pub(super) struct Trial<'a> {
     pub(super) subject: Subject,
     pub(super) gated: Gated,
     pub(super) conditions: Conditions<'a>,
+    /// Lent to explanations, whose replays have setups of their own.
+    replaying: Setup,
 }
 
 /// The limits of a single execution, under a command that has this much time.
@@ -48,7 +51,8 @@ pub(crate) fn limits(time: Duration, stop: fn() -> bool) -> Limits {
 
 impl<'a> Trial<'a> {
     pub(super) fn build(subject: Subject, build: Build, conditions: Conditions<'a>) -> Result<Self, Failure> {
-        Ok(Self { gated: subject.gated(build, conditions.observer)?, subject, conditions })
+        let replaying = exploration::replaying(Vec::new(), None, 0);
+        Ok(Self { gated: subject.gated(build, conditions.observer)?, subject, conditions, replaying })
     }
 
     /// Sets the length of all searches from one execution of this build.
@@ -68,6 +72,10 @@ impl<'a> Trial<'a> {
     pub(super) fn task<'t>(&'t self, setup: &'t Setup) -> Task<'t> {
         let Conditions { arguments, limits, observer, .. } = self.conditions;
         Task { subject: &self.subject, gated: &self.gated, arguments, setup, limits, end: None, observer }
+    }
+
+    pub(super) fn explain(&self, explored: &Explored, found: &FoundFailure) -> Explanation<'_> {
+        Explanation::of(&self.task(&self.replaying), found, explored.habits)
     }
 
     /// Runs a search within a bound.

@@ -16,7 +16,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
     let &Verifier { workspace, conditions, warnings, .. } = verifier;
     let Some(found) = probe.strengthen()? else { return Ok(None) };
     let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
-    (bug.kind, bug.location) = (failure.kind.to_string(), probe.location(failure, found.before.habits));
+    (bug.kind, bug.location) = (failure.kind.to_string(), probe.explain(&found.before, failure).location(&probe.sources()));
     let places = found.in_source();
     let summaries: Vec<String> = places.iter().map(|&(site, to)| summary(site, to)).collect();
     let unpatched = |mut bug: Bug, why: String| {

@@ -48,7 +48,7 @@ impl<'a> Verifier<'a> {
             let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace).peekable();
             Ok(match races.peek() {
                 None => None,
-                Some(_) => judge.race_left(&reading::witness(probe, races.map(|race| (race, explored.habits)))?),
+                Some(_) => judge.race_left(&reading::witness(probe, races.map(|race| probe.explain(&explored, race)))?),
             })
         })?
     }
@@ -65,12 +65,11 @@ impl<'a> Verifier<'a> {
         let (code, original) = (Code::new(&program, &sources, readable), self.workspace.sources(&Overlay::new())?);
         // Replaying a cut execution would take as long again.
         for found in explored.found.failures.iter().filter(|found| found.kind != FailureKind::StepLimit) {
-            let (trace, critical) = match probe.failing(found, explored.habits) {
-                Ok(failing) => failing,
+            let (explanation, mut observed) = (probe.explain(explored, found), Observed::default());
+            match explanation.trace() {
+                Ok(trace) => observed.add_failing(&code, trace, explanation.critical()),
                 Err(failure) => return Ok(Some(unexplored(&failure))),
-            };
-            let mut observed = Observed::default();
-            observed.add_failing(&code, &trace, critical);
+            }
             if let Some(function) = observed.blamed_edit(&code, &original, found.kind, found.thread) {
                 return Ok(Some(Refusal::new(
                     Rule::Failure,

@@ -5,7 +5,6 @@ use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
 use capture::Unit;
-use explorer::target::found::FoundFailure;
 use explorer::target::watch::Explored;
 use judge::{Edit, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
 use report::bugs::Bug;
@@ -14,6 +13,7 @@ use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::build::gated::Subject;
 use crate::build::outlined::outlines;
+use crate::check::explanation::Explanation;
 use crate::fix::probe::Probe;
 
 /// The version that a patch starts from, with traces of the failure that it is for.
@@ -35,20 +35,20 @@ pub(super) struct Reader<'w> {
 }
 
 impl Basis {
-    pub(super) fn new(probe: &Probe<'_>, overlay: &Overlay, explored: &Explored, found: &FoundFailure) -> Result<Self, Failure> {
+    pub(super) fn new(probe: &Probe<'_>, overlay: &Overlay, explored: &Explored, explanation: &Explanation<'_>) -> Result<Self, Failure> {
         let (subject, mut witness) = (probe.subject().clone(), Witness::default());
         let program = subject.extracted(&|_| ())?;
-        witness.add(&program, &is_project, &probe.failing(found, explored.habits)?.0, Outcome::Failed);
+        witness.add(&program, &is_project, explanation.trace()?, Outcome::Failed);
         probe.passing(|trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
-        Ok(Self { subject, overlay: overlay.clone(), is_timely: !probe.needs_early_timer(explored, found)?, witness })
+        Ok(Self { subject, overlay: overlay.clone(), is_timely: !probe.needs_early_timer(explored, &explanation.found)?, witness })
     }
 }
 
 /// The traces of some passing executions of a patched version, and of its data races.
-pub(super) fn witness<'f>(probe: &Probe<'_>, races: impl Iterator<Item = (&'f FoundFailure, u64)>) -> Result<Witness, Failure> {
+pub(super) fn witness<'f>(probe: &Probe<'_>, races: impl Iterator<Item = Explanation<'f>>) -> Result<Witness, Failure> {
     let (program, mut witness) = (probe.subject().extracted(&|_| ())?, Witness::default());
-    for (race, habits) in races {
-        witness.add(&program, &is_project, &probe.failing(race, habits)?.0, Outcome::Other);
+    for race in races {
+        witness.add(&program, &is_project, race.trace()?, Outcome::Other);
     }
     probe.passing(|trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
     Ok(witness)
@@ -113,10 +113,13 @@ impl<'w> Reader<'w> {
         Ok(ask(&Judge::new([&linked(&before), &linked(&after)], &is_project, &edits.collect::<Vec<_>>(), &basis.witness)))
     }
 
-    /// Adds to a bug all uses of the data that its accesses write.
-    pub(super) fn add_uses(&self, probe: &Probe<'_>, (found, habits): (&FoundFailure, u64), bug: &mut Bug) -> Result<(), Failure> {
+    /// Adds to a bug all uses of the data that its accesses write, which whoever writes its patch needs.
+    pub(super) fn add_uses(&self, probe: &Probe<'_>, explanation: &Explanation<'_>, bug: &mut Bug) -> Result<(), Failure> {
+        if bug.accesses.is_empty() {
+            return Ok(());
+        }
         let (subject, mut witness) = (probe.subject(), Witness::default());
-        witness.add(&subject.extracted(&|_| ())?, &is_project, &probe.failing(found, habits)?.0, Outcome::Failed);
+        witness.add(&subject.extracted(&|_| ())?, &is_project, explanation.trace()?, Outcome::Failed);
         let is_involved = |line: &Line| bug.accesses.iter().any(|access| access.stack[0].place == format!("{}:{}", line.file, line.line));
         bug.uses = judge::uses(&linked(&self.outlines(subject)?), &is_project, &witness, &is_involved);
         Ok(())

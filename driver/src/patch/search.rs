@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use explorer::target::found::FoundFailure;
+use inference::remedy::UserCode;
 use judge::{Refusal, Rule};
 use model::repair::Lock;
 use model::report::FailureKind;
@@ -20,6 +20,9 @@ use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::readable;
+use crate::check::causes::Identity;
+use crate::check::explanation::Explanation;
+use crate::fix::proposals;
 
 /// One failure gets the edits of at most so many candidates, and a search patches at most so many failures.
 const MOST_JOINED: usize = 3;
@@ -107,8 +110,9 @@ impl<'a> Search<'a> {
             let Some((class, found, explored)) = verifier.failures(base)?.into_iter().find(|(class, ..)| !others.contains(class)) else {
                 break;
             };
-            let (mut bug, candidates) = self.analyze(base, found, explored.habits, if is_over { Depth::Cause } else { Depth::Patches })?;
-            self.add_uses(base, (found, explored.habits), &mut bug)?;
+            let explanation = base.probe.explain(explored, found);
+            let (mut bug, candidates) = self.analyze(base, &explanation, if is_over { Depth::Cause } else { Depth::Patches })?;
+            verifier.reader.add_uses(&base.probe, &explanation, &mut bug)?;
             if let Some(same) = open.iter_mut().find(|one| have_one_cause(&one.bug, &bug)) {
                 same.classes.push(class);
             } else if candidates.is_empty() {
@@ -116,7 +120,7 @@ impl<'a> Search<'a> {
                 bug.reasons.splice(..0, is_over.then(|| why.to_owned()));
                 open.push(Open { bug, classes: vec![class], first: found.first, start: None });
             } else {
-                let basis = Rc::new(Basis::new(&base.probe, &base.overlay, explored, found)?);
+                let basis = Rc::new(Basis::new(&base.probe, &base.overlay, explored, &explanation)?);
                 let target = Target { base, basis: Rc::clone(&basis), class: class.clone(), first: found.first, others: &others };
                 match verifier.best((base, found), &target, candidates, &mut bug)? {
                     Some(Step { candidate, version, progress: Progress::Gone }) => {
@@ -153,7 +157,7 @@ impl<'a> Search<'a> {
             let is_in_the_way = |class: &Class| *class == target.class || !known.contains(class);
             let left = verifier.failures(&version)?.into_iter().find(|(class, ..)| is_in_the_way(class));
             let Some((_, found, explored)) = left.filter(|_| edits.len() < MOST_JOINED && !verifier.is_over()) else { return Ok(None) };
-            let (_, candidates) = self.analyze(&version, found, explored.habits, Depth::Patches)?;
+            let (_, candidates) = self.analyze(&version, &version.probe.explain(explored, found), Depth::Patches)?;
             let Some(next) = verifier.best((&version, found), target, candidates, bug)? else { return Ok(None) };
             (step, first) = (next, first.max(found.first));
         }
@@ -171,17 +175,13 @@ impl<'a> Search<'a> {
     }
 
     /// The cause of a failure, without a patch.
-    pub(super) fn explain(&self, version: &Version<'a>, found: &FoundFailure) -> Result<Bug, Failure> {
-        Ok(self.analyze(version, found, version.explored.habits, Depth::Cause)?.0)
+    pub(super) fn cause(&self, version: &Version<'a>, explanation: &Explanation<'_>) -> Result<Bug, Failure> {
+        Ok(self.analyze(version, explanation, Depth::Cause)?.0)
     }
 
-    /// Adds the uses of a bug's data, which whoever writes its patch needs.
-    pub(super) fn add_uses(&self, version: &Version<'a>, failure: (&FoundFailure, u64), bug: &mut Bug) -> Result<(), Failure> {
-        if bug.accesses.is_empty() { Ok(()) } else { self.verifier.reader.add_uses(&version.probe, failure, bug) }
-    }
-
-    fn analyze(&self, version: &Version<'a>, found: &FoundFailure, habits: u64, depth: Depth) -> Result<(Bug, Vec<Candidate>), Failure> {
+    fn analyze(&self, version: &Version<'a>, explanation: &Explanation<'_>, depth: Depth) -> Result<(Bug, Vec<Candidate>), Failure> {
         let (&Verifier { workspace, conditions, .. }, probe, mut bug) = (&self.verifier, &version.probe, Bug::default());
+        let found = &explanation.found;
         bug.kind = found.kind.to_string();
         // Replaying it would take as long again.
         if found.kind == FailureKind::StepLimit {
@@ -194,14 +194,13 @@ impl<'a> Search<'a> {
             sources = sources.with_facts(move |path| declarations.of_file(path));
         }
         let (code, mut observed) = (Code::new(&program, &sources, readable), Observed::default());
-        let (trace, critical) = probe.failing(found, habits)?;
-        observed.add_failing(&code, &trace, critical);
-        let constraints = probe.exclusions(&program, found, habits)?;
+        observed.add_failing(&code, explanation.trace()?, explanation.critical());
+        let constraints = proposals::locks(&UserCode::of(&program), explanation)?;
         if depth == Depth::Patches {
             probe.passing(|trace| observed.add(&code, trace))?;
         }
         let evidence = |repairs| Evidence::new(&code, &observed, found.kind, repairs, &constraints);
-        (bug.location, bug.accesses) = (probe.location(found, habits), evidence(&[]).accesses());
+        (bug.location, bug.accesses) = (explanation.location(&probe.sources()), evidence(&[]).accesses());
         let mut candidates = Vec::new();
         if depth == Depth::Patches {
             (conditions.observer)(Event::Proposing);
@@ -272,14 +271,8 @@ fn without(edits: &[Candidate], n: usize, overlay: &Overlay) -> Option<(Vec<Cand
     Some((rest, overlay.collect::<Option<_>>()?))
 }
 
-/// Whether two failures come from one statement or one variable. Line numbers differ between versions, so they only count where there is no source.
 pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {
-    let statements = |bug: &Bug| {
-        let frames = bug.accesses.iter().map(|access| &access.stack[0]);
-        frames.map(|own| (own.function.clone(), if own.code.is_empty() { &own.place } else { &own.code }.clone())).collect::<BTreeSet<_>>()
-    };
-    let data = |bug: &Bug| bug.accesses.iter().map(|access| access.data.clone()).filter(|data| !data.is_empty()).collect::<BTreeSet<_>>();
-    !statements(one).is_disjoint(&statements(other)) || !data(one).is_disjoint(&data(other))
+    Identity::across_versions(one).is_same(&Identity::across_versions(other))
 }
 
 fn with_lines_to_look_at(mut bug: Bug) -> Bug {

@@ -335,8 +335,9 @@ fn explain(
     let search = opened.search(&repairs, conditions);
     let (version, mut bugs) = (Version::new(probe, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
-        let mut bug = search.explain(&version, &checked.explored.found.failures[failures[0]])?;
-        search.add_uses(&version, (&checked.explored.found.failures[failures[0]], checked.explored.habits), &mut bug)?;
+        let explanation = version.probe.explain(&checked.explored, &checked.explored.found.failures[failures[0]]);
+        let mut bug = search.cause(&version, &explanation)?;
+        search.verifier.reader.add_uses(&version.probe, &explanation, &mut bug)?;
         bugs.extend((!bug.accesses.is_empty() && !bugs.iter().any(|other| have_one_cause(other, &bug))).then_some(bug));
     }
     Ok(bugs)

@@ -109,9 +109,10 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, mode
             "cannot be verified, since exploration finds no failure without it; give a test that reaches the bug, or raise --max-schedules";
         return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, why)], ..Judged::default() });
     };
-    let basis = Basis::new(&original.probe, &original.overlay, &original.explored, found)?;
-    let mut bug = search.explain(original, found)?;
-    search.add_uses(original, (found, original.explored.habits), &mut bug)?;
+    let explanation = original.probe.explain(&original.explored, found);
+    let basis = Basis::new(&original.probe, &original.overlay, &original.explored, &explanation)?;
+    let mut bug = search.cause(original, &explanation)?;
+    verifier.reader.add_uses(&original.probe, &explanation, &mut bug)?;
     let judged = Judged { bug: Some(bug), ..Judged::default() };
     let mut version = match verifier.searched(&basis, overlay, found.first)? {
         Ok(version) => version,
@@ -121,7 +122,7 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, mode
     search_weak(&mut version, model)?;
     excuse_older_races(original, &mut version, sequential)?;
     if let Some(left) = version.explored.found.failures.first() {
-        let bug = search.explain(&version, left)?;
+        let bug = search.cause(&version, &version.probe.explain(&version.explored, left))?;
         let within = if version.explored.habits & C11 == 0 { "" } else { " in the C11 memory model" };
         let message =
             format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, version.probe.sources().resolve(&left.message));

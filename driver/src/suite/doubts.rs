@@ -12,10 +12,10 @@ use model::report::FailureKind;
 
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
+use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::check::isolation::{self, sampling};
 use crate::check::plain::{self, Plain};
-use crate::check::traced::Traced;
 use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule, timing};
 
 /// How many random schedules must fail before all are taken to.
@@ -85,13 +85,13 @@ fn escape(found: &FoundFailure) -> Escape {
 }
 
 /// Runs the test a few more times, each within the limits of `task`. Runs that could not change the ruling are left out.
-pub(super) fn gather(
-    task: &Task<'_>,
+pub(super) fn gather<'t>(
+    task: &Task<'t>,
     explored: &Explored,
     origin: Origin,
     policy: Policy,
     sources: &Sources<'_>,
-) -> Result<Evidence, Failure> {
+) -> Result<(Evidence, Option<Explanation<'t>>), Failure> {
     let mut evidence = Evidence {
         kind: FailureKind::DataRace,
         needs: Needs::Little,
@@ -102,12 +102,13 @@ pub(super) fn gather(
         lacks_signal: false,
         lacks_wake_up: None,
     };
-    let Some(found) = last_failure(explored) else { return Ok(evidence) };
+    let Some(found) = last_failure(explored) else { return Ok((evidence, None)) };
+    let explanation = Explanation::of(task, found, explored.habits);
     (evidence.kind, evidence.escape) = (found.kind, escape(found));
     if policy == Policy::ExcusesTiming {
-        evidence.needs = timing::needs(&Traced::of(task, found, explored.habits), explored, found, sources)?;
+        evidence.needs = explanation.needs(explored, sources)?;
     }
-    let Origin::Search(first) = origin else { return Ok(evidence) };
+    let Origin::Search(first) = origin else { return Ok((evidence, Some(explanation))) };
     let is_timing = rule(&evidence, policy) == Ruling::Timing;
     if rule(&evidence, policy) == Ruling::Bug && !is_seen(found.kind) && !(task.limits.stop)() {
         evidence.baseline = baseline(task, found, first)?;
@@ -122,7 +123,7 @@ pub(super) fn gather(
     }
     evidence.lacks_wake_up = unmodeled_wake_up(explored.notes, found.kind);
     evidence.lacks_signal = explored.notes & LACKS_SIGNAL != 0 && timing::is_timed(explored, found);
-    Ok(evidence)
+    Ok((evidence, Some(explanation)))
 }
 
 fn unmodeled_wake_up(notes: u64, kind: FailureKind) -> Option<&'static str> {

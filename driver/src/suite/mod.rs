@@ -34,9 +34,9 @@ pub(crate) mod reports;
 
 mod stage;
 
+pub use crate::check::explanation::backtraces::{Backtrace, Role};
+pub use crate::check::explanation::frames::Frame;
 pub(crate) use discovery::{Case, LISTING};
-pub use findings::backtraces::{Backtrace, Role};
-pub use findings::frames::Frame;
 pub use findings::inversions::{Inversion, NestedLock};
 pub use findings::races::{Access, Race};
 pub use findings::warnings::{Warning, WarningKind};

@@ -1,15 +1,14 @@
 //! What came of each test, and the distinct bugs among them.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use model::memory::MemoryModel;
-use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::discovery::Case;
-use super::findings::backtraces::{self, Backtrace};
 use super::findings::inversions::Inversion;
 use super::findings::races::Race;
 use super::findings::warnings::Warning;
@@ -18,6 +17,8 @@ use super::options::Options;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 use crate::check::CheckedBuild;
+use crate::check::causes::{Identity, grouped};
+use crate::check::explanation::backtraces::{Backtrace, CallStacks};
 
 /// The verdict on one test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +60,7 @@ pub struct Outcome {
     /// Its wrong uses of mutexes and threads that do not count as failures either.
     pub warnings: Vec<Warning>,
     /// By the index of a failure.
-    pub(super) backtraces: Vec<Vec<Backtrace>>,
+    pub(super) stacks: Vec<CallStacks>,
     /// Its failures, as the file of known ones would have them.
     pub(super) entries: Vec<Entry>,
     pub(super) case: Case,
@@ -94,7 +95,7 @@ impl Outcome {
     /// The call stacks of its failure with this index. Only a failed test has them, and only if its schedule could be traced.
     #[must_use]
     pub fn backtraces(&self, failure: usize) -> &[Backtrace] {
-        self.backtraces.get(failure).map_or(&[], Vec::as_slice)
+        self.stacks.get(failure).map_or(&[], |stacks| &stacks.backtraces)
     }
 
     /// Whether the command of [`Self::replay`] sets the test's own folder or variables.
@@ -136,19 +137,17 @@ pub struct Tested {
 }
 
 pub(super) fn bugs(outcomes: &[Outcome]) -> Vec<Bug> {
-    let mut bugs: Vec<(_, Bug)> = Vec::new();
+    let (mut places, mut identities) = (Vec::new(), Vec::new());
     for (test, outcome) in outcomes.iter().enumerate().filter(|(_, outcome)| outcome.status == Status::Failed) {
         let failures = outcome.checked.iter().flat_map(|checked| checked.result.failures.iter().zip(&checked.diagnoses));
-        for (index, (failure, diagnosis)) in failures.enumerate() {
-            // These places say nothing about the cause: an exit status is found at the end of `main`.
-            let is_vague = failure.kind == FailureKind::ExitStatus || report::line_of(&diagnosis.location).is_none();
-            let callers = (diagnosis.caller(), backtraces::places(outcome.backtraces(index)));
-            let key = (failure.kind, &diagnosis.location, callers, is_vague.then_some(test));
-            match bugs.iter_mut().find(|(known, _)| *known == key) {
-                Some((_, bug)) => bug.tests.extend((bug.tests.last() != Some(&test)).then_some(test)),
-                None => bugs.push((key, Bug { tests: vec![test], failure: index })),
-            }
+        for (index, ((failure, diagnosis), stacks)) in failures.zip(&outcome.stacks).enumerate() {
+            places.push((test, index));
+            identities.push(Identity::in_suite(test, failure.kind, &diagnosis.location, stacks));
         }
     }
-    bugs.into_iter().map(|(_, bug)| bug).collect()
+    let bug = |same: Vec<usize>| {
+        let tests: BTreeSet<usize> = same.iter().map(|&n| places[n].0).collect();
+        Bug { tests: tests.into_iter().collect(), failure: places[same[0]].1 }
+    };
+    grouped(identities.into_iter()).into_iter().map(bug).collect()
 }

@@ -216,7 +216,7 @@ fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
         races: Vec::new(),
         inversions: Vec::new(),
         warnings: Vec::new(),
-        backtraces: Vec::new(),
+        stacks: Vec::new(),
         entries: Vec::new(),
         case: case.clone(),
     }

@@ -11,6 +11,7 @@ use explorer::target::watch::{Explored, Limits};
 use super::doubts::{self, First, Origin};
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
+use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, MOST_STEPS, Task};
 use crate::check::verdict::{Evidence, Policy, Ruling, is_fatal, is_seen, rule};
 
@@ -50,15 +51,15 @@ fn sample(task: &Task<'_>, name: Name) -> Result<Vec<Explored>, Failure> {
 }
 
 /// One of those with its evidence, if it is a bug. Its schedule is made simple, unless a timer of the test would then excuse it.
-pub(super) fn confirmed(
-    task: &Task<'_>,
+pub(super) fn confirmed<'t>(
+    task: &Task<'t>,
     found: Explored,
     first: First,
     sources: &Sources<'_>,
-) -> Result<Option<(Explored, Evidence)>, Failure> {
+) -> Result<Option<(Explored, Evidence, Option<Explanation<'t>>)>, Failure> {
     let as_bug = |explored: Explored| -> Result<_, Failure> {
-        let evidence = doubts::gather(task, &explored, Origin::Search(first), Policy::ExcusesTiming, sources)?;
-        Ok((rule(&evidence, Policy::ExcusesTiming) == Ruling::Bug).then_some((explored, evidence)))
+        let (evidence, ruled) = doubts::gather(task, &explored, Origin::Search(first), Policy::ExcusesTiming, sources)?;
+        Ok((rule(&evidence, Policy::ExcusesTiming) == Ruling::Bug).then_some((explored, evidence, ruled)))
     };
     let mut simple = found.clone();
     let Some(bug) = as_bug(found)? else { return Ok(None) };

@@ -300,9 +300,12 @@ impl<'a> Trial<'a> {
             if self.end.is_some_and(|end| end < Instant::now()) || (self.options.stop)() {
                 break;
             }
-            if let Some((explored, evidence)) = stalls::confirmed(&self.confirming(&setup, time), explored, self.first, &self.sources())? {
-                let checked = self.describe(explored, Status::Failed)?;
-                return Ok(Some(self.outcome(Status::Failed, wording::failure(Ruling::Bug, &evidence, &checked), Some(checked))));
+            if let Some((explored, evidence, ruled)) =
+                stalls::confirmed(&self.confirming(&setup, time), explored, self.first, &self.sources())?
+            {
+                let (checked, stacks) = self.describe(explored, Status::Failed, ruled)?;
+                let summary = wording::failure(Ruling::Bug, &evidence, &checked);
+                return Ok(Some(Outcome { stacks, ..self.outcome(Status::Failed, summary, Some(checked)) }));
             }
         }
         Ok(None)
@@ -354,7 +357,7 @@ impl<'a> Trial<'a> {
             return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
         };
         let limit = searched.found.failures.first().map(|found| found.message.clone());
-        let checked = self.describe(searched, Status::Inconclusive)?;
+        let (checked, _) = self.describe(searched, Status::Inconclusive, None)?;
         let (status, summary) =
             wording::search(&checked, (self.length, self.is_over), limit, self.unfinished("a schedule ended"), self.options.time_option);
         let summary =
@@ -365,8 +368,8 @@ impl<'a> Trial<'a> {
     /// The verdict that a job of a cluster came to.
     pub(super) fn adopt(&mut self, status: Status, summary: &str, time: Duration, explored: Option<Explored>) -> Judged {
         self.spent = time;
-        let checked = explored.map(|explored| self.describe(Explored { time, ..explored }, status)).transpose()?;
-        Ok(Some(self.outcome(status, summary, checked)))
+        let (checked, stacks) = explored.map(|explored| self.describe(Explored { time, ..explored }, status, None)).transpose()?.unzip();
+        Ok(Some(Outcome { stacks: stacks.unwrap_or_default(), ..self.outcome(status, summary, checked) }))
     }
 
     /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.
@@ -380,10 +383,10 @@ impl<'a> Trial<'a> {
         }
         self.prefer_new(&task, &mut explored);
         doubts::probe_livelock(&task, &mut explored)?;
-        let evidence = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
+        let (evidence, ruled) = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
         let ruling = rule(&evidence, policy);
         self.never_passes = evidence.baseline == Baseline::AllFail && evidence.plain == Plain::Fail;
-        let checked = self.describe(explored, Status::of(ruling))?;
+        let (checked, stacks) = self.describe(explored, Status::of(ruling), ruled)?;
         let summary = wording::failure(ruling, &evidence, &checked);
         if ruling == Ruling::Timing {
             self.may_hide = matches!(evidence.needs, Needs::Stall(Some(_))) && checked.explored.habits & TASKS == 0;
@@ -391,7 +394,7 @@ impl<'a> Trial<'a> {
                 (Some((checked.into(), summary)), self.searched.take().map(Portable::unpack).filter(Explored::has_hung).map(Into::into));
             return Ok(None);
         }
-        Ok(Some(self.outcome(Status::of(ruling), summary, Some(checked))))
+        Ok(Some(Outcome { stacks, ..self.outcome(Status::of(ruling), summary, Some(checked)) }))
     }
 
     fn folder(&self) -> PathBuf {

@@ -8,7 +8,6 @@ use model::trace::Record;
 use predictor::execution::Execution;
 
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
 use crate::check::traced::Traced;
 
 /// The user's calls in one execution.
@@ -18,11 +17,6 @@ pub(crate) struct Callers {
     of_step: BTreeMap<u32, SiteKey>,
     /// For the last time that a thread was at a site of the library.
     of_site: BTreeMap<(ThreadId, SiteKey), SiteKey>,
-}
-
-/// Where a failure is; inside the library, at the user's call.
-pub(crate) fn location(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> String {
-    exploration::location(&Callers::of(&Traced::of(task, found, habits), found.site, sources).failure(found), sources)
 }
 
 impl Callers {

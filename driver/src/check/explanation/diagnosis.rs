@@ -3,11 +3,9 @@
 use explorer::target::found::TakenStep;
 use model::ids::ThreadId;
 
-use super::tasks::{self};
+use super::tasks;
 use super::unprotected::Unprotected;
 use crate::build::sources::Sources;
-
-pub(super) const CALLED_FROM: &str = "called from ";
 
 /// What is known about a failure beyond its entry in the report.
 #[derive(Clone, Debug)]
@@ -24,13 +22,6 @@ pub struct Diagnosis {
     pub details: Vec<String>,
     /// The pairs that the schedule interleaves, the likeliest cause first. `None` for kinds of failure that atomicity does not explain.
     pub interleavings: Option<Vec<Interleaving>>,
-}
-
-impl Diagnosis {
-    /// Where the function was called that has called `abort`. Many projects have one such function for all their checks.
-    pub(crate) fn caller(&self) -> Option<&str> {
-        self.details.first()?.strip_prefix(CALLED_FROM)
-    }
 }
 
 /// Two consecutive accesses of one thread to one address, and a remote access between them that no serial order explains.

@@ -7,14 +7,15 @@ use explorer::target::page::C11;
 use explorer::target::watch::{Explored, Limits};
 use explorer::violation::Violation;
 use model::event::EventKind;
-use model::pair::Rw;
 use model::prediction::direction::LONG_STEPS;
 use model::report::{Build, FailureKind};
 use model::rust;
-use predictor::execution::Execution;
+use model::trace::Record;
 
+use super::backtraces::{self, CallStacks, caller_of_abort};
 use super::callers::Callers;
-use super::diagnosis::{CALLED_FROM, Critical, Diagnosis, Interleaving, Step};
+use super::diagnosis::{Critical, Diagnosis, Interleaving, Step};
+use super::failure::Explanation;
 use super::holds;
 use super::passing::Passing;
 use super::tasks::Story;
@@ -24,25 +25,34 @@ use crate::build::sources::Sources;
 use crate::check::exploration::{self, Task};
 use crate::check::memory::misses_store;
 use crate::check::missed::missed_stores;
-use crate::check::traced::Traced;
-use crate::check::verdict::stacks::Stacks;
+use crate::check::traced::{Traced, writes_before_use};
 use crate::check::verdict::{Needs, is_deadlock, timing};
 
 /// So many failures are replayed to find the user's calls.
 const MOST_REPLAYED: usize = 40;
 /// A timeline has so many steps on each side of the critical one, and at its end.
 const AROUND: u64 = 40;
+
 /// How much is found out about a failure.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Depth {
     /// Its place and its steps, by one replay.
     Steps,
     /// Also its stalls and the pairs that cause it, which takes up to twenty more runs.
     Cause,
+    /// Also its backtraces.
+    Stacks,
 }
 
 /// One diagnosis for each failure of an exploration. All replays share the time of the task; the later ones are left out when it is over.
-pub(crate) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'_>, depth: Depth) -> Vec<Diagnosis> {
+/// `ruled` is the explanation that one of them has had for its ruling.
+pub(crate) fn diagnose<'t>(
+    task: &Task<'t>,
+    explored: &Explored,
+    sources: &Sources<'_>,
+    depth: Depth,
+    mut ruled: Option<Explanation<'t>>,
+) -> (Vec<Diagnosis>, Vec<CallStacks>) {
     let (subject, build) = (task.subject, task.gated.build);
     let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
     // `sources` warns if the program cannot be extracted.
@@ -61,12 +71,15 @@ pub(crate) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
         let task = &Task { limits: Limits { whole, ..task.limits }, ..*task };
         let is_replayed =
             n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !task.left().is_zero() && !(task.limits.stop)();
-        let traced = &Traced::of(task, found, explored.habits);
-        let shown = &if is_replayed { Callers::of(traced, found.site, sources) } else { Callers::default() }.failure(found);
+        let mut explanation = ruled.take_if(|ruled| ruled.found == *found).unwrap_or_else(|| Explanation::of(task, found, explored.habits));
+        explanation.traced.task = *task;
+        let traced = &explanation.traced;
+        let shown = &if is_replayed { explanation.shown(sources) } else { Callers::default().failure(found) };
         let (mut diagnosis, is_weak) = (outline(shown, sources), explored.habits & C11 != 0 && misses_store(found));
-        let explained = Some(traced).filter(|_| is_replayed && depth == Depth::Cause);
-        let story = explained.and_then(Story::of);
-        let mut lines = explained.map(|traced| causes(traced, (explored, found), shown, story.as_ref(), sources)).unwrap_or_default();
+        let explained = Some(traced).filter(|_| is_replayed && depth >= Depth::Cause);
+        let (story, caller) = (explained.and_then(Story::of), explained.and_then(|_| caller_of_abort(&explanation, shown, sources)));
+        let mut lines = Vec::from_iter(caller.map(|site| format!("called from {site}")));
+        lines.extend(explained.into_iter().flat_map(|_| causes(&explanation, explored, shown, story.as_ref(), sources)));
         lines.extend(if is_weak && is_replayed { missed(traced, found.kind) } else { Vec::new() });
         diagnosis.details.splice(..0, lines.iter().map(|line| sources.resolve(line)));
         if let Some(story) = &story {
@@ -74,7 +87,7 @@ pub(crate) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
             let is_last = found.critical == Some(diagnosis.length as u64) && !found.comes_out;
             diagnosis.critical = critical_of_task(shown, story, sources).or(diagnosis.critical).filter(|_| !is_last);
         }
-        if depth == Depth::Cause && !is_weak && has_pairs(found.kind) {
+        if depth >= Depth::Cause && !is_weak && has_pairs(found.kind) {
             diagnosis.interleavings = Some(match (story, explained.and_then(|traced| use_after_end(traced, shown))) {
                 (Some(story), None) => story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect(),
                 (story, fatal) => {
@@ -83,9 +96,10 @@ pub(crate) fn diagnose(task: &Task<'_>, explored: &Explored, sources: &Sources<'
                 }
             });
         }
-        diagnosis
+        let backtraces = if depth == Depth::Stacks { backtraces::of(&explanation, sources) } else { Vec::new() };
+        (diagnosis, CallStacks { backtraces, caller: caller.map(|site| sources.position(site).unwrap_or("?").to_owned()) })
     };
-    explored.found.failures.iter().enumerate().map(diagnosis).collect()
+    explored.found.failures.iter().enumerate().map(diagnosis).unzip()
 }
 
 /// What the search itself has said of a failure.
@@ -107,16 +121,16 @@ fn outline(found: &FoundFailure, sources: &Sources<'_>) -> Diagnosis {
     }
 }
 
-/// The lines on a failure's caller, timer, order of tasks and locks. `shown` is the failure at the user's calls.
+/// The lines on a failure's timer, order of tasks and locks. `shown` is the failure at the user's calls.
 fn causes(
-    traced: &Traced<'_>,
-    (explored, found): (&Explored, &FoundFailure),
+    explanation: &Explanation<'_>,
+    explored: &Explored,
     shown: &FoundFailure,
     story: Option<&Story<'_>>,
     sources: &Sources<'_>,
 ) -> Vec<String> {
-    let steps = exploration::steps(shown);
-    let timing = match (found.kind != FailureKind::DataRace).then(|| timing::needs(traced, explored, found, sources)) {
+    let (Explanation { found, traced, .. }, steps) = (explanation, exploration::steps(shown));
+    let timing = match (found.kind != FailureKind::DataRace).then(|| explanation.needs(explored, sources)) {
         Some(Ok(Needs::Stall(Some(stall)))) => {
             Some(stall.missed_signal.iter().fold(stall.to_string(), |stall, missed| format!("{stall}; {missed}")))
         }
@@ -125,13 +139,10 @@ fn causes(
         _ => None,
     };
     let timing = timing.or_else(|| story?.stall(steps, sources)).map(|what| format!("timing: in this schedule {what}"));
-    let holds = if is_deadlock(found.kind) || found.kind == FailureKind::DeadlockSelf {
-        holds::told(traced.records(), sources)
-    } else {
-        Vec::new()
-    };
+    let waits_for_lock = is_deadlock(found.kind) || found.kind == FailureKind::DeadlockSelf;
+    let holds = if waits_for_lock { holds::told(explanation, sources) } else { Vec::new() };
     let order = story.and_then(|story| story.departures(steps, sources));
-    [caller_of_abort(traced, shown, sources), timing, order].into_iter().flatten().chain(holds).collect()
+    timing.into_iter().chain(order).chain(holds).collect()
 }
 
 /// The steps at the calls of a Rust package, if any lies in one of its dependencies.
@@ -139,19 +150,6 @@ fn calls_of_package(traced: &Traced<'_>, shown: &FoundFailure, sources: &Sources
     exploration::steps(shown).iter().filter_map(|step| step.site).find(|&site| sources.is_in_dependency(site))?;
     let is_foreign = |site| sources.is_in_library(site) || sources.is_in_dependency(site);
     Some(Callers::outside(&is_foreign, traced, None, sources).steps(traced.steps()))
-}
-
-/// A line that says where the function was called that has called `abort`.
-fn caller_of_abort(traced: &Traced<'_>, found: &FoundFailure, sources: &Sources<'_>) -> Option<String> {
-    let origin = (found.thread.filter(|_| found.kind == FailureKind::Assert && found.location.is_none())?, found.site);
-    let (mut stacks, mut caller) = (Stacks::default(), None);
-    for record in traced.records() {
-        let stack = stacks.follow(record, sources);
-        if let ([.., outer, inner], true) = (stack, record.origin() == Some(origin)) {
-            caller = Some(outer.site).filter(|&call| sources.callee(call) == Some(inner.function));
-        }
-    }
-    caller.map(|site| format!("{CALLED_FROM}{site}"))
 }
 
 /// A line for each store that a replay misses on its way to a failure of this kind.
@@ -209,15 +207,13 @@ fn interleavings(
 fn use_after_end(traced: &Traced<'_>, found: &FoundFailure) -> Option<Violation> {
     let thread =
         found.thread.filter(|_| matches!(found.kind, FailureKind::UseAfterFree | FailureKind::DoubleFree | FailureKind::Misuse))?;
-    let (steps, execution) = (found.minimized.as_ref()?, Execution::of(traced.records(), &|_| None));
-    // Steps have no addresses of synchronization objects.
-    let events = execution.events().iter().rev().filter(|event| event.does().is_some_and(|does| does != EventKind::Fail));
-    let mut events =
-        events.filter_map(|event| Some((event, event.operation.range?))).skip_while(|(event, _)| event.operation.thread != thread);
-    let (_, used) = events.next()?;
-    let (end, _) = events.find(|(event, range)| event.operation.kind.access() == Some(Rw::Write) && range.overlaps(used))?;
+    let (steps, records) = (found.minimized.as_ref()?, traced.records());
+    // Steps have no addresses of synchronization objects. A step's number follows its first operation.
+    let (end, _) = writes_before_use(thread, records).next()?;
+    let after = end + 1 + records[end + 1..].iter().take_while(|record| record.origin().is_none()).count();
+    let end = records[..after].iter().rev().find_map(|record| if let Record::Step(number) = *record { Some(number) } else { None })?;
     let is_own = |step: &TakenStep| step.thread == thread && step.site.is_some() && step.kind != EventKind::Fail.code();
-    let remote = (end.step as usize).checked_sub(1).filter(|&at| steps.get(at).is_some_and(|step| step.thread != thread))?;
+    let remote = (end as usize).checked_sub(1).filter(|&at| steps.get(at).is_some_and(|step| step.thread != thread))?;
     let second = steps.iter().rposition(is_own).filter(|&at| at > remote)?;
     Some(Violation { first: steps[..remote].iter().rposition(is_own)?, remote, second })
 }

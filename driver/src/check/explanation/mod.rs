@@ -1,12 +1,17 @@
-//! Explains a failure in terms of the source. All parts read one traced replay of it.
+//! Explains a failure in terms of the source. All parts read its one [`Explanation`].
 
 pub(crate) mod callers;
+mod failure;
+pub(crate) mod frames;
 pub(crate) mod holds;
 mod passing;
 pub(crate) mod tasks;
 pub(super) mod unprotected;
 mod violated;
 
+pub(crate) mod backtraces;
 pub(crate) mod diagnosis;
 
 pub(crate) mod explain;
+
+pub(crate) use failure::Explanation;

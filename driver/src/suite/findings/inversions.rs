@@ -4,17 +4,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::event::{EventKind, Range};
+use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
+use model::locking::Waits;
 use model::pair::Rw;
 use model::trace::{Operation, Record};
 use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 use serde::{Deserialize, Serialize};
 
-use super::frames::Frame;
 use super::suppressions::Suppressions;
 use crate::build::sources::Sources;
+use crate::check::explanation::frames::Frame;
+use crate::check::explanation::holds::{Change, change};
 use crate::check::verdict::stacks::{self, Stacks};
 
 /// Mutexes that are locked in a cycle, with no other mutex held around all of it.
@@ -117,24 +119,18 @@ impl Order {
     }
 
     fn perform(&mut self, operation: &Operation, stack: Vec<stacks::Frame>) {
-        use EventKind::{Lock, ReadLock, TimedLock, TryLock, TryReadLock, Unlock, WaitReacquire, WaitRelease};
-        let (kind, Some(range)) = (operation.kind.kind(), operation.range) else { return };
-        match kind {
-            _ if operation.kind.access() == Some(Rw::Write) => self.forget(Some(range)),
-            // The C library has refused it.
-            _ if operation.value != 0 => {}
-            Lock | ReadLock | TimedLock | TryLock | TryReadLock | WaitReacquire => {
+        match change(operation) {
+            _ if operation.kind.access() == Some(Rw::Write) => self.forget(operation.range),
+            Some((address, Change::Take { is_shared, waits })) => {
                 self.made += 1;
-                let mutex = *self.live.entry(range.address).or_insert(self.made);
-                let hold = Hold { mutex, is_shared: matches!(kind, ReadLock | TryReadLock), site: operation.site, stack };
-                if matches!(kind, Lock | ReadLock | WaitReacquire) {
+                let hold = Hold { mutex: *self.live.entry(address).or_insert(self.made), is_shared, site: operation.site, stack };
+                if waits == Waits::Forever {
                     self.wait_for(operation.thread, &hold);
                 }
                 self.held.entry(operation.thread).or_default().push(hold);
             }
-            Unlock => self.release(operation.thread, range.address),
-            WaitRelease { .. } => self.release(operation.thread, operation.operand),
-            _ => {}
+            Some((address, Change::Release)) => self.release(operation.thread, address),
+            None => {}
         }
     }
 
@@ -143,15 +139,11 @@ impl Order {
         let Some(held) = self.held.get(&thread).filter(|held| held.iter().all(|own| own.mutex != hold.mutex)) else { return };
         let gates: BTreeSet<Mutex> = held.iter().filter(|own| !own.is_shared).map(|own| own.mutex).collect();
         for outer in held {
-            match self.graph.edge_weight_mut(outer.mutex, hold.mutex) {
-                Some(edge) => edge.gates.retain(|gate| gates.contains(gate)),
-                None => {
-                    _ = self.graph.add_edge(
-                        outer.mutex,
-                        hold.mutex,
-                        Edge { thread, holds: [outer.clone(), hold.clone()], gates: gates.clone(), made: self.made },
-                    )
-                }
+            if let Some(edge) = self.graph.edge_weight_mut(outer.mutex, hold.mutex) {
+                edge.gates.retain(|gate| gates.contains(gate));
+            } else {
+                let edge = Edge { thread, holds: [outer.clone(), hold.clone()], gates: gates.clone(), made: self.made };
+                self.graph.add_edge(outer.mutex, hold.mutex, edge);
             }
         }
     }

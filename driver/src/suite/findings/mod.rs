@@ -1,9 +1,7 @@
 //! What is listed of a test with call stacks, and the suppressions that match those.
 
-pub(super) mod frames;
 pub(super) mod suppressions;
 
-pub(super) mod backtraces;
 pub(super) mod inversions;
 pub(super) mod races;
 pub(super) mod warnings;

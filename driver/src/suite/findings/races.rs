@@ -13,10 +13,10 @@ use model::race_stacks::StackRequest;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
-use super::frames::{Frame, file_of};
 use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
+use crate::check::explanation::frames::{Frame, file_of};
 use crate::check::exploration::{self, Task};
 
 /// The schedules that run under the race detector before a search.

@@ -7,11 +7,11 @@ use explorer::target::watch::Explored;
 use model::ids::SiteKey;
 use serde::{Deserialize, Serialize};
 
-use super::frames::Frame;
 use super::races;
 use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
+use crate::check::explanation::frames::Frame;
 use crate::check::exploration::Task;
 
 /// A wrong call that the C library lets pass.

@@ -8,7 +8,7 @@ use explorer::target::watch::Explored;
 
 use super::{Judged, Trial};
 use crate::build::source_files::SourceFiles;
-use crate::check::explanation::callers;
+use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, Task, is_failure};
 use crate::check::memory;
 use crate::suite::doubts::Origin;
@@ -47,7 +47,7 @@ impl Trial<'_> {
     }
 
     fn is_new(&self, task: &Task<'_>, found: &FoundFailure, habits: u64) -> bool {
-        is_failure(found) && !self.known.covers(&self.entry(found, || callers::location(task, found, habits, &self.sources())))
+        is_failure(found) && !self.known.covers(&self.entry(found, || Explanation::of(task, found, habits).location(&self.sources())))
     }
 
     /// Whether it waits for that search.

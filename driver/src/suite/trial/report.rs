@@ -7,15 +7,21 @@ use explorer::target::watch::{Ending, Explored};
 use super::Trial;
 use crate::base::error::Failure;
 use crate::base::wording::readable;
+use crate::check::explanation::Explanation;
+use crate::check::explanation::backtraces::CallStacks;
 use crate::check::explanation::explain::Depth;
 use crate::check::exploration::{self};
 use crate::check::{CheckedBuild, stage};
-use crate::suite::findings::backtraces::{self, Backtrace};
 use crate::suite::outcome::{Outcome, Status};
 
 impl Trial<'_> {
     /// Stores the schedules in the folder for this status, and finds their source positions.
-    pub(super) fn describe(&self, mut explored: Explored, status: Status) -> Result<CheckedBuild, Failure> {
+    pub(super) fn describe(
+        &self,
+        mut explored: Explored,
+        status: Status,
+        ruled: Option<Explanation<'_>>,
+    ) -> Result<(CheckedBuild, Vec<CallStacks>), Failure> {
         let folder = &match status {
             Status::Failed | Status::Known => self.folder(),
             Status::Timing => self.folder().join("timing"),
@@ -34,15 +40,8 @@ impl Trial<'_> {
         let (task, sources) = (self.confirming(&setup, self.options.step_timeout), self.sources());
         let concluded = exploration::conclude_in(folder, &task, name.to_string(), &explored, &sources);
         // The time for explaining what is no bug would be missing from the search of other tests.
-        let depth = if status == Status::Failed { Depth::Cause } else { Depth::Steps };
-        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth))
-    }
-
-    /// For each failure.
-    fn backtraces(&self, explored: &Explored) -> Vec<Vec<Backtrace>> {
-        let (setup, sources) = (self.setup(0), self.sources());
-        let task = self.confirming(&setup, self.options.step_timeout);
-        explored.found.failures.iter().map(|found| backtraces::of(&task, found, explored.habits, &sources)).collect()
+        let depth = if status == Status::Failed { Depth::Stacks } else { Depth::Steps };
+        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth, ruled))
     }
 
     pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
@@ -61,11 +60,7 @@ impl Trial<'_> {
             status,
             summary: remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark),
             time: self.spent,
-            backtraces: checked
-                .iter()
-                .filter(|_| status == Status::Failed)
-                .flat_map(|checked| self.backtraces(&checked.explored))
-                .collect(),
+            stacks: Vec::new(),
             checked,
             races: self.detection.races.clone(),
             inversions: self.detection.inversions.clone(),

@@ -5,17 +5,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use explorer::target::detail::Disposal;
 use explorer::target::found::FoundFailure;
 use model::event::EventKind;
+use model::ids::SiteKey;
 use model::report::FailureKind;
 use model::trace::Record;
 use serde::Serialize;
 
+use super::failure::Explanation;
 use super::frames::Frame;
+use super::holds;
 use crate::build::sources::Sources;
-use crate::check::explanation::holds;
-use crate::check::exploration::{self, Task};
 use crate::check::traced::disposed_at;
 use crate::check::verdict::is_deadlock;
-use crate::check::verdict::stacks::Stacks;
+
+/// The call stacks of one failure.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CallStacks {
+    /// The failing thread's first.
+    pub(crate) backtraces: Vec<Backtrace>,
+    /// The position of [`caller_of_abort`].
+    pub(crate) caller: Option<String>,
+}
 
 /// A call stack that has a part in a failure.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -49,28 +58,36 @@ pub enum Role {
     Locked,
 }
 
-/// What makes failures at one position different bugs: the calls within libraries that lead to them. Without those, the nearest caller counts.
-pub(crate) fn places(backtraces: &[Backtrace]) -> BTreeSet<Vec<&str>> {
-    let telling = backtraces.iter().filter(|own| own.telling > 0);
-    telling.map(|own| own.stack.iter().take(own.telling).map(|frame| frame.location.as_str()).collect()).collect()
+impl CallStacks {
+    /// What makes failures at one position different bugs: the calls within libraries that lead to them. Without those, the nearest caller counts.
+    pub(crate) fn telling(&self) -> BTreeSet<Vec<&str>> {
+        let telling = self.backtraces.iter().filter(|own| own.telling > 0);
+        telling.map(|own| own.stack.iter().take(own.telling).map(|frame| frame.location.as_str()).collect()).collect()
+    }
 }
 
-/// Those of a failure, the failing thread's first. None if its schedule is too long to trace, or does not fail again in time.
-pub(crate) fn of(task: &Task<'_>, found: &FoundFailure, habits: u64, sources: &Sources<'_>) -> Vec<Backtrace> {
+/// Where the function was called that has called `abort`. Many projects have one such function for all their checks.
+pub(super) fn caller_of_abort(explanation: &Explanation<'_>, shown: &FoundFailure, sources: &Sources<'_>) -> Option<SiteKey> {
+    let origin = (shown.thread.filter(|_| shown.kind == FailureKind::Assert && shown.location.is_none())?, shown.site);
+    let stacks = explanation.stacks(sources, |_, record| record.origin().filter(|own| *own == origin));
+    let [outer, inner] = stacks.iter().rev().find_map(|(_, stack)| stack.last_chunk())?;
+    Some(outer.site).filter(|&call| sources.callee(call) == Some(inner.function))
+}
+
+/// Those of a failure. None if its schedule is too long to trace, or does not fail again in time.
+pub(super) fn of(explanation: &Explanation<'_>, sources: &Sources<'_>) -> Vec<Backtrace> {
     use FailureKind::{DataRace, ExitStatus, OutputMismatch};
+    let Explanation { found, traced, .. } = explanation;
     // A failed expectation is known only from the output, and has no site.
     let has_place = is_deadlock(found.kind) || found.site.is_some();
-    if !has_place || matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (task.limits.stop)() {
+    if !has_place || matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (traced.task.limits.stop)() {
         return Vec::new();
     }
-    let setup = exploration::replay_of(found, habits);
-    let Ok((again, records)) = exploration::trace(&Task { setup: &setup, ..*task }) else { return Vec::new() };
     let is_same = |again: &&FoundFailure| (again.kind, again.site, &again.location) == (found.kind, found.site, &found.location);
-    let Some(found) = again.found.failures.iter().find(is_same) else { return Vec::new() };
-    let (roles, mut stacks, mut all) = (roles(found, &records), Stacks::default(), Vec::new());
-    for (at, record) in records.iter().enumerate() {
-        let frames = stacks.follow(record, sources);
-        let Some(((&role, (thread, _)), innermost)) = roles.get(&at).zip(record.origin()).zip(frames.last()) else { continue };
+    let Some(found) = traced.explored().ok().and_then(|again| again.found.failures.iter().find(is_same)) else { return Vec::new() };
+    let (roles, mut all) = (roles(found, traced.records()), Vec::new());
+    for ((role, record), frames) in explanation.stacks(sources, |at, record| Some((*roles.get(&at)?, *record))) {
+        let Some(((thread, _), innermost)) = record.origin().zip(frames.last()) else { continue };
         let is_first = found.thread == Some(thread) && matches!(role, Role::Fails | Role::Waits);
         let telling = match frames.iter().rev().take_while(|frame| sources.is_from_library(frame.function)).count() {
             _ if role != Role::Waits && !(is_first && innermost.is_calling && found.location.is_none()) => 0,

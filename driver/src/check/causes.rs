@@ -18,6 +18,11 @@ use super::explanation::backtraces::CallStacks;
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};
 use super::summary::CheckedBuild;
 
+/// A failure's kind and place. That needs no replay, and tells whether a repair has removed it, so the place is named by what the repair
+/// leaves as it is.
+pub(crate) type Class = (FailureKind, String);
+pub(crate) type Classes = BTreeSet<Class>;
+
 /// What tells a failure's bug from others.
 pub(crate) struct Identity<'a>(BTreeSet<Mark<'a>>);
 

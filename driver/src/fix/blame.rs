@@ -5,8 +5,6 @@
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;
 use inference::remedy::UserCode;
-use model::hardening::Class;
-use model::ids::SiteKey;
 
 use super::parts::Part;
 use super::proposals;
@@ -33,7 +31,8 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
         let (code, stored) = (UserCode::of(&part.inputs.program), part.project.constraints()?);
         let Some(proposals) = untried(original, part, &code, replayed)? else { return Ok(Blame::Repaired) };
         let Some(best) = proposals.into_iter().next().filter(|best| !best.pairs.is_empty()) else { continue };
-        let repaired = repaired_pairs(part, &stored)?;
+        let new: Vec<&Stored> = stored.iter().filter(|known| !part.inputs.constraints.contains(known)).collect();
+        let repaired = part.repaired(&part.inputs.infer_with(&new)?.plan);
         if best.pairs.iter().all(|pair| repaired.contains(pair)) {
             return Ok(Blame::Repaired);
         }
@@ -62,16 +61,4 @@ fn untried(original: &Trial<'_>, part: &Part, code: &UserCode<'_>, replayed: &Ex
     let (proposals, stored) = (part.inputs.proposals(locks), part.project.constraints()?);
     let is_stored = proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint));
     Ok((!is_stored).then_some(proposals))
-}
-
-/// The frontiers of the pairs that are repairs with these constraints.
-fn repaired_pairs(part: &Part, stored: &[Stored]) -> Result<Vec<[SiteKey; 2]>, Failure> {
-    let new: Vec<&Stored> = stored.iter().filter(|known| !part.inputs.constraints.contains(known)).collect();
-    let (plan, functions) = (part.inputs.infer_with(&new)?.plan, &part.inputs.program.functions);
-    let pairs = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs);
-    let frontiers = pairs.filter_map(|pair| {
-        let function = functions.iter().find(|function| function.key == pair.function)?;
-        Some([function.node(pair.head).site?, function.node(pair.tail).site?])
-    });
-    Ok(frontiers.collect())
 }

@@ -6,17 +6,15 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
-use model::hardening::{Class, Hardening};
-use model::ids::SiteKey;
 use model::observation::Observations;
-use model::repair::Pair;
 use model::report::Build;
 use profiler::run::Statuses;
 
 use super::budget::Budget;
 use super::coincidences;
 use super::forcing::{Forcing, is_complete};
-use super::parts::{Part, parts};
+use super::parts::parts_without_statistics;
+use super::repair::State;
 use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
@@ -98,8 +96,7 @@ fn explore(options: &Options, subject: Subject, runs: &Observations, conditions:
     let original = Trial::build(subject, Build::Original, conditions)?;
     original.calibrate()?;
     let searched = original.search(End::FirstFailure, conditions.budget.round())?;
-    let parts = parts(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
-    let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
+    let parts = parts_without_statistics(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
     let forcing = Forcing::of(parts.iter().flat_map(|part| part.inputs.suspects()).collect());
     let before = forcing.after(&original, End::FirstFailure, searched)?;
     let (failed, pairs) = (fails(&before), forcing.pairs.len());
@@ -110,26 +107,17 @@ fn explore(options: &Options, subject: Subject, runs: &Observations, conditions:
     }
 
     let (goal, output) = (Goal::Atomicity, &*options.program);
-    let mut search = Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output, conditions });
+    let mut search = Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output });
     search.forcing = forcing;
-    let (best, added) = search.repair_and_store()?;
+    let State { added, build: best } = search.repair_and_store()?;
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
-    done.sampled = (!best.is_exhausted()).then_some(best.explored.counts.schedules);
+    done.sampled = (!is_complete(&best.explored)).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();
-    let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| repaired(part, &decision.plan)).collect();
-    if !best.is_exhausted() {
+    let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| part.repaired(&decision.plan)).collect();
+    if !is_complete(&best.explored) {
         done.unreached = search.forcing.unreached().iter().filter(|pair| !repaired.contains(*pair)).count();
     } else if done.left.is_empty() {
         parts.iter().try_for_each(|part| coincidences::forget(&part.project, runs, &repaired))?;
     }
     Ok(done)
-}
-
-/// The frontiers of the pairs that a plan repairs.
-fn repaired(part: &Part, plan: &Hardening) -> Vec<[SiteKey; 2]> {
-    let frontier = |pair: &Pair| {
-        let function = part.inputs.program.functions.iter().find(|function| function.key == pair.function)?;
-        Some([function.node(pair.head).site?, function.node(pair.tail).site?])
-    };
-    plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter_map(frontier).collect()
 }

@@ -2,7 +2,7 @@
 //!
 //! The gate overrides the orders, so a trial needs no build. Failures that stay with all at `seq_cst` are left to locks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
@@ -11,7 +11,6 @@ use explorer::target::found::FoundFailure;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Limits, Requested};
 use model::memory::{MemoryModel, Operation, OrderSite, Orders, Overrides, Strengthened};
-use model::report::FailureKind;
 
 use super::budget::{Bound, Budget};
 use super::weaken::{strongest, weakest};
@@ -19,15 +18,13 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::sources::Sources;
 use crate::build::units;
+use crate::check::causes::{Class, Classes};
 use crate::check::exploration::{self, Task, is_failure, location};
 use crate::check::memory::{in_model, misses_store};
 
 /// A trial gets so many times the executions that found a failure, and at least so many.
 const EFFORT: u64 = 10;
 const LEAST_EXECUTIONS: u64 = 3000;
-
-/// Failures by kind and line, which a change of one word leaves as they are.
-pub(crate) type Classes = BTreeSet<(FailureKind, String)>;
 
 /// Stronger orders with which no weak-memory failure was found.
 pub(crate) struct Strengthening {
@@ -65,7 +62,8 @@ impl<'a> Trials<'a> {
         Self { sources: Sources::of(task.subject, task.observer), task, others, budget }
     }
 
-    fn class(&self, found: &FoundFailure) -> (FailureKind, String) {
+    /// A change of one word leaves a failure's line as it is.
+    fn class(&self, found: &FoundFailure) -> Class {
         (found.kind, location(found, &self.sources).split(':').take(2).collect::<Vec<_>>().join(":"))
     }
 

@@ -13,9 +13,11 @@ pub(crate) mod memory_orders;
 
 pub(crate) mod trial;
 
+pub(crate) mod repair;
+
 pub(crate) mod proposals;
 
-mod parts;
+pub(crate) mod parts;
 
 mod forcing;
 
@@ -28,7 +30,7 @@ mod blame;
 mod stored;
 
 mod recorded;
-mod session;
+pub(crate) mod session;
 mod stage;
 
 pub(crate) mod probe;

@@ -1,6 +1,9 @@
 //! The linked files in which a search may place repairs. A repair lies in the library that has the bug, so that all its users get it.
 
-use model::ids::FunctionKey;
+use std::collections::BTreeSet;
+
+use model::hardening::{Class, Hardening};
+use model::ids::{FunctionKey, SiteKey};
 use model::memory::Strengthened;
 
 use crate::base::error::Failure;
@@ -27,11 +30,20 @@ pub(super) fn parts(subject: &Subject, options: &infer::Options, observer: Obser
         if linked.is_library() && (linked.capture.record.hardened.is_some() || !project.is_profiled()) {
             continue;
         }
-        let of_library = || infer::Options { profiles: Vec::new(), blocking: Vec::new(), program: linked.path.clone(), ..options.clone() };
-        let options = if linked.is_library() { of_library() } else { options.clone() };
+        let options = if linked.is_library() { for_library(options, linked) } else { options.clone() };
         found.extend(Some(Part::read(project, linked, &options, observer)?).filter(|part| !part.inputs.paper || !linked.is_library()));
     }
     Ok(found)
+}
+
+/// The same for a search that decides by itself what is repaired, whatever the statistics of the profile say.
+pub(super) fn parts_without_statistics(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
+    Ok(parts(subject, options, observer)?.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect())
+}
+
+/// The options for one of a program's libraries.
+pub(crate) fn for_library(options: &infer::Options, library: &Linked) -> infer::Options {
+    infer::Options { program: library.path.clone(), profiles: Vec::new(), blocking: Vec::new(), ..options.clone() }
 }
 
 impl Part {
@@ -44,6 +56,24 @@ impl Part {
 
     pub(super) fn has(&self, function: FunctionKey) -> bool {
         self.inputs.program.functions.iter().any(|own| own.key == function)
+    }
+
+    /// Its sites in the Rust of the workspace, as opposed to that of a dependency.
+    pub(super) fn workspace_sites(&self) -> BTreeSet<SiteKey> {
+        let nodes = self.inputs.program.functions.iter().flat_map(|function| &function.nodes);
+        nodes
+            .filter(|node| node.source.0.first().is_some_and(|at| model::rust::is_in_workspace(&at.file)))
+            .filter_map(|node| node.site)
+            .collect()
+    }
+
+    /// The frontiers of the pairs that one of its plans repairs.
+    pub(super) fn repaired(&self, plan: &Hardening) -> BTreeSet<[SiteKey; 2]> {
+        let frontiers = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter_map(|pair| {
+            let function = self.inputs.program.functions.iter().find(|function| function.key == pair.function)?;
+            Some([function.node(pair.head).site?, function.node(pair.tail).site?])
+        });
+        frontiers.collect()
     }
 
     /// Its stored memory orders, joined with those of these that lie in it.

@@ -11,11 +11,12 @@ use model::report::Build;
 use model::trace::Record;
 
 use super::budget::Bound;
-use super::memory_orders::{Classes, Strengthening};
+use super::memory_orders::Strengthening;
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
+use crate::check::causes::Classes;
 use crate::check::explanation::Explanation;
 use crate::check::exploration;
 use crate::check::verdict::timing;

@@ -1,8 +1,8 @@
-//! The search for repairs: add a constraint and explore, until nothing fails; then take each away again to see whether it is needed.
+//! The repair loop for a hardened program: its candidates are constraints, and a failure's place is its position.
 //!
 //! It explores without precautions, which may pause: what keeps a failure out must be a repair.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use explorer::target::found::FoundFailure;
@@ -16,16 +16,18 @@ use model::ids::fnv1a;
 use model::memory::Strengthened;
 use model::report::{Build, FailureKind};
 
-use super::forcing::Forcing;
+use super::forcing::{Forcing, is_complete};
 use super::options::Unrepaired;
 use super::parts::Part;
 use super::proposals::{self, Passing, Remedies};
+use super::repair::{EFFORT, Failing, Repair, State};
 use super::trial::{Conditions, Trial};
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Subject, joined};
 use crate::build::sources::Sources;
 use crate::check::Diagnosis;
+use crate::check::causes::{Class, Classes};
 use crate::check::exploration::{is_failure, location};
 use crate::infer::Decision;
 use crate::project::constraints::Stored;
@@ -34,11 +36,6 @@ use crate::project::constraints::Stored;
 const LOCKS_FIRST: usize = 2;
 /// When no narrower lock is left against an atomicity violation, so many are tried that each cover a whole operation.
 const OPERATIONS: usize = 2;
-/// A search with repairs runs at least so many times the executions that found a failure.
-const EFFORT: u64 = 3;
-
-/// Failures of one kind at one place count as one.
-type Class = (FailureKind, String);
 
 /// Which failures a search takes on.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -65,13 +62,12 @@ pub(super) struct Added {
     /// The text of its schedule file.
     schedule: String,
     against: Class,
-    /// The executions that it took to find its failure; the maximum if the user brought it.
-    found_after: u64,
+    /// The executions that it took to find its failure, unless the user brought it.
+    found_after: Option<u64>,
 }
 
 /// Plans that the checker accepts, explored together.
-pub(super) struct State<'a> {
-    pub(super) added: Vec<Added>,
+pub(super) struct Planned<'a> {
     /// One for each part.
     pub(super) decisions: Vec<Decision>,
     pub(super) trial: Trial<'a>,
@@ -88,7 +84,6 @@ pub(super) struct Problem<'a> {
     pub(super) before: (&'a Explored, &'a [Diagnosis]),
     /// What the repaired program is called.
     pub(super) output: &'a Path,
-    pub(super) conditions: Conditions<'a>,
 }
 
 pub(super) struct Search<'a> {
@@ -99,19 +94,12 @@ pub(super) struct Search<'a> {
     tried: BTreeMap<Proposal, Class>,
     locks_in_a_row: usize,
     /// The failures that the locks of [`Goal::Atomicity`] have left.
-    beyond_atomicity: BTreeSet<Class>,
+    beyond_atomicity: Classes,
     given_up: BTreeMap<Class, Unrepaired>,
     /// The memory orders that this search has strengthened.
     pub(super) memory_orders: Vec<Strengthened>,
     /// The pairs that are forced in each build.
     pub(super) forcing: Forcing,
-}
-
-impl Added {
-    /// `None` if the user brought its failure.
-    fn found_after(&self) -> Option<u64> {
-        Some(self.found_after).filter(|&executions| executions != u64::MAX)
-    }
 }
 
 impl Goal {
@@ -134,7 +122,7 @@ impl Goal {
 impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
-        let sources = Sources::of(&problem.original.subject, problem.conditions.observer);
+        let sources = Sources::of(&problem.original.subject, problem.original.conditions.observer);
         let (tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
         Self { problem, code, sources, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
     }
@@ -155,26 +143,18 @@ impl<'a> Search<'a> {
         (found.kind, location(found, &self.sources))
     }
 
-    fn classes(&self, state: &State<'_>) -> BTreeSet<Class> {
-        state.explored.found.failures.iter().map(|found| self.class(found)).collect()
-    }
-
-    fn is_stopped(&self) -> bool {
-        (self.problem.conditions.limits.stop)()
-    }
-
-    fn is_over(&self) -> bool {
-        self.is_stopped() || self.problem.conditions.budget.is_over()
+    fn failing<'b>(&self, explored: &'b Explored, found: &'b FoundFailure) -> Failing<'b> {
+        Failing { class: self.class(found), found, explored }
     }
 
     /// Explores the inferred repairs alone.
-    pub(super) fn start(&self) -> Result<State<'a>, Failure> {
+    pub(super) fn start(&self) -> Result<State<Self>, Failure> {
         self.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))
     }
 
     /// Infers, builds and explores. `None` if the checker rejects a plan.
-    pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<'a>>, Failure> {
-        let Problem { parts, original, output, conditions, .. } = self.problem;
+    pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<Self>>, Failure> {
+        let (Problem { parts, original, output, .. }, conditions) = (self.problem, self.problem.original.conditions);
         (conditions.observer)(Event::Inferring);
         let mut decisions = Vec::new();
         for (n, part) in parts.iter().enumerate() {
@@ -191,11 +171,11 @@ impl<'a> Search<'a> {
         let trial = Trial::build(Subject { program: output.to_owned(), plan, ..original.subject.clone() }, Build::Hardened, conditions)?;
         // A failure that stays must not hide the others.
         let end = if self.given_up.is_empty() { End::FirstFailure } else { End::Strategy };
-        let latest =
-            self.problem.before.0.found.failures.iter().map(|found| found.first).chain(added.iter().filter_map(Added::found_after)).max();
-        let explored = trial.search(end, conditions.budget.at_least(1, latest.unwrap_or(0).saturating_mul(EFFORT)))?;
+        let found_after = self.problem.before.0.found.failures.iter().map(|found| found.first);
+        let latest = found_after.chain(added.iter().filter_map(|added| added.found_after)).max();
+        let explored = trial.search(end, conditions.outlasting(latest.unwrap_or(0)))?;
         let explored = self.forcing.after(&trial, end, explored)?;
-        Ok(Some(State { added, decisions, trial, explored }))
+        Ok(Some(State { added, build: Planned { decisions, trial, explored } }))
     }
 
     /// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
@@ -206,133 +186,90 @@ impl<'a> Search<'a> {
         Ok(found.map(|found| found.before))
     }
 
-    /// Adds constraints until every failure is gone or given up.
-    pub(super) fn grow(&mut self, best: &mut State<'a>) -> Result<(), Failure> {
-        while let Some(found) = best.explored.found.failures.iter().find(|found| self.reason(found) == Unrepaired::Stopped)
-            && !self.is_over()
-        {
-            let next = self.next(&best.trial, &best.explored, found)?;
-            let has_useless = best.added.iter().any(|added| self.given_up.contains_key(&added.against));
-            // Only the first failure to be given up cut its search short.
-            if next.is_some() || has_useless || self.given_up.len() == 1 {
-                self.advance(best, next)?;
-            }
-        }
-        Ok(())
-    }
-
     /// Excludes a failure that the user brought. Returns whether that worked.
-    pub(super) fn exclude(&mut self, best: &mut State<'a>, trial: &Trial<'_>, replayed: &Explored) -> Result<bool, Failure> {
+    pub(super) fn exclude(&mut self, best: &mut State<Self>, trial: &Trial<'_>, replayed: &Explored) -> Result<bool, Failure> {
+        let failing = self.failing(replayed, &replayed.found.failures[0]);
         while best.added.is_empty()
-            && !self.is_over()
-            && let Some(next) = self.next(trial, replayed, &replayed.found.failures[0])?
+            && !self.conditions().is_over()
+            && let Some(next) = self.next(trial, &failing)?
         {
-            self.advance(best, Some(Added { found_after: u64::MAX, ..next }))?;
+            if let Some(state) = self.advanced(best, Some(Added { found_after: None, ..next }))? {
+                *best = state;
+            }
         }
         Ok(!best.added.is_empty())
     }
 
     /// Explores with one more constraint, and without those against a failure that was given up. An order that has to be revoked would
     /// stall the program, and is taken back.
-    fn advance(&self, best: &mut State<'a>, next: Option<Added>) -> Result<(), Failure> {
+    fn advanced(&self, best: &State<Self>, next: Option<Added>) -> Result<Option<State<Self>>, Failure> {
         let kept = best.added.iter().filter(|added| !self.given_up.contains_key(&added.against));
         let mut added: Vec<Added> = kept.cloned().chain(next).collect();
-        while let Some(state) = self.explore(added.clone(), Locks::Repairs)?.filter(|_| !self.is_stopped()) {
-            let Some(revoked) = state.revoked_order() else {
-                *best = state;
-                break;
-            };
+        while let Some(state) = self.explore(added.clone(), Locks::Repairs)?.filter(|_| !self.conditions().is_stopped()) {
+            let Some(revoked) = revoked_order(&state) else { return Ok(Some(state)) };
             added.remove(revoked);
             if added == best.added {
                 break;
             }
         }
-        Ok(())
+        Ok(None)
     }
 
-    /// Drops the constraints that are not needed. Each success costs a full search, so likely groups go first.
-    pub(super) fn prune(&self, best: &mut State<'a>) -> Result<(), Failure> {
-        let all = best.added.clone();
-        if all.len() > 2 {
-            self.drop_if_needless(best, |added| all.last() != Some(added))?;
-            self.drop_if_needless(best, |added| !added.entry.enforce.is_order())?;
-        }
+    /// Adds constraints, and drops those that are not needed. Each that is dropped costs a full search, so likely groups go first.
+    pub(super) fn repair(&mut self, best: &mut State<Self>) -> Result<(), Failure> {
+        self.grow(best)?;
         // The last one was added because all the others left a failure.
-        let is_known = |added: &&Added| all.last() == Some(added) && added.found_after().is_some();
-        // Of two that would each do, the earlier stays: it was proposed first because it forbids less.
-        all.iter().rev().filter(|added| !is_known(added)).try_for_each(|one| self.drop_if_needless(best, |added| added == one))
+        let needed = best.added.last().filter(|last| last.found_after.is_some()).cloned();
+        if best.added.len() > 2 {
+            self.drop_if_needless(best, &Vec::from_iter(0..best.added.len() - 1))?;
+            let locks: Vec<usize> = (0..best.added.len()).filter(|&n| !best.added[n].entry.enforce.is_order()).collect();
+            self.drop_if_needless(best, &locks)?;
+        }
+        self.prune(best, best.added.iter().take_while(|added| Some(*added) != needed.as_ref()).count())
     }
 
-    /// Searches from the inferred plan, and stores the constraints that removed their failures. Returns those, after the last state.
-    pub(super) fn repair_and_store(&mut self) -> Result<(State<'a>, Vec<Added>), Failure> {
+    /// Searches from the inferred plan, and stores the constraints that removed their failures. The result has only those.
+    pub(super) fn repair_and_store(&mut self) -> Result<State<Self>, Failure> {
         let mut best = self.start()?;
-        self.grow(&mut best)?;
-        self.prune(&mut best)?;
-        let added = self.successful(&best);
+        self.repair(&mut best)?;
+        let left = self.classes(&best.build)?;
+        best.added.retain(|added| !left.contains(&added.against));
         for (n, part) in self.problem.parts.iter().enumerate() {
-            part.store(part.project.constraints()?, in_part(&added, n))?;
+            part.store(part.project.constraints()?, in_part(&best.added, n))?;
         }
-        Ok((best, added))
-    }
-
-    /// The constraints of a state whose failure is gone from it.
-    fn successful(&self, state: &State<'_>) -> Vec<Added> {
-        let left = self.classes(state);
-        state.added.iter().filter(|added| !left.contains(&added.against)).cloned().collect()
-    }
-
-    /// Drops some constraints if a search without them finds no further failure.
-    fn drop_if_needless(&self, best: &mut State<'a>, is_dropped: impl Fn(&Added) -> bool) -> Result<(), Failure> {
-        let (dropped, rest): (Vec<Added>, _) = best.added.iter().cloned().partition(is_dropped);
-        // A search that was too short to find a failure again says nothing about it.
-        let needed = dropped.iter().map(|added| added.found_after.saturating_mul(EFFORT)).max();
-        if let Some(needed) = needed.filter(|_| !self.is_over())
-            && let Some(state) = self.explore(rest, Locks::Repairs)?.filter(|_| !self.is_stopped())
-            && (state.is_exhausted() || state.explored.executions >= needed)
-            && self.classes(&state).is_subset(&self.classes(best))
-            && state.revoked_order().is_none()
-        {
-            *best = state;
-        }
-        Ok(())
+        Ok(best)
     }
 
     /// The best constraint not tried yet. If there is none, the failure is given up.
-    fn next(&mut self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> Result<Option<Added>, Failure> {
-        let against = self.class(found);
+    fn next(&mut self, trial: &Trial<'_>, failing: &Failing<'_>) -> Result<Option<Added>, Failure> {
+        let (against, found) = (failing.class.clone(), failing.found);
         let goal = if self.beyond_atomicity.contains(&against) { Goal::Everything } else { self.problem.goal };
-        let (part, proposal) = match self.choose(goal, trial, explored, found)? {
+        let (part, proposal) = match self.choose(goal, trial, failing)? {
             Ok(chosen) => chosen,
             Err(_) if goal == Goal::Atomicity => {
                 self.beyond_atomicity.insert(against);
-                return self.next(trial, explored, found);
+                return self.next(trial, failing);
             }
             Err(why) => {
-                self.given_up.extend((!self.is_stopped()).then_some((against, why)));
+                self.given_up.extend((!self.conditions().is_stopped()).then_some((against, why)));
                 return Ok(None);
             }
         };
         let (enforce, as_pairs) = (proposal.constraint.clone(), !proposal.pairs.is_empty());
         let (summary, failure) = (proposals::summary(&self.code[part].0, &enforce), self.title(found));
-        (self.problem.conditions.observer)(Event::Trying { constraint: &summary, failure: &failure });
+        (self.conditions().observer)(Event::Trying { constraint: &summary, failure: &failure });
         self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
         self.tried.insert(proposal, against.clone());
-        let text = self.schedule(trial, explored, found);
+        let text = self.schedule(trial, failing);
         let schedule = schedule_name(&text);
         let entry = Stored { summary, failure, schedule, as_pairs, enforce };
-        Ok(Some(Added { part, entry, schedule: text, against, found_after: found.first }))
+        Ok(Some(Added { part, entry, schedule: text, against, found_after: Some(found.first) }))
     }
 
     /// A constraint and the part that it lies in. Libraries come first.
-    fn choose(
-        &mut self,
-        goal: Goal,
-        trial: &Trial<'_>,
-        explored: &Explored,
-        found: &FoundFailure,
-    ) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
-        let (Problem { parts, original, before: (before, _), .. }, class) = (self.problem, self.class(found));
-        let tried = self.tried.values().filter(|other| **other == class).count();
+    fn choose(&mut self, goal: Goal, trial: &Trial<'_>, failing: &Failing<'_>) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
+        let (Problem { parts, original, before: (before, _), .. }, &Failing { ref class, found, explored }) = (self.problem, failing);
+        let tried = self.tried.values().filter(|other| *other == class).count();
         if let Some(why) = goal.declines(found.kind).or((tried >= goal.most_tried()).then_some(Unrepaired::NoConstraint(tried))) {
             return Ok(Err(why));
         }
@@ -361,8 +298,10 @@ impl<'a> Search<'a> {
         }
         for (n, mut constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             // A lock in an async runtime only makes one order of tasks rarer.
-            let is_in_workspace = |site| self.code[n].0.place(site).split(':').next().is_some_and(model::rust::is_in_workspace);
-            constraints.retain(|constraint| explored.habits & TASKS == 0 || constraint.sites().into_iter().all(is_in_workspace));
+            if explored.habits & TASKS != 0 {
+                let own = parts[n].workspace_sites();
+                constraints.retain(|constraint| constraint.sites().iter().all(|site| own.contains(site)));
+            }
             let inputs = &parts[n].inputs;
             let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);
@@ -377,12 +316,48 @@ impl<'a> Search<'a> {
     }
 
     /// A schedule of a failure; if possible one of the original, because the builds in between are not kept.
-    fn schedule(&self, trial: &Trial<'_>, explored: &Explored, found: &FoundFailure) -> String {
+    fn schedule(&self, trial: &Trial<'_>, failing: &Failing<'_>) -> String {
         let Problem { original, before: (before, _), .. } = self.problem;
-        match before.found.failures.iter().find(|same| self.class(same) == self.class(found)) {
+        match before.found.failures.iter().find(|same| self.class(same) == failing.class) {
             Some(same) => original.schedule(before, same, &self.sources),
-            None => trial.schedule(explored, found, &self.sources),
+            None => trial.schedule(failing.explored, failing.found, &self.sources),
         }
+    }
+}
+
+impl<'a> Repair for Search<'a> {
+    type Candidate = Added;
+    type Build = Planned<'a>;
+
+    fn conditions(&self) -> Conditions<'_> {
+        self.problem.original.conditions
+    }
+
+    fn failures<'b>(&self, build: &'b Planned<'a>) -> Result<Vec<Failing<'b>>, Failure> {
+        Ok(build.explored.found.failures.iter().map(|found| self.failing(&build.explored, found)).collect())
+    }
+
+    fn is_open(&self, _: &State<Self>, class: &Class) -> bool {
+        !self.given_up.contains_key(class)
+    }
+
+    fn attempt(&mut self, state: &State<Self>, failing: &Failing<'_>) -> Result<Option<State<Self>>, Failure> {
+        let next = self.next(&state.build.trial, failing)?;
+        let has_useless = state.added.iter().any(|added| self.given_up.contains_key(&added.against));
+        // Only the first failure to be given up cut its search short.
+        if next.is_some() || has_useless || self.given_up.len() == 1 { self.advanced(state, next) } else { Ok(None) }
+    }
+
+    fn without(&self, state: &State<Self>, dropped: &[usize]) -> Result<Option<State<Self>>, Failure> {
+        let rest = (0..state.added.len()).filter(|n| !dropped.contains(n)).map(|n| state.added[n].clone());
+        if self.conditions().is_over() { Ok(None) } else { self.explore(rest.collect(), Locks::Repairs) }
+    }
+
+    fn confirms(&self, smaller: &State<Self>, full: &State<Self>) -> Result<bool, Failure> {
+        let (explored, mut dropped) = (&smaller.build.explored, full.added.iter().filter(|added| !smaller.added.contains(added)));
+        // A search that was too short to find a failure again says nothing about it.
+        let is_long = dropped.all(|added| added.found_after.is_some_and(|first| explored.executions >= first.saturating_mul(EFFORT)));
+        Ok((is_long || is_complete(explored)) && revoked_order(smaller).is_none())
     }
 }
 
@@ -396,24 +371,20 @@ pub(super) fn in_part(added: &[Added], part: usize) -> impl Iterator<Item = (&St
     added.iter().filter(move |added| added.part == part).map(|added| (&added.entry, added.schedule.as_str()))
 }
 
-impl State<'_> {
+impl Planned<'_> {
     /// What went wrong in its executions. To hit a limit shows nothing.
     pub(super) fn failures(&self) -> impl Iterator<Item = &FoundFailure> {
         self.explored.found.failures.iter().filter(|found| is_failure(found))
     }
+}
 
-    pub(super) fn is_exhausted(&self) -> bool {
-        self.explored.found.coverage.is_some_and(|coverage| coverage.is_complete())
-    }
-
-    /// An added order that some execution had to revoke. Each plan ends with its orders, in the order of their constraints.
-    fn revoked_order(&self) -> Option<usize> {
-        let mut end = 0;
-        self.decisions.iter().enumerate().rev().find_map(|(part, decision)| {
-            end += decision.plan.locks.len();
-            let orders = (0..self.added.len()).rev().filter(|&n| self.added[n].part == part && self.added[n].entry.enforce.is_order());
-            let mut entries = orders.zip((0..end).rev());
-            entries.find(|(_, lock)| self.explored.early_ends.iter().any(|early| early.lock.index() == *lock)).map(|(n, _)| n)
-        })
-    }
+/// An added order that some execution had to revoke. Each plan ends with its orders, in the order of their constraints.
+fn revoked_order(State { added, build }: &State<Search<'_>>) -> Option<usize> {
+    let mut end = 0;
+    build.decisions.iter().enumerate().rev().find_map(|(part, decision)| {
+        end += decision.plan.locks.len();
+        let orders = (0..added.len()).rev().filter(|&n| added[n].part == part && added[n].entry.enforce.is_order());
+        let mut entries = orders.zip((0..end).rev());
+        entries.find(|(_, lock)| build.explored.early_ends.iter().any(|early| early.lock.index() == *lock)).map(|(n, _)| n)
+    })
 }

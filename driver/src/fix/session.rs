@@ -1,6 +1,7 @@
-//! What lies around all the searches of one `fix`: the test's fixtures, and the one real run that leaves its files.
+//! What lies around all the searches of one `fix`: the test's arguments, its profile and its fixtures, and the one real run that leaves its files.
 
 use std::ffi::OsString;
+use std::path::Path;
 
 use explorer::target::surroundings::observe;
 
@@ -8,16 +9,17 @@ use super::options::Options;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, PlainRun};
+use crate::base::wording::pasted;
+use crate::build::gated::Subject;
 use crate::check::STEP_TIMEOUT;
-use crate::replay;
+use crate::project::Project;
 use crate::suite::with_fixtures;
+use crate::{profile, replay};
 
 /// Calls `work`, which repairs the program of these options or judges a patch of it, with the fixtures that its suite gives it.
 /// If the program has written files in the sandbox, one plain run outside of it follows.
 pub fn as_its_test<T>(options: &Options, observer: Observer<'_>, work: impl FnOnce() -> T) -> Result<T, Failure> {
-    let given = options.schedule.as_deref().filter(|_| options.arguments.is_empty()).and_then(|path| replay::read(path).ok());
-    let arguments = given.map_or_else(|| options.arguments.clone(), |schedule| schedule.arguments.iter().map(OsString::from).collect());
-    let program = &options.infer.program;
+    let (program, arguments) = (&options.infer.program, options.test_arguments().unwrap_or_default());
     with_fixtures((program, &arguments), options.stop, observer, || {
         let (result, found) = observe(work);
         if found.leaves_files && PlainRun::new(program, &arguments).leave_files(STEP_TIMEOUT, options.stop) == Left::Nothing {
@@ -25,4 +27,34 @@ pub fn as_its_test<T>(options: &Options, observer: Observer<'_>, work: impl FnOn
         }
         result
     })
+}
+
+impl Options {
+    /// Their own, or else those of their schedule.
+    pub(crate) fn test_arguments(&self) -> Result<Vec<OsString>, Failure> {
+        match self.schedule.as_deref().filter(|_| self.arguments.is_empty()) {
+            Some(path) => Ok(replay::read(path)?.arguments.iter().map(OsString::from).collect()),
+            None => Ok(self.arguments.clone()),
+        }
+    }
+
+    /// Profiles a test, unless the project that is repaired has a profile or these options name one.
+    pub(crate) fn profile_unless_known(
+        &self,
+        repaired: &Project,
+        test: &Subject,
+        (arguments, seed): (&[OsString], u64),
+        observer: Observer<'_>,
+    ) -> Result<(), Failure> {
+        if repaired.is_profiled() || !self.infer.profiles.is_empty() {
+            return Ok(());
+        }
+        let (arguments, interrupt) = (arguments.to_vec(), self.interrupt.clone());
+        let runs = profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&test.program) };
+        profile::profile_for_repair(&runs, observer).map(drop)
+    }
+}
+
+pub(crate) fn hardened_already(name: &Path, original: &Path) -> Failure {
+    Failure::usage(format!("{}: it is hardened already", name.display()), format!("name its original, {}", pasted(original)))
 }

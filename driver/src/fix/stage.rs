@@ -12,9 +12,12 @@ use model::report::Build;
 use model::schedule::Schedule;
 
 use super::budget::Budget;
+use super::forcing::is_complete;
 use super::options::{Options, Unrepaired};
 use super::parts::{Part, parts};
-use super::search::{Goal, Locks, Problem, Search, State, in_part};
+use super::repair::State;
+use super::search::{Goal, Locks, Problem, Search, in_part};
+use super::session::hardened_already;
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -29,7 +32,7 @@ use crate::infer::Decision;
 use crate::project::Project;
 use crate::project::constraints::Justified;
 use crate::project::linked::Linked;
-use crate::{infer, profile, replay};
+use crate::{infer, replay};
 
 const WEAK_FAILURE_LEFT: &str = "a weak-memory failure is left, perhaps at an order in a library or in assembly, which `fix` cannot change\n  \
                                  help: if so, strengthen the accesses that the failure names by hand";
@@ -66,10 +69,7 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     let (library, host) = options.library(observer)?.unzip();
     let options = host.as_ref().unwrap_or(options);
     let given = options.schedule.as_deref().map(|path| replay::read(path).map(|schedule| (path, schedule))).transpose()?;
-    let arguments = match &given {
-        Some((_, schedule)) if options.arguments.is_empty() => schedule.arguments.iter().map(OsString::from).collect(),
-        _ => options.arguments.clone(),
-    };
+    let arguments = options.test_arguments()?;
     let (subject, parts) = open(options, library.as_ref(), (&arguments, settings.seed), observer)?;
     // The first build does not count toward the time.
     subject.gated(Build::Original, observer)?;
@@ -86,7 +86,6 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
         original: &original,
         before: (&before.explored, &before.diagnoses),
         output: &options.output,
-        conditions,
     };
     let mut search = Search::new(problem);
     let has_weak_orders = |explored: &Explored| model != MemoryModel::Sequential && explored.notes & WEAK_ORDERS != 0;
@@ -95,17 +94,17 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     let given = given.filter(|(_, replayed)| replayed.habits & C11 == 0 || weak.is_none());
     let mut best = search.start()?;
     let excluded = given.as_ref().map_or(Ok(true), |(trial, replayed)| search.exclude(&mut best, trial, replayed));
-    let finished = excluded.clone().and_then(|_| search.grow(&mut best)).and_then(|()| search.prune(&mut best));
-    let given = given.filter(|_| !excluded.unwrap_or(false) && !best.is_exhausted());
+    let finished = excluded.clone().and_then(|_| search.repair(&mut best));
+    let given = given.filter(|_| !excluded.unwrap_or(false) && !is_complete(&best.build.explored));
     let finished = finished.and_then(|()| {
         // The failures that the locks exclude may have hidden others.
-        if has_weak_orders(&best.explored) && !before.result.failures.is_empty() && search.strengthen(&best.trial)?.is_some() {
+        if has_weak_orders(&best.build.explored) && !before.result.failures.is_empty() && search.strengthen(&best.build.trial)?.is_some() {
             search.explore(best.added.clone(), Locks::Repairs)?.into_iter().for_each(|state| best = state);
         }
         add_precautions(options, &search, &mut best, observer)?;
-        if best.failures().next().is_none() && !(options.stop)() {
-            best.explored = best.trial.in_model(best.explored.clone(), model)?;
-            if best.explored.habits & C11 != 0 && best.failures().any(misses_store) {
+        if best.build.failures().next().is_none() && !(options.stop)() {
+            best.build.explored = best.build.trial.in_model(best.build.explored.clone(), model)?;
+            if best.build.explored.habits & C11 != 0 && best.build.failures().any(misses_store) {
                 observer(Event::Warning(WEAK_FAILURE_LEFT));
             }
         }
@@ -113,7 +112,7 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     });
     if finished.is_err() || (options.stop)() {
         // What is written is what was explored.
-        best.decisions.iter_mut().for_each(|decision| decision.plan = decision.plan.repairs());
+        best.build.decisions.iter_mut().for_each(|decision| decision.plan = decision.plan.repairs());
     }
 
     for (n, part) in parts.iter().enumerate() {
@@ -121,11 +120,11 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
         part.project.store_memory_orders(&part.memory_orders(&search.memory_orders))?;
     }
     Ok(Fixed {
-        left: best.failures().map(|found| search.reason(found)).collect(),
+        left: best.build.failures().map(|found| search.reason(found)).collect(),
         added: best.added.into_iter().map(|added| added.entry.into()).collect(),
-        hardened: write(&parts, best.decisions, &options.output, observer)?,
+        hardened: write(&parts, best.build.decisions, &options.output, observer)?,
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
-        after: best.trial.conclude(best.explored)?,
+        after: best.build.trial.conclude(best.build.explored)?,
         before: weak.filter(|_| before.result.failures.is_empty()).map_or_else(|| Ok(before.clone()), |weak| original.conclude(weak))?,
         // The signal that asks us to stop also ends the compiler.
         finished: if (options.stop)() { Ok(()) } else { finished },
@@ -133,13 +132,18 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
 }
 
 /// Explores the repairs once more, together with the precautions.
-fn add_precautions<'a>(options: &Options, search: &Search<'a>, best: &mut State<'a>, observer: Observer<'_>) -> Result<(), Failure> {
-    let has_any = best.decisions.iter().any(|decision| decision.plan.of_class(Class::Precaution).next().is_some());
+fn add_precautions<'a>(
+    options: &Options,
+    search: &Search<'a>,
+    best: &mut State<Search<'a>>,
+    observer: Observer<'_>,
+) -> Result<(), Failure> {
+    let has_any = best.build.decisions.iter().any(|decision| decision.plan.of_class(Class::Precaution).next().is_some());
     if has_any
         && !(options.stop)()
         && let Some(state) = search.explore(best.added.clone(), Locks::All)?.filter(|_| !(options.stop)())
     {
-        for found in best.failures().filter(|_| state.failures().next().is_none()) {
+        for found in best.build.failures().filter(|_| state.build.failures().next().is_none()) {
             observer(Event::Warning(&format!("only precautions keep out {}, and they pause under load", search.title(found))));
         }
         *best = state;
@@ -178,21 +182,12 @@ fn open(
     let subject = Subject::open(&options.infer.program, arguments, observer)?;
     for (linked, name) in library.map(|library| (library, &library.path)).into_iter().chain([(subject.own(), &subject.program)]) {
         if let Some(hardened) = &linked.capture.record.hardened {
-            let what = format!("{}: it is hardened already", name.display());
-            return Err(Failure::usage(what, format!("name its original, {}", pasted(&hardened.original))));
+            return Err(hardened_already(name, &hardened.original));
         }
     }
     let own = library.map(|library| Project::of(&library.path));
     own.iter().chain([&subject.project]).try_for_each(|project| harden::refuse_output(project, &options.output))?;
-    if !own.as_ref().unwrap_or(&subject.project).is_profiled() && options.infer.profiles.is_empty() {
-        let runs = profile::Options {
-            arguments: arguments.to_vec(),
-            seed: Some(seed),
-            interrupt: options.interrupt.clone(),
-            ..profile::Options::new(&subject.program)
-        };
-        profile::profile_for_repair(&runs, observer)?;
-    }
+    options.profile_unless_known(own.as_ref().unwrap_or(&subject.project), &subject, (arguments, seed), observer)?;
     let parts = match library.zip(own) {
         Some((library, project)) => {
             let options = infer::Options { program: library.path.clone(), ..options.infer.clone() };

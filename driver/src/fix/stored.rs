@@ -17,7 +17,8 @@ use model::schedule::Schedule;
 
 use super::blame::{Blame, blame, is_excluded};
 use super::budget::Budget;
-use super::parts::{Part, parts};
+use super::parts::{Part, parts_without_statistics};
+use super::repair::State;
 use super::search::{Goal, Problem, Search};
 use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
@@ -124,8 +125,7 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
     let program = absolute.as_ref().unwrap_or(&options.program);
     let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
     let subject = Subject::open(program, &arguments, quiet)?;
-    let parts = parts(&subject, options, quiet)?;
-    let parts: Vec<Part> = parts.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect();
+    let parts = parts_without_statistics(&subject, options, quiet)?;
     if parts.iter().any(|part| part.inputs.paper) {
         return Ok(());
     }
@@ -174,11 +174,11 @@ fn exclude(original: &Trial<'_>, parts: &[Part], replayed: &[Explored], done: &m
     let (conditions, output) = (original.conditions, &*original.subject.program);
     original.calibrate()?;
     let before = original.search(End::Strategy, conditions.budget.round())?;
-    let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, before: (&before, &[]), output, conditions });
+    let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, before: (&before, &[]), output });
     let mut searched: Vec<String> =
         before.found.failures.iter().filter(|found| is_failure(found)).map(|found| search.title(found)).collect();
     if !searched.is_empty() {
-        let (best, added) = search.repair_and_store()?;
+        let State { added, build: best } = search.repair_and_store()?;
         searched.extend(best.failures().map(|found| search.title(found)).chain(added.iter().map(|added| added.entry.failure.clone())));
         done.left.extend(best.failures().map(|found| search.title(found)));
         done.added.extend(added.into_iter().map(|added| added.entry.into()));

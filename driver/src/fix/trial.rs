@@ -14,11 +14,12 @@ use model::report::Build;
 use model::trace::Record;
 
 use super::budget::{Bound, Budget, Start};
-use super::memory_orders::{self, Classes, Strengthening, Trials};
+use super::memory_orders::{self, Strengthening, Trials};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::build::gated::{Gated, Subject};
 use crate::build::sources::Sources;
+use crate::check::causes::Classes;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, Task};
 use crate::check::parts::Joined;

@@ -1,42 +1,56 @@
-//! Tries the candidates for one failure in turn, until one is verified.
+//! The repair loop for a source patch: its candidates are edits. Those for one failure are tried in turn, until one is verified.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use explorer::target::found::FoundFailure;
 use judge::{Refusal, Rule};
 use model::report::FailureKind;
 use report::bugs::{Bug, Verdict};
 use report::patch::Candidate;
 
+use super::proposals::Depth;
 use super::reading::Basis;
-use super::verify::{Class, Verifier, Version, too_brief, unexplored};
+use super::verify::{Verifier, Version, too_brief, unexplored};
 use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::Event;
+use crate::check::causes::{Class, Classes};
+use crate::fix::repair::{Failing, Repair, State};
+use crate::fix::trial::Conditions;
 
 /// For one failure, so many candidates are compiled, and so many explored.
 const MOST_COMPILED: usize = 12;
 const MOST_EXPLORED: usize = 6;
 /// So many of those that leave a failure are explored to the end, to see which.
 const MOST_PARTIAL: usize = 2;
+/// One failure gets the edits of at most so many candidates.
+const MOST_JOINED: usize = 3;
 pub(super) const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
 
-/// A failure to remove. A patch may leave the others of `base`, and no more.
-pub(super) struct Target<'t, 'a> {
-    pub(super) base: &'t Version<'a>,
+/// The search for edits that remove one failure of `base`, its target. They may leave the others, and no more.
+pub(super) struct Patching<'t, 'a> {
+    verifier: &'t Verifier<'a>,
+    base: &'t Version<'a>,
     pub(super) basis: Rc<Basis>,
     pub(super) class: Class,
-    /// The execution that found it.
-    pub(super) first: u64,
+    /// The execution that found the target, and the latest that found any failure which got an edit.
+    first: u64,
+    pub(super) latest: u64,
     /// Failures that are known to be other bugs.
-    pub(super) others: &'t BTreeSet<Class>,
+    others: Classes,
+    /// It gets the verdict on each candidate.
+    pub(super) bug: Bug,
+    /// What the last edit has achieved. `None` if no candidate was left.
+    progress: Option<Progress>,
+    /// The failures of `base`, once they are needed.
+    known: OnceCell<Classes>,
 }
 
 /// A candidate, applied.
 pub(super) struct Step<'a> {
-    pub(super) candidate: Candidate,
-    pub(super) version: Version<'a>,
+    candidate: Candidate,
+    version: Version<'a>,
     pub(super) progress: Progress,
 }
 
@@ -51,16 +65,41 @@ pub(super) enum Progress {
     Harmless,
 }
 
-impl<'a> Verifier<'a> {
-    /// The first candidate for the failure `found` of `from` that reaches the target, or else the one that comes nearest. `bug` gets the
-    /// verdict on each.
+impl<'a> Step<'a> {
+    /// The state that it leads to, after some earlier edits.
+    pub(super) fn after<'t>(self, earlier: &[Candidate]) -> State<Patching<'t, 'a>> {
+        State { added: [earlier, &[self.candidate]].concat(), build: self.version }
+    }
+}
+
+impl<'t, 'a> Patching<'t, 'a> {
+    pub(super) fn new(
+        verifier: &'t Verifier<'a>,
+        (base, basis): (&'t Version<'a>, Rc<Basis>),
+        (class, first): (Class, u64),
+        others: Classes,
+        bug: Bug,
+    ) -> Self {
+        Self { verifier, base, basis, class, first, latest: first, others, bug, progress: None, known: OnceCell::new() }
+    }
+
+    /// Adds edits to a first one. Returns them if they reach the target.
+    pub(super) fn continued(&mut self, start: Step<'a>) -> Result<Option<State<Self>>, Failure> {
+        self.known()?;
+        self.progress = Some(start.progress);
+        let mut state = start.after(&[]);
+        self.grow(&mut state)?;
+        Ok((self.progress == Some(Progress::Gone)).then_some(state))
+    }
+
+    /// The first candidate for a failure of `from` that reaches the target, or else the one that comes nearest.
     pub(super) fn best(
-        &self,
-        (from, found): (&Version<'a>, &FoundFailure),
-        target: &Target<'_, 'a>,
+        &mut self,
+        from: &Version<'a>,
+        failing: &Failing<'_>,
         candidates: Vec<Candidate>,
-        bug: &mut Bug,
     ) -> Result<Option<Step<'a>>, Failure> {
+        let (verifier, kind) = (self.verifier, failing.found.kind);
         let (mut best, mut extents, mut compiled, mut explored) = (None::<Step<'a>>, BTreeSet::new(), 0, 0);
         // A last resort hides every bug at once, so it must wait until the candidates that remove only one have been judged.
         let (last, own): (Vec<Candidate>, _) = candidates.into_iter().partition(|candidate| candidate.is_last_resort);
@@ -70,55 +109,54 @@ impl<'a> Verifier<'a> {
                 if compiled >= MOST_COMPILED || explored >= MOST_EXPLORED || candidate.extent.is_some_and(|own| extents.contains(&own)) {
                     continue;
                 }
-                if self.is_over() {
-                    bug.reasons.insert(0, OUT_OF_TIME.to_owned());
+                if verifier.conditions.is_over() {
+                    self.bug.reasons.insert(0, OUT_OF_TIME.to_owned());
                     return Ok(None);
                 }
-                (self.conditions.observer)(Event::Patching(&candidate.title));
+                (verifier.conditions.observer)(Event::Patching(&candidate.title));
                 let mut overlay = from.overlay.clone();
                 overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
-                let (built, number) = (self.searched(&target.basis, overlay, target.first)?, bug.candidates.len());
+                let (built, number) = (verifier.searched(&self.basis, overlay, self.first)?, self.bug.candidates.len());
                 (compiled, explored) = (compiled + 1, explored + usize::from(built.is_ok()));
                 let mut verdict = Verdict::default();
                 verdict.title.clone_from(&candidate.title);
-                bug.candidates.push(verdict);
+                self.bug.candidates.push(verdict);
                 let version = match built {
                     Ok(version) => version,
                     Err(refusals) => {
-                        bug.candidates[number].refusals = refusals;
+                        self.bug.candidates[number].refusals = refusals;
                         continue;
                     }
                 };
-                let refusals = &mut bug.candidates[number].refusals;
-                match version.explored.found.failures.first().map(|left| self.class(&version, left)).transpose()? {
-                    None if !self.is_thorough(&version.explored, target.first) => {
+                match verifier.failures(&version)?.into_iter().next().map(|left| left.class) {
+                    None if !verifier.is_thorough(&version.explored, self.first) => {
                         extents.extend(candidate.extent);
-                        refusals.push(too_brief());
+                        self.refuse(number, too_brief());
                     }
-                    None => match self.objection(&target.basis, &version, target.base)? {
-                        Some(refusal) => refusals.push(refusal),
+                    None => match verifier.objection(&self.basis, &version, self.base)? {
+                        Some(refusal) => self.refuse(number, refusal),
                         None => return Ok(Some(Step { candidate, version, progress: Progress::Gone })),
                     },
-                    Some((kind, _)) if is_stuck(kind) && self.known(target)?.iter().all(|known| known.0 != kind) => {
-                        refusals.push(Refusal::new(Rule::Failure, format!("leads to a failure of the kind {kind}")));
+                    Some((left, _)) if is_stuck(left) && self.known()?.iter().all(|known| known.0 != left) => {
+                        self.refuse(number, Refusal::new(Rule::Failure, format!("leads to a failure of the kind {left}")));
                     }
                     Some(left) => {
                         extents.extend(candidate.extent);
-                        refusals.push(Refusal::new(Rule::Failure, format!("leaves a failure ({})", left.0)));
-                        let is_same = left == self.class(from, found)?;
+                        self.refuse(number, Refusal::new(Rule::Failure, format!("leaves a failure ({})", left.0)));
+                        let is_same = left == failing.class;
                         // One bug often crashes in many ways, but another assertion or a deadlock suggests another bug.
-                        let is_apart = is_stuck(left.0) != is_stuck(found.kind) || [left.0, found.kind] == [FailureKind::Assert; 2];
-                        if is_same || !(is_apart || target.others.contains(&left)) {
+                        let is_apart = is_stuck(left.0) != is_stuck(kind) || [left.0, kind] == [FailureKind::Assert; 2];
+                        if is_same || !(is_apart || self.others.contains(&left)) {
                             partial.push((is_same, number, candidate, version));
-                        } else if self.weigh(candidate, version, target, &mut best, refusals)? {
+                        } else if self.weigh(number, candidate, version, &mut best)? {
                             return Ok(best);
                         }
                     }
                 }
             }
             partial.sort_by_key(|(is_same, ..)| *is_same);
-            for (_, number, candidate, version) in partial.into_iter().take(MOST_PARTIAL).take_while(|_| !self.is_over()) {
-                if self.weigh(candidate, version, target, &mut best, &mut bug.candidates[number].refusals)? {
+            for (_, number, candidate, version) in partial.into_iter().take(MOST_PARTIAL).take_while(|_| !verifier.conditions.is_over()) {
+                if self.weigh(number, candidate, version, &mut best)? {
                     return Ok(best);
                 }
             }
@@ -126,31 +164,29 @@ impl<'a> Verifier<'a> {
         Ok(best)
     }
 
+    /// Sets the verdict on the candidate with this number.
+    fn refuse(&mut self, number: usize, refusal: Refusal) {
+        self.bug.candidates[number].refusals = vec![refusal];
+    }
+
     /// Explores to the end, to see which failures a candidate leaves, and keeps it if it is the best so far. Returns whether it is enough.
-    fn weigh(
-        &self,
-        candidate: Candidate,
-        version: Version<'a>,
-        target: &Target<'_, 'a>,
-        best: &mut Option<Step<'a>>,
-        refusals: &mut Vec<Refusal>,
-    ) -> Result<bool, Failure> {
-        let known = self.known(target)?;
-        let whole = match self.whole(&version, self.bound(target.first)) {
+    fn weigh(&mut self, number: usize, candidate: Candidate, version: Version<'a>, best: &mut Option<Step<'a>>) -> Result<bool, Failure> {
+        let (verifier, known) = (self.verifier, self.known()?);
+        let whole = match verifier.whole(&version, verifier.conditions.outlasting(self.first)) {
             Ok(whole) => whole,
             Err(failure) => {
-                *refusals = vec![unexplored(&failure)];
+                self.refuse(number, unexplored(&failure));
                 return Ok(false);
             }
         };
-        let (is_thorough, left) = (self.is_thorough(whole, target.first), self.classes(&version)?);
-        let progress = match (left.is_subset(&known), left.contains(&target.class)) {
-            (true, false) if let Some(refusal) = self.objection(&target.basis, &version, target.base)? => {
-                *refusals = vec![refusal];
+        let (is_thorough, left) = (verifier.is_thorough(whole, self.first), verifier.classes(&version)?);
+        let progress = match (left.is_subset(known), left.contains(&self.class)) {
+            (true, false) if let Some(refusal) = verifier.objection(&self.basis, &version, self.base)? => {
+                self.refuse(number, refusal);
                 Progress::Replaced
             }
             (true, false) if is_thorough => {
-                refusals.clear();
+                self.bug.candidates[number].refusals.clear();
                 Progress::Gone
             }
             (false, false) => Progress::Replaced,
@@ -163,23 +199,64 @@ impl<'a> Verifier<'a> {
         Ok(progress == Progress::Gone)
     }
 
-    /// The failures of the version that a patch starts from.
-    pub(super) fn known(&self, target: &Target<'_, 'a>) -> Result<BTreeSet<Class>, Failure> {
-        self.whole(target.base, self.conditions.budget.round())?;
-        self.classes(target.base)
+    fn known(&self) -> Result<&Classes, Failure> {
+        if let Some(known) = self.known.get() {
+            return Ok(known);
+        }
+        self.verifier.whole(self.base, self.verifier.conditions.budget.round())?;
+        self.verifier.classes(self.base).map(|known| self.known.get_or_init(|| known))
+    }
+}
+
+impl<'a> Repair for Patching<'_, 'a> {
+    type Candidate = Candidate;
+    type Build = Version<'a>;
+
+    fn conditions(&self) -> Conditions<'_> {
+        self.verifier.conditions
     }
 
-    /// The version with fewer edits, if it shows no failure that `full` does not. `first` is the latest execution that found one of the
-    /// failures which the edits remove.
-    pub(super) fn as_good(&self, basis: &Basis, full: &Version<'a>, overlay: Overlay, first: u64) -> Result<Option<Version<'a>>, Failure> {
-        let Ok(version) = self.searched(basis, overlay, first)? else { return Ok(None) };
-        let known = self.classes(full)?;
-        let is_good = self.classes(&version)?.is_subset(&known)
-            && self.is_thorough(self.whole(&version, self.bound(first))?, first)
-            && self.classes(&version)?.is_subset(&known)
-            && self.objection(basis, &version, full)?.is_none();
-        Ok(is_good.then_some(version))
+    fn failures<'b>(&self, version: &'b Version<'a>) -> Result<Vec<Failing<'b>>, Failure> {
+        self.verifier.failures(version)
     }
+
+    fn is_open(&self, state: &State<Self>, class: &Class) -> bool {
+        let is_in_the_way = *class == self.class || self.known.get().is_some_and(|known| !known.contains(class));
+        is_in_the_way && self.progress.is_some() && state.added.len() < MOST_JOINED
+    }
+
+    fn attempt(&mut self, state: &State<Self>, failing: &Failing<'_>) -> Result<Option<State<Self>>, Failure> {
+        let version = &state.build;
+        let (_, candidates) = self.verifier.analyze(version, &version.probe.explain(failing.explored, failing.found), Depth::Patches)?;
+        let step = self.best(version, failing, candidates)?;
+        (self.progress, self.latest) = (step.as_ref().map(|step| step.progress), self.latest.max(failing.found.first));
+        Ok(step.map(|step| step.after(&state.added)))
+    }
+
+    fn without(&self, state: &State<Self>, dropped: &[usize]) -> Result<Option<State<Self>>, Failure> {
+        let Some((added, overlay)) = dropped.iter().rev().try_fold((state.added.clone(), state.build.overlay.clone()), taken_out) else {
+            return Ok(None);
+        };
+        Ok(self.verifier.searched(&self.basis, overlay, self.latest)?.ok().map(|build| State { added, build }))
+    }
+
+    fn confirms(&self, State { build: smaller, .. }: &State<Self>, State { build: full, .. }: &State<Self>) -> Result<bool, Failure> {
+        let verifier = self.verifier;
+        // So far it was explored only to its first failure.
+        Ok(verifier.is_thorough(verifier.whole(smaller, verifier.conditions.outlasting(self.latest))?, self.latest)
+            && self.classes(smaller)?.is_subset(&self.classes(full)?)
+            && verifier.objection(&self.basis, smaller, full)?.is_none())
+    }
+}
+
+/// Some edits and their result, as if one had not been made.
+fn taken_out((mut rest, overlay): (Vec<Candidate>, Overlay), &n: &usize) -> Option<(Vec<Candidate>, Overlay)> {
+    let dropped = rest.remove(n);
+    for change in rest[n..].iter_mut().flat_map(|later| &mut later.changes) {
+        (change.old, change.new) = (dropped.taken_out_of(&change.path, &change.old)?, dropped.taken_out_of(&change.path, &change.new)?);
+    }
+    let overlay = overlay.iter().map(|(path, text)| Some((path.clone(), dropped.taken_out_of(path, text)?)));
+    Some((rest, overlay.collect::<Option<_>>()?))
 }
 
 fn is_stuck(kind: FailureKind) -> bool {

@@ -71,7 +71,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
     if let Some(left) = weak.found.failures.first() {
         return unpatched(bug, format!("\"{}\" leaves a failure ({})", patch.title, left.kind));
     }
-    if weak.counts.schedules == 0 || verifier.is_stopped() {
+    if weak.counts.schedules == 0 || conditions.is_stopped() {
         return unpatched(bug, format!("\"{}\" was explored too briefly to tell", patch.title));
     }
     patch.verification = format!(

@@ -20,6 +20,8 @@ mod verify;
 
 mod objections;
 
+mod proposals;
+
 mod candidates;
 
 mod memory_orders;

@@ -9,13 +9,13 @@ use explorer::target::page::C11;
 use explorer::target::setup::End;
 use model::hardening::{Class, Hardening};
 use model::memory::MemoryModel;
-use model::repair::{Lock, Risk};
+use model::repair::Risk;
 use model::report::Build;
 use report::bugs::{Bug, Diagnosed};
 
 use super::memory_orders;
 use super::reading::Reader;
-use super::search::{Search, have_one_cause};
+use super::search::have_one_cause;
 use super::stored::{Stored, failing_arguments, known};
 use super::verify::{Verifier, Version, is_impatient};
 use super::workspace::{Overlay, Warnings, Workspace};
@@ -23,17 +23,18 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::{self, root};
 use crate::base::settings::SearchSettings;
-use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::build::units::own_version;
 use crate::check::{CheckedBuild, summary};
 use crate::fix::budget::Budget;
+use crate::fix::parts::for_library;
 use crate::fix::probe::{Goal, Probe};
+use crate::fix::session::hardened_already;
 use crate::fix::trial::{Conditions, limits};
 use crate::fix::{self, Fixed};
+use crate::infer;
 use crate::project::captured::refuse_unwritable;
 use crate::project::{Project, read_plan};
-use crate::{infer, profile};
 
 /// The search for a first failure is so many times as long as the others.
 const FIRST_ROUNDS: u64 = 6;
@@ -110,8 +111,7 @@ pub fn find_and_patch_with(
     let options = Options { stop: test.stop, memory_model: settings.memory_model, ..Options::new(&test.infer.program, output) };
     let named = open(&options, observer)?;
     if named.own().capture.record.hardened.is_some() {
-        let what = format!("{}: it is hardened already", named.program.display());
-        return Err(Failure::usage(what, format!("name its original, {}", pasted(&named.project.program))));
+        return Err(hardened_already(&named.program, &named.project.program));
     }
     if let Err(failure) = plan(test, &named, settings.seed, observer) {
         match named.project.is_profiled() || (test.stop)() {
@@ -147,17 +147,10 @@ fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
 
 /// Infers the plans of a program and of its profiled libraries.
 fn plan(test: &fix::Options, named: &Subject, seed: u64, observer: Observer<'_>) -> Result<(), Failure> {
-    if !named.project.is_profiled() && test.infer.profiles.is_empty() {
-        let (arguments, interrupt) = (test.arguments.clone(), test.interrupt.clone());
-        let runs = profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&named.program) };
-        profile::profile_for_repair(&runs, observer)?;
-    }
+    test.profile_unless_known(&named.project, named, (&test.arguments, seed), observer)?;
     for library in named.linked.iter().filter(|linked| linked.is_library() && linked.capture.record.hardened.is_none()) {
         if Project::of(&library.path).profile_path().exists() {
-            infer(
-                &infer::Options { program: library.path.clone(), profiles: Vec::new(), blocking: Vec::new(), ..test.infer.clone() },
-                observer,
-            )?;
+            infer(&for_library(&test.infer, library), observer)?;
         }
     }
     infer(&test.infer, observer).map(drop)
@@ -198,8 +191,7 @@ pub fn diagnosed(program: &Path) -> Diagnosed {
 /// Stores the arguments of a `fix` and the causes of its failures, for [`patch()`] and for reports. An error is only a warning.
 pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
     let remembered = || {
-        let scheduled = options.schedule.as_deref().filter(|_| options.arguments.is_empty()).map(crate::replay::read).transpose()?;
-        let arguments = scheduled.map_or_else(|| options.arguments.clone(), |schedule| schedule.arguments.iter().map(Into::into).collect());
+        let arguments = options.test_arguments()?;
         let (mut stored, subject) = (Stored::new(arguments, options.timeout), Subject::open_any(&options.infer.program, &[], observer)?);
         if Stored::read(&subject).is_some_and(|earlier| earlier.arguments == stored.arguments && earlier.is_complete()) {
             return Ok(());
@@ -255,13 +247,9 @@ impl Opened {
         Ok(Self { subject, plans, workspace })
     }
 
-    fn repairs(&self) -> Vec<&Lock> {
-        self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect()
-    }
-
-    pub(super) fn search<'a>(&'a self, repairs: &'a [&'a Lock], conditions: Conditions<'a>) -> Search<'a> {
-        let (workspace, reader) = (&self.workspace, Reader::new(&self.workspace));
-        Search { verifier: Verifier { workspace, reader, warnings: Warnings::Common, conditions, goal: Goal::Failures }, repairs }
+    pub(super) fn verifier<'a>(&'a self, conditions: Conditions<'a>) -> Verifier<'a> {
+        let (workspace, repairs) = (&self.workspace, self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect());
+        Verifier { workspace, reader: Reader::new(workspace), warnings: Warnings::Common, conditions, goal: Goal::Failures, repairs }
     }
 }
 
@@ -269,30 +257,29 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
     let budget = &Budget::new(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, options.stop), budget, observer };
     let opened = Opened::new(&options.program, stored, observer)?;
-    let (repairs, subject) = (opened.repairs(), &opened.subject);
-    let mut search = opened.search(&repairs, conditions);
+    let (mut verifier, subject) = (opened.verifier(conditions), &opened.subject);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
     let known = known.filter(|_| failures != Failures::Unknown);
     let probe = Probe::first(subject.clone(), conditions)?;
-    let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&search.verifier, &probe)? };
+    let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&verifier, &probe)? };
     if let Some((bug, patched)) = weak {
         let Some(patched) = patched else {
             let explored = probe.search(Goal::Failures, End::FirstFailure, budget.round())?;
-            return Ok([search.run(Version::new(probe, Overlay::new(), Goal::Failures, explored))?, vec![bug]].concat());
+            return Ok([verifier.patches(Version::new(probe, Overlay::new(), Goal::Failures, explored))?, vec![bug]].concat());
         };
-        return Ok([vec![bug], search.run(patched)?].concat());
+        return Ok([vec![bug], verifier.patches(patched)?].concat());
     }
-    let repairs_race = repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
+    let repairs_race = verifier.repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
     let (failures, otherwise) =
         (if known.is_some() { Failures::Found } else { failures }, if repairs_race { Goal::DataRacesToo } else { Goal::Failures });
-    let original = first_failure(&mut search.verifier, probe, failures, otherwise)?;
+    let original = first_failure(&mut verifier, probe, failures, otherwise)?;
     if let Some(known) = known.filter(|_| original.explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
         let why = "this search does not find it again, so it could verify no patch; run `atomfix fix` with a higher --max-schedules";
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }
-    search.run(original)
+    verifier.patches(original)
 }
 
 /// The unedited program, explored to its first failure. If it has none, the verifier's goal becomes `otherwise`.
@@ -331,13 +318,12 @@ fn explain(
 ) -> Result<Vec<Bug>, Failure> {
     let (opened, budget) = (Opened::new(program, stored, observer)?, &Budget::new(stored.settings(), stored.timeout, observer));
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, stop), budget, observer };
-    let (repairs, probe) = (opened.repairs(), Probe::build(opened.subject.clone(), conditions)?);
-    let search = opened.search(&repairs, conditions);
+    let (verifier, probe) = (opened.verifier(conditions), Probe::build(opened.subject.clone(), conditions)?);
     let (version, mut bugs) = (Version::new(probe, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
         let explanation = version.probe.explain(&checked.explored, &checked.explored.found.failures[failures[0]]);
-        let mut bug = search.cause(&version, &explanation)?;
-        search.verifier.reader.add_uses(&version.probe, &explanation, &mut bug)?;
+        let mut bug = verifier.cause(&version, &explanation)?;
+        verifier.reader.add_uses(&version.probe, &explanation, &mut bug)?;
         bugs.extend((!bug.accesses.is_empty() && !bugs.iter().any(|other| have_one_cause(other, &bug))).then_some(bug));
     }
     Ok(bugs)

@@ -14,19 +14,18 @@ use report::bugs::Bug;
 
 use super::diff;
 use super::reading::Basis;
-use super::search::Search;
 use super::stage::{Failures, Opened, first_failure};
 use super::stored::Stored;
-use super::verify::{Version, too_brief};
+use super::verify::{Verifier, Version, too_brief};
 use super::workspace::{Overlay, Warnings};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::root;
 use crate::base::settings::SearchSettings;
 use crate::build::units::order_sites;
+use crate::check::causes::Classes;
 use crate::fix;
 use crate::fix::budget::Budget;
-use crate::fix::memory_orders::Classes;
 use crate::fix::probe::{Goal, Probe};
 use crate::fix::trial::{Conditions, limits};
 
@@ -58,13 +57,12 @@ pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, obs
     let unused = overlay.keys().map(PathBuf::from).filter(|path| !sources.contains(&&**path) && path.exists()).collect();
     let budget = &Budget::new(settings, test.timeout, observer);
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), budget, observer };
-    let mut search = opened.search(&[], conditions);
-    search.verifier.warnings = Warnings::Own;
+    let mut verifier = Verifier { warnings: Warnings::Own, repairs: Vec::new(), ..opened.verifier(conditions) };
     let probe = Probe::first(opened.subject.clone(), conditions)?;
-    let mut original = first_failure(&mut search.verifier, probe, Failures::Unknown, Goal::DataRacesToo)?;
+    let mut original = first_failure(&mut verifier, probe, Failures::Unknown, Goal::DataRacesToo)?;
     search_weak(&mut original, settings.memory_model)?;
     observer(Event::Patching(&file.display().to_string()));
-    Ok(Judged { unused, ..judge(&search, &original, overlay, settings.memory_model)? })
+    Ok(Judged { unused, ..judge(&verifier, &original, overlay, settings.memory_model)? })
 }
 
 /// If a version has passed so far, a failure in the C11 memory model takes the place of its search.
@@ -102,8 +100,7 @@ fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &String> {
     found.details.iter().filter(|line| matches!(Detail::read(line), Some(Detail::TooWeak(_))))
 }
 
-fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {
-    let verifier = &search.verifier;
+fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {
     let Some(found) = original.explored.found.failures.first() else {
         let why =
             "cannot be verified, since exploration finds no failure without it; give a test that reaches the bug, or raise --max-schedules";
@@ -111,7 +108,7 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, mode
     };
     let explanation = original.probe.explain(&original.explored, found);
     let basis = Basis::new(&original.probe, &original.overlay, &original.explored, &explanation)?;
-    let mut bug = search.cause(original, &explanation)?;
+    let mut bug = verifier.cause(original, &explanation)?;
     verifier.reader.add_uses(&original.probe, &explanation, &mut bug)?;
     let judged = Judged { bug: Some(bug), ..Judged::default() };
     let mut version = match verifier.searched(&basis, overlay, found.first)? {
@@ -122,7 +119,7 @@ fn judge<'a>(search: &Search<'a>, original: &Version<'a>, overlay: Overlay, mode
     search_weak(&mut version, model)?;
     excuse_older_races(original, &mut version, sequential)?;
     if let Some(left) = version.explored.found.failures.first() {
-        let bug = search.cause(&version, &version.probe.explain(&version.explored, left))?;
+        let bug = verifier.cause(&version, &version.probe.explain(&version.explored, left))?;
         let within = if version.explored.habits & C11 == 0 { "" } else { " in the C11 memory model" };
         let message =
             format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, version.probe.sources().resolve(&left.message));

@@ -1,27 +1,23 @@
 //! Builds a version of the sources, has the judge read it, and explores it until it fails or has been searched enough.
 
 use std::cell::{Cell, OnceCell};
-use std::collections::BTreeSet;
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
+use model::repair::Lock;
 use model::report::FailureKind;
 
 use super::others::Tried;
 use super::reading::{Basis, Reader};
 use super::workspace::{Overlay, Warnings, Workspace, unlinked};
 use crate::base::error::Failure;
+use crate::check::causes::Classes;
 use crate::fix::budget::Bound;
 use crate::fix::probe::{Goal, Probe};
+use crate::fix::repair::{EFFORT, Failing};
 use crate::fix::trial::Conditions;
-
-/// A search that does not end must run so many times the executions that found the failure.
-const EFFORT: u64 = 3;
-
-/// Failures count as one, in builds whose lines differ, if they have one kind and one assertion or function.
-pub(super) type Class = (FailureKind, String);
 
 /// What stays the same during a search.
 pub(super) struct Verifier<'a> {
@@ -30,6 +26,8 @@ pub(super) struct Verifier<'a> {
     pub(super) warnings: Warnings,
     pub(super) conditions: Conditions<'a>,
     pub(super) goal: Goal,
+    /// Those of the plan, which say where to look.
+    pub(super) repairs: Vec<&'a Lock>,
 }
 
 /// The program with some edits.
@@ -94,8 +92,8 @@ impl<'a> Verifier<'a> {
     }
 
     fn search(&self, probe: &Probe<'a>, goal: Goal, first: u64) -> Result<Explored, Failure> {
-        let explored = probe.search(goal, End::FirstFailure, self.bound(first))?;
-        if !explored.found.failures.is_empty() || self.is_thorough(&explored, first) || self.is_over() {
+        let explored = probe.search(goal, End::FirstFailure, self.conditions.outlasting(first))?;
+        if !explored.found.failures.is_empty() || self.is_thorough(&explored, first) || self.conditions.is_over() {
             return Ok(explored);
         }
         // The next candidate is a worse one and would need as long, so this one gets the time that is left.
@@ -104,7 +102,8 @@ impl<'a> Verifier<'a> {
 
     /// Whether a version fails, but only by the test's own checks and only if a timer fires early. A crash or a hang counts in any case.
     fn is_only_impatient(&self, probe: &Probe<'a>, explored: &Explored, first: u64) -> Result<bool, Failure> {
-        Ok(is_impatient(probe, explored)? && is_impatient(probe, &probe.search(self.goal, End::Strategy, self.bound(first))?)?)
+        Ok(is_impatient(probe, explored)?
+            && is_impatient(probe, &probe.search(self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
     }
 
     /// An exploration that goes on after a failure.
@@ -115,48 +114,29 @@ impl<'a> Verifier<'a> {
         Ok(version.searched())
     }
 
-    /// The search that shows a failure to be gone, if it took `first` executions to find.
-    pub(super) fn bound(&self, first: u64) -> Bound {
-        self.conditions.budget.at_least(1, first.saturating_mul(EFFORT))
-    }
-
     pub(super) fn is_thorough(&self, explored: &Explored, first: u64) -> bool {
         let is_long = !explored.timed_out || explored.executions >= first.saturating_mul(EFFORT);
-        is_long && explored.counts.schedules > 0 && !self.is_stopped()
+        is_long && explored.counts.schedules > 0 && !self.conditions.is_stopped()
     }
 
-    pub(super) fn is_stopped(&self) -> bool {
-        (self.conditions.limits.stop)()
-    }
-
-    pub(super) fn is_over(&self) -> bool {
-        self.is_stopped() || self.conditions.budget.is_over()
-    }
-
-    /// The failures that a version has shown so far, each with its exploration.
-    pub(super) fn failures<'v>(&self, version: &'v Version<'a>) -> Result<Vec<(Class, &'v FoundFailure, &'v Explored)>, Failure> {
-        let explorations = std::iter::once(&version.explored).chain(version.whole.get());
-        let all: Vec<_> = explorations.flat_map(|explored| explored.found.failures.iter().map(move |found| (found, explored))).collect();
-        let classes = self.classes_of(version, all.iter().map(|(found, _)| *found))?;
-        Ok(classes.into_iter().zip(all).map(|(class, (found, explored))| (class, found, explored)).collect())
-    }
-
-    pub(super) fn classes(&self, version: &Version<'a>) -> Result<BTreeSet<Class>, Failure> {
-        Ok(self.failures(version)?.into_iter().map(|(class, ..)| class).collect())
-    }
-
-    pub(super) fn class(&self, version: &Version<'a>, found: &FoundFailure) -> Result<Class, Failure> {
-        Ok(self.classes_of(version, [found].into_iter())?.remove(0))
-    }
-
-    fn classes_of<'f>(&self, version: &Version<'a>, failures: impl Iterator<Item = &'f FoundFailure>) -> Result<Vec<Class>, Failure> {
+    /// The failures that a version has shown so far. Lines differ between versions, so a failure's place is its assertion or its function.
+    pub(super) fn failures<'v>(&self, version: &'v Version<'a>) -> Result<Vec<Failing<'v>>, Failure> {
+        if version.explored.found.failures.is_empty() {
+            return Ok(Vec::new());
+        }
         let program = version.probe.subject().extracted(self.conditions.observer)?;
         let sites = program.sites();
         let function = |found: &FoundFailure| Some(program.function(sites.get(&found.site?)?.0).name.clone());
-        let name = |found: &FoundFailure| {
-            if found.kind == FailureKind::Assert { found.message.clone() } else { function(found).unwrap_or_default() }
+        let failing = |explored: &'v Explored, found: &'v FoundFailure| {
+            let place = if found.kind == FailureKind::Assert { found.message.clone() } else { function(found).unwrap_or_default() };
+            Failing { class: (found.kind, place), found, explored }
         };
-        Ok(failures.map(|found| (found.kind, name(found))).collect())
+        let explorations = std::iter::once(&version.explored).chain(version.whole.get());
+        Ok(explorations.flat_map(|explored| explored.found.failures.iter().map(move |found| failing(explored, found))).collect())
+    }
+
+    pub(super) fn classes(&self, version: &Version<'a>) -> Result<Classes, Failure> {
+        Ok(self.failures(version)?.into_iter().map(|failing| failing.class).collect())
     }
 }
 

@@ -54,6 +54,7 @@ struct Site {
     /// The function that it gives a block of the heap back by, if it does.
     gives_back: Option<String>,
     in_library: bool,
+    in_workspace: bool,
     function: FunctionId,
     /// The function that it calls by name, unless it stands in a closure of Rust.
     callee: Option<FunctionId>,
@@ -141,6 +142,11 @@ impl<'a> Sources<'a> {
         let is_own = |unit: &Unit| Path::new(&unit.module).file_name() == Path::new(module).file_name();
         let linked = self.subject.linked.iter().rfind(|linked| linked.capture.units.iter().any(is_own)).map(|linked| &linked.path);
         path.iter().chain(linked).map(|path| path.display().to_string()).chain(signature).collect()
+    }
+
+    /// Whether a site is in the Rust of the workspace.
+    pub(crate) fn is_in_workspace(&self, site: SiteKey) -> bool {
+        self.site(site).is_some_and(|site| site.in_workspace)
     }
 
     /// Whether a site is in a crate that the workspace depends on.
@@ -259,6 +265,7 @@ fn sites_of(program: &Program) -> Sites {
                 variable: variable(program, node),
                 gives_back: gives_back(node),
                 in_library: is_standard_library(&function.name),
+                in_workspace: node.source.0.first().is_some_and(|position| model::rust::is_in_workspace(&position.file)),
                 function: id,
                 callee: callee(node),
                 calls_prebuilt: matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if !ids.contains_key(name)),

@@ -58,15 +58,6 @@ impl Part {
         self.inputs.program.functions.iter().any(|own| own.key == function)
     }
 
-    /// Its sites in the Rust of the workspace, as opposed to that of a dependency.
-    pub(super) fn workspace_sites(&self) -> BTreeSet<SiteKey> {
-        let nodes = self.inputs.program.functions.iter().flat_map(|function| &function.nodes);
-        nodes
-            .filter(|node| node.source.0.first().is_some_and(|at| model::rust::is_in_workspace(&at.file)))
-            .filter_map(|node| node.site)
-            .collect()
-    }
-
     /// The frontiers of the pairs that one of its plans repairs.
     pub(super) fn repaired(&self, plan: &Hardening) -> BTreeSet<[SiteKey; 2]> {
         let frontiers = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter_map(|pair| {

@@ -298,10 +298,8 @@ impl<'a> Search<'a> {
         }
         for (n, mut constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             // A lock in an async runtime only makes one order of tasks rarer.
-            if explored.habits & TASKS != 0 {
-                let own = parts[n].workspace_sites();
-                constraints.retain(|constraint| constraint.sites().iter().all(|site| own.contains(site)));
-            }
+            let is_in_workspace = |site| self.sources.is_in_workspace(site);
+            constraints.retain(|constraint| explored.habits & TASKS == 0 || constraint.sites().into_iter().all(is_in_workspace));
             let inputs = &parts[n].inputs;
             let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);

@@ -6,7 +6,7 @@ use explorer::target::detail::{Remark, TaskAct, TaskStep};
 use explorer::target::found::TakenStep;
 use explorer::target::page::TASKS;
 use model::event::EventKind;
-use model::ids::{SiteKey, ThreadId};
+use model::ids::ThreadId;
 use model::trace::Record;
 use predictor::execution::Execution;
 
@@ -102,7 +102,8 @@ impl<'t> Story<'t> {
 
     /// The first step from this number on that lies in the workspace, with its number and as that of its task.
     pub(crate) fn next_in_workspace(&self, steps: &[TakenStep], from: usize, sources: &Sources<'_>) -> Option<(usize, TakenStep)> {
-        let (number, step) = (1..).zip(steps).skip(from.checked_sub(1)?).find(|(_, step)| is_in_workspace(step.site, sources))?;
+        let (number, step) =
+            (1..).zip(steps).skip(from.checked_sub(1)?).find(|(_, step)| step.site.is_some_and(|site| sources.is_in_workspace(site)))?;
         Some((number, TakenStep { thread: self.running(step.thread, number as u64).0, ..step.clone() }))
     }
 
@@ -123,7 +124,7 @@ impl<'t> Story<'t> {
                 model::rust::is_library_file(place) && (operation.kind.word().starts_with("atomic-") || place.contains("/std/src/"))
             });
             let is_local = (context.saturating_sub(POLL_STACK)..context).contains(&range.address);
-            if is_in_workspace(operation.site, sources) && !is_bookkeeping && !is_local {
+            if operation.site.is_some_and(|site| sources.is_in_workspace(site)) && !is_bookkeeping && !is_local {
                 let (kind, site) = (operation.kind, operation.site);
                 let access = TakenStep { thread: actor, kind, site, ordinal: None, range: Some(range), picks: Vec::new() };
                 entries.push(Entry::Access(step, access));
@@ -139,8 +140,4 @@ impl<'t> Story<'t> {
             _ => (thread, 0),
         }
     }
-}
-
-fn is_in_workspace(site: Option<SiteKey>, sources: &Sources<'_>) -> bool {
-    site.and_then(|site| sources.position(site)?.split(':').next()).is_some_and(model::rust::is_in_workspace)
 }

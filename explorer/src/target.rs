@@ -2,8 +2,8 @@
 
 #[cfg(feature = "host")]
 pub use crate::parts::pool;
-#[doc(hidden)]
-pub use crate::protocol::machine;
 pub use crate::protocol::{detail, found, page, setup, warning};
+#[doc(hidden)]
+pub use crate::protocol::{habits, machine, notes};
 #[cfg(feature = "host")]
 pub use crate::runner::{process, surroundings, watch};

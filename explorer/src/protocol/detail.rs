@@ -48,6 +48,32 @@ impl fmt::Display for Detail<'_> {
 /// A line of a data race's details, if it is not on memory.
 pub const ON_DESCRIPTOR: &str = "the race is on a file descriptor: closing it counts as a write, and any other use as a read";
 
+/// One access of a data race. The first two details of a race are these, the earlier access first.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Racing<'a> {
+    pub thread: ThreadId,
+    /// `reads`, `writes`, `atomically reads` or `atomically writes`.
+    pub operation: &'a str,
+    pub site: SiteKey,
+}
+
+impl<'a> Racing<'a> {
+    /// `None` for any other line.
+    #[must_use]
+    pub fn read(line: &'a str) -> Option<Self> {
+        let (what, site) = line.strip_prefix('t')?.rsplit_once(" at ")?;
+        let (thread, operation) = what.split_once(' ')?;
+        Some(Self { thread: ThreadId(thread.parse().ok()?), operation, site: site.parse().ok()? })
+    }
+}
+
+impl fmt::Display for Racing<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} at {}", self.thread, self.operation, self.site)
+    }
+}
+
 /// A line of a data race's details in a run that was asked for stacks: where the frames of one access stand, innermost first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Stack(pub Vec<SiteKey>);
@@ -258,6 +284,12 @@ mod tests {
             assert_eq!(Detail::read(&detail.to_string()), Some(detail));
         }
         assert_eq!(["t0 waits for the end of t1", "step limit: 3"].map(Detail::read), [None, None]);
+    }
+
+    #[test]
+    fn an_access_of_a_race_reads_back() {
+        let access = Racing { thread: ThreadId(12), operation: "atomically reads", site: SiteKey(7) };
+        assert_eq!([&access.to_string(), ON_DESCRIPTOR].map(Racing::read), [Some(access), None]);
     }
 
     #[test]

@@ -12,9 +12,7 @@ use core::fmt;
 use core::time::Duration;
 
 use super::page::{BUSY, IDLE, LATE_WAKE_UPS, LINUX_SIGNALS, STALLING, TIMELY};
-use super::setup::Setup;
 use crate::analysis::expectations::PATIENCE_MS;
-use crate::select::config::Config;
 
 /// Stalls have a limit, time never runs out for a thread that gets on, and async tasks stall too.
 pub const CURRENT: u64 = 1 << 31;
@@ -117,12 +115,6 @@ impl Machine {
     #[must_use]
     pub fn habits(self) -> u64 {
         self.pace.applied_to(CURRENT | LATE_WAKE_UPS | LINUX_SIGNALS | self.max_stall.0 << STALL_SHIFT)
-    }
-
-    /// An exploration of it by this strategy.
-    #[must_use]
-    pub fn exploring(self, strategy: Config) -> Setup {
-        Setup { habits: self.habits(), ..Setup::exploring(strategy) }
     }
 }
 

@@ -1,10 +1,15 @@
-//! The shared memory between `atomfix` and the engine in the program under test: its layout (`page`), the request (`setup`, `machine`)
-//! and the results (`found`, `detail`, `warning`).
+//! The shared memory between `atomfix` and the engine in the program under test: its layout (`page`), the request (`setup`, `machine`,
+//! `habits`, `variants`) and the results (`found`, `notes`, `detail`, `warning`).
 
 pub mod detail;
 pub mod found;
 #[doc(hidden)]
+pub mod habits;
+#[doc(hidden)]
 pub mod machine;
+#[doc(hidden)]
+pub mod notes;
 pub mod page;
 pub mod setup;
+mod variants;
 pub mod warning;

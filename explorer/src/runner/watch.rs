@@ -3,20 +3,20 @@
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, Write};
 use std::process::ExitStatus;
-use std::string::String;
 use std::time::{Duration, Instant};
 use std::vec::Vec;
 
 use model::event::Range;
 use model::prediction::direction::Request;
-use model::report::{Estimate, FailureKind};
+use model::report::Estimate;
 use model::trace::{BLOCK, Entry, Record};
 
+pub use super::explored::{Ending, Explored};
 use super::process::{Orders, Program, Target, interrupt, kill, kill_all, memory_file, output_file, rest_beside, start_tracing};
 use crate::guided::Guidance;
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, Unable};
-use crate::protocol::page::{EarlyEnd, HUNG, Phase, Word};
+use crate::protocol::page::{HUNG, Phase, Word};
 use crate::protocol::setup::{Setup, parked};
 
 /// How long to wait.
@@ -28,95 +28,6 @@ pub struct Limits {
     pub step: Duration,
     /// Whether it is to end now, as the user wants.
     pub stop: fn() -> bool,
-}
-
-/// How the target ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ending {
-    /// In good order.
-    Ended,
-    /// Before the engine began: the program does not start, or has no gate.
-    NeverBegan(ExitStatus),
-    /// It died while it explored.
-    Died(ExitStatus),
-    /// Nothing moved, and the execution alone could not be ended: it was killed.
-    Stuck,
-    /// The engine found itself to be wrong.
-    Broken(String),
-    /// The engine cannot go on, which is the program's or the machine's doing.
-    Unable(Unable),
-}
-
-/// What came of an exploration.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Explored {
-    /// How it ended.
-    pub ending: Ending,
-    /// Executions.
-    pub counts: Counts,
-    /// Steps, over all executions begun.
-    pub steps: u64,
-    /// Executions begun, those of passes that began anew included.
-    pub executions: u64,
-    /// How often the exploration began anew because more memory was found shared.
-    pub restarts: u64,
-    /// Most threads of one execution.
-    pub threads: u64,
-    /// Bits of `page::Note`.
-    pub notes: u64,
-    /// As in `Word::Habits`.
-    pub habits: u64,
-    /// Injected locks revoked.
-    pub revocations: u64,
-    /// Holds of injected locks that ended before their regions.
-    pub early_ends: Vec<EarlyEnd>,
-    /// How much there is, as far as can be told.
-    pub estimate: Option<Estimate>,
-    /// Wall time of the exploration itself.
-    pub time: Duration,
-    /// Of its schedules: those that an interrupted exploration had come to before that time.
-    pub earlier: u64,
-    /// Whether it was stopped because its time was over, or the user wanted it.
-    pub timed_out: bool,
-    /// What was found.
-    pub found: Found,
-}
-
-impl Explored {
-    /// That of a run whose time was over before it began.
-    #[must_use]
-    pub fn too_late(setup: &Setup) -> Self {
-        Self {
-            ending: Ending::Ended,
-            counts: Counts::default(),
-            steps: 0,
-            executions: 0,
-            restarts: 0,
-            threads: setup.threads,
-            notes: 0,
-            habits: setup.habits,
-            revocations: 0,
-            early_ends: Vec::new(),
-            estimate: None,
-            time: Duration::ZERO,
-            earlier: 0,
-            timed_out: true,
-            found: Found::default(),
-        }
-    }
-
-    /// Whether a search for the first failure is over. An execution with a data race goes on, and does not count as failed.
-    #[must_use]
-    pub fn has_failed(&self) -> bool {
-        self.counts.failed > 0 || self.found.failures.iter().any(|found| found.kind == FailureKind::DataRace)
-    }
-
-    /// Whether an execution took no step within [`Limits::step`], or for unusually long when the time was over. It may never end, or only
-    /// be slow.
-    #[must_use]
-    pub fn has_hung(&self) -> bool {
-        self.notes & HUNG != 0 || self.ending == Ending::Stuck
-    }
 }
 
 /// A look at a running exploration.

@@ -17,8 +17,8 @@
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::format;
-use alloc::rc::Rc;
 use alloc::string::{String, ToString};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::Write;
 
@@ -52,13 +52,13 @@ impl PlannedStep {
 pub(crate) struct Planned {
     /// How many steps are planned before it.
     pub(crate) depth: u32,
-    pub(crate) step: Rc<PlannedStep>,
+    pub(crate) step: Arc<PlannedStep>,
 }
 
 impl Planned {
     /// The same step in another place.
     pub(crate) fn at(&self, depth: u32) -> Self {
-        Self { depth, step: Rc::clone(&self.step) }
+        Self { depth, step: Arc::clone(&self.step) }
     }
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Written(BTreeMap<*const PlannedStep, String>);
 
 /// What was read of each text.
 #[derive(Debug, Default)]
-pub(crate) struct Read<'a>(BTreeMap<&'a str, Rc<PlannedStep>>);
+pub(crate) struct Read<'a>(BTreeMap<&'a str, Arc<PlannedStep>>);
 
 /// Planned steps, in preorder.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -105,7 +105,7 @@ impl Forest {
     /// Appends the text form, each line with a word before it.
     pub(crate) fn write(&self, text: &mut String, word: &str, written: &mut Written) {
         for Planned { depth, step } in &self.0 {
-            let step = written.0.entry(Rc::as_ptr(step)).or_insert_with(|| step.text());
+            let step = written.0.entry(Arc::as_ptr(step)).or_insert_with(|| step.text());
             // Writing to a string cannot fail.
             let _ = writeln!(text, "{word} {depth} {step}");
         }
@@ -118,8 +118,8 @@ impl Forest {
         // The first step has none before it, any other at most one more than the one before it.
         let most = self.0.last().map_or(0, |last| last.depth + 1);
         let step = match read.0.get(text) {
-            Some(step) => Rc::clone(step),
-            None => Rc::clone(read.0.entry(text).or_insert(Rc::new(PlannedStep::read(text)?))),
+            Some(step) => Arc::clone(step),
+            None => Arc::clone(read.0.entry(text).or_insert(Arc::new(PlannedStep::read(text)?))),
         };
         self.0.push(Planned { depth: Some(depth).filter(|&depth| depth <= most)?, step });
         Some(())

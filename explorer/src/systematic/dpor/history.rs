@@ -6,7 +6,7 @@
 //!
 //! Steps that may conflict have a key in common (`keys`); they do when `dependence` says so.
 
-use alloc::rc::Rc;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::OnceCell;
 
@@ -49,7 +49,7 @@ struct Taken {
     /// What it left nothing of for others.
     emptied: Vec<u32>,
     /// It as a planned step, once it was planned.
-    planned: OnceCell<Rc<PlannedStep>>,
+    planned: OnceCell<Arc<PlannedStep>>,
 }
 
 /// The steps of the current execution.
@@ -143,7 +143,7 @@ impl History {
     }
 
     /// Where a step is kept as a planned one. What it is, and what was picked in it, stays as it is from then on.
-    pub(super) fn planned(&self, at: usize) -> &OnceCell<Rc<PlannedStep>> {
+    pub(super) fn planned(&self, at: usize) -> &OnceCell<Arc<PlannedStep>> {
         &self.steps[at].planned
     }
 

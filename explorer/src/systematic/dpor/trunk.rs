@@ -14,8 +14,8 @@
 //!
 //! Not here: who does which part when (`parts::campaign`). What is asked for is taken in in an order that does not depend on that.
 
-use alloc::rc::Rc;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use model::event::EventKind;
@@ -102,7 +102,7 @@ impl Trunk {
         let sequence = sequences.iter().find(|sequence| !here.covers(sequence)).or(untold)?;
         let asleep = here.asleep.union(&here.todo).union(&ThreadSet::one(here.thread));
         here.give(first);
-        here.planned.0.extend(first.event.map(|_| Planned { depth: 0, step: Rc::clone(first) }));
+        here.planned.0.extend(first.event.map(|_| Planned { depth: 0, step: Arc::clone(first) }));
         let tree: Vec<Planned> = (0..).zip(sequence).map(|(depth, planned)| planned.at(depth)).collect();
         Some(part(before, Repeat { asleep, todo: ThreadSet::EMPTY, ..here.clone() }, &tree))
     }

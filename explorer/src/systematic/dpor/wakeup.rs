@@ -4,7 +4,7 @@
 //! them apart from what steps are.
 
 use alloc::boxed::Box;
-use alloc::rc::Rc;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::OnceCell;
 use core::iter::successors;
@@ -58,7 +58,7 @@ pub(super) struct Next {
 #[derive(Debug, Default)]
 pub(super) struct Plans {
     links: Vec<Link>,
-    steps: Vec<Rc<PlannedStep>>,
+    steps: Vec<Arc<PlannedStep>>,
     free: Option<Plan>,
 }
 
@@ -71,7 +71,7 @@ pub(super) struct Seen<'a> {
     pub(super) picks: &'a [Picked],
     pub(super) released: &'a [u64],
     /// Where it is kept once it was planned, as it may be again and again.
-    pub(super) planned: Option<&'a OnceCell<Rc<PlannedStep>>>,
+    pub(super) planned: Option<&'a OnceCell<Arc<PlannedStep>>>,
 }
 
 impl<'a> Seen<'a> {
@@ -84,12 +84,12 @@ impl<'a> Seen<'a> {
         self.picks.len() == planned.len() && self.picks.iter().zip(planned).all(|(pick, &planned)| pick.taken == planned)
     }
 
-    fn plan(&self) -> Rc<PlannedStep> {
+    fn plan(&self) -> Arc<PlannedStep> {
         let make = || {
             let picks = self.picks.iter().map(|pick| pick.taken).collect();
-            Rc::new(PlannedStep { thread: self.thread, event: Some(*self.event), picks, released: self.released.into() })
+            Arc::new(PlannedStep { thread: self.thread, event: Some(*self.event), picks, released: self.released.into() })
         };
-        self.planned.map_or_else(make, |planned| Rc::clone(planned.get_or_init(make)))
+        self.planned.map_or_else(make, |planned| Arc::clone(planned.get_or_init(make)))
     }
 }
 
@@ -147,7 +147,7 @@ impl Plans {
 
     /// Plans a thread's step after those that are planned already, whatever it is and whatever comes after it.
     pub(super) fn add_alone(&mut self, first: Option<Plan>, thread: ThreadId) -> Option<Plan> {
-        let alone = self.add(Rc::new(PlannedStep::alone(thread)), None);
+        let alone = self.add(Arc::new(PlannedStep::alone(thread)), None);
         self.append(first, Some(alone))
     }
 
@@ -278,7 +278,7 @@ impl Plans {
             rest.extend(beside.map(|plan| (plan, depth)));
             let impossible = depth == 0 && !enabled.contains(thread);
             if !impossible {
-                steps.push(Planned { depth, step: Rc::clone(&self.steps[plan.at()]) });
+                steps.push(Planned { depth, step: Arc::clone(&self.steps[plan.at()]) });
             }
             next = child.map(|plan| (plan, if impossible { 0 } else { depth + 1 }));
         }
@@ -291,7 +291,7 @@ impl Plans {
         // The step that the next one may come after, at each depth.
         let mut last: Vec<Plan> = Vec::new();
         for Planned { depth, step } in &forest.0 {
-            let plan = self.add(Rc::clone(step), None);
+            let plan = self.add(Arc::clone(step), None);
             let depth = *depth as usize;
             match (last.get(depth).copied(), depth.checked_sub(1)) {
                 (Some(beside), _) => self.links[beside.at()].next = Some(plan),
@@ -304,7 +304,7 @@ impl Plans {
         first
     }
 
-    fn add(&mut self, step: Rc<PlannedStep>, child: Option<Plan>) -> Plan {
+    fn add(&mut self, step: Arc<PlannedStep>, child: Option<Plan>) -> Plan {
         let link = Link { thread: step.thread, picked: !step.picks.is_empty(), child, next: None };
         match self.free {
             Some(plan) => {

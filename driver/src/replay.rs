@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::{C11, SHOWS_OUTPUT};
+use explorer::target::habits::{Feature, Habits, Request};
 use explorer::target::process::Program as Process;
 use explorer::target::setup::{Debug, Setup};
 use explorer::target::surroundings::{Surroundings, observe};
@@ -27,8 +27,9 @@ use crate::build::sources::Sources;
 use crate::check::STEP_TIMEOUT;
 use crate::check::explanation::callers::Callers;
 use crate::check::explanation::tasks::Story;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration;
 use crate::check::missed::missed_stores;
+use crate::check::runner::Runner;
 use crate::check::traced::Traced;
 
 /// The options of [`replay`].
@@ -46,6 +47,10 @@ impl Options {
     /// The defaults of `atomfix replay SCHEDULE`.
     pub fn new(schedule: impl Into<PathBuf>) -> Self {
         Self { schedule: schedule.into(), program: None, step_timeout: STEP_TIMEOUT }
+    }
+
+    pub(crate) fn limits(&self) -> Limits {
+        Limits { whole: None, step: self.step_timeout, stop: || false }
     }
 }
 
@@ -130,9 +135,8 @@ pub fn leaving_files(options: &Options, replay: impl FnOnce() -> Result<Replayed
     // A search that is repeated in place of a schedule has more than one execution.
     let is_followed = debug.replay.is_some() && !matches!(verdict, Verdict::Diverged(_));
     if found.leaves_files && is_followed && !capture::find::is_generated(&process.path) {
-        let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
         // The setup for a debugger never starts over.
-        let ran = Surroundings::current().real().enter(|| watch::run(process, debug, limits, &mut |_| ()));
+        let ran = Surroundings::current().real().enter(|| watch::run(process, debug, options.limits(), &mut |_| ()));
         ran.map_err(|error| exploration::cannot_run(&process.name.to_string_lossy(), &error))?;
     }
     Ok(replayed)
@@ -153,7 +157,7 @@ impl From<Failure> for Refusal {
 
 pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Refusal> {
     let schedule = read(&options.schedule).map_err(Refusal::Schedule)?;
-    let is_c11 = schedule.habits & C11 != 0;
+    let is_c11 = Habits::stored(schedule.habits).has(Feature::C11);
     if is_c11 && settings.memory_model == MemoryModel::Sequential {
         let what = format!("{}: this is a schedule of the C11 memory model", options.schedule.display());
         return Err(Failure::usage(what, "leave out --memory-model").into());
@@ -166,19 +170,16 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
         return Err(stale(options, &program, ""));
     }
     let age = if subject.identity(schedule.variant) == schedule.build { Age::Current } else { Age::OfAnotherBuild };
-    let sources = Sources::of(&subject, observer);
-    let gated = subject.gated(schedule.variant, observer)?;
-    let setup = setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?;
-    let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
-    let task = Task { subject: &subject, gated: &gated, arguments: &program_arguments, setup: &setup, limits, end: None, observer };
-    let explored = exploration::run(&Task { setup: &Setup { habits: setup.habits | SHOWS_OUTPUT, ..setup.clone() }, ..task })?;
+    let runner = Runner::build(subject, schedule.variant, &program_arguments, options.limits(), observer)?;
+    let (sources, setup) = (runner.sources(), setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?);
+    let explored = runner.search(&setup.clone().with(Request::ShowsOutput))?;
     if let (Age::OfAnotherBuild, Some(divergence)) = (age, &explored.found.divergence) {
         let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));
         return Err(stale(options, &program, &where_to));
     }
     let critical = schedule.failure.as_ref().and_then(|failure| failure.critical);
     let stop = critical.unwrap_or(schedule.len()).max(1);
-    let traced = Traced::new(&task, setup.clone());
+    let traced = Traced::new(&runner, setup.clone());
     let callers = Callers::of(&traced, explored.found.failures.first().and_then(|found| found.site), &sources);
     let mut shown = Schedule { failure: None, runs: Vec::new(), ..schedule.clone() };
     for mut step in callers.steps(setup.replay.as_deref().unwrap_or_default()) {
@@ -193,8 +194,8 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
         age,
         timeline: annotated(&shown, &sources, &notes),
         critical,
-        files: SourceFiles::of(&subject.project.program, &subject.linked),
-        process: subject.process(&gated, &program_arguments),
+        files: runner.files(),
+        process: runner.process(),
         debug: Setup { debug: Some(Debug { stop, habits: explored.habits, threads: explored.threads }), ..setup },
     })
 }
@@ -237,7 +238,7 @@ pub(crate) fn setup(schedule: &Schedule, path: &Path) -> Result<Setup, Failure> 
     }
     let steps: Option<Vec<TakenStep>> = schedule.steps().map(exploration::from_schedule).collect();
     let steps = steps.ok_or_else(|| damaged(path, "a step has an invalid access number"))?;
-    Ok(exploration::replaying(steps, schedule.failure.as_ref().map(|failure| failure.kind), schedule.habits))
+    Ok(exploration::replaying(steps, schedule.failure.as_ref().map(|failure| failure.kind), Habits::stored(schedule.habits)))
 }
 
 /// Compares the end with what the schedule says.

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::strategy::config::Name;
 use explorer::target::watch::Limits;
 use model::report::{Build, FailureKind};
 use scenarios::calls::Api;
@@ -20,21 +19,20 @@ use super::prepare::{Prepared, open};
 use super::worker::setup;
 use crate::base::error::Failure;
 use crate::base::input;
-use crate::build::gated::{Gated, Subject};
-use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
+use crate::build::gated::Subject;
+use crate::check::exploration;
+use crate::check::plan::{Goal, Observations};
+use crate::check::runner::Runner;
 use crate::check::stage::described;
+use crate::check::{conclusion, search};
 
-/// The searches of a plain test, until one fails. The test has scheduling points that the interpreter has not, and lacks others.
-const SEARCHES: [(Name, u64); 3] = [(Name::Dpor, 2000), (Name::Pos, 5000), (Name::DepthFirst, 20_000)];
-/// The safety limit of each.
+/// The safety limit of each search of a plain test.
 const MOST_TIME: Duration = Duration::from_secs(20);
 
 /// A plain test, built with the gate.
 pub(super) struct Test {
     source: PathBuf,
     subject: Subject,
-    gated: Gated,
 }
 
 pub(super) fn build(compiler: &Compiler, prepared: &Prepared, (number, finding): (u32, &Finding), root: &Path) -> Result<Test, Failure> {
@@ -53,7 +51,8 @@ pub(super) fn build(compiler: &Compiler, prepared: &Prepared, (number, finding):
         return Err(Failure::internal(format!("{title}, but its plain test does not build{said}")));
     }
     let subject = open(&program, root)?;
-    Ok(Test { source, gated: subject.gated(Build::Original, &|_| ())?, subject })
+    // Here, because several tests are built at a time.
+    subject.gated(Build::Original, &|_| ()).map(|_| Test { source, subject })
 }
 
 /// The error says why the finding is no bug to report.
@@ -61,40 +60,31 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
     let Cause { finding, also_beside, suspects } = cause;
     let (api, suspect) = (&prepared.api, &prepared.api[finding.suspect]);
     let ((title, kind), scratch) = (title(api, finding), input::scratch()?);
-    let Test { source, subject, gated } = test;
+    let Test { source, subject } = test;
     // After Ctrl-C the findings so far still get their reports.
     let limits = Limits { whole: Some(MOST_TIME), step: options.suite.step_timeout, stop: || false };
-    for (name, executions) in SEARCHES {
-        let setup = setup(name, executions, &options.suite);
-        let task = Task { subject: &subject, gated: &gated, arguments: &[], setup: &setup, limits, end: None, observer: &|_| () };
-        let checked = surroundings(api, scratch.path()).enter(|| {
-            let (explored, sources) = (exploration::run(&task)?, Sources::of(&subject, &|_| ()));
-            if !exploration::fails(&explored) {
-                return Ok(None);
-            }
-            let concluded = exploration::conclude_in(&exploration::schedules(&task)?, &task, name.to_string(), &explored, &sources);
-            let (checked, stored) = described(&task, concluded, explored, &sources);
-            stored.map(|()| Some(checked))
+    let runner = Runner::build(subject, Build::Original, &[], limits, &|_| ())?;
+    let checked = surroundings(api, scratch.path()).enter(|| {
+        let mut seen = Observations::new(Goal::PlainTest, setup(&options.suite), options.suite.memory_model);
+        let mut last = runner.clone();
+        let explored = search::drive(&mut seen, runner.budget(), limits.stop, |stage| {
+            last.setup = stage.setup.clone();
+            last.run()
         })?;
-        let Some(checked) = checked else { continue };
-        let mark = if kind == FailureKind::OutputMismatch { "not-atomic" } else { "not-concurrent" };
-        let is_concurrent = finding.scenario.threads.len() > 1;
-        let rule = format!("\"{}\" = \"{}\"", suspects.join("|"), if is_concurrent { mark } else { "skip" });
-        let (function, place, scenario) = (suspect.name.clone(), suspect.place.clone(), table(api, finding));
-        return Ok(Bug {
-            function,
-            place,
-            kind,
-            title,
-            also_beside: also_beside.clone(),
-            scenario,
-            rule,
-            source,
-            program: subject.program.clone(),
-            checked,
-        });
-    }
-    Err(Failure::internal(format!("{title}, but not in its plain test {}", source.display())))
+        if !exploration::fails(&explored) {
+            return Err(Failure::internal(format!("{title}, but not in its plain test {}", source.display())));
+        }
+        let (name, sources) = (last.setup.strategy.name.to_string(), runner.sources());
+        let concluded = conclusion::conclude_in(&conclusion::schedules(&last)?, &last, name, &explored, &sources);
+        let (checked, stored) = described(&last, concluded, explored, &sources);
+        stored.map(|()| checked)
+    })?;
+    let mark = if kind == FailureKind::OutputMismatch { "not-atomic" } else { "not-concurrent" };
+    let is_concurrent = finding.scenario.threads.len() > 1;
+    let rule = format!("\"{}\" = \"{}\"", suspects.join("|"), if is_concurrent { mark } else { "skip" });
+    let (function, place, scenario) = (suspect.name.clone(), suspect.place.clone(), table(api, finding));
+    let (also_beside, program) = (also_beside.clone(), runner.subject.program.clone());
+    Ok(Bug { function, place, kind, title, also_beside, scenario, rule, source, program, checked })
 }
 
 pub(super) fn title(api: &Api, finding: &Finding) -> (String, FailureKind) {

@@ -4,12 +4,11 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::time::Duration;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::strategy::config::Name;
 use explorer::target::machine::{self, Machine};
 use explorer::target::page::Note;
 use explorer::target::process::{Orders, Program};
-use explorer::target::setup::{Driver, End, MostSteps, Sequel, Setup};
+use explorer::target::setup::{Driver, End, Setup};
 use explorer::target::watch::{Ending, Explored, Limits, Pause, Watched};
 use model::event::Range;
 use model::report::FailureKind;
@@ -22,14 +21,13 @@ use tempfile::TempDir;
 use super::confinement::surroundings;
 use crate::base::error::Failure;
 use crate::base::input;
+use crate::check::budget::Budget;
 use crate::check::exploration::{self, is_failure};
-use crate::check::memory;
+use crate::check::plan::{Goal, Observations};
+use crate::check::search;
 use crate::suite;
 
-/// The executions of a systematic search of one scenario, and the samples that follow if it is not complete.
-const SYSTEMATIC: u64 = 80;
-const SAMPLES: u64 = 60;
-/// After so many such searches in a row that were not complete, with threads of the object, only one scenario in so many gets one.
+/// After so many systematic searches in a row that were not complete, with threads of the object, only one scenario in so many gets one.
 const MOST_INCOMPLETE: u32 = 8;
 /// The executions of a search for few preemptions.
 const BOUNDED: u64 = 3000;
@@ -76,10 +74,9 @@ pub(super) struct Worker<'a> {
 }
 
 /// What all searches of generated tests have in common. Timers are timely, as in the sequential orders.
-pub(super) fn setup(name: Name, executions: u64, options: &suite::Options) -> Setup {
-    let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed: options.seed };
-    let setup = Setup { end: End::FirstFailure, races: options.races, ..Machine::from(machine::Pace::Timely).exploring(strategy) };
-    memory::in_model(setup, options.memory_model)
+pub(super) fn setup(options: &suite::Options) -> Setup {
+    let timely = Setup::new(Name::Dpor, options.seed, Machine::from(machine::Pace::Timely));
+    Setup { races: options.races, ..timely.until(End::FirstFailure) }
 }
 
 impl<'a> Worker<'a> {
@@ -117,7 +114,7 @@ impl<'a> Worker<'a> {
         let limits = Limits { whole: Some(MOST_TIME), step: self.options.step_timeout.min(MOST_TIME / 2), stop: self.options.stop };
         // A mapping from before `main` would make the engine choose `exec`.
         let driver = if self.slots[slot].needs_fork { Driver::Fork } else { Driver::Restore };
-        let setup = Setup { steps: MostSteps::Number(MOST_STEPS), driver, sequel: Sequel::Nothing, ..setup };
+        let setup = Setup { driver, ..setup.cut_at(MOST_STEPS).unsimplified() };
         let resumed = self.slots[slot].resident.take().filter(|resident| resident.searches < MOST_SEARCHES).and_then(
             |Resident { watched, shared, threads, searches }| {
                 Some((watched.with(&Setup { shared, threads, ..setup.clone() }, limits)?, threads, searches))
@@ -145,38 +142,38 @@ impl<'a> Worker<'a> {
         Ok(explored)
     }
 
+    /// Explores a scenario that starts so many threads itself.
+    fn search_concurrent(&mut self, slot: usize, threads: u64) -> std::io::Result<Explored> {
+        let is_sampled = self.incomplete > MOST_INCOMPLETE && !self.incomplete.is_multiple_of(MOST_INCOMPLETE);
+        let mut seen = Observations::new(Goal::Scenario { is_sampled }, setup(self.options), self.options.memory_model);
+        let mut is_first = true;
+        search::drive(&mut seen, Budget { executions: None, time: None }, self.options.stop, |stage| {
+            let explored = self.search(slot, stage.setup.clone())?;
+            if std::mem::take(&mut is_first) {
+                self.incomplete = if explored.is_exhaustive() || explored.threads <= threads { 0 } else { self.incomplete + 1 };
+            }
+            self.schedules += explored.counts.schedules;
+            Ok(explored)
+        })
+    }
+
     fn try_run(&mut self, plan: &Plan, mode: Mode<'_>) -> std::io::Result<Run> {
         self.page.write_all_at(&[0; STATUS_BYTES], 0)?;
         self.page.write_all_at(&protocol::request(self.api, plan, mode), REQUEST_AT)?;
         let (options, slot) = (self.options, usize::from(plan.opens_files(self.api)));
-        let is_sampled = mode == Mode::Concurrent && self.incomplete > MOST_INCOMPLETE && !self.incomplete.is_multiple_of(MOST_INCOMPLETE);
-        let mut explored = self.search(
-            slot,
-            match mode {
-                Mode::Concurrent if is_sampled => setup(Name::Pos, SAMPLES, options),
-                Mode::Concurrent => setup(Name::Dpor, SYSTEMATIC, options),
-                Mode::FewestPreemptions => setup(Name::DepthFirst, BOUNDED, options),
-                Mode::Ordered(_, Pace::Eager) => Setup { races: false, ..setup(Name::Dpor, EAGER, options) },
-                Mode::Ordered(..) => {
-                    Setup { races: false, habits: Machine::from(machine::Pace::Timely).habits(), ..setup(Name::DepthFirst, 1, options) }
-                }
-            },
-        )?;
-        let is_complete = explored.found.coverage.is_some_and(|coverage| coverage.is_complete());
         let lanes = plan.steps.iter().filter_map(|step| if let Lane::Thread(thread) = step.lane { Some(thread + 1) } else { None });
-        let threads = 1 + lanes.max().unwrap_or(0) as u64;
-        if mode == Mode::Concurrent {
-            self.incomplete = if is_complete || explored.threads <= threads { 0 } else { self.incomplete + 1 };
-            if !is_complete && !is_sampled && explored.found.failures.is_empty() {
-                self.schedules += explored.counts.schedules;
-                explored = self.search(slot, setup(Name::Pos, SAMPLES, options))?;
-            }
-            self.schedules += explored.counts.schedules;
-        }
+        let (threads, model) = (1 + lanes.max().unwrap_or(0) as u64, options.memory_model);
+        let ordered = Setup { races: false, ..setup(options) };
+        let explored = match mode {
+            Mode::Concurrent => self.search_concurrent(slot, threads),
+            Mode::FewestPreemptions => self.search(slot, setup(options).by(Name::DepthFirst).times(BOUNDED).in_model(model)),
+            Mode::Ordered(_, Pace::Eager) => self.search(slot, ordered.times(EAGER).in_model(model)),
+            Mode::Ordered(..) => self.search(slot, ordered.by(Name::DepthFirst).times(1)),
+        }?;
         if matches!(explored.ending, Ending::NeverBegan(_) | Ending::Broken(_)) && !(options.stop)() {
             self.failure = exploration::judge(&self.api.name, explored.clone()).err();
         }
-        self.has_early_thread |= explored.notes & Note::EarlyThread.bit() != 0;
+        self.has_early_thread |= explored.shows(Note::EarlyThread);
         let mut status = [0; STATUS_BYTES];
         self.page.read_exact_at(&mut status, 0)?;
         let protocol::Status { interrupted, open, is_stuck, length } = protocol::status(&status);
@@ -191,7 +188,7 @@ impl<'a> Worker<'a> {
                 Fault { kind: found.kind, interrupted, open, assertion }
             }),
             is_stuck: is_stuck || exploration::cut(&explored) > 0 || explored.timed_out || explored.ending != Ending::Ended,
-            is_complete,
+            is_complete: explored.is_exhaustive(),
             has_own_threads: explored.threads > threads,
         })
     }

@@ -3,10 +3,9 @@
 use std::fmt;
 
 use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{STOPS_AT_ONCE, WARNS};
-use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::habits::{Habits, Request};
+use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
 
@@ -23,22 +22,21 @@ pub(crate) struct Seeded {
     executions: u64,
     steps: u64,
     threads: u64,
-    habits: u64,
+    habits: Habits,
 }
 
 impl Seeded {
     /// After a sampler has run: takes the steps out of failures that have too many, and notes the search.
     pub(crate) fn mark(setup: &Setup, explored: &mut Explored) {
-        let (Setup { strategy: Config { name, seed, .. }, threads, habits, .. }, MostSteps::Number(steps)) = (setup, setup.steps) else {
-            return;
-        };
+        let MostSteps::Number(steps) = setup.steps else { return };
+        let (Config { name, seed, .. }, habits) = (setup.strategy, setup.habits().without(Request::Warns));
         let is_long = |found: &&mut FoundFailure| {
             !matches!(found.kind, FailureKind::DataRace | FailureKind::StepLimit)
                 && (found.steps.is_empty() || found.steps.len() > MOST_STEPS)
         };
-        for found in explored.found.failures.iter_mut().filter(|_| habits & STOPS_AT_ONCE != 0).filter(is_long) {
+        for found in explored.found.failures.iter_mut().filter(|_| habits.has(Request::StopsAtOnce)).filter(is_long) {
             (found.steps, found.minimized, found.critical) = (Vec::new(), None, None);
-            let seeded = Self { name: *name, seed: *seed, executions: found.first, steps, threads: *threads, habits: habits & !WARNS };
+            let seeded = Self { name, seed, executions: found.first, steps, threads: setup.threads, habits };
             explored.found.remarks.push(format!("{REMARK}{seeded}"));
         }
     }
@@ -59,28 +57,20 @@ impl Seeded {
             executions: next("executions=")?,
             steps: next("steps=")?,
             threads: next("threads=")?,
-            habits: next("habits=")?,
+            habits: Habits::stored(next("habits=")?),
         })
     }
 
     pub(crate) fn setup(self) -> Setup {
         let Self { name, seed, executions, steps, threads, habits } = self;
-        let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(executions), seed };
-        Setup {
-            steps: MostSteps::Number(steps),
-            threads,
-            habits,
-            end: End::FirstFailure,
-            sequel: Sequel::Nothing,
-            ..Setup::exploring(strategy)
-        }
+        Setup { threads, ..Setup::new(name, seed, habits).times(executions).cut_at(steps).until(End::FirstFailure).unsimplified() }
     }
 }
 
 impl fmt::Display for Seeded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, seed, executions, steps, threads, habits } = self;
-        write!(f, "{name} seed={seed} executions={executions} steps={steps} threads={threads} habits={habits}")
+        write!(f, "{name} seed={seed} executions={executions} steps={steps} threads={threads} habits={}", habits.word())
     }
 }
 
@@ -90,7 +80,8 @@ mod tests {
 
     #[test]
     fn a_search_reads_back_and_a_plain_strategy_is_none() {
-        let seeded = Seeded { name: Name::Pct { depth: 3 }, seed: 1, executions: 2, steps: u64::MAX, threads: 4, habits: 5 };
+        let seeded =
+            Seeded { name: Name::Pct { depth: 3 }, seed: 1, executions: 2, steps: u64::MAX, threads: 4, habits: Habits::stored(5) };
         assert_eq!([&seeded.to_string(), "pos", "pos seed=x"].map(Seeded::read), [Some(seeded), None, None]);
     }
 }

@@ -5,26 +5,26 @@
 
 use std::time::Duration;
 
-use explorer::strategy::config::Config;
-use explorer::target::setup::Setup;
-use explorer::target::watch::{Explored, Limits};
-
-use super::task::Task;
+use explorer::target::watch::Explored;
 
 /// The limits of a search, or of one of its stages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Budget {
-    executions: Option<u64>,
-    time: Option<Duration>,
+    pub(crate) executions: Option<u64>,
+    pub(crate) time: Option<Duration>,
 }
 
 /// A stage that runs beside the ordinary search, which gets what the others leave.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Stage {
+pub(crate) enum Share {
     /// The first schedules of DPOR, after which a small test is often done.
     Opening,
     /// The schedules near a stored one that no longer fails.
     Nearby,
+    /// The one schedule that shows how long a test's executions are.
+    Measure,
+    /// One of several samplers, with its parts of the time. Each has a bound of its own on executions.
+    Sampler { parts: u32, of: u32 },
     /// A pass of `--changed-since` or `--trust`.
     Guided,
     /// Prediction, when executions are long.
@@ -45,27 +45,29 @@ const LEAST_RECHECK: u64 = 1000;
 const DEFAULT: Budget = Budget { executions: Some(50_000), time: Some(Duration::from_secs(10)) };
 
 impl Budget {
-    pub(crate) fn of(task: &Task<'_>) -> Self {
-        Self { executions: task.setup.strategy.executions, time: task.limits.whole }
+    pub(crate) fn new(executions: u64, time: Duration) -> Self {
+        Self { executions: Some(executions), time: Some(time) }
     }
 
     /// What a stage gets of it.
-    pub(crate) fn share(self, stage: Stage) -> Self {
+    pub(crate) fn share(self, stage: Share) -> Self {
         let is_unlimited = self.executions.is_none() && self.time.is_none();
         match stage {
-            Stage::Opening => self.part(|most| most.div_ceil(2), |time| time / 2).at_most(OPENING),
-            Stage::Nearby => self.part(|most| most, |time| time / 4).at_most(NEARBY),
-            Stage::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
-            Stage::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
-            Stage::WeakMemory { .. } if is_unlimited => DEFAULT,
-            Stage::WeakMemory { used } => {
+            Share::Opening => self.part(|most| most.div_ceil(2), |time| time / 2).at_most(OPENING),
+            Share::Nearby => self.part(|most| most, |time| time / 4).at_most(NEARBY),
+            Share::Measure => Self { time: self.time.map(|time| time - time / 10), ..self },
+            Share::Sampler { parts, of } => Self { time: self.time.map(|time| time / of * parts), ..self },
+            Share::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
+            Share::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
+            Share::WeakMemory { .. } if is_unlimited => DEFAULT,
+            Share::WeakMemory { used } => {
                 let share = |time: Duration| {
                     let left = time.saturating_sub(used).saturating_add(time / 10);
                     if self.executions.is_some() { left } else { left.min(time / 4) }
                 };
                 Self { executions: self.executions.map(|most| most.div_ceil(4)), time: self.time.map(share) }
             }
-            Stage::Recheck { schedules } => Self { time: if is_unlimited { DEFAULT.time } else { self.time }, ..self }
+            Share::Recheck { schedules } => Self { time: if is_unlimited { DEFAULT.time } else { self.time }, ..self }
                 .at_most(schedules.saturating_mul(4).max(LEAST_RECHECK)),
         }
     }
@@ -97,10 +99,9 @@ impl Budget {
         self.executions.is_some() && self.time.is_some()
     }
 
-    /// Has `search` do a task within these limits.
-    pub(crate) fn spend<T>(self, task: &Task<'_>, search: impl FnOnce(&Task<'_>) -> T) -> T {
-        let setup = Setup { strategy: Config { executions: self.executions, ..task.setup.strategy }, ..task.setup.clone() };
-        search(&Task { setup: &setup, limits: Limits { whole: self.time, ..task.limits }, ..*task })
+    /// Whether it has room for so many executions, each of which takes this long.
+    pub(crate) fn fits(self, executions: u32, each: Duration) -> bool {
+        self.time.is_none_or(|time| time >= each * executions)
     }
 }
 
@@ -108,18 +109,18 @@ impl Budget {
 mod tests {
     use super::*;
 
-    const STAGES: [Stage; 5] = [
-        Stage::Opening,
-        Stage::Guided,
-        Stage::Prediction,
-        Stage::WeakMemory { used: Duration::from_secs(20) },
-        Stage::Recheck { schedules: 300 },
+    const SHARES: [Share; 5] = [
+        Share::Opening,
+        Share::Guided,
+        Share::Prediction,
+        Share::WeakMemory { used: Duration::from_secs(20) },
+        Share::Recheck { schedules: 300 },
     ];
 
     /// The executions and seconds of each stage; 0 for no limit.
     fn shares(executions: Option<u64>, seconds: Option<u64>) -> [(u64, u64); 5] {
         let whole = Budget { executions, time: seconds.map(Duration::from_secs) };
-        STAGES.map(|stage| whole.share(stage)).map(|share| (share.executions.unwrap_or(0), share.time.unwrap_or_default().as_secs()))
+        SHARES.map(|stage| whole.share(stage)).map(|share| (share.executions.unwrap_or(0), share.time.unwrap_or_default().as_secs()))
     }
 
     #[test]

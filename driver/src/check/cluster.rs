@@ -12,15 +12,15 @@ use explorer::parts::campaign::{Campaign, Shard, WHOLE};
 use explorer::parts::total::{class, total};
 use explorer::target::pool::Workers;
 use explorer::target::process::input_file;
-use explorer::target::setup::{End, Setup};
+use explorer::target::setup::End;
 use explorer::target::watch::{Explored, Progress};
 use model::report::Coverage;
 
 use super::array::Array;
-use super::exploration::Task;
 use super::job;
 use super::options::{Cluster, Job, Options};
 use super::parts::{self, Joined, Parts};
+use super::runner::Runner;
 use super::slurm::Queue;
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -35,26 +35,26 @@ impl Cluster {
     }
 }
 
-pub(super) fn run(task: &Task<'_>, options: &Options, cluster: &Cluster) -> Result<Joined, Failure> {
+pub(super) fn run(runner: &Runner<'_>, options: &Options, cluster: &Cluster) -> Result<Joined, Failure> {
     let (begin, of, cpus) = (Instant::now(), cluster.shards, options.jobs.unwrap_or(1));
-    let task = &Task { setup: &Setup { end: End::Strategy, ..task.setup.clone() }, ..*task };
+    let runner = &runner.asking(runner.setup().until(End::Strategy));
     if options.prediction.is_none() {
-        parts::refuse_vague("--slurm", task.setup, Shard { index: 1, of })?;
+        parts::refuse_vague("--slurm", &runner.setup, Shard { index: 1, of })?;
     }
     let queue = Queue::open()?;
-    let root = options.checkpoint.clone().unwrap_or_else(|| task.subject.project.folder.join("slurm").join(&queue.name));
+    let root = options.checkpoint.clone().unwrap_or_else(|| runner.subject.project.folder.join("slurm").join(&queue.name));
     let unwritable =
         |error| Failure::usage(format!("{}: cannot write: {error}", root.display()), "with --slurm, --checkpoint names a writable folder");
-    let folder = std::path::absolute(root.join(job::folder_name(options, task.subject, task.gated.build))).map_err(unwritable)?;
+    let folder = std::path::absolute(root.join(job::folder_name(options, &runner.subject, runner.gated.build))).map_err(unwritable)?;
     let _claim = claim(&folder).map_err(unwritable)?;
     let jobs: Vec<Job> = (1..=of).map(|index| Job { folder: folder.clone(), shard: Shard { index, of } }).collect();
-    let due = unfinished(task, &jobs)?;
+    let due = unfinished(runner, &jobs)?;
     let script = prepare(&folder, &due).and_then(|stdin| job::script(&folder, &stdin, cluster)).map_err(unwritable)?;
     let is_done = |job: &Job| job.result().is_some_and(|result| !result.killed);
-    let ran =
-        Array { queue, cpus, script, is_done, observer: task.observer, stop: task.limits.stop }.run(&due, || look(task, options, &jobs));
+    let ran = Array { queue, cpus, script, is_done, observer: runner.observer, stop: runner.limits.stop }
+        .run(&due, || look(runner, options, &jobs));
     let has_begun = jobs.iter().any(|job| job.file("log").exists());
-    let (mut explored, left) = merge(task, &jobs, Workers(cpus))?;
+    let (mut explored, left) = merge(runner, &jobs, Workers(cpus))?;
     let is_finished = left == 0 && !explored.timed_out;
     if !is_finished {
         let what = if left > 0 { format!("{left} of {of} shards") } else { "the merge".to_owned() };
@@ -94,41 +94,41 @@ fn prepare(folder: &Path, due: &[&Job]) -> io::Result<PathBuf> {
 }
 
 /// A job's checkpoint. One of another build or of other options is an error.
-fn campaign(task: &Task<'_>, job: &Job) -> Result<Campaign, Failure> {
-    parts::resume(task, &Parts { workers: Workers(1), shard: job.shard, checkpoint: Some(job.checkpoint()) })
+fn campaign(runner: &Runner<'_>, job: &Job) -> Result<Campaign, Failure> {
+    parts::resume(runner, &Parts { workers: Workers(1), shard: job.shard, checkpoint: Some(job.checkpoint()) })
 }
 
 /// The jobs that have no finished checkpoint.
-fn unfinished<'j>(task: &Task<'_>, jobs: &'j [Job]) -> Result<Vec<&'j Job>, Failure> {
-    jobs.iter().filter_map(|job| campaign(task, job).map(|campaign| (!campaign.is_over()).then_some(job)).transpose()).collect()
+fn unfinished<'j>(runner: &Runner<'_>, jobs: &'j [Job]) -> Result<Vec<&'j Job>, Failure> {
+    jobs.iter().filter_map(|job| campaign(runner, job).map(|campaign| (!campaign.is_over()).then_some(job)).transpose()).collect()
 }
 
 /// What a job has found so far: its result, or its checkpoint if that has come further.
-fn so_far(task: &Task<'_>, job: &Job) -> Option<Explored> {
-    let saved = campaign(task, job).ok().map(|campaign| campaign.total());
+fn so_far(runner: &Runner<'_>, job: &Job) -> Option<Explored> {
+    let saved = campaign(runner, job).ok().map(|campaign| campaign.total());
     saved.into_iter().chain(job.result().map(|result| result.explored())).max_by_key(|explored| explored.executions)
 }
 
 /// Shows progress, and ends the search at the first failure if that is wanted.
-fn look(task: &Task<'_>, options: &Options, jobs: &[Job]) -> ControlFlow<()> {
-    let shards: Vec<Explored> = jobs.iter().filter_map(|job| so_far(task, job)).collect();
+fn look(runner: &Runner<'_>, options: &Options, jobs: &[Job]) -> ControlFlow<()> {
+    let shards: Vec<Explored> = jobs.iter().filter_map(|job| so_far(runner, job)).collect();
     let counts = shards.iter().map(|explored| explored.counts);
     let (schedules, failed) = counts.fold((0, 0), |(schedules, failed), counts| (schedules + counts.schedules, failed + counts.failed));
     let started = jobs.iter().filter(|job| job.file("log").exists()).count();
-    let program = format!("{} ({started} of {} jobs started)", task.subject.name(task.gated.build).display(), jobs.len());
-    (task.observer)(Event::Exploring { program: &program, progress: Progress { schedules, failed, estimate: None } });
+    let program = format!("{} ({started} of {} jobs started)", runner.name(), jobs.len());
+    (runner.observer)(Event::Exploring { program: &program, progress: Progress { schedules, failed, estimate: None } });
     if options.until_failure && shards.iter().any(Explored::has_failed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
 }
 
 /// The result of all shards, and how many did not finish.
-fn merge(task: &Task<'_>, jobs: &[Job], workers: Workers) -> Result<(Explored, usize), Failure> {
-    let mut left = unfinished(task, jobs)?;
-    let shards: Vec<Explored> = jobs.iter().filter_map(|job| so_far(task, job)).collect();
+fn merge(runner: &Runner<'_>, jobs: &[Job], workers: Workers) -> Result<(Explored, usize), Failure> {
+    let mut left = unfinished(runner, jobs)?;
+    let shards: Vec<Explored> = jobs.iter().filter_map(|job| so_far(runner, job)).collect();
     let mut sum = total(shards.iter());
     if left.is_empty() {
-        let campaign = parts::merge(&jobs.iter().map(Job::checkpoint).collect::<Vec<_>>(), task.gated)?;
-        parts::explored_besides(&campaign).into_iter().for_each(|why| (task.observer)(Event::Warning(why)));
-        let mut merged = parts::finish(task, campaign, &Parts { workers, shard: WHOLE, checkpoint: None })?.explored;
+        let campaign = parts::merge(&jobs.iter().map(Job::checkpoint).collect::<Vec<_>>(), &runner.gated)?;
+        parts::explored_besides(&campaign).into_iter().for_each(|why| (runner.observer)(Event::Warning(why)));
+        let mut merged = parts::finish(runner, campaign, &Parts { workers, shard: WHOLE, checkpoint: None })?.explored;
         // A merge that starts over may be stopped before it finds again what the shards found.
         sum.found.failures.retain(|failure| merged.found.failures.iter().all(|known| class(known) != class(failure)));
         merged.found.failures.append(&mut sum.found.failures);
@@ -138,6 +138,6 @@ fn merge(task: &Task<'_>, jobs: &[Job], workers: Workers) -> Result<(Explored, u
     left.retain(|job| job.checkpoint().exists() || job.result().is_none_or(|result| result.killed || result.explored().timed_out));
     let is_sample = shards.iter().all(|shard| matches!(shard.found.coverage, Some(Coverage::Sampled(_))));
     sum.found.coverage = is_sample.then_some(Coverage::Sampled(sum.counts.schedules));
-    sum.timed_out |= (task.limits.stop)();
+    sum.timed_out |= runner.is_stopped();
     Ok((sum, left.len()))
 }

@@ -10,11 +10,11 @@ use explorer::target::watch::{Ending, Explored};
 use model::ids::SiteKey;
 use model::report::{CheckResult, Coverage};
 
-use super::budget::{Budget, Stage};
-use super::exploration::{self, Task};
+use super::budget::{Budget, Share};
 use super::marking::{self, Code, Impacted};
 use super::options::{Guide, Options};
 use super::parts::{self, Joined};
+use super::runner::Runner;
 use super::sequence::followed_by;
 use crate::base::error::Failure;
 use crate::base::event::Observer;
@@ -98,17 +98,21 @@ impl<'a> Passes<'a> {
     }
 
     /// Runs the passes and then, unless one of them ends the search, the `ordinary` search with what is left of the limits.
-    pub(super) fn run(&self, task: &Task<'_>, ordinary: impl FnOnce(&Task<'_>) -> Result<Joined, Failure>) -> Result<Joined, Failure> {
+    pub(super) fn run(
+        &self,
+        runner: &Runner<'_>,
+        ordinary: impl FnOnce(&Runner<'_>) -> Result<Joined, Failure>,
+    ) -> Result<Joined, Failure> {
         if self.passes.is_empty() {
-            return ordinary(task);
+            return ordinary(runner);
         }
         let mut done = nothing();
         for &pass in &self.passes {
-            let left = self.remaining(task, &done);
-            let share = if pass.is_final() { left } else { left.share(Stage::Guided) };
-            done = followed_by(&done, share.spend(task, |task| self.run_pass(pass, task))?);
-            if pass.is_final() || is_over(task, &done) {
-                return Ok(Joined { explored: done, saved: Ok(()) });
+            let left = self.remaining(runner, &done);
+            let share = if pass.is_final() { left } else { left.share(Share::Guided) };
+            done = followed_by(&done, self.run_pass(pass, &runner.within(share))?);
+            if pass.is_final() || is_over(runner, &done) {
+                return Ok(done.into());
             }
             if pass == Pass::Blocks {
                 let why = if done.timed_out {
@@ -121,18 +125,18 @@ impl<'a> Passes<'a> {
                     .push(format!("the search of atomic blocks was not enough ({why}); the portfolio went on without --trust"));
             }
         }
-        let Joined { explored, saved } = self.remaining(task, &done).spend(task, ordinary)?;
+        let Joined { explored, saved } = ordinary(&runner.within(self.remaining(runner, &done)))?;
         Ok(Joined { explored: followed_by(&done, explored), saved })
     }
 
     /// The limits, less what was used. Checkpoints must agree on the number of executions, so with them it stays.
-    fn remaining(&self, task: &Task<'_>, done: &Explored) -> Budget {
-        let whole = Budget::of(task);
+    fn remaining(&self, runner: &Runner<'_>, done: &Explored) -> Budget {
+        let whole = runner.budget();
         if self.options.checkpoint.is_none() && self.options.cluster.is_none() { whole.less(done) } else { whole.after(done.time) }
     }
 
-    fn run_pass(&self, pass: Pass, task: &Task<'_>) -> Result<Explored, Failure> {
-        let (mut setup, guide) = (task.setup.clone(), &self.options.guide);
+    fn run_pass(&self, pass: Pass, runner: &Runner<'_>) -> Result<Explored, Failure> {
+        let (mut setup, guide) = (runner.setup(), &self.options.guide);
         let (config, keep) = (&mut setup.strategy, if guide.changed_since.is_some() { guide.heuristic.keep } else { Keep::Basic });
         let priority = match pass {
             Pass::Changes => {
@@ -142,7 +146,7 @@ impl<'a> Passes<'a> {
             Pass::Ordered(order) => Some(Priority { keep, order, reach: Reach::Everything }),
             Pass::Blocks | Pass::Trusting => None,
         };
-        exploration::guided(&Task { setup: &setup, ..*task }, &Guidance { priority, sites: self.sites.clone() })
+        runner.guided(&setup, &Guidance { priority, sites: self.sites.clone() })
     }
 
     /// Adds the passes to a result. A search that trusts is never complete.
@@ -176,10 +180,10 @@ fn choose(options: &Options) -> Result<Vec<Pass>, Failure> {
 }
 
 /// Whether nothing is to follow the passes so far.
-fn is_over(task: &Task<'_>, done: &Explored) -> bool {
-    (task.limits.stop)()
-        || (task.setup.end == End::FirstFailure && done.has_failed())
-        || (done.timed_out && Budget::of(task).has_safety_limit())
+fn is_over(runner: &Runner<'_>, done: &Explored) -> bool {
+    runner.is_stopped()
+        || (runner.setup.end == End::FirstFailure && done.has_failed())
+        || (done.timed_out && runner.budget().has_safety_limit())
         || (done.ending != Ending::Ended && !done.timed_out)
         || done.found.coverage == Some(Coverage::Blocks)
 }

@@ -6,7 +6,7 @@ use explorer::compare::C11_NOTE;
 use explorer::memory::{HISTORY, HORIZON, MISSES};
 use explorer::target::detail::Detail;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{C11, EVERY_STORE};
+use explorer::target::habits::Feature;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::report::Coverage;
@@ -14,7 +14,7 @@ use model::report::Coverage;
 /// The note that states the model and its bounds, if a search was in it.
 pub(super) fn bounds(setup: &Setup, explored: &Explored) -> Option<String> {
     let plain = if setup.races { "" } else { "; plain accesses see the last store, so add `--races`" };
-    (explored.habits & C11 != 0).then(|| {
+    explored.has(Feature::C11).then(|| {
         format!(
             "{C11_NOTE}no load buffering; an access sees the last {HISTORY} stores of its location, and misses the last at most {MISSES} times \
              at one place; seq_cst is checked over {HORIZON} operations{plain}"
@@ -24,7 +24,7 @@ pub(super) fn bounds(setup: &Setup, explored: &Explored) -> Option<String> {
 
 /// Whether a search can claim this. Choices that it leaves to another interleaving may take more preemptions there.
 pub(super) fn can_claim(explored: &Explored, coverage: Coverage) -> bool {
-    explored.habits & (C11 | EVERY_STORE) != C11 || !matches!(coverage, Coverage::Preemptions(_))
+    !explored.has(Feature::C11) || explored.has(Feature::EveryStore) || !matches!(coverage, Coverage::Preemptions(_))
 }
 
 /// Of the failure that a replay ends with: what each step has missed, by its number.

@@ -2,17 +2,24 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use explorer::parts::campaign::Shard;
 use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::setup::Driver;
+use explorer::target::machine::{Machine, MaxStall};
+use explorer::target::setup::{Driver, MostSteps, Setup};
+use explorer::target::watch::Limits;
 use model::memory::MemoryModel;
+use model::report::Build;
 
 use super::marking::Heuristic;
 use super::prediction::{Method, Prediction};
+use super::runner::Runner;
 use crate::base::error::Failure;
+use crate::base::event::Observer;
+use crate::build::gated::Subject;
 use crate::project::captured::refuse_unwritable;
 
 /// How long an execution may go without a step, unless the caller says otherwise.
@@ -107,6 +114,20 @@ pub struct Job {
 }
 
 impl Options {
+    /// A build with the limits and the machine that all searches of `check` share.
+    pub(super) fn runner<'a>(
+        &'a self,
+        subject: Arc<Subject>,
+        build: Build,
+        max_stall: MaxStall,
+        observer: Observer<'a>,
+    ) -> Result<Runner<'a>, Failure> {
+        let limits = Limits { whole: self.timeout, step: self.step_timeout, stop: self.stop };
+        let steps = self.max_steps.map_or(MostSteps::AsMeasured, MostSteps::Number);
+        let setup = Setup { steps, spurious: self.spurious, ..Setup::new(Name::Portfolio, self.seed, Machine::from(max_stall)) };
+        Ok(Runner::build(subject, build, &self.arguments, limits, observer)?.asking(setup))
+    }
+
     pub(super) fn refuse_what_prediction_ignores(&self) -> Result<(), Failure> {
         let Some(Prediction { method, save_trace, .. }) = &self.prediction else { return Ok(()) };
         let ignored = [

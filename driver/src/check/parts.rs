@@ -20,7 +20,8 @@ use crate::base::input;
 use crate::base::wording::counted;
 use crate::build::gated::Gated;
 use crate::build::runtime::Runtime;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration;
+use crate::check::runner::Runner;
 
 /// How an exploration is divided.
 pub(crate) struct Parts {
@@ -40,18 +41,31 @@ pub(crate) struct Joined {
     pub(crate) saved: Result<(), Failure>,
 }
 
+impl Joined {
+    /// For a caller to whom that error matters more than the result.
+    pub(crate) fn into_result(self) -> Result<Explored, Failure> {
+        self.saved.map(|()| self.explored)
+    }
+}
+
+impl From<Explored> for Joined {
+    fn from(explored: Explored) -> Self {
+        Self { explored, saved: Ok(()) }
+    }
+}
+
 /// Explores in parts.
-pub(crate) fn run(task: &Task<'_>, parts: &Parts) -> Result<Joined, Failure> {
-    refuse_vague("--shard", task.setup, parts.shard)?;
-    finish(task, resume(task, parts)?, parts)
+pub(crate) fn run(runner: &Runner<'_>, parts: &Parts) -> Result<Joined, Failure> {
+    refuse_vague("--shard", &runner.setup, parts.shard)?;
+    finish(runner, resume(runner, parts)?, parts)
 }
 
 /// The campaign in the checkpoint, or a new one.
-pub(super) fn resume(task: &Task<'_>, parts: &Parts) -> Result<Campaign, Failure> {
+pub(super) fn resume(runner: &Runner<'_>, parts: &Parts) -> Result<Campaign, Failure> {
     let explores = Explores {
-        build: identity(task.gated),
-        arguments: task.arguments.iter().map(|argument| argument.to_string_lossy().into_owned()).collect(),
-        setup: task.setup.clone(),
+        build: identity(&runner.gated),
+        arguments: runner.arguments.iter().map(|argument| argument.to_string_lossy().into_owned()).collect(),
+        setup: runner.setup(),
     };
     let Some(path) = parts.checkpoint.as_ref().filter(|path| path.exists()) else { return Ok(Campaign::new(explores, parts.shard)) };
     let campaign = read(path)?;
@@ -107,9 +121,9 @@ pub(crate) fn explored_besides(joined: &Campaign) -> Option<&'static str> {
 }
 
 /// Does what is left of a campaign; of a joined one, mostly nothing is but to make schedules simple.
-pub(crate) fn finish(task: &Task<'_>, mut campaign: Campaign, parts: &Parts) -> Result<Joined, Failure> {
-    let name = task.subject.name(task.gated.build).display().to_string();
-    let process = task.subject.process(task.gated, task.arguments);
+pub(crate) fn finish(runner: &Runner<'_>, mut campaign: Campaign, parts: &Parts) -> Result<Joined, Failure> {
+    let name = runner.name();
+    let process = runner.process();
     let saved = RefCell::new(Ok(()));
     let mut save = |campaign: &Campaign| {
         let Some(path) = &parts.checkpoint else { return Ok(()) };
@@ -120,9 +134,9 @@ pub(crate) fn finish(task: &Task<'_>, mut campaign: Campaign, parts: &Parts) -> 
         };
         result
     };
-    let mut show = |progress| (task.observer)(Event::Exploring { program: &name, progress });
-    let mut explored = pool::run(&process, &mut campaign, parts.workers, task.limits, &mut show, &mut save);
-    if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(task.gated)) {
+    let mut show = |progress| (runner.observer)(Event::Exploring { program: &name, progress });
+    let mut explored = pool::run(&process, &mut campaign, parts.workers, runner.limits, &mut show, &mut save);
+    if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(&runner.gated)) {
         explored.found.remarks.push("another release of atomfix finished this search; remove the checkpoint to search again".to_owned());
     }
     let saved = saved.into_inner();

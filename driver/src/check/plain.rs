@@ -4,12 +4,15 @@ use std::time::Duration;
 
 use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_TAP};
 use explorer::target::found::FoundFailure;
-use explorer::target::setup::End;
+use explorer::target::habits::Request;
+use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use model::report::FailureKind::{BadFree, DataRace, DoubleFree, Misuse, StepLimit, UseAfterFree};
 
-use super::task::Task;
+use super::exploration::{endless_after, has_ended, without_preemption};
+use super::runner::Runner;
+use crate::base::error::Failure;
 use crate::base::plain_run::PlainRun;
 
 const RUNS: u32 = 3;
@@ -28,10 +31,10 @@ pub(crate) enum Plain {
 }
 
 /// Whether no schedule is known to pass, and plain runs would show the failures.
-pub(crate) fn always_fails(task: &Task<'_>, explored: &Explored) -> bool {
+pub(crate) fn always_fails(runner: &Runner<'_>, explored: &Explored) -> bool {
     let (failures, counts) = (&explored.found.failures, explored.counts);
     // A search that stops at its first failure says little, unless random schedules failed too.
-    let is_telling = (task.setup.end == End::Strategy && !explored.timed_out && counts.schedules > 1)
+    let is_telling = (runner.setup.end == End::Strategy && !explored.timed_out && counts.schedules > 1)
         || explored.threads == 1
         || failures.iter().all(|found| found.critical == Some(0));
     is_telling && never_passes(explored)
@@ -47,20 +50,28 @@ pub(crate) fn would_show(found: &FoundFailure) -> bool {
     !matches!(found.kind, BadFree | DataRace | DoubleFree | Misuse | StepLimit | UseAfterFree)
 }
 
+/// Whether the test passes in the schedule without preemption. No sampler tries it in a long test: they all go on as a random walk.
+pub(crate) fn passes_without_preemption(runner: &Runner<'_>, fair: &Explored) -> Result<bool, Failure> {
+    let setup = without_preemption(runner.setup.habits(), endless_after(fair.steps / fair.counts.schedules.max(1)));
+    let run = runner.search(&Setup { threads: fair.threads, ..setup.with(Request::StopsAtOnce) })?;
+    Ok(has_ended(&run) && run.found.failures.is_empty())
+}
+
 /// Runs the program a few times, each for at most `limit`.
-pub(crate) fn runs(task: &Task<'_>, limit: Duration) -> Plain {
-    (0..RUNS).map(|_| run(task, limit)).find(|&ended| ended != Plain::Pass).unwrap_or(Plain::Pass)
+pub(crate) fn runs(runner: &Runner<'_>, limit: Duration) -> Plain {
+    (0..RUNS).map(|_| run(runner, limit)).find(|&ended| ended != Plain::Pass).unwrap_or(Plain::Pass)
 }
 
 /// Whether two runs in a row fail. One may be due to the machine's load.
-pub(crate) fn fail_twice(task: &Task<'_>, limit: Duration) -> bool {
-    (0..2).all(|_| run(task, limit) == Plain::Fail)
+pub(crate) fn fail_twice(runner: &Runner<'_>, limit: Duration) -> bool {
+    (0..2).all(|_| run(runner, limit) == Plain::Fail)
 }
 
-fn run(task: &Task<'_>, limit: Duration) -> Plain {
+fn run(runner: &Runner<'_>, limit: Duration) -> Plain {
     let surroundings = Surroundings::current();
     let is_set = |wanted: &str| surroundings.variables.iter().any(|(name, _)| name == wanted);
-    let status = PlainRun::new(task.subject.name(task.gated.build), task.arguments).status(limit.min(task.left()), task.limits.stop);
+    let status =
+        PlainRun::new(runner.subject.name(runner.gated.build), runner.arguments).status(limit.min(runner.left()), runner.limits.stop);
     // Only the gate judges a test by its output.
     match status.filter(|_| !is_set(ENV_MUST_PRINT)) {
         Some(status) if !status.success() => Plain::Fail,

@@ -14,3 +14,14 @@ pub(crate) fn followed_by(earlier: &Explored, later: Explored) -> Explored {
     both.found.reads_from = later.found.reads_from;
     Explored { ending: later.ending, estimate: later.estimate, earlier: later.earlier, timed_out: later.timed_out, ..both }
 }
+
+/// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.
+pub(crate) fn joined(mut earlier: Explored, mut later: Explored) -> Explored {
+    if earlier.habits().pace() == later.habits().pace() {
+        return followed_by(&earlier, later);
+    }
+    let (kept, other) = if earlier.has_hung() && !later.has_hung() { (&earlier, &mut later) } else { (&later, &mut earlier) };
+    other.found.failures.clear();
+    other.habits = kept.habits;
+    followed_by(&earlier, later)
+}

@@ -2,34 +2,34 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::parts::campaign::{Shard, WHOLE};
-use explorer::strategy::config::{Config, Name};
-use explorer::target::machine::Machine;
-use explorer::target::page::{Note, REUSES_THREADS};
+use explorer::strategy::config::Config;
+use explorer::target::machine::MaxStall;
 use explorer::target::pool::Workers;
-use explorer::target::setup::{End, MostSteps, Setup};
+use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::observe;
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::watch::Explored;
 use explorer::violation::Pairs;
 use model::report::{Build, CheckResult, Report};
 
-use super::budget::Budget;
+use super::conclusion::Concluded;
 use super::explanation::Explanation;
 use super::explanation::backtraces::CallStacks;
 use super::explanation::explain::{Depth, diagnose};
-use super::exploration::{self, Concluded, Task};
 use super::options::Options;
 use super::parts::{self, Joined, Parts};
+use super::plan::Goal;
 use super::prediction::{self, Division};
+use super::runner::Runner;
 use super::summary::{self, CheckedBuild};
-use super::{cluster, guided, isolation, kept, memory, precautions};
+use super::{cluster, conclusion, exploration, guided, isolation, kept, precautions, search};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
-use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::json_report;
 use crate::project::captured::refuse_unwritable;
@@ -57,10 +57,11 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
     let model = settings.memory_model;
     options.refuse_what_prediction_ignores()?;
     options.refuse_what_needs_sequential_consistency(model)?;
-    let subject = Subject::open(&options.program, &options.arguments, observer)?;
+    let open = |program| Subject::open(program, &options.arguments, observer).map(Arc::new);
+    let subject = open(&options.program)?;
     let checkpoint_file = options.checkpoint.as_ref().filter(|_| options.cluster.is_none());
     [options.json.as_ref(), checkpoint_file].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))?;
-    let other = options.against.as_deref().map(|other| Subject::open(other, &options.arguments, observer)).transpose()?;
+    let other = options.against.as_deref().map(open).transpose()?;
     let mut builds = Vec::new();
     match &other {
         _ if !options.merge.is_empty() => {}
@@ -91,7 +92,7 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
             original.explored.found.failures.iter().filter(|found| exploration::is_failure(found)).map(|found| found.first).max()
         });
         if let Some(effort) = effort.filter(|_| build.result.failures.is_empty() && options.job.is_none() && !(options.stop)()) {
-            let note = precautions::note(options, settings.max_stall.into(), subject, effort, observer);
+            let note = precautions::note(options, settings.max_stall, subject, effort, observer);
             let note = note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what)));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
@@ -109,14 +110,19 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
 /// An exploration, and whether its files could be stored.
 type Described = (CheckedBuild, Result<(), Failure>);
 
-pub(crate) fn described(task: &Task<'_>, Concluded { result, stored }: Concluded, explored: Explored, sources: &Sources<'_>) -> Described {
-    let (checked, _) = diagnosed(task, result, explored, sources, Depth::Cause, None);
-    let stored = stored.and_then(|()| summary::store(task, &checked));
+pub(crate) fn described(
+    runner: &Runner<'_>,
+    Concluded { result, stored }: Concluded,
+    explored: Explored,
+    sources: &Sources<'_>,
+) -> Described {
+    let (checked, _) = diagnosed(runner, result, explored, sources, Depth::Cause, None);
+    let stored = stored.and_then(|()| summary::store(runner, &checked));
     (checked, stored)
 }
 
 pub(crate) fn diagnosed<'t>(
-    task: &Task<'t>,
+    runner: &Runner<'t>,
     result: CheckResult,
     mut explored: Explored,
     sources: &Sources<'_>,
@@ -124,9 +130,9 @@ pub(crate) fn diagnosed<'t>(
     ruled: Option<Explanation<'t>>,
 ) -> (CheckedBuild, Vec<CallStacks>) {
     explored.found.failures.retain(exploration::is_failure);
-    let files = SourceFiles::of(&task.subject.project.program, &task.subject.linked);
-    let (diagnoses, stacks) = diagnose(task, &explored, sources, depth, ruled);
-    (CheckedBuild { result, diagnoses, explored, files }, stacks)
+
+    let (diagnoses, stacks) = diagnose(runner, &explored, sources, depth, ruled);
+    (CheckedBuild { result, diagnoses, explored, files: runner.files() }, stacks)
 }
 
 /// Whether a build is explored to be compared with another.
@@ -138,50 +144,40 @@ enum Company {
 
 fn explore(
     (options, SearchSettings { memory_model: model, max_stall, .. }): (&Options, SearchSettings),
-    subject: &Subject,
+    subject: &Arc<Subject>,
     build: Build,
     sources: &Sources<'_>,
     company: Company,
     observer: Observer<'_>,
 ) -> Result<Described, Failure> {
     let guided = guided::Passes::plan(options, subject, observer)?;
-    let gated = subject.gated(build, observer)?;
-    let strategy = Config {
-        name: options.strategy,
-        preemptions: options.preemptions,
-        executions: options.max_schedules.or_else(|| (!options.strategy.ends() && options.timeout.is_none()).then_some(10_000)),
-        seed: options.seed,
-    };
-    let end = if options.until_failure { End::FirstFailure } else { End::Strategy };
+    let built = options.runner(Arc::clone(subject), build, max_stall, observer)?;
+    let executions = options.max_schedules.or_else(|| (!options.strategy.ends() && options.timeout.is_none()).then_some(10_000));
     let setup = Setup {
-        steps: options.max_steps.map_or(MostSteps::AsMeasured, MostSteps::Number),
+        strategy: Config { name: options.strategy, preemptions: options.preemptions, executions, seed: options.seed },
         driver: options.driver,
-        end,
+        end: if options.until_failure { End::FirstFailure } else { End::Strategy },
         races: options.races,
         outcomes: options.outcomes || company == Company::Another,
         reads_from: options.reads_from,
-        spurious: options.spurious,
-        debug: None,
         kept: if options.kept { kept_pairs(subject, observer)? } else { Pairs::new() },
-        ..Machine::from(max_stall).exploring(strategy)
+        ..built.setup()
     };
-    let setup = memory::in_model(setup, model);
-    let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
-    let task = Task { subject, gated: &gated, arguments: &options.arguments, setup: &setup, limits, end: None, observer };
+    let runner = built.asking(setup.in_model(model));
     // Better to hear of a folder that cannot be written before an hour of exploration.
-    exploration::schedules(&task)?;
+    conclusion::schedules(&runner)?;
     let begin = Instant::now();
-    let search = |task: &Task<'_>| match (&options.cluster, in_parts(options, subject, build)) {
-        (Some(cluster), _) => cluster::run(task, options, cluster),
-        _ if let Some(prediction) = &options.prediction => prediction::predict(task, prediction, division(options)),
-        (None, Some(parts)) if parts.shard == WHOLE => memory::followed_by_share(task, model, parts::run(task, &parts)?),
-        (None, Some(parts)) => parts::run(task, &parts),
-        (None, None) => followed_by_samples(task, memory::portfolio(task, model)?),
+    let search = |runner: &Runner<'_>| match (&options.cluster, in_parts(options, subject, build)) {
+        (Some(cluster), _) => cluster::run(runner, options, cluster),
+        _ if let Some(prediction) = &options.prediction => prediction::predict(runner, prediction, division(options)),
+        (None, Some(parts)) if parts.shard == WHOLE => search::in_model(runner, model, parts::run(runner, &parts)?),
+        (None, Some(parts)) => parts::run(runner, &parts),
+        (None, None) => search::run(runner, Goal::Program, model),
     };
-    let Joined { explored, saved } = isolation::for_workers(&task, options).enter(|| guided.run(&task, search))?;
+    let Joined { explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
-    let mut concluded = exploration::conclude_as(&task, guided.name(&ordinary), &explored, sources)?;
+    let mut concluded = conclusion::conclude_as(&runner, guided.name(&ordinary), &explored, sources)?;
     guided.describe(&mut concluded.result);
     concluded.stored = concluded.stored.and(saved);
     if options.jobs.is_some() && parts::is_whole(options.strategy) {
@@ -191,23 +187,7 @@ fn explore(
         concluded.result.notes.push(format!("shard {index} of {of}: `atomfix check PROGRAM --merge FILE...` says what all of them cover"));
     }
     let end = options.timeout.and_then(|time| begin.checked_add(with_overtime(time)));
-    Ok(described(&Task { limits: Limits { whole: None, ..limits }, end, ..task }, concluded, explored, sources))
-}
-
-/// A finished search of the portfolio; or, if it hit the limit on threads and found nothing, samples in which only live threads count.
-/// Only a sampler can give a new thread the number of one that has ended.
-fn followed_by_samples(task: &Task<'_>, done: Joined) -> Result<Joined, Failure> {
-    const SAMPLES: u64 = 1000;
-    let is_cut = done.explored.notes & Note::TooManyThreads.bit() != 0 && task.setup.strategy.name == Name::Portfolio;
-    if !is_cut || exploration::fails(&done.explored) || done.explored.timed_out || (task.limits.stop)() {
-        return Ok(done);
-    }
-    let strategy = Config { name: Name::Pos, ..task.setup.strategy };
-    let setup = Setup { strategy, habits: task.setup.habits | REUSES_THREADS, ..task.setup.clone() };
-    let budget = Budget::of(task).after(done.explored.time).at_most(SAMPLES);
-    let mut explored = budget.spend(&Task { setup: &setup, ..*task }, exploration::run)?;
-    explored.found.remarks.push("the program creates more threads than a systematic search can number, so it was sampled".to_owned());
-    Ok(Joined { explored, ..done })
+    Ok(described(&Runner { end, ..runner.lasting(None) }, concluded, explored, sources))
 }
 
 /// A time limit with what confirming and explaining failures may take beyond it.
@@ -233,9 +213,15 @@ fn in_parts(options: &Options, subject: &Subject, build: Build) -> Option<Parts>
 }
 
 /// What shards of an exploration say together.
-fn join(options: &Options, subject: &Subject, build: Build, sources: &Sources<'_>, observer: Observer<'_>) -> Result<Described, Failure> {
-    let gated = subject.gated(build, observer)?;
-    let campaign = parts::merge(&options.merge, &gated)?;
+fn join(
+    options: &Options,
+    subject: &Arc<Subject>,
+    build: Build,
+    sources: &Sources<'_>,
+    observer: Observer<'_>,
+) -> Result<Described, Failure> {
+    let built = options.runner(Arc::clone(subject), build, MaxStall::default(), observer)?;
+    let campaign = parts::merge(&options.merge, &built.gated)?;
     let explores = campaign.subject().clone();
     if options.outcomes && !explores.setup.outcomes {
         let what = "--outcomes: the shards were explored without it, so no output was recorded".to_owned();
@@ -247,12 +233,11 @@ fn join(options: &Options, subject: &Subject, build: Build, sources: &Sources<'_
         observer(Event::Warning(why));
     }
     let parts = Parts { workers: Workers(options.jobs.unwrap_or(1)), shard: WHOLE, checkpoint: None };
-    let limits = Limits { whole: options.timeout, step: options.step_timeout, stop: options.stop };
-    let task = Task { subject, gated: &gated, arguments: &program_arguments, setup: &explores.setup, limits, end: None, observer };
-    let explored = parts::finish(&task, campaign, &parts)?.explored;
-    let mut concluded = exploration::conclude(&task, &explored, sources)?;
+    let runner = Runner { arguments: &program_arguments, setup: explores.setup, ..built };
+    let explored = parts::finish(&runner, campaign, &parts)?.explored;
+    let mut concluded = conclusion::conclude(&runner, &explored, sources)?;
     concluded.result.notes.extend(anew.map(str::to_owned));
-    Ok(described(&task, concluded, explored, sources))
+    Ok(described(&runner, concluded, explored, sources))
 }
 
 /// What the plan of a hardened program keeps, of its original as well, for comparison.

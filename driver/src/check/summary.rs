@@ -1,14 +1,16 @@
 //! The last exploration of each build, kept for `report` beside the builds themselves.
 
 use explorer::compare;
-use explorer::target::machine::{Machine, MaxStall};
+use explorer::target::habits::Feature;
+use explorer::target::machine::MaxStall;
 use explorer::target::watch::Explored;
 use model::report::{Build, CheckResult, Failure as Reported, FailureKind};
 use report::{Finding, Search};
 use serde::{Deserialize, Serialize};
 
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};
-use super::exploration::{Task, driver_note};
+use super::exploration::driver_note;
+use super::runner::Runner;
 use super::verdict::Verdict;
 use crate::base::error::Failure;
 use crate::base::wording::{pasted, readable};
@@ -103,15 +105,15 @@ struct Stored {
     cut: u64,
 }
 
-pub(super) fn store(task: &Task<'_>, checked: &CheckedBuild) -> Result<(), Failure> {
+pub(super) fn store(runner: &Runner<'_>, checked: &CheckedBuild) -> Result<(), Failure> {
     let input = std::fs::read_link("/proc/self/fd/0").ok().filter(|path| path.is_file());
-    let model = if task.setup.habits & explorer::target::page::C11 == 0 { "" } else { " c11" };
-    let max_stall = Machine::of(task.setup.habits).map(|machine| machine.max_stall).filter(|&own| own != MaxStall::default());
+    let model = if runner.setup.has(Feature::C11) { " c11" } else { "" };
+    let max_stall = runner.setup.habits().max_stall().filter(|&own| own != MaxStall::default());
     let max_stall = max_stall.map(|own| format!(" {own}")).unwrap_or_default();
-    let conditions = format!("{:?}{model}{max_stall}", (task.arguments, input, task.setup.races, task.setup.spurious));
+    let conditions = format!("{:?}{model}{max_stall}", (runner.arguments, input, runner.setup.races, runner.setup.spurious));
     let stored = Stored { search: checked.summary(), conditions, cut: checked.result.cut };
     let text = serde_json::to_string(&stored).expect("a summary has a JSON form");
-    task.subject.project.store_text(&name(task.subject, checked.result.build), &text).map(drop)
+    runner.subject.project.store_text(&name(&runner.subject, checked.result.build), &text).map(drop)
 }
 
 /// Like all of the `build` folder, a summary that cannot be read counts as absent.

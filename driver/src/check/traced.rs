@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 
 use explorer::target::detail::{Disposal, Remark};
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::{LISTS_TASKS, LISTS_TIMERS};
+use explorer::target::habits::{Habits, Request};
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::event::EventKind;
@@ -12,28 +12,29 @@ use model::ids::ThreadId;
 use model::pair::Rw;
 use model::trace::{Operation, Record};
 
-use super::exploration::{self, Task};
+use super::exploration;
+use super::runner::Runner;
 use crate::base::error::Failure;
 
 pub(crate) struct Traced<'t> {
-    pub(crate) task: Task<'t>,
-    pub(crate) setup: Setup,
+    /// Its setup is that of the replay.
+    pub(crate) runner: Runner<'t>,
     run: OnceCell<Result<(Explored, Vec<Record>), Failure>>,
 }
 
 impl<'t> Traced<'t> {
-    /// That of a failure, within the limits of a task.
-    pub(crate) fn of(task: &Task<'t>, found: &FoundFailure, habits: u64) -> Self {
-        Self::new(task, exploration::replay_of(found, habits))
+    /// That of a failure, within the limits of a runner.
+    pub(crate) fn of(runner: &Runner<'t>, found: &FoundFailure, habits: Habits) -> Self {
+        Self::new(runner, exploration::replay_of(found, habits))
     }
 
-    pub(crate) fn new(task: &Task<'t>, setup: Setup) -> Self {
-        Self { task: *task, setup, run: OnceCell::new() }
+    pub(crate) fn new(runner: &Runner<'t>, setup: Setup) -> Self {
+        Self { runner: runner.asking(setup), run: OnceCell::new() }
     }
 
     /// The schedule's steps, at their own sites.
     pub(crate) fn steps(&self) -> &[TakenStep] {
-        self.setup.replay.as_deref().unwrap_or_default()
+        self.runner.setup.replay.as_deref().unwrap_or_default()
     }
 
     pub(crate) fn explored(&self) -> Result<&Explored, Failure> {
@@ -51,8 +52,7 @@ impl<'t> Traced<'t> {
     }
 
     fn run(&self) -> Result<&(Explored, Vec<Record>), &Failure> {
-        let listing = || Setup { habits: self.setup.habits | LISTS_TIMERS | LISTS_TASKS, ..self.setup.clone() };
-        self.run.get_or_init(|| exploration::trace(&Task { setup: &listing(), ..self.task })).as_ref()
+        self.run.get_or_init(|| self.runner.trace(&self.runner.setup().with(Request::ListsTimers).with(Request::ListsTasks))).as_ref()
     }
 }
 

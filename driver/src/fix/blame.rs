@@ -9,9 +9,10 @@ use inference::remedy::UserCode;
 use super::parts::Part;
 use super::proposals;
 use super::search::{Goal, schedule_name};
-use super::trial::Trial;
 use crate::base::error::Failure;
-use crate::build::sources::Sources;
+use crate::check::conclusion;
+use crate::check::explanation::Explanation;
+use crate::check::runner::Runner;
 use crate::project::constraints::Stored;
 
 /// What became of a failure.
@@ -25,7 +26,7 @@ pub(super) enum Blame {
 }
 
 /// Stores a constraint against the failure of a replay, which is called `title`. Libraries come first.
-pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, title: &str) -> Result<Blame, Failure> {
+pub(super) fn blame(original: &Runner<'_>, parts: &[Part], replayed: &Explored, title: &str) -> Result<Blame, Failure> {
     let found = &replayed.found.failures[0];
     for part in parts.iter().filter(|_| Goal::Atomicity.declines(found.kind).is_none()) {
         let (code, stored) = (UserCode::of(&part.inputs.program), part.project.constraints()?);
@@ -36,7 +37,7 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
         if best.pairs.iter().all(|pair| repaired.contains(pair)) {
             return Ok(Blame::Repaired);
         }
-        let text = original.schedule(replayed, found, &Sources::of(&original.subject, original.conditions.observer));
+        let text = conclusion::schedule(original, replayed, found, &original.sources()).to_string();
         let (summary, schedule) = (proposals::summary(&code, &best.constraint), schedule_name(&text));
         let entry = Stored { summary, failure: title.to_owned(), schedule, as_pairs: true, enforce: best.constraint };
         part.store(stored, [(&entry, text.as_str())].into_iter())?;
@@ -46,7 +47,7 @@ pub(super) fn blame(original: &Trial<'_>, parts: &[Part], replayed: &Explored, t
 }
 
 /// Whether a stored constraint excludes the schedule of a replay.
-pub(super) fn is_excluded(original: &Trial<'_>, parts: &[Part], replayed: &Explored) -> Result<bool, Failure> {
+pub(super) fn is_excluded(original: &Runner<'_>, parts: &[Part], replayed: &Explored) -> Result<bool, Failure> {
     for part in parts {
         if untried(original, part, &UserCode::of(&part.inputs.program), replayed)?.is_none() {
             return Ok(true);
@@ -56,8 +57,8 @@ pub(super) fn is_excluded(original: &Trial<'_>, parts: &[Part], replayed: &Explo
 }
 
 /// The locks that would exclude the schedule of a replay, best first. `None` if one of them is stored.
-fn untried(original: &Trial<'_>, part: &Part, code: &UserCode<'_>, replayed: &Explored) -> Result<Option<Vec<Proposal>>, Failure> {
-    let locks = proposals::locks(code, &original.explain(replayed, &replayed.found.failures[0]))?;
+fn untried(original: &Runner<'_>, part: &Part, code: &UserCode<'_>, replayed: &Explored) -> Result<Option<Vec<Proposal>>, Failure> {
+    let locks = proposals::locks(code, &Explanation::of(original, replayed, &replayed.found.failures[0]))?;
     let (proposals, stored) = (part.inputs.proposals(locks), part.project.constraints()?);
     let is_stored = proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint));
     Ok((!is_stored).then_some(proposals))

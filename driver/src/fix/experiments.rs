@@ -10,13 +10,13 @@ use model::observation::Observations;
 use model::report::Build;
 use profiler::run::Statuses;
 
-use super::budget::Budget;
 use super::coincidences;
-use super::forcing::{Forcing, is_complete};
+use super::forcing::Forcing;
 use super::parts::parts_without_statistics;
 use super::repair::State;
+use super::rounds::Rounds;
 use super::search::{Goal, Problem, Search};
-use super::trial::{Conditions, Trial, limits};
+use super::searches::{Conditions, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::input::scratch;
@@ -26,7 +26,7 @@ use crate::infer;
 use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
 
-/// For each profiled run: the work of one exploration, at the prices of [`Budget`], and its share of the time.
+/// For each profiled run: the work of one exploration, at the prices of [`Rounds`], and its share of the time.
 const WORK_PER_RUN: Duration = Duration::from_millis(50);
 const TIME_PER_RUN: Duration = Duration::from_millis(200);
 
@@ -81,10 +81,10 @@ pub fn experiment(
     let started = Instant::now();
     subject.gated(Build::Original, observer)?;
     let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS + LONGEST_ROUND;
-    let budget = &Budget::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
-    let conditions = Conditions { arguments: &options.arguments, limits: limits(share, stop), budget, observer };
+    let rounds = &Rounds::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
+    let conditions = Conditions { arguments: &options.arguments, limits: limits(share, stop), rounds, observer };
     let done = explore(options, subject, &tally.observations, conditions);
-    let done = done.map(|done| Experiments { timed_out: budget.has_timed_out(), ..done });
+    let done = done.map(|done| Experiments { timed_out: rounds.has_timed_out(), ..done });
     // Without a sandbox, an abandoned execution leaves the files that the program writes incomplete. One plain run writes them again.
     let plain = |folder: tempfile::TempDir| run_plain(options, Statuses::Judged, folder.path());
     let last = if stop() || sandbox::is_on() { Ok(()) } else { scratch().and_then(plain).map(drop) };
@@ -93,28 +93,28 @@ pub fn experiment(
 
 /// Explores the original for one round and forces each pair, and searches for repairs if it fails.
 fn explore(options: &Options, subject: Subject, runs: &Observations, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
-    let original = Trial::build(subject, Build::Original, conditions)?;
-    original.calibrate()?;
-    let searched = original.search(End::FirstFailure, conditions.budget.round())?;
+    let (original, rounds) = (conditions.runner(subject, Build::Original)?, conditions.rounds);
+    rounds.measure(&original)?;
+    let searched = rounds.search(&original, End::FirstFailure, rounds.round())?;
     let parts = parts_without_statistics(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
     let forcing = Forcing::of(parts.iter().flat_map(|part| part.inputs.suspects()).collect());
-    let before = forcing.after(&original, End::FirstFailure, searched)?;
+    let before = forcing.after(rounds, &original, End::FirstFailure, searched)?;
     let (failed, pairs) = (fails(&before), forcing.pairs.len());
     let mut done = Experiments { schedules: before.counts.schedules, failed, pairs, ..Experiments::default() };
     if !failed {
-        done.unreached = if is_complete(&before) { 0 } else { forcing.unreached().len() };
+        done.unreached = if before.is_exhaustive() { 0 } else { forcing.unreached().len() };
         return Ok(done);
     }
 
     let (goal, output) = (Goal::Atomicity, &*options.program);
-    let mut search = Search::new(Problem { goal, parts: &parts, original: &original, before: (&before, &[]), output });
+    let mut search = Search::new(Problem { goal, parts: &parts, original: &original, conditions, before: (&before, &[]), output });
     search.forcing = forcing;
     let State { added, build: best } = search.repair_and_store()?;
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
-    done.sampled = (!is_complete(&best.explored)).then_some(best.explored.counts.schedules);
+    done.sampled = (!best.explored.is_exhaustive()).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();
     let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| part.repaired(&decision.plan)).collect();
-    if !is_complete(&best.explored) {
+    if !best.explored.is_exhaustive() {
         done.unreached = search.forcing.unreached().iter().filter(|pair| !repaired.contains(*pair)).count();
     } else if done.left.is_empty() {
         parts.iter().try_for_each(|part| coincidences::forget(&part.project, runs, &repaired))?;

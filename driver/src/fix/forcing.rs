@@ -10,10 +10,11 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
 use model::ids::SiteKey;
 
-use super::trial::Trial;
+use super::rounds::Rounds;
 use crate::base::error::Failure;
 use crate::check::exploration::fails;
 use crate::check::prediction::force;
+use crate::check::runner::Runner;
 use crate::check::sequence::followed_by;
 
 /// Pairs by their frontiers, the riskiest first, and what became of them.
@@ -29,22 +30,16 @@ impl Forcing {
     }
 
     /// Continues a search that has this `end`, unless it was complete, has found what it looks for, or saw no execution end.
-    pub(super) fn after(&self, trial: &Trial<'_>, end: End, searched: Explored) -> Result<Explored, Failure> {
+    pub(super) fn after(&self, rounds: &Rounds<'_>, runner: &Runner<'_>, end: End, searched: Explored) -> Result<Explored, Failure> {
         let has_found = end == End::FirstFailure && fails(&searched);
-        if self.pairs.is_empty()
-            || searched.counts.schedules == 0
-            || has_found
-            || is_complete(&searched)
-            || (trial.conditions.limits.stop)()
-        {
+        if self.pairs.is_empty() || searched.counts.schedules == 0 || has_found || searched.is_exhaustive() || runner.is_stopped() {
             return Ok(searched);
         }
-        let (coverage, setup) =
-            (searched.found.coverage, Setup { shared: searched.found.shared.clone(), habits: searched.habits, end, ..trial.searching() });
+        let setup = Setup { shared: searched.found.shared.clone(), ..runner.setup().under(searched.habits()).until(end) };
         let forced =
-            trial.within(trial.conditions.budget.directed(), setup, |task| force(task, &self.pairs, &mut self.reached.borrow_mut()))?;
+            rounds.spend(&runner.asking(setup), rounds.directed(), |runner| force(runner, &self.pairs, &mut self.reached.borrow_mut()))?;
         let mut both = followed_by(&searched, forced);
-        both.found.coverage = coverage;
+        both.found.coverage = searched.found.coverage;
         Ok(both)
     }
 
@@ -52,8 +47,4 @@ impl Forcing {
     pub(super) fn unreached(&self) -> Vec<[SiteKey; 2]> {
         self.pairs.iter().copied().filter(|pair| !self.reached.borrow().contains(pair)).collect()
     }
-}
-
-pub(super) fn is_complete(explored: &Explored) -> bool {
-    explored.found.coverage.is_some_and(|coverage| coverage.is_complete())
 }

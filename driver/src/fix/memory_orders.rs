@@ -4,23 +4,21 @@
 
 use std::collections::BTreeMap;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
 use explorer::target::detail::Detail;
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{Explored, Limits, Requested};
+use explorer::target::watch::{Explored, Requested};
 use model::memory::{MemoryModel, Operation, OrderSite, Orders, Overrides, Strengthened};
 
-use super::budget::{Bound, Budget};
+use super::rounds::Rounds;
 use super::weaken::{strongest, weakest};
 use crate::base::error::Failure;
-use crate::base::event::Event;
 use crate::build::sources::Sources;
 use crate::build::units;
+use crate::check::budget::Budget;
 use crate::check::causes::{Class, Classes};
-use crate::check::exploration::{self, Task, is_failure, location};
-use crate::check::memory::{in_model, misses_store};
+use crate::check::exploration::{self, is_failure, location, misses_store};
+use crate::check::runner::Runner;
 
 /// A trial gets so many times the executions that found a failure, and at least so many.
 const EFFORT: u64 = 10;
@@ -38,12 +36,6 @@ pub(crate) struct Strengthening {
     pub(crate) passed: Option<u64>,
 }
 
-/// How these searches are set up: data races count, since plain accesses show a missing order in no other way.
-pub(super) fn searching(budget: &Budget<'_>) -> Setup {
-    let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: None, seed: budget.seed };
-    in_model(Setup { races: true, ..budget.machine.exploring(strategy) }, MemoryModel::C11)
-}
-
 /// Whether a failure misses a store, or is a data race that stronger orders would exclude.
 fn is_weak(found: &FoundFailure) -> bool {
     misses_store(found) || found.details.iter().any(|line| matches!(Detail::read(line), Some(Detail::TooWeak(_))))
@@ -51,15 +43,17 @@ fn is_weak(found: &FoundFailure) -> bool {
 
 /// A build under trial.
 pub(crate) struct Trials<'a> {
-    task: Task<'a>,
+    runner: Runner<'a>,
     sources: Sources<'a>,
     others: Classes,
-    budget: &'a Budget<'a>,
+    rounds: &'a Rounds<'a>,
 }
 
 impl<'a> Trials<'a> {
-    pub(super) fn new(task: Task<'a>, others: Classes, budget: &'a Budget<'a>) -> Self {
-        Self { sources: Sources::of(task.subject, task.observer), task, others, budget }
+    pub(crate) fn new(runner: &'a Runner<'a>, others: Classes, rounds: &'a Rounds<'a>) -> Self {
+        // Data races count, since plain accesses show a missing order in no other way.
+        let setup = Setup { races: true, outcomes: false, ..runner.setup() }.in_model(MemoryModel::C11);
+        Self { sources: runner.sources(), runner: runner.asking(setup), others, rounds }
     }
 
     /// A change of one word leaves a failure's line as it is.
@@ -67,20 +61,22 @@ impl<'a> Trials<'a> {
         (found.kind, location(found, &self.sources).split(':').take(2).collect::<Vec<_>>().join(":"))
     }
 
-    fn run(&self, overrides: &Overrides, bound: Bound, end: End) -> Result<Explored, Failure> {
-        let Task { subject, gated, arguments, observer, .. } = self.task;
-        let (name, limits) = (subject.name(gated.build).display().to_string(), Limits { whole: Some(bound.time), ..self.task.limits });
-        let setup =
-            Setup { strategy: Config { executions: Some(bound.executions), ..self.task.setup.strategy }, end, ..self.task.setup.clone() };
-        let started = Requested::overriding(&subject.process(gated, arguments), &setup, overrides, limits);
-        let ran = started.and_then(|started| started.wait(&mut |progress| observer(Event::Exploring { program: &name, progress })));
-        let (explored, _) = ran.map_err(|error| exploration::cannot_run(&name, &error))?;
-        self.budget.note(&explored, limits.stop);
-        exploration::judge(&name, explored)
+    fn run(&self, overrides: &Overrides, bound: Budget, end: End) -> Result<Explored, Failure> {
+        self.rounds.spend(&self.runner.asking(self.runner.setup().until(end)), bound, |runner| {
+            exploration::judge(
+                &runner.name(),
+                runner.request(|process, setup, limits| Requested::overriding(process, setup, overrides, limits))?,
+            )
+        })
+    }
+
+    /// A round without overrides, with its weak-memory failures only.
+    pub(crate) fn failures(&mut self) -> Result<Explored, Failure> {
+        self.search(&Overrides::default(), self.rounds.round())
     }
 
     /// A search with its weak-memory failures only.
-    pub(super) fn search(&mut self, overrides: &Overrides, bound: Bound) -> Result<Explored, Failure> {
+    fn search(&mut self, overrides: &Overrides, bound: Budget) -> Result<Explored, Failure> {
         loop {
             let end = if self.others.is_empty() { End::FirstFailure } else { End::Strategy };
             let mut explored = self.run(overrides, bound, end)?;
@@ -96,21 +92,21 @@ impl<'a> Trials<'a> {
     }
 
     /// The same without overrides, and beyond the first failure.
-    pub(super) fn search_on(&self, bound: Bound) -> Result<Explored, Failure> {
-        let mut explored = self.run(&Overrides::default(), bound, End::Strategy)?;
+    pub(crate) fn all_failures(&self) -> Result<Explored, Failure> {
+        let mut explored = self.run(&Overrides::default(), self.rounds.round(), End::Strategy)?;
         explored.found.failures.retain(|found| is_failure(found) && is_weak(found));
         Ok(explored)
     }
 
     /// Finds stronger orders for the sites that pass the filter. `None` if no failure is found that needs any.
-    pub(super) fn strengthen(mut self, may_change: impl Fn(&OrderSite) -> bool) -> Result<Option<Strengthening>, Failure> {
-        let mut sites = units::order_sites(&self.task.subject.linked)?;
+    pub(crate) fn strengthen(mut self, may_change: impl Fn(&OrderSite) -> bool) -> Result<Option<Strengthening>, Failure> {
+        let mut sites = units::order_sites(&self.runner.subject.linked)?;
         sites.retain(may_change);
         let overrides = |all: &[Orders]| Overrides(sites.iter().map(|site| site.site).zip(all.iter().copied()).collect());
         let first = |explored: &Explored| explored.found.failures.iter().map(|found| found.first).min();
-        let budget = self.budget;
-        let trial = |first: u64| budget.executions(first.saturating_mul(EFFORT).max(LEAST_EXECUTIONS.min(budget.round().executions)));
-        let Some(mut before) = (!sites.is_empty()).then(|| self.search(&Overrides::default(), budget.round())).transpose()? else {
+        let rounds = self.rounds;
+        let trial = |first: u64| rounds.executions(first.saturating_mul(EFFORT).max(LEAST_EXECUTIONS.min(rounds.length())));
+        let Some(mut before) = (!sites.is_empty()).then(|| self.failures()).transpose()? else {
             return Ok(None);
         };
         let Some(mut effort) = first(&before) else { return Ok(None) };
@@ -118,16 +114,16 @@ impl<'a> Trials<'a> {
         let others: Classes = strong.found.failures.iter().filter(|found| is_failure(found)).map(|found| self.class(found)).collect();
         self.others.extend(others);
         if before.found.failures.iter().any(|found| self.others.contains(&self.class(found))) {
-            before = self.search(&Overrides::default(), budget.round())?;
+            before = self.failures()?;
         }
-        let (stop, mut best) = (self.task.limits.stop, None);
-        let is_over = || stop() || budget.is_over();
+        let (stop, mut best) = (self.runner.limits.stop, None);
+        let is_over = || stop() || rounds.is_over();
         while best.is_none() && first(&before).is_some() && !stop() {
             let passes =
                 |tried: &[Orders]| Ok::<_, Failure>(!is_over() && first(&self.search(&overrides(tried), trial(effort))?).is_none());
             let weakened = weakest(&sites, passes)?;
             // Trials are short. If a whole round shows that they missed something, they get longer.
-            let last = self.search(&overrides(&weakened), budget.at_least(1, effort.saturating_mul(EFFORT)))?;
+            let last = self.search(&overrides(&weakened), rounds.at_least(1, effort.saturating_mul(EFFORT)))?;
             match first(&last) {
                 Some(later) if weakened != strongest(&sites) => effort = later.max(2 * effort),
                 later => best = Some((weakened, later.is_none().then_some(last.counts.schedules))),

@@ -4,14 +4,14 @@ mod options;
 
 mod host;
 
-pub(crate) mod budget;
 mod coincidences;
+pub(crate) mod rounds;
 
 mod weaken;
 
 pub(crate) mod memory_orders;
 
-pub(crate) mod trial;
+pub(crate) mod searches;
 
 pub(crate) mod repair;
 
@@ -32,8 +32,6 @@ mod stored;
 mod recorded;
 pub(crate) mod session;
 mod stage;
-
-pub(crate) mod probe;
 
 mod compat;
 

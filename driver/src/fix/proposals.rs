@@ -9,11 +9,12 @@ use model::ids::SiteKey;
 use model::observation::{Observations, Outcome};
 use model::trace::Record;
 
-use super::trial::Trial;
+use super::rounds::Rounds;
 use crate::base::error::Failure;
 use crate::base::wording::{readable, span};
 use crate::check::explanation::Explanation;
-use crate::check::exploration::{self, Task, replaying};
+use crate::check::exploration::replaying;
+use crate::check::runner::Runner;
 
 /// Passing executions that an order must hold in, and the random schedules tried to get them.
 const PASSING: usize = 16;
@@ -25,8 +26,8 @@ const ENTRIES_FOLLOWED: usize = 2000;
 const MOST_LISTED: usize = 5;
 
 /// Random executions that pass.
-pub(super) fn passing(original: &Trial<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
-    original.passing(SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
+pub(super) fn passing(rounds: &Rounds<'_>, original: &Runner<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
+    rounds.passing(original, SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
 }
 
 /// What is known of executions that pass.
@@ -103,8 +104,7 @@ fn continued(explanation: &Explanation<'_>) -> Result<Vec<Record>, Failure> {
     let (mut trace, mut seen) = (performed(explanation.trace()?.to_vec()), BTreeSet::new());
     let last_steps = steps.iter().enumerate().rev().filter(|(_, step)| seen.insert(step.thread)).skip(1);
     for (last, step) in last_steps.filter(|(_, step)| step.kind != EventKind::Exit.code()).take(THREADS_FOLLOWED) {
-        let (_, other) =
-            exploration::trace(&Task { setup: &replaying(steps[..=last].to_vec(), None, traced.setup.habits), ..traced.task })?;
+        let (_, other) = traced.runner.trace(&replaying(steps[..=last].to_vec(), None, traced.runner.setup.habits()))?;
         let is_own = |record: &Record| record.origin().is_some_and(|(thread, _)| thread == step.thread);
         let done = trace.iter().copied().filter(is_own).count();
         trace.extend(other.into_iter().filter(is_own).skip(done).take(ENTRIES_FOLLOWED));

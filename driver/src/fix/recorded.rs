@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
 use explorer::strategy::config::Name;
+use explorer::target::habits::Habits;
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
@@ -19,8 +20,9 @@ use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::plain_run::PlainRun;
 use crate::build::gated::Subject;
-use crate::check::exploration::{self, Task, has_ended};
+use crate::check::exploration::has_ended;
 use crate::check::isolation::sampling;
+use crate::check::runner::Runner;
 use crate::infer;
 use crate::profile::{LEAST_RUNS, Options, Profiled};
 use crate::project::Project;
@@ -150,15 +152,14 @@ fn case(invocation: &Invocation, limits: Limits, observer: Observer<'_>) -> Resu
     }
     let others: Vec<_> = (1..LEAST_RUNS).map(|_| plain.result(limits.step, limits.stop)).collect();
     let subject = case.surroundings.enter(|| Subject::open(program, &case.arguments, observer)).map_err(|failure| failure.what)?;
-    let gated = subject.gated(Build::Original, observer).map_err(|failure| failure.what)?;
+    let runner = Runner::build(subject, Build::Original, &case.arguments, limits, observer).map_err(|failure| failure.what)?;
     // Virtual time and the fixed process ID can change a result too, so the default schedule must give it.
-    let setup = Setup { end: End::FirstFailure, ..sampling(&exploration::replaying(Vec::new(), None, 0), Name::Pairs, 1) };
+    let setup = sampling(&Setup::new(Name::Pairs, 0, Habits::default()), Name::Pairs, 1).until(End::FirstFailure);
     for (part, name) in [ENV_SAME_OUTPUT, ENV_SAME_FILES].into_iter().enumerate() {
         if others.iter().all(|other| other.is_some_and(|other| other[part] == first[part])) {
             let mut judged = case.surroundings.clone();
             judged.variables.push((name.into(), first[part].to_string().into()));
-            let task = Task { subject: &subject, gated: &gated, arguments: &case.arguments, setup: &setup, limits, end: None, observer };
-            let run = judged.enter(|| exploration::run(&task)).map_err(|failure| failure.what)?;
+            let run = judged.enter(|| runner.search(&setup)).map_err(|failure| failure.what)?;
             if has_ended(&run) && run.found.failures.iter().all(|found| found.kind != FailureKind::OutputMismatch) {
                 case.surroundings = judged;
             }

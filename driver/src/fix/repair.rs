@@ -6,9 +6,9 @@
 use explorer::target::found::FoundFailure;
 use explorer::target::watch::Explored;
 
-use super::budget::Bound;
-use super::trial::Conditions;
+use super::searches::Conditions;
 use crate::base::error::Failure;
+use crate::check::budget::Budget;
 use crate::check::causes::{Class, Classes};
 
 /// A search shows that a failure is gone if it runs so many times the executions that found it.
@@ -92,11 +92,11 @@ impl Conditions<'_> {
 
     /// Ask only before work that is then left undone.
     pub(crate) fn is_over(&self) -> bool {
-        self.is_stopped() || self.budget.is_over()
+        self.is_stopped() || self.rounds.is_over()
     }
 
     /// The search that shows a failure to be gone, if it took `first` executions to find.
-    pub(crate) fn outlasting(&self, first: u64) -> Bound {
-        self.budget.at_least(1, first.saturating_mul(EFFORT))
+    pub(crate) fn outlasting(&self, first: u64) -> Budget {
+        self.rounds.at_least(1, first.saturating_mul(EFFORT))
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use explorer::target::found::FoundFailure;
-use explorer::target::page::TASKS;
+use explorer::target::habits::Feature;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;
@@ -16,19 +16,22 @@ use model::ids::fnv1a;
 use model::memory::Strengthened;
 use model::report::{Build, FailureKind};
 
-use super::forcing::{Forcing, is_complete};
+use super::forcing::Forcing;
+use super::memory_orders::Trials;
 use super::options::Unrepaired;
 use super::parts::Part;
 use super::proposals::{self, Passing, Remedies};
 use super::repair::{EFFORT, Failing, Repair, State};
-use super::trial::{Conditions, Trial};
+use super::searches::Conditions;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Subject, joined};
 use crate::build::sources::Sources;
-use crate::check::Diagnosis;
 use crate::check::causes::{Class, Classes};
+use crate::check::explanation::Explanation;
 use crate::check::exploration::{is_failure, location};
+use crate::check::runner::Runner;
+use crate::check::{Diagnosis, conclusion};
 use crate::infer::Decision;
 use crate::project::constraints::Stored;
 
@@ -70,7 +73,7 @@ pub(super) struct Added {
 pub(super) struct Planned<'a> {
     /// One for each part.
     pub(super) decisions: Vec<Decision>,
-    pub(super) trial: Trial<'a>,
+    pub(super) runner: Runner<'a>,
     pub(super) explored: Explored,
 }
 
@@ -79,7 +82,8 @@ pub(super) struct Planned<'a> {
 pub(super) struct Problem<'a> {
     pub(super) goal: Goal,
     pub(super) parts: &'a [Part],
-    pub(super) original: &'a Trial<'a>,
+    pub(super) original: &'a Runner<'a>,
+    pub(super) conditions: Conditions<'a>,
     /// The exploration of the original, and the diagnoses of its failures if they were made.
     pub(super) before: (&'a Explored, &'a [Diagnosis]),
     /// What the repaired program is called.
@@ -122,7 +126,7 @@ impl Goal {
 impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
-        let sources = Sources::of(&problem.original.subject, problem.original.conditions.observer);
+        let sources = problem.original.sources();
         let (tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
         Self { problem, code, sources, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
     }
@@ -154,7 +158,7 @@ impl<'a> Search<'a> {
 
     /// Infers, builds and explores. `None` if the checker rejects a plan.
     pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<Self>>, Failure> {
-        let (Problem { parts, original, output, .. }, conditions) = (self.problem, self.problem.original.conditions);
+        let Problem { parts, original, conditions, output, .. } = self.problem;
         (conditions.observer)(Event::Inferring);
         let mut decisions = Vec::new();
         for (n, part) in parts.iter().enumerate() {
@@ -168,30 +172,32 @@ impl<'a> Search<'a> {
         }
         let plans = decisions.iter().rev().map(|decision| decision.plan.clone()).chain(original.subject.plan.clone());
         let plan = plans.reduce(joined).map(|plan: Hardening| if locks == Locks::Repairs { plan.repairs() } else { plan });
-        let trial = Trial::build(Subject { program: output.to_owned(), plan, ..original.subject.clone() }, Build::Hardened, conditions)?;
+        let runner =
+            conditions.runner(Subject { program: output.to_owned(), plan, ..Subject::clone(&original.subject) }, Build::Hardened)?;
         // A failure that stays must not hide the others.
         let end = if self.given_up.is_empty() { End::FirstFailure } else { End::Strategy };
         let found_after = self.problem.before.0.found.failures.iter().map(|found| found.first);
         let latest = found_after.chain(added.iter().filter_map(|added| added.found_after)).max();
-        let explored = trial.search(end, conditions.outlasting(latest.unwrap_or(0)))?;
-        let explored = self.forcing.after(&trial, end, explored)?;
-        Ok(Some(State { added, build: Planned { decisions, trial, explored } }))
+        let explored = conditions.rounds.search(&runner, end, conditions.outlasting(latest.unwrap_or(0)))?;
+        let explored = self.forcing.after(conditions.rounds, &runner, end, explored)?;
+        Ok(Some(State { added, build: Planned { decisions, runner, explored } }))
     }
 
     /// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
-    pub(super) fn strengthen(&mut self, trial: &Trial<'_>) -> Result<Option<Explored>, Failure> {
+    pub(super) fn strengthen(&mut self, runner: &Runner<'_>) -> Result<Option<Explored>, Failure> {
         let parts = self.problem.parts;
-        let found = trial.strengthen(|site| parts.iter().any(|part| part.has(site.function)))?;
+        let found = Trials::new(runner, Classes::new(), self.problem.conditions.rounds)
+            .strengthen(|site| parts.iter().any(|part| part.has(site.function)))?;
         self.memory_orders.extend(found.iter().flat_map(|found| found.entries()));
         Ok(found.map(|found| found.before))
     }
 
     /// Excludes a failure that the user brought. Returns whether that worked.
-    pub(super) fn exclude(&mut self, best: &mut State<Self>, trial: &Trial<'_>, replayed: &Explored) -> Result<bool, Failure> {
+    pub(super) fn exclude(&mut self, best: &mut State<Self>, runner: &Runner<'_>, replayed: &Explored) -> Result<bool, Failure> {
         let failing = self.failing(replayed, &replayed.found.failures[0]);
         while best.added.is_empty()
             && !self.conditions().is_over()
-            && let Some(next) = self.next(trial, &failing)?
+            && let Some(next) = self.next(runner, &failing)?
         {
             if let Some(state) = self.advanced(best, Some(Added { found_after: None, ..next }))? {
                 *best = state;
@@ -241,14 +247,14 @@ impl<'a> Search<'a> {
     }
 
     /// The best constraint not tried yet. If there is none, the failure is given up.
-    fn next(&mut self, trial: &Trial<'_>, failing: &Failing<'_>) -> Result<Option<Added>, Failure> {
+    fn next(&mut self, runner: &Runner<'_>, failing: &Failing<'_>) -> Result<Option<Added>, Failure> {
         let (against, found) = (failing.class.clone(), failing.found);
         let goal = if self.beyond_atomicity.contains(&against) { Goal::Everything } else { self.problem.goal };
-        let (part, proposal) = match self.choose(goal, trial, failing)? {
+        let (part, proposal) = match self.choose(goal, runner, failing)? {
             Ok(chosen) => chosen,
             Err(_) if goal == Goal::Atomicity => {
                 self.beyond_atomicity.insert(against);
-                return self.next(trial, failing);
+                return self.next(runner, failing);
             }
             Err(why) => {
                 self.given_up.extend((!self.conditions().is_stopped()).then_some((against, why)));
@@ -260,20 +266,20 @@ impl<'a> Search<'a> {
         (self.conditions().observer)(Event::Trying { constraint: &summary, failure: &failure });
         self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
         self.tried.insert(proposal, against.clone());
-        let text = self.schedule(trial, failing);
+        let text = self.schedule(runner, failing);
         let schedule = schedule_name(&text);
         let entry = Stored { summary, failure, schedule, as_pairs, enforce };
         Ok(Some(Added { part, entry, schedule: text, against, found_after: Some(found.first) }))
     }
 
     /// A constraint and the part that it lies in. Libraries come first.
-    fn choose(&mut self, goal: Goal, trial: &Trial<'_>, failing: &Failing<'_>) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
+    fn choose(&mut self, goal: Goal, runner: &Runner<'_>, failing: &Failing<'_>) -> Result<Result<(usize, Proposal), Unrepaired>, Failure> {
         let (Problem { parts, original, before: (before, _), .. }, &Failing { ref class, found, explored }) = (self.problem, failing);
         let tried = self.tried.values().filter(|other| *other == class).count();
         if let Some(why) = goal.declines(found.kind).or((tried >= goal.most_tried()).then_some(Unrepaired::NoConstraint(tried))) {
             return Ok(Err(why));
         }
-        let (explanation, [mut locks, mut orders]) = (trial.explain(explored, found), [Vec::new(), Vec::new()]);
+        let (explanation, [mut locks, mut orders]) = (Explanation::of(runner, explored, found), [Vec::new(), Vec::new()]);
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
             if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
                 locks.push((n, remedy::wake_ups(&Execution::of_records(code, explanation.trace()?))));
@@ -285,7 +291,7 @@ impl<'a> Search<'a> {
             let passing: &[Execution] = match passing {
                 Some(passing) => passing,
                 None if goal == Goal::Atomicity && !remedies.may_start_early() => &[],
-                None => passing.insert(proposals::passing(original, code)?),
+                None => passing.insert(proposals::passing(self.problem.conditions.rounds, original, code)?),
             };
             if goal == Goal::Everything && passing.is_empty() && before.found.outcomes.is_empty() && explored.found.outcomes.is_empty() {
                 return Ok(Err(Unrepaired::AlwaysFails));
@@ -299,7 +305,7 @@ impl<'a> Search<'a> {
         for (n, mut constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             // A lock in an async runtime only makes one order of tasks rarer.
             let is_in_workspace = |site| self.sources.is_in_workspace(site);
-            constraints.retain(|constraint| explored.habits & TASKS == 0 || constraint.sites().into_iter().all(is_in_workspace));
+            constraints.retain(|constraint| !explored.has(Feature::Tasks) || constraint.sites().into_iter().all(is_in_workspace));
             let inputs = &parts[n].inputs;
             let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);
@@ -314,12 +320,13 @@ impl<'a> Search<'a> {
     }
 
     /// A schedule of a failure; if possible one of the original, because the builds in between are not kept.
-    fn schedule(&self, trial: &Trial<'_>, failing: &Failing<'_>) -> String {
+    fn schedule(&self, runner: &Runner<'_>, failing: &Failing<'_>) -> String {
         let Problem { original, before: (before, _), .. } = self.problem;
         match before.found.failures.iter().find(|same| self.class(same) == failing.class) {
-            Some(same) => original.schedule(before, same, &self.sources),
-            None => trial.schedule(failing.explored, failing.found, &self.sources),
+            Some(same) => conclusion::schedule(original, before, same, &self.sources),
+            None => conclusion::schedule(runner, failing.explored, failing.found, &self.sources),
         }
+        .to_string()
     }
 }
 
@@ -328,7 +335,7 @@ impl<'a> Repair for Search<'a> {
     type Build = Planned<'a>;
 
     fn conditions(&self) -> Conditions<'_> {
-        self.problem.original.conditions
+        self.problem.conditions
     }
 
     fn failures<'b>(&self, build: &'b Planned<'a>) -> Result<Vec<Failing<'b>>, Failure> {
@@ -340,7 +347,7 @@ impl<'a> Repair for Search<'a> {
     }
 
     fn attempt(&mut self, state: &State<Self>, failing: &Failing<'_>) -> Result<Option<State<Self>>, Failure> {
-        let next = self.next(&state.build.trial, failing)?;
+        let next = self.next(&state.build.runner, failing)?;
         let has_useless = state.added.iter().any(|added| self.given_up.contains_key(&added.against));
         // Only the first failure to be given up cut its search short.
         if next.is_some() || has_useless || self.given_up.len() == 1 { self.advanced(state, next) } else { Ok(None) }
@@ -355,7 +362,7 @@ impl<'a> Repair for Search<'a> {
         let (explored, mut dropped) = (&smaller.build.explored, full.added.iter().filter(|added| !smaller.added.contains(added)));
         // A search that was too short to find a failure again says nothing about it.
         let is_long = dropped.all(|added| added.found_after.is_some_and(|first| explored.executions >= first.saturating_mul(EFFORT)));
-        Ok((is_long || is_complete(explored)) && revoked_order(smaller).is_none())
+        Ok((is_long || explored.is_exhaustive()) && revoked_order(smaller).is_none())
     }
 }
 

@@ -3,7 +3,8 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use explorer::target::page::{C11, WEAK_ORDERS};
+use explorer::target::habits::Feature;
+use explorer::target::notes::Sign;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use model::hardening::Class;
@@ -11,14 +12,13 @@ use model::memory::MemoryModel;
 use model::report::Build;
 use model::schedule::Schedule;
 
-use super::budget::Budget;
-use super::forcing::is_complete;
 use super::options::{Options, Unrepaired};
 use super::parts::{Part, parts};
 use super::repair::State;
+use super::rounds::Rounds;
 use super::search::{Goal, Locks, Problem, Search, in_part};
+use super::searches::{Conditions, limits};
 use super::session::hardened_already;
-use super::trial::{Conditions, Trial, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -26,7 +26,8 @@ use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::CheckedBuild;
-use crate::check::memory::misses_store;
+use crate::check::exploration::misses_store;
+use crate::check::runner::Runner;
 use crate::harden::{self, Hardened};
 use crate::infer::Decision;
 use crate::project::Project;
@@ -73,38 +74,39 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     let (subject, parts) = open(options, library.as_ref(), (&arguments, settings.seed), observer)?;
     // The first build does not count toward the time.
     subject.gated(Build::Original, observer)?;
-    let budget = &Budget::new(settings, options.timeout, observer);
-    let conditions = Conditions { arguments: &arguments, limits: limits(options.timeout, options.stop), budget, observer };
-    let original = Trial::build(subject, Build::Original, conditions)?;
+    let rounds = &Rounds::new(settings, options.timeout, observer);
+    let conditions = Conditions { arguments: &arguments, limits: limits(options.timeout, options.stop), rounds, observer };
+    let original = conditions.runner(subject, Build::Original)?;
     let given = given.map(|(path, schedule)| reproduce(path, &schedule, &original.subject, conditions)).transpose()?;
 
-    original.calibrate()?;
-    let before = original.conclude(original.search(End::Strategy, budget.half_round())?)?;
+    rounds.measure(&original)?;
+    let before = rounds.conclude(&original, rounds.search(&original, End::Strategy, rounds.half_round())?)?;
     let problem = Problem {
         goal: Goal::Everything,
         parts: &parts,
         original: &original,
+        conditions,
         before: (&before.explored, &before.diagnoses),
         output: &options.output,
     };
     let mut search = Search::new(problem);
-    let has_weak_orders = |explored: &Explored| model != MemoryModel::Sequential && explored.notes & WEAK_ORDERS != 0;
+    let has_weak_orders = |explored: &Explored| model != MemoryModel::Sequential && explored.shows(Sign::WeakOrders);
     let weak = if has_weak_orders(&before.explored) { search.strengthen(&original)? } else { None };
     // No lock is the repair of a schedule that misses stores.
-    let given = given.filter(|(_, replayed)| replayed.habits & C11 == 0 || weak.is_none());
+    let given = given.filter(|(_, replayed)| !replayed.has(Feature::C11) || weak.is_none());
     let mut best = search.start()?;
-    let excluded = given.as_ref().map_or(Ok(true), |(trial, replayed)| search.exclude(&mut best, trial, replayed));
+    let excluded = given.as_ref().map_or(Ok(true), |(runner, replayed)| search.exclude(&mut best, runner, replayed));
     let finished = excluded.clone().and_then(|_| search.repair(&mut best));
-    let given = given.filter(|_| !excluded.unwrap_or(false) && !is_complete(&best.build.explored));
+    let given = given.filter(|_| !excluded.unwrap_or(false) && !best.build.explored.is_exhaustive());
     let finished = finished.and_then(|()| {
         // The failures that the locks exclude may have hidden others.
-        if has_weak_orders(&best.build.explored) && !before.result.failures.is_empty() && search.strengthen(&best.build.trial)?.is_some() {
+        if has_weak_orders(&best.build.explored) && !before.result.failures.is_empty() && search.strengthen(&best.build.runner)?.is_some() {
             search.explore(best.added.clone(), Locks::Repairs)?.into_iter().for_each(|state| best = state);
         }
         add_precautions(options, &search, &mut best, observer)?;
         if best.build.failures().next().is_none() && !(options.stop)() {
-            best.build.explored = best.build.trial.in_model(best.build.explored.clone(), model)?;
-            if best.build.explored.habits & C11 != 0 && best.build.failures().any(misses_store) {
+            best.build.explored = rounds.in_model(&best.build.runner, best.build.explored.clone(), model)?;
+            if best.build.explored.has(Feature::C11) && best.build.failures().any(misses_store) {
                 observer(Event::Warning(WEAK_FAILURE_LEFT));
             }
         }
@@ -124,8 +126,10 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
         added: best.added.into_iter().map(|added| added.entry.into()).collect(),
         hardened: write(&parts, best.build.decisions, &options.output, observer)?,
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
-        after: best.build.trial.conclude(best.build.explored)?,
-        before: weak.filter(|_| before.result.failures.is_empty()).map_or_else(|| Ok(before.clone()), |weak| original.conclude(weak))?,
+        after: rounds.conclude(&best.build.runner, best.build.explored)?,
+        before: weak
+            .filter(|_| before.result.failures.is_empty())
+            .map_or_else(|| Ok(before.clone()), |weak| rounds.conclude(&original, weak))?,
         // The signal that asks us to stop also ends the compiler.
         finished: if (options.stop)() { Ok(()) } else { finished },
     })
@@ -207,18 +211,18 @@ fn reproduce<'a>(
     schedule: &Schedule,
     original: &Subject,
     conditions: Conditions<'a>,
-) -> Result<(Trial<'a>, Explored), Failure> {
+) -> Result<(Runner<'a>, Explored), Failure> {
     let subject = match schedule.variant {
         Build::Original => original.clone(),
         Build::Hardened => Subject::open(schedule.program.as_ref(), conditions.arguments, conditions.observer)?,
     };
     let is_same_code = subject.identity(Build::Original) == original.identity(Build::Original);
-    let (trial, setup) = (Trial::build(subject, schedule.variant, conditions)?, replay::setup(schedule, path)?);
-    let (mut replayed, _) = trial.records(&setup)?;
+    let (runner, setup) = (conditions.runner(subject, schedule.variant)?, replay::setup(schedule, path)?);
+    let (mut replayed, _) = runner.trace(&setup)?;
     let Some(found) = replayed.found.failures.first_mut().filter(|_| is_same_code) else {
         let what = format!("{}: this schedule leads to no failure of {} with these arguments", path.display(), original.program.display());
         return Err(Failure::usage(what, "leave out --schedule, or find the failure again with `atomfix check`"));
     };
     (found.minimized, found.critical) = (setup.replay, schedule.failure.as_ref().and_then(|failure| failure.critical));
-    Ok((trial, replayed))
+    Ok((runner, replayed))
 }

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use explorer::target::page::C11;
+use explorer::target::habits::Feature;
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
@@ -16,24 +16,24 @@ use model::report::{Build, FailureKind};
 use model::schedule::Schedule;
 
 use super::blame::{Blame, blame, is_excluded};
-use super::budget::Budget;
 use super::parts::{Part, parts_without_statistics};
 use super::repair::State;
+use super::rounds::Rounds;
 use super::search::{Goal, Problem, Search};
-use super::trial::{Conditions, Trial, limits};
+use super::searches::{Conditions, limits};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
-use crate::check::exploration::{self, is_failure};
-use crate::check::memory::misses_store;
+use crate::check::exploration::{is_failure, misses_store};
+use crate::check::runner::Runner;
 use crate::project::constraints::Justified;
 use crate::project::failures::StoredFailure;
 use crate::project::{Project, profiles};
 use crate::suite::with_fixtures;
 use crate::{infer, replay};
 
-/// The work of one exploration, at the prices of [`Budget`], and its share of the time.
+/// The work of one exploration, at the prices of [`Rounds`], and its share of the time.
 const WORK: Duration = Duration::from_secs(1);
 const SHARE: Duration = Duration::from_secs(10);
 /// The time for all searches of one test, and the builds between them.
@@ -130,14 +130,14 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
         return Ok(());
     }
     subject.gated(Build::Original, quiet)?;
-    let budget = &Budget::of(WORK, SHARE, Instant::now() + TIME, quiet);
-    let conditions = Conditions { arguments: &arguments, limits: limits(SHARE, stop), budget, observer: quiet };
-    let (original, mut seen, mut replayed) = (Trial::build(subject, Build::Original, conditions)?, Vec::new(), Vec::new());
+    let rounds = &Rounds::of(WORK, SHARE, Instant::now() + TIME, quiet);
+    let conditions = Conditions { arguments: &arguments, limits: limits(SHARE, stop), rounds, observer: quiet };
+    let (original, mut seen, mut replayed) = (conditions.runner(subject, Build::Original)?, Vec::new(), Vec::new());
     for (stored, schedule) in &test.failures {
         match reproduce(&original, schedule, &stored.path)? {
             Some(again) => {
                 seen.push(stored);
-                replayed.extend(Some(again).filter(|again| again.habits & C11 == 0 || !misses_store(&again.found.failures[0])));
+                replayed.extend(Some(again).filter(|again| !again.has(Feature::C11) || !misses_store(&again.found.failures[0])));
             }
             None => observer(Event::Warning(&format!(
                 "{}: it makes no repair, since it does not fail here\n  help: use the folder and the input with which it was found, or delete it",
@@ -151,18 +151,18 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
         is_open = is_open || !is_excluded(&original, &parts, replayed)?;
     }
     if is_open {
-        exclude(&original, &parts, &replayed, done)?;
+        exclude(conditions, &original, &parts, &replayed, done)?;
     }
-    if budget.has_timed_out() {
+    if rounds.has_timed_out() {
         observer(Event::Warning("a search for the repair of a stored failure hit its time limit; `atomfix fix` searches for longer"));
     }
     seen.into_iter().filter(|_| !stop()).try_for_each(|stored| original.subject.project.mark_seen(stored))
 }
 
 /// An execution that fails as its schedule says, with that failure alone.
-fn reproduce(original: &Trial<'_>, schedule: &Schedule, path: &Path) -> Result<Option<Explored>, Failure> {
+fn reproduce(original: &Runner<'_>, schedule: &Schedule, path: &Path) -> Result<Option<Explored>, Failure> {
     let (setup, recorded) = (replay::setup(schedule, path)?, schedule.failure.as_ref());
-    let mut replayed = exploration::run(&original.task(&setup))?;
+    let mut replayed = original.search(&setup)?;
     replayed.found.failures.retain(|found| recorded.is_some_and(|recorded| recorded.kind == found.kind));
     let Some(found) = replayed.found.failures.first_mut().filter(|_| replayed.found.divergence.is_none()) else { return Ok(None) };
     (found.minimized, found.critical) = (setup.replay, recorded.and_then(|recorded| recorded.critical));
@@ -170,11 +170,17 @@ fn reproduce(original: &Trial<'_>, schedule: &Schedule, path: &Path) -> Result<O
 }
 
 /// Stores the constraints that exclude these failures.
-fn exclude(original: &Trial<'_>, parts: &[Part], replayed: &[Explored], done: &mut Repaired) -> Result<(), Failure> {
-    let (conditions, output) = (original.conditions, &*original.subject.program);
-    original.calibrate()?;
-    let before = original.search(End::Strategy, conditions.budget.round())?;
-    let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, before: (&before, &[]), output });
+fn exclude(
+    conditions: Conditions<'_>,
+    original: &Runner<'_>,
+    parts: &[Part],
+    replayed: &[Explored],
+    done: &mut Repaired,
+) -> Result<(), Failure> {
+    let (rounds, output) = (conditions.rounds, &*original.subject.program);
+    rounds.measure(original)?;
+    let before = rounds.search(original, End::Strategy, rounds.round())?;
+    let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, conditions, before: (&before, &[]), output });
     let mut searched: Vec<String> =
         before.found.failures.iter().filter(|found| is_failure(found)).map(|found| search.title(found)).collect();
     if !searched.is_empty() {

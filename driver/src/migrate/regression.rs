@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
+use std::sync::Arc;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::strategy::config::Name;
 use explorer::target::machine::Machine;
-use explorer::target::setup::{Sequel, Setup};
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::setup::Setup;
+use explorer::target::watch::Explored;
 use inference::schedules::log::PointId;
 use inference::schedules::regression::{Moment, Ordering, Site, schedules};
 use model::ids::{SiteKey, ThreadId};
@@ -23,7 +23,7 @@ use super::workshop::{Diff, File, Runs, Workshop, count, diff, unique_names};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::build::gated::Subject;
-use crate::check::exploration::{self, Task};
+use crate::check::runner::Runner;
 use crate::replay::{self, Options, Verdict};
 
 const MAIN: ThreadId = ThreadId(0);
@@ -80,16 +80,14 @@ pub fn emit_test(options: &Options, interrupt: &Interrupt, observer: Observer<'_
         return Err(refuse("it does not reproduce a failure", "find the failure again with `atomfix check`"));
     };
     let arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
-    let subject = Subject::open(options.program.as_deref().unwrap_or(schedule.program.as_ref()), &arguments, observer)?;
+    let subject = Arc::new(Subject::open(options.program.as_deref().unwrap_or(schedule.program.as_ref()), &arguments, observer)?);
     let workshop = Workshop::open(&subject, Runs { arguments: &arguments, limit: options.step_timeout, interrupt, observer })?;
-    let (gated, setup) = (subject.gated(Build::Original, observer)?, replay::setup(&schedule, &options.schedule)?);
-    let limits = Limits { whole: None, step: options.step_timeout, stop: || false };
-    let task = Task { subject: &subject, gated: &gated, arguments: &arguments, setup: &setup, limits, end: None, observer };
-    let (explored, execution) = traced(&task)?;
+    let runner = Runner::build(Arc::clone(&subject), Build::Original, &arguments, options.limits(), observer)?;
+    let (explored, execution) = traced(&runner, &replay::setup(&schedule, &options.schedule)?)?;
     let trace = execution.events();
 
     let mut code = Code::default();
-    let mut roots = code.roots(&workshop, &task, trace)?;
+    let mut roots = code.roots(&workshop, &runner, trace)?;
     let (start, scope) = code.scope(trace).ok_or_else(|| workshop.lacks("neither `main` nor a test was traced", "build it with -g"))?;
     let active: BTreeSet<ThreadId> = trace[start..].iter().map(|entry| entry.operation.thread).collect();
     roots.insert(MAIN, scope);
@@ -102,9 +100,9 @@ pub fn emit_test(options: &Options, interrupt: &Interrupt, observer: Observer<'_
     })
 }
 
-/// Runs a task and indexes its trace. Sites stay those of the code that ran, which is where events can stand.
-fn traced(task: &Task<'_>) -> Result<(Explored, Execution), Failure> {
-    exploration::trace(task).map(|(explored, records)| (explored, Execution::of(&records, &|_| None)))
+/// Runs a setup and indexes its trace. Sites stay those of the code that ran, which is where events can stand.
+fn traced(runner: &Runner<'_>, setup: &Setup) -> Result<(Explored, Execution), Failure> {
+    runner.trace(setup).map(|(explored, records)| (explored, Execution::of(&records, &|_| None)))
 }
 
 /// The test that fails most often, of those that are small enough.
@@ -197,7 +195,7 @@ impl Code {
     fn roots(
         &mut self,
         workshop: &Workshop<'_>,
-        task: &Task<'_>,
+        runner: &Runner<'_>,
         failing: &[execution::Event],
     ) -> Result<BTreeMap<ThreadId, PointId>, Failure> {
         let (mut roots, mut trace) = (BTreeMap::new(), failing.to_vec());
@@ -209,11 +207,7 @@ impl Code {
             if seed == SAMPLES || failing.iter().all(|entry| roots.contains_key(&entry.operation.thread)) {
                 break;
             }
-            let strategy = Config { name: Name::Random, preemptions: Preemptions::Unlimited, executions: Some(1), seed };
-            trace = traced(&Task { setup: &Setup { sequel: Sequel::Nothing, ..Machine::default().exploring(strategy) }, ..*task })?
-                .1
-                .events()
-                .to_vec();
+            trace = traced(runner, &Setup::new(Name::Random, seed, Machine::default()).times(1).unsimplified())?.1.events().to_vec();
         }
         Ok(roots)
     }

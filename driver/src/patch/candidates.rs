@@ -16,8 +16,9 @@ use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::check::causes::{Class, Classes};
+use crate::check::explanation::Explanation;
 use crate::fix::repair::{Failing, Repair, State};
-use crate::fix::trial::Conditions;
+use crate::fix::searches::Conditions;
 
 /// For one failure, so many candidates are compiled, and so many explored.
 const MOST_COMPILED: usize = 12;
@@ -203,7 +204,7 @@ impl<'t, 'a> Patching<'t, 'a> {
         if let Some(known) = self.known.get() {
             return Ok(known);
         }
-        self.verifier.whole(self.base, self.verifier.conditions.budget.round())?;
+        self.verifier.whole(self.base, self.verifier.conditions.rounds.round())?;
         self.verifier.classes(self.base).map(|known| self.known.get_or_init(|| known))
     }
 }
@@ -227,7 +228,8 @@ impl<'a> Repair for Patching<'_, 'a> {
 
     fn attempt(&mut self, state: &State<Self>, failing: &Failing<'_>) -> Result<Option<State<Self>>, Failure> {
         let version = &state.build;
-        let (_, candidates) = self.verifier.analyze(version, &version.probe.explain(failing.explored, failing.found), Depth::Patches)?;
+        let (_, candidates) =
+            self.verifier.analyze(version, &Explanation::of(&version.runner, failing.explored, failing.found), Depth::Patches)?;
         let step = self.best(version, failing, candidates)?;
         (self.progress, self.latest) = (step.as_ref().map(|step| step.progress), self.latest.max(failing.found.first));
         Ok(step.map(|step| step.after(&state.added)))

@@ -1,6 +1,7 @@
 //! The patch for memory orders that are too weak. The search for them needs no builds, so only its result is compiled and explored.
 
 use explorer::target::setup::End;
+use model::report::Build;
 use report::bugs::{Bug, Verdict, Verified};
 
 use super::verify::{Verifier, Version};
@@ -8,15 +9,19 @@ use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::counted;
-use crate::fix::memory_orders::summary;
-use crate::fix::probe::{Goal, Probe};
+use crate::check::causes::Classes;
+use crate::check::conclusion;
+use crate::check::explanation::Explanation;
+use crate::check::runner::Runner;
+use crate::fix::memory_orders::{Trials, summary};
+use crate::fix::searches::Goal;
 
 /// The weak-memory bug of an unedited program, if it has one, and the program with its patch, if that verifies.
-pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Option<(Bug, Option<Version<'a>>)>, Failure> {
+pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<Option<(Bug, Option<Version<'a>>)>, Failure> {
     let &Verifier { workspace, conditions, warnings, .. } = verifier;
-    let Some(found) = probe.strengthen()? else { return Ok(None) };
+    let Some(found) = Trials::new(runner, Classes::new(), conditions.rounds).strengthen(|_| true)? else { return Ok(None) };
     let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
-    (bug.kind, bug.location) = (failure.kind.to_string(), probe.explain(&found.before, failure).location(&probe.sources()));
+    (bug.kind, bug.location) = (failure.kind.to_string(), Explanation::of(runner, &found.before, failure).location(&runner.sources()));
     let places = found.in_source();
     let summaries: Vec<String> = places.iter().map(|&(site, to)| summary(site, to)).collect();
     let unpatched = |mut bug: Bug, why: String| {
@@ -60,13 +65,14 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, probe: &Probe<'a>) -> Result<Op
     (conditions.observer)(Event::Patching(&patch.title));
     let overlay: Overlay = patch.changes.iter().map(|change| (change.path.clone(), change.new.clone())).collect();
     let patched = match workspace.compile(&overlay, warnings)? {
-        Ok(subject) => Probe::build(subject, conditions)?,
+        Ok(subject) => conditions.runner(subject, Build::Original)?,
         Err(why) => return unpatched(bug, format!("\"{}\" {why}", patch.title)),
     };
-    let weak = patched.weak_failures(found.others.clone())?;
-    let is_complete = found.others.is_empty() && patched.is_complete(&weak);
+    let weak = Trials::new(&patched, found.others.clone(), conditions.rounds).failures()?;
+    let is_complete = found.others.is_empty() && conclusion::is_complete(&patched, &weak);
     // A complete search in the C11 model has covered the sequentially consistent schedules too.
-    let explored = if is_complete { weak.clone() } else { patched.search(Goal::Failures, End::FirstFailure, conditions.budget.round())? };
+    let explored =
+        if is_complete { weak.clone() } else { conditions.rounds.search(&patched, End::FirstFailure, conditions.rounds.round())? };
     let version = Version::new(patched, overlay, Goal::Failures, explored);
     if let Some(left) = weak.found.failures.first() {
         return unpatched(bug, format!("\"{}\" leaves a failure ({})", patch.title, left.kind));

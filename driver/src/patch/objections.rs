@@ -12,7 +12,9 @@ use super::{harm, others};
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::{counted, readable};
-use crate::fix::probe::Goal;
+use crate::check::conclusion;
+use crate::check::explanation::Explanation;
+use crate::fix::searches::Goal;
 
 impl<'a> Verifier<'a> {
     /// Why a version is no verified patch of the `earlier` one.
@@ -32,23 +34,28 @@ impl<'a> Verifier<'a> {
         if let Some(why) = self.workspace.broken_branch(&version.overlay)? {
             return Ok(Some(Refusal::new(Rule::Declarations, why)));
         }
-        Ok(others::check(&basis.subject, &version.probe, &version.overlay, self.conditions)?.map(|tried| version.others.set(tried)).err())
+        Ok(others::check(&basis.subject, &version.runner, &version.overlay, self.conditions)?.map(|tried| version.others.set(tried)).err())
     }
 
     /// A fault in a function that the program does not call, or a data race on the data that a patch protects.
     fn beyond_the_test(&self, basis: &Basis, version: &Version<'a>) -> Result<Option<Refusal>, Failure> {
-        let probe = &version.probe;
-        self.reader.judge(basis, probe.subject(), &version.overlay, |judge| {
-            let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, probe.subject(), &version.overlay, templates));
+        let runner = &version.runner;
+        self.reader.judge(basis, &runner.subject, &version.overlay, |judge| {
+            let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, &runner.subject, &version.overlay, templates));
             let unemitted = unemitted.transpose()?.flatten();
             if unemitted.is_some() || !judge.protects_data() {
                 return Ok(unemitted);
             }
-            let explored = probe.search(Goal::DataRacesToo, End::Strategy, self.conditions.budget.quarter_round())?;
+            let explored =
+                self.conditions.rounds.seek(runner, Goal::DataRacesToo, End::Strategy, self.conditions.rounds.quarter_round())?;
             let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace).peekable();
             Ok(match races.peek() {
                 None => None,
-                Some(_) => judge.race_left(&reading::witness(probe, races.map(|race| probe.explain(&explored, race)))?),
+                Some(_) => judge.race_left(&reading::witness(
+                    self.conditions.rounds,
+                    runner,
+                    races.map(|race| Explanation::of(runner, &explored, race)),
+                )?),
             })
         })?
     }
@@ -56,16 +63,16 @@ impl<'a> Verifier<'a> {
     /// What makes a version worse than an earlier one, though it has no failure of a new class. A new deadlock can have the class of an
     /// old one, and hide every other failure.
     fn harm(&self, version: &Version<'a>, earlier: &Version<'a>) -> Result<Option<Refusal>, Failure> {
-        let (explored, probe) = (version.searched(), &version.probe);
+        let (explored, runner) = (version.searched(), &version.runner);
         let why = harm::by_counts(explored.counts, earlier.searched().counts);
         if why.is_some() || explored.found.failures.is_empty() {
             return Ok(why.map(|why| Refusal::new(Rule::Failure, why)));
         }
-        let (program, sources) = (probe.subject().extracted(self.conditions.observer)?, self.workspace.sources(&version.overlay)?);
+        let (program, sources) = (runner.subject.extracted(self.conditions.observer)?, self.workspace.sources(&version.overlay)?);
         let (code, original) = (Code::new(&program, &sources, readable), self.workspace.sources(&Overlay::new())?);
         // Replaying a cut execution would take as long again.
         for found in explored.found.failures.iter().filter(|found| found.kind != FailureKind::StepLimit) {
-            let (explanation, mut observed) = (probe.explain(explored, found), Observed::default());
+            let (explanation, mut observed) = (Explanation::of(runner, explored, found), Observed::default());
             match explanation.trace() {
                 Ok(trace) => observed.add_failing(&code, trace, explanation.critical()),
                 Err(failure) => return Ok(Some(unexplored(&failure))),
@@ -99,7 +106,7 @@ impl<'a> Verifier<'a> {
         format!(
             "Verified by atomfix: the patched source compiles without a new warning, breaks none of the rules for other callers, and {} \
              search of {} finds {result}.{}",
-            if version.probe.is_complete(explored) { "a complete" } else { "an incomplete" },
+            if conclusion::is_complete(&version.runner, explored) { "a complete" } else { "an incomplete" },
             counted(explored.counts.schedules, "schedule"),
             passed.into_iter().chain(left).collect::<String>()
         )

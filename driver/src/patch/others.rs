@@ -5,14 +5,15 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::strategy::config::Name;
 use explorer::target::machine::{Machine, Pace};
-use explorer::target::setup::{End, Sequel, Setup};
+use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Limits};
 use judge::{Refusal, Rule};
+use model::memory::MemoryModel;
 use model::report::Build;
 
 use super::workspace::{Overlay, Warnings, Workspace};
@@ -20,9 +21,13 @@ use crate::api;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Gated, Subject};
-use crate::check::exploration::{self, Task, is_failure};
-use crate::fix::probe::Probe;
-use crate::fix::trial::Conditions;
+use crate::check::budget::Budget;
+use crate::check::exploration::{self, is_failure};
+use crate::check::parts::Joined;
+use crate::check::plan::{Goal, Observations};
+use crate::check::runner::Runner;
+use crate::check::search;
+use crate::fix::searches::Conditions;
 use crate::suite::{Case, Prepared, Suite};
 
 /// So many other programs are built with the patch, so many tests are run, and so many are searched.
@@ -44,22 +49,22 @@ pub(super) struct Tried {
 }
 
 /// A test program without and with the patch.
-type Builds = [(Subject, Gated); 2];
+type Builds<'a> = [Runner<'a>; 2];
 
 /// The patched builds of other programs, which are of no further use.
 #[derive(Default)]
-struct Made(Vec<Gated>);
+struct Made(Vec<Arc<Gated>>);
 
 impl Drop for Made {
     fn drop(&mut self) {
-        self.0.iter().for_each(Gated::remove);
+        self.0.iter().for_each(|gated| gated.remove());
     }
 }
 
 /// `before` is the program without any patch, and `patched` has the `overlay`.
 pub(super) fn check(
     before: &Subject,
-    patched: &Probe<'_>,
+    patched: &Runner<'_>,
     overlay: &Overlay,
     conditions: Conditions<'_>,
 ) -> Result<Result<Tried, Refusal>, Failure> {
@@ -75,28 +80,27 @@ pub(super) fn check(
 fn run_all<'s>(
     (suite, fixtures): (&'s Suite, &mut Prepared<'s>),
     before: &Subject,
-    patched: &Probe<'_>,
+    patched: &Runner<'_>,
     overlay: &Overlay,
     conditions: Conditions<'_>,
 ) -> Result<Result<Tried, Refusal>, Failure> {
     let own = before.program.canonicalize().unwrap_or_default();
-    let (mut programs, mut tried) = (BTreeMap::<&Path, Option<Builds>>::new(), Tried::default());
+    let (mut programs, mut tried) = (BTreeMap::<&Path, Option<Builds<'_>>>::new(), Tried::default());
     let (cases, mut searched) = (&suite.others, 0);
     let mut made = Made::default();
     for (number, case) in cases.iter().enumerate() {
         let is_own = case.program.canonicalize().is_ok_and(|program| program == own);
         let has_room = is_own || programs.contains_key(&*case.program) || programs.values().flatten().count() <= MOST_PROGRAMS;
-        if number >= MOST_RUN || !has_room || (conditions.limits.stop)() || conditions.budget.is_over() {
+        if number >= MOST_RUN || !has_room || (conditions.limits.stop)() || conditions.rounds.is_over() {
             tried.left += 1;
             continue;
         }
         (conditions.observer)(Event::Testing { ended: number, tests: cases.len().min(MOST_RUN) });
         if !programs.contains_key(&*case.program) {
-            let own = is_own.then(|| before.gated(Build::Original, &|_| ())).transpose()?;
-            let own = own.map(|gated| [(before.clone(), gated), (patched.subject().clone(), patched.gated().clone())]);
-            match own.map_or_else(|| built(case, overlay), |own| Ok(Some(own))) {
+            let own = is_own.then(|| Runner::build(before.clone(), Build::Original, &[], conditions.limits, &|_| ())).transpose()?;
+            match own.map_or_else(|| built(case, overlay, conditions.limits), |own| Ok(Some([own, patched.clone()]))) {
                 Ok(builds) => {
-                    made.0.extend(builds.iter().filter(|_| !is_own).map(|[_, (_, patched)]| patched.clone()));
+                    made.0.extend(builds.iter().filter(|_| !is_own).map(|[_, patched]| Arc::clone(&patched.gated)));
                     programs.insert(&case.program, builds);
                 }
                 Err(why) => return Ok(Err(Refusal::new(Rule::OtherClients, format!("{why}, in the test {}", case.name)))),
@@ -108,15 +112,17 @@ fn run_all<'s>(
             tried.left += 1;
             continue;
         }
-        let search = |build, schedules, time| case.surroundings.enter(|| search(build, case, (schedules, time), conditions));
+        let (seed, budget) = (conditions.rounds.seed, Budget::new(if searched < MOST_SEARCHED { SCHEDULES } else { 1 }, TIME));
+        let setup = Setup::new(Name::Pos, seed, Machine::from(Pace::Timely)).until(End::FirstFailure).unsimplified();
+        let mut seen = Observations::new(Goal::Neighbor, setup.clone(), MemoryModel::Sequential);
+        let explored = case.surroundings.enter(|| search::resume(&running(after, case, &setup, budget), &mut seen));
         // A test that the gate cannot run says nothing.
-        let Ok(mut explored) = search(after, 1, TIME) else { continue };
-        if explored.threads > 1 && !exploration::fails(&explored) && searched < MOST_SEARCHED {
-            (searched, explored) = (searched + 1, search(after, SCHEDULES, TIME).unwrap_or(explored));
-        }
+        let Ok(Joined { explored, .. }) = explored else { continue };
+        searched += usize::from(seen.steps.len() > 1);
+        let unpatched = || running(before, case, &setup, Budget::new(SCHEDULES * u64::from(EFFORT), TIME * EFFORT)).run();
         let passes = |explored: &Explored| explored.counts.schedules > explored.counts.cut && !exploration::fails(explored);
         match explored.found.failures.iter().find(|found| is_failure(found)) {
-            Some(found) if search(before, SCHEDULES * u64::from(EFFORT), TIME * EFFORT).is_ok_and(|explored| passes(&explored)) => {
+            Some(found) if case.surroundings.enter(unpatched).is_ok_and(|explored| passes(&explored)) => {
                 let message = format!("makes the test {} fail ({}: {}), which passes without it", case.name, found.kind, found.message);
                 return Ok(Err(Refusal::new(Rule::OtherClients, message)));
             }
@@ -134,35 +140,27 @@ fn generated(before: &Subject, overlay: &Overlay, conditions: Conditions<'_>) ->
         workspace.compile(overlay, Warnings::Own).ok()?.ok()
     };
     let patch = api::Patch { program: before, edited: overlay.keys().map(Path::new).collect(), apply: &apply };
-    let is_over = || conditions.budget.is_over() || (conditions.limits.stop)();
-    let broken = api::regressions(&patch, conditions.budget.seed(), conditions.limits.stop, &is_over).into_iter().next()?;
+    let is_over = || conditions.rounds.is_over() || (conditions.limits.stop)();
+    let broken = api::regressions(&patch, conditions.rounds.seed, conditions.limits.stop, &is_over).into_iter().next()?;
     let message = format!("breaks a generated scenario that passes without it: {}\n    {}", broken.title, broken.scenario.join("\n    "));
     Some(Refusal::new(Rule::OtherClients, message))
 }
 
 /// `None` if the program cannot be explored, or has no edited file. The error says why it does not build with the patch.
-fn built(case: &Case, overlay: &Overlay) -> Result<Option<Builds>, String> {
+fn built(case: &Case, overlay: &Overlay, limits: Limits) -> Result<Option<Builds<'static>>, String> {
+    let build = |subject| Runner::build(subject, Build::Original, &[], limits, &|_| ());
     let opened = || {
         let subject = Subject::open(&case.program, &case.arguments, &|_| ()).ok().filter(|subject| subject.plan.is_none())?;
         let workspace =
             Workspace::open(&subject, &subject.extracted(&|_| ()).ok()?).ok().filter(|workspace| workspace.can_build(overlay))?;
-        Some((workspace.compile(overlay, Warnings::Own).ok()?, subject.gated(Build::Original, &|_| ()).ok()?, subject))
+        Some((workspace.compile(overlay, Warnings::Own).ok()?, build(subject).ok()?))
     };
-    let Some((patched, gated, subject)) = opened() else { return Ok(None) };
-    let patched = patched?;
-    let patched_gated = patched.gated(Build::Original, &|_| ()).map_err(|failure| super::workspace::unlinked(&failure))?;
-    Ok(Some([(subject, gated), (patched, patched_gated)]))
+    let Some((patched, before)) = opened() else { return Ok(None) };
+    Ok(Some([before, build(patched?).map_err(|failure| super::workspace::unlinked(&failure))?]))
 }
 
-fn search(
-    (subject, gated): &(Subject, Gated),
-    case: &Case,
-    (schedules, time): (u64, Duration),
-    conditions: Conditions<'_>,
-) -> Result<Explored, Failure> {
-    let name = if schedules == 1 { Name::Pairs } else { Name::Pos };
-    let strategy = Config { name, preemptions: Preemptions::Unlimited, executions: Some(schedules), seed: conditions.budget.seed() };
-    let setup = Setup { sequel: Sequel::Nothing, end: End::FirstFailure, ..Machine::from(Pace::Timely).exploring(strategy) };
-    let limits = Limits { whole: Some(time), step: time, ..conditions.limits };
-    exploration::run(&Task { subject, gated, arguments: &case.arguments, setup: &setup, limits, end: None, observer: &|_| () })
+/// A build as one of its tests runs it.
+fn running<'a>(build: &Runner<'a>, case: &'a Case, setup: &Setup, budget: Budget) -> Runner<'a> {
+    let limits = Limits { step: budget.time.unwrap_or(TIME), ..build.limits };
+    Runner { arguments: &case.arguments, limits, observer: &|_| (), ..build.asking(setup.clone()) }.within(budget)
 }

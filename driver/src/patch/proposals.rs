@@ -5,6 +5,7 @@ use model::report::FailureKind;
 use report::bugs::Bug;
 use report::patch::{Candidate, Code, Evidence, Observed};
 
+use super::reading;
 use super::verify::{Verifier, Version};
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -30,7 +31,7 @@ impl<'a> Verifier<'a> {
         explanation: &Explanation<'_>,
         depth: Depth,
     ) -> Result<(Bug, Vec<Candidate>), Failure> {
-        let (&Verifier { workspace, conditions, .. }, probe, mut bug) = (self, &version.probe, Bug::default());
+        let (&Verifier { workspace, conditions, .. }, runner, mut bug) = (self, &version.runner, Bug::default());
         let found = &explanation.found;
         bug.kind = found.kind.to_string();
         // Replaying it would take as long again.
@@ -38,7 +39,7 @@ impl<'a> Verifier<'a> {
             (bug.location, bug.reasons) = ("?".to_owned(), vec!["the execution hits a limit; use a test that ends sooner".to_owned()]);
             return Ok((bug, Vec::new()));
         }
-        let (program, mut sources) = (probe.subject().extracted(conditions.observer)?, workspace.sources(&version.overlay)?);
+        let (program, mut sources) = (runner.subject.extracted(conditions.observer)?, workspace.sources(&version.overlay)?);
         let declarations = (depth == Depth::Patches).then(|| workspace.declarations(&version.overlay)).transpose()?;
         if let Some(declarations) = declarations.clone() {
             sources = sources.with_facts(move |path| declarations.of_file(path));
@@ -47,10 +48,10 @@ impl<'a> Verifier<'a> {
         observed.add_failing(&code, explanation.trace()?, explanation.critical());
         let constraints = proposals::locks(&UserCode::of(&program), explanation)?;
         if depth == Depth::Patches {
-            probe.passing(|trace| observed.add(&code, trace))?;
+            reading::passing(conditions.rounds, runner, |trace| observed.add(&code, trace))?;
         }
         let evidence = |repairs| Evidence::new(&code, &observed, found.kind, repairs, &constraints);
-        (bug.location, bug.accesses) = (explanation.location(&probe.sources()), evidence(&[]).accesses());
+        (bug.location, bug.accesses) = (explanation.location(&runner.sources()), evidence(&[]).accesses());
         let mut candidates = Vec::new();
         if depth == Depth::Patches {
             (conditions.observer)(Event::Proposing);

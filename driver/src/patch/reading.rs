@@ -3,10 +3,12 @@
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use capture::Unit;
 use explorer::target::watch::Explored;
 use judge::{Edit, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
+use model::trace::Record;
 use report::bugs::Bug;
 
 use super::workspace::{Overlay, Workspace};
@@ -14,11 +16,17 @@ use crate::base::error::Failure;
 use crate::build::gated::Subject;
 use crate::build::outlined::outlines;
 use crate::check::explanation::Explanation;
-use crate::fix::probe::Probe;
+use crate::check::runner::Runner;
+use crate::check::verdict::timing;
+use crate::fix::rounds::Rounds;
+
+/// Passing executions that are traced, and the random schedules tried to get them.
+const PASSING: usize = 12;
+const SAMPLES: u64 = 48;
 
 /// The version that a patch starts from, with traces of the failure that it is for.
 pub(super) struct Basis {
-    pub(super) subject: Subject,
+    pub(super) subject: Arc<Subject>,
     pub(super) overlay: Overlay,
     /// Whether the failure happens with no timer firing early.
     pub(super) is_timely: bool,
@@ -35,23 +43,43 @@ pub(super) struct Reader<'w> {
 }
 
 impl Basis {
-    pub(super) fn new(probe: &Probe<'_>, overlay: &Overlay, explored: &Explored, explanation: &Explanation<'_>) -> Result<Self, Failure> {
-        let (subject, mut witness) = (probe.subject().clone(), Witness::default());
+    pub(super) fn new(
+        rounds: &Rounds<'_>,
+        runner: &Runner<'_>,
+        overlay: &Overlay,
+        explored: &Explored,
+        explanation: &Explanation<'_>,
+    ) -> Result<Self, Failure> {
+        let (subject, mut witness) = (runner.subject.clone(), Witness::default());
         let program = subject.extracted(&|_| ())?;
         witness.add(&program, &is_project, explanation.trace()?, Outcome::Failed);
-        probe.passing(|trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
-        Ok(Self { subject, overlay: overlay.clone(), is_timely: !probe.needs_early_timer(explored, &explanation.found)?, witness })
+        passing(rounds, runner, |trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
+        Ok(Self {
+            subject,
+            overlay: overlay.clone(),
+            is_timely: !timing::needs_early_timer(runner, explored, &explanation.found)?,
+            witness,
+        })
     }
 }
 
 /// The traces of some passing executions of a patched version, and of its data races.
-pub(super) fn witness<'f>(probe: &Probe<'_>, races: impl Iterator<Item = Explanation<'f>>) -> Result<Witness, Failure> {
-    let (program, mut witness) = (probe.subject().extracted(&|_| ())?, Witness::default());
+pub(super) fn witness<'f>(
+    rounds: &Rounds<'_>,
+    runner: &Runner<'_>,
+    races: impl Iterator<Item = Explanation<'f>>,
+) -> Result<Witness, Failure> {
+    let (program, mut witness) = (runner.subject.extracted(&|_| ())?, Witness::default());
     for race in races {
         witness.add(&program, &is_project, race.trace()?, Outcome::Other);
     }
-    probe.passing(|trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
+    passing(rounds, runner, |trace| witness.add(&program, &is_project, trace, Outcome::Other))?;
     Ok(witness)
+}
+
+/// Hands over the traces of some random executions that pass.
+pub(super) fn passing(rounds: &Rounds<'_>, runner: &Runner<'_>, mut add: impl FnMut(&[Record])) -> Result<(), Failure> {
+    rounds.passing(runner, SAMPLES)?.take(PASSING).try_for_each(|trace| trace.map(|trace| add(&trace)))
 }
 
 fn is_project(file: &str) -> bool {
@@ -114,11 +142,11 @@ impl<'w> Reader<'w> {
     }
 
     /// Adds to a bug all uses of the data that its accesses write, which whoever writes its patch needs.
-    pub(super) fn add_uses(&self, probe: &Probe<'_>, explanation: &Explanation<'_>, bug: &mut Bug) -> Result<(), Failure> {
+    pub(super) fn add_uses(&self, runner: &Runner<'_>, explanation: &Explanation<'_>, bug: &mut Bug) -> Result<(), Failure> {
         if bug.accesses.is_empty() {
             return Ok(());
         }
-        let (subject, mut witness) = (probe.subject(), Witness::default());
+        let (subject, mut witness) = (&runner.subject, Witness::default());
         witness.add(&subject.extracted(&|_| ())?, &is_project, explanation.trace()?, Outcome::Failed);
         let is_involved = |line: &Line| bug.accesses.iter().any(|access| access.stack[0].place == format!("{}:{}", line.file, line.line));
         bug.uses = judge::uses(&linked(&self.outlines(subject)?), &is_project, &witness, &is_involved);

@@ -16,6 +16,7 @@ use super::reading::Basis;
 use super::verify::{Verifier, Version};
 use crate::base::error::Failure;
 use crate::check::causes::{Class, Classes, Identity};
+use crate::check::explanation::Explanation;
 use crate::fix::repair::{Failing, Repair, State};
 
 /// A search patches at most so many failures.
@@ -93,13 +94,13 @@ impl<'a> Verifier<'a> {
             // Without a failure there is nothing left undone, whatever the time.
             let (others, is_over) = (classes(open), !base.explored.found.failures.is_empty() && self.conditions.is_over() || !has_room);
             if !open.is_empty() && !is_over {
-                self.whole(base, self.conditions.budget.round())?;
+                self.whole(base, self.conditions.rounds.round())?;
             }
             let Some(failing) = self.failures(base)?.into_iter().find(|failing| !others.contains(&failing.class)) else { break };
             let Failing { ref class, found, explored } = failing;
-            let (explanation, first) = (base.probe.explain(explored, found), found.first);
+            let (explanation, first) = (Explanation::of(&base.runner, explored, found), found.first);
             let (mut bug, candidates) = self.analyze(base, &explanation, if is_over { Depth::Cause } else { Depth::Patches })?;
-            self.reader.add_uses(&base.probe, &explanation, &mut bug)?;
+            self.reader.add_uses(&base.runner, &explanation, &mut bug)?;
             if let Some(same) = open.iter_mut().find(|one| have_one_cause(&one.bug, &bug)) {
                 same.classes.push(class.clone());
             } else if candidates.is_empty() {
@@ -107,7 +108,7 @@ impl<'a> Verifier<'a> {
                 bug.reasons.splice(..0, is_over.then(|| why.to_owned()));
                 open.push(Open { bug, classes: vec![class.clone()], first, start: None });
             } else {
-                let basis = Rc::new(Basis::new(&base.probe, &base.overlay, explored, &explanation)?);
+                let basis = Rc::new(Basis::new(self.conditions.rounds, &base.runner, &base.overlay, explored, &explanation)?);
                 let mut patching = Patching::new(self, (base, basis), (class.clone(), first), others, bug);
                 match patching.best(base, &failing, candidates)? {
                     Some(step) if step.progress == Progress::Gone => return Ok(Some((patching, step.after(&[])))),

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::target::page::C11;
+use explorer::target::habits::Feature;
 use explorer::target::setup::End;
 use model::hardening::{Class, Hardening};
 use model::memory::MemoryModel;
@@ -25,12 +25,13 @@ use crate::base::input::{self, root};
 use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
 use crate::build::units::own_version;
+use crate::check::explanation::Explanation;
+use crate::check::runner::Runner;
 use crate::check::{CheckedBuild, summary};
-use crate::fix::budget::Budget;
 use crate::fix::parts::for_library;
-use crate::fix::probe::{Goal, Probe};
+use crate::fix::rounds::Rounds;
+use crate::fix::searches::{Conditions, Goal, limits};
 use crate::fix::session::hardened_already;
-use crate::fix::trial::{Conditions, limits};
 use crate::fix::{self, Fixed};
 use crate::infer;
 use crate::project::captured::refuse_unwritable;
@@ -197,7 +198,7 @@ pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
             return Ok(());
         }
         stored.write(&subject)?;
-        if !fixed.before.explored.found.failures.is_empty() && fixed.before.explored.habits & C11 == 0 {
+        if !fixed.before.explored.found.failures.is_empty() && !fixed.before.explored.has(Feature::C11) {
             stored.bugs = explain(&options.infer.program, &stored, &fixed.before, options.stop, observer)?;
         }
         stored.write(&subject)
@@ -254,25 +255,26 @@ impl Opened {
 }
 
 fn search(options: &Options, stored: &Stored, failures: Failures, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
-    let budget = &Budget::new(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
-    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, options.stop), budget, observer };
+    let rounds = &Rounds::new(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
+    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, options.stop), rounds, observer };
     let opened = Opened::new(&options.program, stored, observer)?;
     let (mut verifier, subject) = (opened.verifier(conditions), &opened.subject);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
     let known = known.filter(|_| failures != Failures::Unknown);
-    let probe = Probe::first(subject.clone(), conditions)?;
-    let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&verifier, &probe)? };
+    let runner = conditions.runner(subject.clone(), Build::Original)?;
+    rounds.measure(&runner)?;
+    let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&verifier, &runner)? };
     if let Some((bug, patched)) = weak {
         let Some(patched) = patched else {
-            let explored = probe.search(Goal::Failures, End::FirstFailure, budget.round())?;
-            return Ok([verifier.patches(Version::new(probe, Overlay::new(), Goal::Failures, explored))?, vec![bug]].concat());
+            let explored = rounds.search(&runner, End::FirstFailure, rounds.round())?;
+            return Ok([verifier.patches(Version::new(runner, Overlay::new(), Goal::Failures, explored))?, vec![bug]].concat());
         };
         return Ok([vec![bug], verifier.patches(patched)?].concat());
     }
     let repairs_race = verifier.repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
     let (failures, otherwise) =
         (if known.is_some() { Failures::Found } else { failures }, if repairs_race { Goal::DataRacesToo } else { Goal::Failures });
-    let original = first_failure(&mut verifier, probe, failures, otherwise)?;
+    let original = first_failure(&mut verifier, runner, failures, otherwise)?;
     if let Some(known) = known.filter(|_| original.explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
         let why = "this search does not find it again, so it could verify no patch; run `atomfix fix` with a higher --max-schedules";
@@ -285,27 +287,27 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
 /// The unedited program, explored to its first failure. If it has none, the verifier's goal becomes `otherwise`.
 pub(super) fn first_failure<'a>(
     verifier: &mut Verifier<'a>,
-    probe: Probe<'a>,
+    runner: Runner<'a>,
     failures: Failures,
     otherwise: Goal,
 ) -> Result<Version<'a>, Failure> {
-    let budget = verifier.conditions.budget;
-    let bound = if failures == Failures::NotFound { budget.round() } else { budget.at_least(FIRST_ROUNDS, 0) };
-    let mut explored = probe.search(Goal::Failures, End::FirstFailure, bound)?;
+    let rounds = verifier.conditions.rounds;
+    let bound = if failures == Failures::NotFound { rounds.round() } else { rounds.at_least(FIRST_ROUNDS, 0) };
+    let mut explored = rounds.search(&runner, End::FirstFailure, bound)?;
     if failures == Failures::Unknown {
-        probe.store(&explored)?;
+        rounds.conclude(&runner, explored.clone())?;
     }
     // A test's limit on time fails with any patch, and may hide the bug behind the same assertion.
-    if is_impatient(&probe, &explored)? {
-        let timely = probe.search(Goal::TimelyFailures, End::FirstFailure, budget.round())?;
+    if is_impatient(&runner, &explored)? {
+        let timely = rounds.seek(&runner, Goal::TimelyFailures, End::FirstFailure, rounds.round())?;
         if !timely.found.failures.is_empty() {
-            return Ok(Version::new(probe, Overlay::new(), Goal::TimelyFailures, timely));
+            return Ok(Version::new(runner, Overlay::new(), Goal::TimelyFailures, timely));
         }
     }
     if explored.found.failures.is_empty() && otherwise != Goal::Failures {
-        (verifier.goal, explored) = (otherwise, probe.search(otherwise, End::FirstFailure, budget.round())?);
+        (verifier.goal, explored) = (otherwise, rounds.seek(&runner, otherwise, End::FirstFailure, rounds.round())?);
     }
-    Ok(Version::new(probe, Overlay::new(), verifier.goal, explored))
+    Ok(Version::new(runner, Overlay::new(), verifier.goal, explored))
 }
 
 /// The causes of the first failure of each bug.
@@ -316,14 +318,14 @@ fn explain(
     stop: fn() -> bool,
     observer: Observer<'_>,
 ) -> Result<Vec<Bug>, Failure> {
-    let (opened, budget) = (Opened::new(program, stored, observer)?, &Budget::new(stored.settings(), stored.timeout, observer));
-    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, stop), budget, observer };
-    let (verifier, probe) = (opened.verifier(conditions), Probe::build(opened.subject.clone(), conditions)?);
-    let (version, mut bugs) = (Version::new(probe, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
+    let (opened, rounds) = (Opened::new(program, stored, observer)?, &Rounds::new(stored.settings(), stored.timeout, observer));
+    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, stop), rounds, observer };
+    let (verifier, runner) = (opened.verifier(conditions), conditions.runner(opened.subject.clone(), Build::Original)?);
+    let (version, mut bugs) = (Version::new(runner, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {
-        let explanation = version.probe.explain(&checked.explored, &checked.explored.found.failures[failures[0]]);
+        let explanation = Explanation::of(&version.runner, &checked.explored, &checked.explored.found.failures[failures[0]]);
         let mut bug = verifier.cause(&version, &explanation)?;
-        verifier.reader.add_uses(&version.probe, &explanation, &mut bug)?;
+        verifier.reader.add_uses(&version.runner, &explanation, &mut bug)?;
         bugs.extend((!bug.accesses.is_empty() && !bugs.iter().any(|other| have_one_cause(other, &bug))).then_some(bug));
     }
     Ok(bugs)

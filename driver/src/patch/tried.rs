@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use explorer::target::detail::Detail;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::C11;
+use explorer::target::habits::Feature;
 use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
-use model::report::FailureKind;
+use model::report::{Build, FailureKind};
 use report::bugs::Bug;
 
 use super::diff;
@@ -24,10 +24,12 @@ use crate::base::input::root;
 use crate::base::settings::SearchSettings;
 use crate::build::units::order_sites;
 use crate::check::causes::Classes;
+use crate::check::conclusion;
+use crate::check::explanation::Explanation;
 use crate::fix;
-use crate::fix::budget::Budget;
-use crate::fix::probe::{Goal, Probe};
-use crate::fix::trial::{Conditions, limits};
+use crate::fix::memory_orders::Trials;
+use crate::fix::rounds::Rounds;
+use crate::fix::searches::{Conditions, Goal, limits};
 
 /// The verdict on a patch.
 #[derive(Clone, Debug, Default)]
@@ -55,23 +57,24 @@ pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, obs
     let overlay = diff::applied(file, &diff::roots(root(&sources), sources.iter().copied()))?;
     opened.workspace.refuse_unrelated(file, &overlay)?;
     let unused = overlay.keys().map(PathBuf::from).filter(|path| !sources.contains(&&**path) && path.exists()).collect();
-    let budget = &Budget::new(settings, test.timeout, observer);
-    let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), budget, observer };
+    let rounds = &Rounds::new(settings, test.timeout, observer);
+    let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), rounds, observer };
     let mut verifier = Verifier { warnings: Warnings::Own, repairs: Vec::new(), ..opened.verifier(conditions) };
-    let probe = Probe::first(opened.subject.clone(), conditions)?;
-    let mut original = first_failure(&mut verifier, probe, Failures::Unknown, Goal::DataRacesToo)?;
-    search_weak(&mut original, settings.memory_model)?;
+    let runner = conditions.runner(opened.subject.clone(), Build::Original)?;
+    rounds.measure(&runner)?;
+    let mut original = first_failure(&mut verifier, runner, Failures::Unknown, Goal::DataRacesToo)?;
+    search_weak(rounds, &mut original, settings.memory_model)?;
     observer(Event::Patching(&file.display().to_string()));
     Ok(Judged { unused, ..judge(&verifier, &original, overlay, settings.memory_model)? })
 }
 
 /// If a version has passed so far, a failure in the C11 memory model takes the place of its search.
-fn search_weak(version: &mut Version<'_>, model: MemoryModel) -> Result<(), Failure> {
+fn search_weak(rounds: &Rounds<'_>, version: &mut Version<'_>, model: MemoryModel) -> Result<(), Failure> {
     if model != MemoryModel::Sequential
         && version.explored.found.failures.is_empty()
-        && !order_sites(&version.probe.subject().linked)?.is_empty()
+        && !order_sites(&version.runner.subject.linked)?.is_empty()
     {
-        let weak = version.probe.weak_failures(Classes::new())?;
+        let weak = Trials::new(&version.runner, Classes::new(), rounds).failures()?;
         if !weak.found.failures.is_empty() {
             version.explored = weak;
         }
@@ -81,12 +84,13 @@ fn search_weak(version: &mut Version<'_>, model: MemoryModel) -> Result<(), Fail
 
 /// A data race is no failure by default. So one that only a memory order of the original allows does not count against the patch of a bug
 /// in the sequential model. `passed` is the version's sequential search.
-fn excuse_older_races(original: &Version<'_>, version: &mut Version<'_>, passed: Explored) -> Result<(), Failure> {
+fn excuse_older_races(rounds: &Rounds<'_>, original: &Version<'_>, version: &mut Version<'_>, passed: Explored) -> Result<(), Failure> {
     let is_race = |found: &FoundFailure| found.kind == FailureKind::DataRace;
-    if original.explored.habits & C11 != 0 || version.explored.habits & C11 == 0 || !version.explored.found.failures.iter().all(is_race) {
+    if original.explored.has(Feature::C11) || !version.explored.has(Feature::C11) || !version.explored.found.failures.iter().all(is_race) {
         return Ok(());
     }
-    let (before, mut after) = (original.probe.all_weak_failures()?, version.probe.all_weak_failures()?);
+    let all_failures = |version: &Version<'_>| Trials::new(&version.runner, Classes::new(), rounds).all_failures();
+    let (before, mut after) = (all_failures(original)?, all_failures(version)?);
     let known: BTreeSet<&String> = before.found.failures.iter().flat_map(too_weak).collect();
     let is_older =
         |found: &FoundFailure| is_race(found) && too_weak(found).next().is_some() && too_weak(found).all(|own| known.contains(own));
@@ -106,24 +110,25 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
             "cannot be verified, since exploration finds no failure without it; give a test that reaches the bug, or raise --max-schedules";
         return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, why)], ..Judged::default() });
     };
-    let explanation = original.probe.explain(&original.explored, found);
-    let basis = Basis::new(&original.probe, &original.overlay, &original.explored, &explanation)?;
+    let (rounds, explanation) = (verifier.conditions.rounds, Explanation::of(&original.runner, &original.explored, found));
+    let basis = Basis::new(rounds, &original.runner, &original.overlay, &original.explored, &explanation)?;
     let mut bug = verifier.cause(original, &explanation)?;
-    verifier.reader.add_uses(&original.probe, &explanation, &mut bug)?;
+    verifier.reader.add_uses(&original.runner, &explanation, &mut bug)?;
     let judged = Judged { bug: Some(bug), ..Judged::default() };
     let mut version = match verifier.searched(&basis, overlay, found.first)? {
         Ok(version) => version,
         Err(refusals) => return Ok(Judged { refusals, ..judged }),
     };
     let sequential = version.explored.clone();
-    search_weak(&mut version, model)?;
-    excuse_older_races(original, &mut version, sequential)?;
+    search_weak(rounds, &mut version, model)?;
+    excuse_older_races(rounds, original, &mut version, sequential)?;
     if let Some(left) = version.explored.found.failures.first() {
-        let bug = verifier.cause(&version, &version.probe.explain(&version.explored, left))?;
-        let within = if version.explored.habits & C11 == 0 { "" } else { " in the C11 memory model" };
+        let bug = verifier.cause(&version, &Explanation::of(&version.runner, &version.explored, left))?;
+        let within = if version.explored.has(Feature::C11) { " in the C11 memory model" } else { "" };
         let message =
-            format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, version.probe.sources().resolve(&left.message));
-        let schedule = original.probe.subject().project.store_text("tried.schedule", &version.probe.schedule(&version.explored, left))?;
+            format!("leaves a failure{within}: {} at {}: {}", bug.kind, bug.location, version.runner.sources().resolve(&left.message));
+        let text = conclusion::schedule(&version.runner, &version.explored, left, &version.runner.sources()).to_string();
+        let schedule = original.runner.subject.project.store_text("tried.schedule", &text)?;
         return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, message)], left: Some(bug), schedule: Some(schedule), ..judged });
     }
     let refusal = match verifier.is_thorough(&version.explored, found.first) {

@@ -7,17 +7,18 @@ use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
 use model::repair::Lock;
-use model::report::FailureKind;
+use model::report::{Build, FailureKind};
 
 use super::others::Tried;
 use super::reading::{Basis, Reader};
 use super::workspace::{Overlay, Warnings, Workspace, unlinked};
 use crate::base::error::Failure;
+use crate::check::budget::Budget;
 use crate::check::causes::Classes;
-use crate::fix::budget::Bound;
-use crate::fix::probe::{Goal, Probe};
+use crate::check::runner::Runner;
+use crate::check::verdict::timing;
 use crate::fix::repair::{EFFORT, Failing};
-use crate::fix::trial::Conditions;
+use crate::fix::searches::{Conditions, Goal};
 
 /// What stays the same during a search.
 pub(super) struct Verifier<'a> {
@@ -32,7 +33,7 @@ pub(super) struct Verifier<'a> {
 
 /// The program with some edits.
 pub(super) struct Version<'a> {
-    pub(super) probe: Probe<'a>,
+    pub(super) runner: Runner<'a>,
     pub(super) overlay: Overlay,
     /// What its searches count as a failure.
     pub(super) goal: Goal,
@@ -45,8 +46,8 @@ pub(super) struct Version<'a> {
 }
 
 impl<'a> Version<'a> {
-    pub(super) fn new(probe: Probe<'a>, overlay: Overlay, goal: Goal, explored: Explored) -> Self {
-        Self { probe, overlay, goal, others: Cell::default(), explored, whole: OnceCell::new() }
+    pub(super) fn new(runner: Runner<'a>, overlay: Overlay, goal: Goal, explored: Explored) -> Self {
+        Self { runner, overlay, goal, others: Cell::default(), explored, whole: OnceCell::new() }
     }
 
     /// Its longest exploration so far.
@@ -59,7 +60,7 @@ impl Drop for Version<'_> {
     /// Builds of patched sources are of no further use.
     fn drop(&mut self) {
         if !self.overlay.is_empty() {
-            self.probe.gated().remove();
+            self.runner.gated.remove();
         }
     }
 }
@@ -77,39 +78,44 @@ impl<'a> Verifier<'a> {
         if !refusals.is_empty() {
             return Ok(Err(refusals));
         }
-        let probe = match Probe::build(subject, self.conditions) {
-            Ok(probe) => probe,
+        let runner = match self.conditions.runner(subject, Build::Original) {
+            Ok(runner) => runner,
             Err(failure) => return refused(unlinked(&failure)),
         };
         let explored = || {
-            let explored = self.search(&probe, self.goal, first)?;
-            if basis.is_timely && !edits_wait && self.is_only_impatient(&probe, &explored, first)? {
-                return Ok((Goal::TimelyFailures, self.search(&probe, Goal::TimelyFailures, first)?));
+            let explored = self.search(&runner, self.goal, first)?;
+            if basis.is_timely && !edits_wait && self.is_only_impatient(&runner, &explored, first)? {
+                return Ok((Goal::TimelyFailures, self.search(&runner, Goal::TimelyFailures, first)?));
             }
             Ok((self.goal, explored))
         };
-        Ok(explored().map(|(goal, explored)| Version::new(probe, overlay, goal, explored)).map_err(|failure| vec![unexplored(&failure)]))
+        Ok(explored().map(|(goal, explored)| Version::new(runner, overlay, goal, explored)).map_err(|failure| vec![unexplored(&failure)]))
     }
 
-    fn search(&self, probe: &Probe<'a>, goal: Goal, first: u64) -> Result<Explored, Failure> {
-        let explored = probe.search(goal, End::FirstFailure, self.conditions.outlasting(first))?;
+    fn search(&self, runner: &Runner<'a>, goal: Goal, first: u64) -> Result<Explored, Failure> {
+        let explored = self.conditions.rounds.seek(runner, goal, End::FirstFailure, self.conditions.outlasting(first))?;
         if !explored.found.failures.is_empty() || self.is_thorough(&explored, first) || self.conditions.is_over() {
             return Ok(explored);
         }
         // The next candidate is a worse one and would need as long, so this one gets the time that is left.
-        probe.search(goal, End::FirstFailure, self.conditions.budget.until_deadline(first.saturating_mul(EFFORT).max(1)))
+        self.conditions.rounds.seek(
+            runner,
+            goal,
+            End::FirstFailure,
+            self.conditions.rounds.until_deadline(first.saturating_mul(EFFORT).max(1)),
+        )
     }
 
     /// Whether a version fails, but only by the test's own checks and only if a timer fires early. A crash or a hang counts in any case.
-    fn is_only_impatient(&self, probe: &Probe<'a>, explored: &Explored, first: u64) -> Result<bool, Failure> {
-        Ok(is_impatient(probe, explored)?
-            && is_impatient(probe, &probe.search(self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
+    fn is_only_impatient(&self, runner: &Runner<'a>, explored: &Explored, first: u64) -> Result<bool, Failure> {
+        Ok(is_impatient(runner, explored)?
+            && is_impatient(runner, &self.conditions.rounds.seek(runner, self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
     }
 
     /// An exploration that goes on after a failure.
-    pub(super) fn whole<'v>(&self, version: &'v Version<'a>, bound: Bound) -> Result<&'v Explored, Failure> {
+    pub(super) fn whole<'v>(&self, version: &'v Version<'a>, bound: Budget) -> Result<&'v Explored, Failure> {
         if version.whole.get().is_none() && !version.explored.found.failures.is_empty() {
-            let _ = version.whole.set(version.probe.search(version.goal, End::Strategy, bound)?);
+            let _ = version.whole.set(self.conditions.rounds.seek(&version.runner, version.goal, End::Strategy, bound)?);
         }
         Ok(version.searched())
     }
@@ -124,7 +130,7 @@ impl<'a> Verifier<'a> {
         if version.explored.found.failures.is_empty() {
             return Ok(Vec::new());
         }
-        let program = version.probe.subject().extracted(self.conditions.observer)?;
+        let program = version.runner.subject.extracted(self.conditions.observer)?;
         let sites = program.sites();
         let function = |found: &FoundFailure| Some(program.function(sites.get(&found.site?)?.0).name.clone());
         let failing = |explored: &'v Explored, found: &'v FoundFailure| {
@@ -141,9 +147,9 @@ impl<'a> Verifier<'a> {
 }
 
 /// Whether a search has found failures, and each is a check of the test's that fails only if a timer fires early.
-pub(super) fn is_impatient(probe: &Probe<'_>, explored: &Explored) -> Result<bool, Failure> {
+pub(super) fn is_impatient(runner: &Runner<'_>, explored: &Explored) -> Result<bool, Failure> {
     for found in &explored.found.failures {
-        if !matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus) || !probe.needs_early_timer(explored, found)? {
+        if !matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus) || !timing::needs_early_timer(runner, explored, found)? {
             return Ok(false);
         }
     }

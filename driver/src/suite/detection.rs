@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use explorer::target::notes::Notes;
 use explorer::target::watch::Explored;
 
 use super::aims::Aims;
@@ -9,11 +10,11 @@ use super::findings::inversions::Inversion;
 use super::findings::races::{self, Race};
 use super::findings::suppressions::Suppressions;
 use super::findings::warnings::Warnings;
-use super::portable::Portable;
-use super::searches::joined;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
-use crate::check::exploration::{Task, has_ended};
+use crate::check::exploration::has_ended;
+use crate::check::runner::Runner;
+use crate::check::sequence::joined;
 
 #[derive(Default)]
 pub(super) struct Detection {
@@ -24,9 +25,9 @@ pub(super) struct Detection {
     /// The races that no search was aimed at yet.
     pub(super) aims: Aims,
     /// Its runs, if one came to its end. They count in a long test, and if no search has time for that.
-    pub(super) ended: Option<Portable<Explored>>,
+    pub(super) ended: Option<Explored>,
     /// Those of all its runs.
-    pub(super) notes: u64,
+    pub(super) notes: Notes,
     /// Whether it has run at all.
     has_run: bool,
     /// How long one run took.
@@ -34,11 +35,11 @@ pub(super) struct Detection {
 }
 
 impl Detection {
-    /// Lists the new races and warnings of some runs, and takes known and suppressed races out of their failures. `task` finds the stacks.
-    pub(super) fn add(&mut self, task: &Task<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
-        races::add(&mut self.races, task, explored, &self.suppressions, sources)?;
-        self.warnings.add(task, explored, &self.suppressions, sources)?;
-        self.notes |= explored.notes;
+    /// Lists the new races and warnings of some runs, and takes known and suppressed races out of their failures. `runner` finds the stacks.
+    pub(super) fn add(&mut self, runner: &Runner<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
+        races::add(&mut self.races, runner, explored, &self.suppressions, sources)?;
+        self.warnings.add(runner, explored, &self.suppressions, sources)?;
+        self.notes = self.notes.with(explored.notes());
         (self.aims, self.has_run) = (Aims::of(explored), true);
         Ok(())
     }
@@ -49,9 +50,9 @@ impl Detection {
         explored.found.coverage.take_if(|covered| explored.timed_out && covered.is_complete());
         if has_ended(&explored) {
             if let Some(earlier) = self.ended.take() {
-                explored = joined(earlier.unpack(), explored);
+                explored = joined(earlier, explored);
             }
-            (self.execution, self.ended) = (Some(self.aims.execution), Some(explored.into()));
+            (self.execution, self.ended) = (Some(self.aims.execution), Some(explored));
         }
     }
 

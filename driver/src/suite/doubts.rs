@@ -5,7 +5,9 @@
 
 use explorer::strategy::config::Name;
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{LACKS_SIGNAL, Note, READS_FILE_TIMES, VIRTUAL_FILE_TIMES, WARNS};
+use explorer::target::habits::{Feature, Habits, Request};
+use explorer::target::notes::Sign;
+use explorer::target::page::Note;
 use explorer::target::setup::{End, Sequel, Setup};
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
@@ -13,9 +15,10 @@ use model::report::FailureKind;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::explanation::Explanation;
-use crate::check::exploration::{self, Task, is_failure};
+use crate::check::exploration::{self, is_failure};
 use crate::check::isolation::{self, sampling};
 use crate::check::plain::{self, Plain};
+use crate::check::runner::Runner;
 use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule, timing};
 
 /// How many random schedules must fail before all are taken to.
@@ -38,8 +41,7 @@ pub(super) enum Origin {
 
 /// The setup of a test's first run, from that of its searches.
 pub(super) fn first_run(search: &Setup) -> Setup {
-    let first = isolation::first_run(search);
-    Setup { habits: first.habits | WARNS, ..first }
+    isolation::first_run(search).with(Request::Warns)
 }
 
 /// The failure that ended a search.
@@ -48,28 +50,28 @@ fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
 }
 
 /// Whether a failure comes only where the time stamps of files do not follow virtual time.
-pub(super) fn needs_real_file_times(task: &Task<'_>, explored: &Explored) -> Result<bool, Failure> {
-    let may = explored.notes & READS_FILE_TIMES != 0 && explored.habits & VIRTUAL_FILE_TIMES == 0;
+pub(super) fn needs_real_file_times(runner: &Runner<'_>, explored: &Explored) -> Result<bool, Failure> {
+    let may = explored.shows(Sign::ReadsFileTimes) && !explored.has(Feature::VirtualFileTimes);
     let Some(found) = last_failure(explored).filter(|found| may && !is_seen(found.kind)) else { return Ok(false) };
-    let replay = |more| timing::replay(task, explored, found, more);
-    Ok(replay(VIRTUAL_FILE_TIMES)? == Replay::Differs && replay(0)? == Replay::Fails)
+    let replay = |more| timing::replay(runner, explored, found, explored.habits().with(more));
+    Ok(replay(Some(Feature::VirtualFileTimes))? == Replay::Differs && replay(None)? == Replay::Fails)
 }
 
 /// Tries random continuations of a livelock, if the search had no time left for them.
-pub(super) fn probe_livelock(task: &Task<'_>, explored: &mut Explored) -> Result<(), Failure> {
+pub(super) fn probe_livelock(runner: &Runner<'_>, explored: &mut Explored) -> Result<(), Failure> {
+    let habits = explored.habits();
     let Some(found) = explored.found.failures.iter_mut().find(|found| escape(found) == Escape::Unknown) else { return Ok(()) };
-    simplify(task, found, explored.habits, |again| escape(again) != Escape::Unknown)
+    simplify(runner, found, habits, |again| escape(again) != Escape::Unknown)
 }
 
 /// Makes a failure's schedule simple, as a search does when it ends. Nothing changes unless a failure of its kind comes again that `fits`.
 pub(super) fn simplify(
-    task: &Task<'_>,
+    runner: &Runner<'_>,
     found: &mut FoundFailure,
-    habits: u64,
+    habits: Habits,
     fits: impl Fn(&FoundFailure) -> bool,
 ) -> Result<(), Failure> {
-    let setup = exploration::replay_of(found, habits);
-    let again = exploration::run(&Task { setup: &Setup { sequel: Sequel::Simplify, ..setup }, ..*task })?;
+    let again = runner.search(&Setup { sequel: Sequel::Simplify, ..exploration::replay_of(found, habits) })?;
     if let Some(again) = again.found.failures.into_iter().find(|again| again.kind == found.kind && fits(again)) {
         (found.minimized, found.critical, found.comes_out) = (again.minimized, again.critical, again.comes_out);
     }
@@ -84,9 +86,9 @@ fn escape(found: &FoundFailure) -> Escape {
     }
 }
 
-/// Runs the test a few more times, each within the limits of `task`. Runs that could not change the ruling are left out.
+/// Runs the test a few more times, each within the limits of `runner`. Runs that could not change the ruling are left out.
 pub(super) fn gather<'t>(
-    task: &Task<'t>,
+    runner: &Runner<'t>,
     explored: &Explored,
     origin: Origin,
     policy: Policy,
@@ -103,31 +105,31 @@ pub(super) fn gather<'t>(
         lacks_wake_up: None,
     };
     let Some(found) = last_failure(explored) else { return Ok((evidence, None)) };
-    let explanation = Explanation::of(task, found, explored.habits);
+    let explanation = Explanation::of(runner, explored, found);
     (evidence.kind, evidence.escape) = (found.kind, escape(found));
     if policy == Policy::ExcusesTiming {
         evidence.needs = explanation.needs(explored, sources)?;
     }
     let Origin::Search(first) = origin else { return Ok((evidence, Some(explanation))) };
     let is_timing = rule(&evidence, policy) == Ruling::Timing;
-    if rule(&evidence, policy) == Ruling::Bug && !is_seen(found.kind) && !(task.limits.stop)() {
-        evidence.baseline = baseline(task, found, first)?;
+    if rule(&evidence, policy) == Ruling::Bug && !is_seen(found.kind) && !runner.is_stopped() {
+        evidence.baseline = baseline(runner, found, first)?;
     }
     if evidence.baseline == Baseline::AllFail {
-        evidence.plain = plain::runs(task, task.limits.step);
+        evidence.plain = plain::runs(runner, runner.limits.step);
     } else if evidence.baseline == Baseline::Passes {
-        evidence.replay = timing::replay(task, explored, found, 0)?;
+        evidence.replay = timing::replay(runner, explored, found, explored.habits())?;
     }
-    if is_timing && plain::would_show(found) && plain::fail_twice(task, task.limits.step) {
+    if is_timing && plain::would_show(found) && plain::fail_twice(runner, runner.limits.step) {
         evidence.plain = Plain::Fail;
     }
-    evidence.lacks_wake_up = unmodeled_wake_up(explored.notes, found.kind);
-    evidence.lacks_signal = explored.notes & LACKS_SIGNAL != 0 && timing::is_timed(explored, found);
+    evidence.lacks_wake_up = unmodeled_wake_up(explored, found.kind);
+    evidence.lacks_signal = explored.shows(Sign::LacksSignal) && timing::is_timed(explored, found);
     Ok((evidence, Some(explanation)))
 }
 
-fn unmodeled_wake_up(notes: u64, kind: FailureKind) -> Option<&'static str> {
-    let has = |note: Note| notes & note.bit() != 0;
+fn unmodeled_wake_up(explored: &Explored, kind: FailureKind) -> Option<&'static str> {
+    let has = |note: Note| explored.shows(note);
     match kind {
         // Other waits are cancellation points.
         FailureKind::DeadlockLock if has(Note::Cancels) => Some("asynchronous cancellation"),
@@ -140,8 +142,8 @@ fn unmodeled_wake_up(notes: u64, kind: FailureKind) -> Option<&'static str> {
     }
 }
 
-fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Baseline, Failure> {
-    let sample = |name, executions| exploration::run(&Task { setup: &sampling(task.setup, name, executions), ..*task });
+fn baseline(runner: &Runner<'_>, found: &FoundFailure, first: First) -> Result<Baseline, Failure> {
+    let sample = |name, executions| runner.search(&sampling(&runner.setup, name, executions));
     let only_fails = |run: &Explored| run.counts.failed > 0 && run.counts.failed == run.counts.schedules;
     let default = || sample(Name::Pairs, 1);
     Ok(match first {
@@ -150,12 +152,11 @@ fn baseline(task: &Task<'_>, found: &FoundFailure, first: First) -> Result<Basel
         // The first run may only have been cut short. Every random schedule of a stress test can fail for a real bug.
         First::DidNotPass if plain::would_show(found) => {
             // A long test may find more shared memory in each run. One that ends at a failure does not start over for that.
-            let whole =
-                exploration::run(&Task { setup: &Setup { end: End::FirstFailure, ..sampling(task.setup, Name::Pairs, 1) }, ..*task })?;
+            let whole = runner.search(&sampling(&runner.setup, Name::Pairs, 1).until(End::FirstFailure))?;
             // That time ran out does not show that some schedule passes.
             let none_passes = |run: &Explored| run.counts.failed == run.counts.schedules;
             let all_fail =
-                only_fails(&whole) && !exploration::passes_without_preemption(task, &whole)? && none_passes(&sample(Name::Pos, SAMPLES)?);
+                only_fails(&whole) && !plain::passes_without_preemption(runner, &whole)? && none_passes(&sample(Name::Pos, SAMPLES)?);
             if all_fail { Baseline::AllFail } else { Baseline::Passes }
         }
         _ => Baseline::Passes,

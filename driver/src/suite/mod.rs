@@ -10,7 +10,6 @@ mod fixtures;
 mod known;
 mod neighborhood;
 mod program;
-mod searches;
 
 mod doubts;
 mod stored;
@@ -20,7 +19,6 @@ mod stalls;
 
 mod outcome;
 
-mod portable;
 mod wording;
 
 mod detection;

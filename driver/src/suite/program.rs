@@ -7,8 +7,8 @@ use crate::build::sources::LastRead;
 
 /// A test program, built with the gate.
 pub(super) struct Program {
-    pub(super) subject: Subject,
-    pub(super) gated: Gated,
+    pub(super) subject: Arc<Subject>,
+    pub(super) gated: Arc<Gated>,
     /// The same for all programs of a suite.
     pub(super) last_read: Arc<LastRead>,
 }

@@ -18,7 +18,6 @@ use super::neighborhood::Neighborhood;
 use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
-use super::portable::Portable;
 use super::program::Program;
 use super::trial::{Trial, Trials};
 use super::{cluster, reports};
@@ -104,7 +103,7 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
         let gated = subject.gated(subject.named(), &|_| ())?;
         // In a build directory, the first race or failure would else pay for this with the time of all tests. It also reports any error.
         let _ = subject.project.shared.is_some().then(|| subject.extracted(&|_| ()));
-        Ok(Program { gated, subject, last_read: Arc::clone(&last_read) })
+        Ok(Program { gated: gated.into(), subject: subject.into(), last_read: Arc::clone(&last_read) })
     };
     let work = |(path, opened): (PathBuf, Result<Opened, Failure>), _| (!(options.stop)()).then(|| (path, opened.and_then(gated)));
     let mut programs = Programs::new();
@@ -306,12 +305,9 @@ fn round<'a>(
         trials.into_iter().map(job).collect(),
         options.jobs,
         || until(end),
-        |(index, mut trial), share| {
-            let outcome = work(&mut trial, share).map(Portable::from);
-            (index, outcome, trial)
-        },
+        |(index, mut trial), share| (index, work(&mut trial, share), trial),
         |(index, outcome, trial)| match outcome {
-            Some(outcome) => record(index, outcome.unpack()),
+            Some(outcome) => record(index, outcome),
             None => open.push((index, trial)),
         },
     );

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::target::machine::{Machine, STALL_BITS};
-use explorer::target::page::{C11, COARSE, NEARBY};
-use explorer::target::setup::{MostSteps, Setup};
+use explorer::strategy::config::Name;
+use explorer::target::habits::{Feature, Request};
+use explorer::target::machine::MaxStall;
+use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::ids::fnv1a;
 use model::memory::MemoryModel;
@@ -16,8 +16,9 @@ use super::discovery::Case;
 use super::findings::suppressions::Suppressions;
 use super::options::Options;
 use crate::base::error::Failure;
-use crate::check::budget::{Budget, Stage};
-use crate::check::exploration::{self, Task, is_failure};
+use crate::check::budget::Share;
+use crate::check::exploration::{self, is_failure};
+use crate::check::runner::Runner;
 use crate::replay;
 
 /// Where they are kept, for a program with this `state` folder. Tests of one program differ in their names or their arguments.
@@ -42,21 +43,21 @@ pub(super) enum Recalled {
 
 /// A schedule that is damaged is passed over: the search follows anyway. So is that of a race if some are suppressed, since a replay ends
 /// at any race. One that no longer fails is sought once, which a file beside it notes.
-pub(super) fn recall(task: &Task<'_>, path: &Path, options: &Options, case: &Case) -> Result<Option<Recalled>, Failure> {
+pub(super) fn recall(runner: &Runner<'_>, path: &Path, options: &Options, case: &Case) -> Result<Option<Recalled>, Failure> {
     let Ok(schedule) = replay::read(path) else { return Ok(None) };
     let any_race_fails = options.races && Suppressions::of(case)?.is_empty();
     let failure = schedule.failure.as_ref().filter(|failure| failure.kind != FailureKind::StepLimit);
     let failure = failure.filter(|failure| failure.kind != FailureKind::DataRace || any_race_fails);
     let (Some(failure), Ok(setup)) = (failure, replay::setup(&schedule, path)) else { return Ok(None) };
-    if setup.habits & C11 != 0 && options.memory_model == MemoryModel::Sequential {
+    if setup.has(Feature::C11) && options.memory_model == MemoryModel::Sequential {
         return Ok(None);
     }
     // It may need a stall that this run does not allow.
-    let allowed = |machine: Machine| machine.max_stall.time().unwrap_or(Duration::MAX);
-    if Machine::of(setup.habits).is_some_and(|own| allowed(own) > allowed(options.max_stall.into())) {
+    let allowed = |limit: MaxStall| limit.time().unwrap_or(Duration::MAX);
+    if setup.habits().max_stall().is_some_and(|own| allowed(own) > allowed(options.max_stall)) {
         return Ok(None);
     }
-    let mut replayed = exploration::run(&Task { setup: &setup, ..*task })?;
+    let mut replayed = runner.search(&setup)?;
     replayed.found.failures.retain(is_failure);
     for found in &mut replayed.found.failures {
         (found.minimized, found.critical) = (setup.replay.clone(), failure.critical);
@@ -69,12 +70,11 @@ pub(super) fn recall(task: &Task<'_>, path: &Path, options: &Options, case: &Cas
     if replayed.timed_out || std::fs::read_to_string(&note).is_ok_and(|noted| noted == digest) {
         return Ok(None);
     }
-    let (steps, habits) = (MostSteps::AsMeasured, setup.habits & !(COARSE | STALL_BITS) | task.setup.habits | NEARBY);
+    let habits = setup.habits().without(Feature::Coarse).stalling_for(options.max_stall).with(Request::Nearby);
     // A schedule that was too long to store has only its sampler.
-    let (strategy, Setup { replay, threads, races, .. }) = (Config { name: Name::Pos, ..task.setup.strategy }, setup);
-    let setup = Setup { strategy, steps, habits, replay, threads, races, ..task.setup.clone() };
-    let task = &Task { setup: &setup, ..*task };
-    let near = Budget::of(task).share(Stage::Nearby).spend(task, exploration::run)?;
+    let Setup { replay, threads, races, .. } = setup;
+    let nearby = runner.asking(Setup { replay, threads, races, ..runner.setup().by(Name::Pos).with(habits) });
+    let near = nearby.within(runner.budget().share(Share::Nearby)).run()?;
     if !exploration::fails(&near) && !(options.stop)() {
         // Without it the search is only repeated.
         let _ = std::fs::write(note, digest);

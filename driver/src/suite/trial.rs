@@ -7,13 +7,15 @@ mod known;
 mod report;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::strategy::config::Name;
+use explorer::target::habits::{Feature, Habits, Learned};
 use explorer::target::machine::Machine;
-use explorer::target::page::{LEARNED, Note, REUSES_THREADS, SKIPS, TASKS, TIMERS, VIRTUAL_FILE_TIMES};
-use explorer::target::setup::{End, MostSteps, Setup};
+use explorer::target::notes::Sign;
+use explorer::target::page::Note;
+use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
@@ -21,23 +23,24 @@ use self::detector::LATER_RACE_PART;
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
-use super::findings::races::{self, RACE_RUNS};
+use super::findings::races::RACE_RUNS;
 use super::findings::suppressions::Suppressions;
 use super::known::Known;
 use super::neighborhood::{Neighborhood, Ports, Resident};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
-use super::portable::Portable;
 use super::program::Program;
-use super::searches::{self, Length, joined};
 use super::{stalls, stored, wording};
 use crate::base::error::Failure;
 use crate::base::wording::unknown_runtime;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, MOST_STEPS, Task, fails, has_ended, is_failure};
+use crate::check::exploration::{self, MOST_STEPS, fails, has_ended, is_failure};
 use crate::check::plain::Plain;
+use crate::check::plan::{Goal, Length, Observations};
+use crate::check::runner::Runner;
+use crate::check::sequence::joined;
 use crate::check::verdict::{Baseline, Needs, Policy, Ruling, is_seen, rule};
-use crate::check::{CheckedBuild, memory};
+use crate::check::{CheckedBuild, search};
 
 /// A run that confirms or explains a failure gets this time even when little is left.
 const LEAST_RUN: Duration = Duration::from_secs(1);
@@ -48,7 +51,7 @@ pub(super) struct Trial<'a> {
     options: &'a Options,
     known: &'a Known,
     /// Its verdict, unless a new failure is found.
-    known_failure: Option<Portable<Outcome>>,
+    known_failure: Option<Outcome>,
     /// What has become of a stored failure, for the end of its line.
     remark: String,
     pub(super) case: &'a Case,
@@ -71,18 +74,18 @@ pub(super) struct Trial<'a> {
     threads: u64,
     pub(super) length: Length,
     /// Its searches so far, none of which failed.
-    searched: Option<Portable<Explored>>,
+    searched: Option<Explored>,
     detection: Detection,
     /// The chance that a further schedule is of a new class.
     pub(super) weight: f64,
     /// A failure that needs a long stall, with its line. All searches after it are on a busy machine.
-    timing: Option<(Portable<CheckedBuild>, String)>,
+    timing: Option<(CheckedBuild, String)>,
     /// Whether that failure may hide one at a timer of the code under test, and no search has looked for that yet.
     may_hide: bool,
     /// The habits that all its runs ask for.
-    habits: u64,
+    habits: Habits,
     /// Those that its runs have learned, and had to start over for.
-    learned: u64,
+    learned: Learned,
     /// Whether a run has slept, timed out or polled a clock beside another thread.
     is_timed: bool,
     /// Whether more time would add no schedules.
@@ -129,8 +132,8 @@ impl<'a> Trial<'a> {
             weight: 1.0,
             timing: None,
             may_hide: false,
-            habits: Machine::from(options.max_stall).habits(),
-            learned: 0,
+            habits: Machine::from(options.max_stall).into(),
+            learned: Learned::default(),
             is_timed: false,
             is_over: false,
             is_small: false,
@@ -143,17 +146,15 @@ impl<'a> Trial<'a> {
         if let Some(outcome) = self.recall(time)? {
             return Ok(Some(outcome));
         }
-        let setup = doubts::first_run(&self.setup(0));
-        let task = self.task(&setup, time);
         // A long computation is ended in good order, so that its threads are counted.
-        let task = Task { limits: Limits { step: task.limits.step.min(time / 2), ..task.limits }, ..task };
-        let mut run = exploration::run(&task)?;
-        if run.threads == 1 && run.habits & TASKS == 0 && run.counts.cut > 0 && !run.has_hung() {
+        let runner = self.runner(doubts::first_run(&self.setup(0)), time).impatient(time / 2);
+        let mut run = runner.run()?;
+        if run.threads == 1 && !run.has(Feature::Tasks) && run.counts.cut > 0 && !run.has_hung() {
             // It may end, or start a thread, after many sleeps.
-            run = exploration::run(&Task { setup: &Setup { steps: MostSteps::Number(MOST_STEPS), ..setup.clone() }, ..task })?;
+            run = runner.search(&runner.setup().cut_at(MOST_STEPS))?;
         }
-        if run.threads == 1 && run.habits & TASKS == 0 {
-            self.list_without_threads(&task, &mut run)?;
+        if run.threads == 1 && !run.has(Feature::Tasks) {
+            self.list_without_threads(&runner, &mut run)?;
         }
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
         self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
@@ -165,14 +166,14 @@ impl<'a> Trial<'a> {
         }
         self.first_run = run.time;
         self.learn(&run);
-        let has = |note: Note| run.notes & note.bit() != 0;
+
         let (status, why) = match first {
-            _ if run.notes & SKIPS != 0 || first.is_some_and(|found| self.case.is_skipped_by(found)) => {
+            _ if run.shows(Sign::Skips) || first.is_some_and(|found| self.case.is_skipped_by(found)) => {
                 (Status::Skipped, "it skips itself".to_owned())
             }
-            _ if run.threads > 1 || run.habits & TASKS != 0 => return Ok(None),
+            _ if run.threads > 1 || run.has(Feature::Tasks) => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
-            _ if has(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
+            _ if run.shows(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
             Some(found) if is_failure(found) => {
                 self.never_passes = true;
                 let what = self.sources().resolve(&wording::told(found));
@@ -181,7 +182,7 @@ impl<'a> Trial<'a> {
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
             None if self.first != First::Passed => (Status::Inconclusive, self.unfinished("its first run ended")),
             None if exploration::has_unexplored_tasks(&run) => (Status::Skipped, unknown_runtime()),
-            None if has(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
+            None if run.shows(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
             None => (Status::Skipped, "no threads".to_owned()),
         };
         Ok(Some(self.outcome(status, why, None)))
@@ -189,11 +190,12 @@ impl<'a> Trial<'a> {
 
     /// Takes over what a run shows about later ones. Whether it has to be repeated for that.
     fn learn(&mut self, run: &Explored) -> bool {
-        self.is_timed |= run.notes & (TIMERS | Note::LateTime.bit()) != 0;
-        (self.threads, self.learned) = (self.threads.max(run.threads), self.learned | run.habits & LEARNED);
-        let needs_reuse = run.notes & Note::TooManyThreads.bit() != 0 && self.habits & REUSES_THREADS == 0 && !fails(run);
+        self.is_timed |= exploration::has_timers(run);
+        self.threads = self.threads.max(run.threads);
+        self.learned.add(run.habits());
+        let needs_reuse = run.shows(Note::TooManyThreads) && !self.habits.has(Feature::ReusesThreads) && !fails(run);
         if needs_reuse {
-            (self.habits, self.length, self.threads) = (self.habits | REUSES_THREADS, Length::Unknown, 0);
+            (self.habits, self.length, self.threads) = (self.habits.with(Feature::ReusesThreads), Length::Unknown, 0);
         }
         needs_reuse
     }
@@ -211,12 +213,7 @@ impl<'a> Trial<'a> {
         if let Some(outcome) = self.aim_at_races(time)? {
             return Ok(Some(outcome));
         }
-        let setup = memory::in_model(self.setup(0), self.options.memory_model);
-        let explored = searches::search_busy(
-            &self.task(&setup, time.saturating_sub(begin.elapsed()).max(time / 10)),
-            self.options.memory_model,
-            self.length,
-        )?;
+        let explored = self.explore(Goal::BusyTest, self.setup(0), time.saturating_sub(begin.elapsed()).max(time / 10))?;
         if self.learn(&explored) {
             return Ok(None);
         }
@@ -259,14 +256,11 @@ impl<'a> Trial<'a> {
         // Where timers end at any step, a polling loop is not left early, and an endless execution may only be an unfair one.
         let mut needs_busy = self.timing.is_some();
         if !needs_busy {
-            let (setup, mut length) = (memory::in_model(self.setup(round), self.options.memory_model), self.length);
-            let share = if self.is_timed { left() / 4 * 3 } else { left() };
-            let explored = searches::search(&self.task(&setup, share), self.options.memory_model, &mut length)?;
-            self.length = length;
+            let explored = self.explore(Goal::Test, self.setup(round), if self.is_timed { left() / 4 * 3 } else { left() })?;
             if self.learn(&explored) {
                 return Ok(None);
             }
-            needs_busy = self.is_timed && (explored.timed_out || explored.counts.cut > 0 || explored.notes & Note::LateTime.bit() != 0);
+            needs_busy = self.is_timed && (explored.timed_out || explored.counts.cut > 0 || explored.shows(Note::LateTime));
             let outcome = self.take(explored, time)?;
             if outcome.is_some() || self.habits != habits {
                 return Ok(outcome);
@@ -276,9 +270,9 @@ impl<'a> Trial<'a> {
             return Ok(Some(outcome));
         }
         if (needs_busy || self.timing.is_some()) && !(self.options.stop)() {
-            let (setup, was_over) = (memory::in_model(self.setup(round), self.options.memory_model), self.is_over || self.timing.is_some());
+            let was_over = self.is_over || self.timing.is_some();
             // The search before may have taken all the time, if it was the first to meet a timer.
-            let explored = searches::search_busy(&self.task(&setup, left().max(time / 10)), self.options.memory_model, self.length)?;
+            let explored = self.explore(Goal::BusyTest, self.setup(round), left().max(time / 10))?;
             if self.learn(&explored) {
                 return Ok(None);
             }
@@ -290,18 +284,28 @@ impl<'a> Trial<'a> {
         Ok(None)
     }
 
+    /// Searches for a goal for so long. Only the length on the machine of [`Goal::Test`] holds for later searches.
+    fn explore(&mut self, goal: Goal, setup: Setup, time: Duration) -> Result<Explored, Failure> {
+        let mut seen = Observations::new(goal, setup.clone(), self.options.memory_model);
+        seen.length = self.length;
+        let explored = search::resume(&self.runner(setup, time), &mut seen)?.into_result()?;
+        if goal == Goal::Test {
+            self.length = seen.length;
+        }
+        Ok(explored)
+    }
+
     /// Once, after a failure that a timer excuses. Only a bug comes of it.
     fn search_stalls(&mut self, time: Duration, round: u64) -> Judged {
         if !std::mem::take(&mut self.may_hide) || (self.options.stop)() {
             return Ok(None);
         }
-        let setup = self.setup(round);
-        for explored in stalls::search(&self.task(&setup, time))? {
+        for explored in stalls::search(&self.runner(self.setup(round), time))? {
             if self.end.is_some_and(|end| end < Instant::now()) || (self.options.stop)() {
                 break;
             }
             if let Some((explored, evidence, ruled)) =
-                stalls::confirmed(&self.confirming(&setup, time), explored, self.first, &self.sources())?
+                stalls::confirmed(&self.confirming(self.setup(round), time), explored, self.first, &self.sources())?
             {
                 let (checked, stacks) = self.describe(explored, Status::Failed, ruled)?;
                 let summary = wording::failure(Ruling::Bug, &evidence, &checked);
@@ -315,34 +319,31 @@ impl<'a> Trial<'a> {
     fn take(&mut self, mut explored: Explored, time: Duration) -> Judged {
         if fails(&explored) {
             if self.seeks_races {
-                let (setup, sources) = (self.setup(0), self.sources());
-                let mut found = Vec::new();
-                races::add(&mut found, &self.confirming(&setup, time), &mut explored, &Suppressions::default(), &sources)?;
-                self.detection.races = found;
+                self.list_races(self.setup(0), time, &mut explored, &Suppressions::default())?;
             }
             self.is_over = false;
             return self.judge(explored, Origin::Search(self.first), time);
         }
         self.is_over = !explored.timed_out;
-        self.is_small |= explored.found.coverage.is_some_and(|covered| covered.is_complete()) && explored.counts.schedules < RACE_RUNS;
+        self.is_small |= explored.is_exhaustive() && explored.counts.schedules < RACE_RUNS;
         if let Some(Estimate::Unseen(new)) = explored.estimate {
             self.weight = new.max(LEAST_WEIGHT);
         }
         self.searched = Some(match self.searched.take() {
-            Some(earlier) => joined(earlier.unpack(), explored).into(),
-            None => explored.into(),
+            Some(earlier) => joined(earlier, explored),
+            None => explored,
         });
         Ok(None)
     }
 
     /// The verdict on a test in which no search has found a bug.
     pub(super) fn finish(&mut self) -> Judged {
-        let searched = self.searched.take().map(Portable::unpack);
+        let searched = self.searched.take();
         let has_hung = searched.as_ref().is_some_and(Explored::has_hung);
         if let Some((timing, summary)) = self.timing.take().filter(|_| !has_hung) {
-            return Ok(Some(self.outcome(Status::Timing, summary, Some(timing.unpack()))));
+            return Ok(Some(self.outcome(Status::Timing, summary, Some(timing))));
         }
-        let searched = match (searched, self.detection.ended.take().map(Portable::unpack)) {
+        let searched = match (searched, self.detection.ended.take()) {
             (Some(searched), detected) if has_hung || has_ended(&searched) => {
                 // They may be most of a long test's schedules. One that hit a limit would not replay with their habits.
                 let counts = !self.length.is_short() && searched.found.failures.is_empty() && !self.is_over;
@@ -375,23 +376,21 @@ impl<'a> Trial<'a> {
     /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
         let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
-        let setup = self.setup(0);
-        let task = self.confirming(&setup, time);
-        if doubts::needs_real_file_times(&task, &explored)? {
-            self.habits |= VIRTUAL_FILE_TIMES;
+        let runner = self.confirming(self.setup(0), time);
+        if doubts::needs_real_file_times(&runner, &explored)? {
+            self.habits = self.habits.with(Feature::VirtualFileTimes);
             return Ok(None);
         }
-        self.prefer_new(&task, &mut explored);
-        doubts::probe_livelock(&task, &mut explored)?;
-        let (evidence, ruled) = doubts::gather(&task, &explored, origin, policy, &self.sources())?;
+        self.prefer_new(&runner, &mut explored);
+        doubts::probe_livelock(&runner, &mut explored)?;
+        let (evidence, ruled) = doubts::gather(&runner, &explored, origin, policy, &self.sources())?;
         let ruling = rule(&evidence, policy);
         self.never_passes = evidence.baseline == Baseline::AllFail && evidence.plain == Plain::Fail;
         let (checked, stacks) = self.describe(explored, Status::of(ruling), ruled)?;
         let summary = wording::failure(ruling, &evidence, &checked);
         if ruling == Ruling::Timing {
-            self.may_hide = matches!(evidence.needs, Needs::Stall(Some(_))) && checked.explored.habits & TASKS == 0;
-            (self.timing, self.searched) =
-                (Some((checked.into(), summary)), self.searched.take().map(Portable::unpack).filter(Explored::has_hung).map(Into::into));
+            self.may_hide = matches!(evidence.needs, Needs::Stall(Some(_))) && !checked.explored.has(Feature::Tasks);
+            (self.timing, self.searched) = (Some((checked, summary)), self.searched.take().filter(Explored::has_hung));
             return Ok(None);
         }
         Ok(Some(Outcome { stacks, ..self.outcome(Status::of(ruling), summary, Some(checked)) }))
@@ -404,28 +403,21 @@ impl<'a> Trial<'a> {
     fn setup(&self, round: u64) -> Setup {
         // The portfolio's members take the seeds that follow its own.
         let seed = self.options.seed.wrapping_add(round << 32);
-        let strategy = Config { name: Name::Portfolio, preemptions: Preemptions::Unlimited, executions: self.options.max_schedules, seed };
-        Setup { end: End::FirstFailure, races: self.seeks_races, threads: self.threads, habits: self.habits, ..Setup::exploring(strategy) }
+        let portfolio = Setup::new(Name::Portfolio, seed, self.habits).times(self.options.max_schedules).until(End::FirstFailure);
+        Setup { races: self.seeks_races, threads: self.threads, ..portfolio }
     }
 
-    fn task<'t>(&self, setup: &'t Setup, time: Duration) -> Task<'t>
-    where
-        'a: 't,
-    {
-        let Program { subject, gated, .. } = self.program;
+    fn runner(&self, setup: Setup, time: Duration) -> Runner<'a> {
+        let (subject, gated) = (Arc::clone(&self.program.subject), Arc::clone(&self.program.gated));
         let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
-        Task { subject, gated, arguments: &self.case.arguments, setup, limits, end: self.end, observer: &|_| () }
+        Runner { subject, gated, arguments: &self.case.arguments, setup, limits, end: self.end, observer: &|_| () }
     }
 
-    /// A task for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
-    fn confirming<'t>(&self, setup: &'t Setup, search: Duration) -> Task<'t>
-    where
-        'a: 't,
-    {
-        let task = Task { end: self.end.and_then(|end| end.checked_sub(self.reserved)), ..self.task(setup, search) };
-        let within = |time: Duration| time.min(task.left() / 2).max(LEAST_RUN);
-        let (whole, step) = (Some(within(search.max(task.limits.step))), task.limits.step.min(within(search)));
-        Task { limits: Limits { whole, step, ..task.limits }, ..task }
+    /// The same for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
+    fn confirming(&self, setup: Setup, search: Duration) -> Runner<'a> {
+        let runner = Runner { end: self.end.and_then(|end| end.checked_sub(self.reserved)), ..self.runner(setup, search) };
+        let [whole, step] = [search.max(runner.limits.step), search].map(|time| time.min(runner.left() / 2).max(LEAST_RUN));
+        runner.lasting(whole).impatient(step)
     }
 
     fn sources(&self) -> Sources<'a> {

@@ -4,9 +4,9 @@ use explorer::target::found::FoundFailure;
 use model::report::FailureKind;
 
 use super::outcome::Status;
-use super::searches::Length;
 use crate::base::wording::counted;
 use crate::check::plain::{self, Plain};
+use crate::check::plan::Length;
 use crate::check::verdict::{Doubt, Evidence, Needs, Replay, Ruling};
 use crate::check::{CheckedBuild, Verdict};
 

@@ -80,7 +80,7 @@ pub(super) fn of(explanation: &Explanation<'_>, sources: &Sources<'_>) -> Vec<Ba
     let Explanation { found, traced, .. } = explanation;
     // A failed expectation is known only from the output, and has no site.
     let has_place = is_deadlock(found.kind) || found.site.is_some();
-    if !has_place || matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (traced.task.limits.stop)() {
+    if !has_place || matches!(found.kind, DataRace | ExitStatus | OutputMismatch) || (traced.runner.limits.stop)() {
         return Vec::new();
     }
     let is_same = |again: &&FoundFailure| (again.kind, again.site, &again.location) == (found.kind, found.site, &found.location);

@@ -3,8 +3,8 @@
 use std::time::Instant;
 
 use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::page::C11;
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::habits::Feature;
+use explorer::target::watch::Explored;
 use explorer::violation::Violation;
 use model::event::EventKind;
 use model::prediction::direction::LONG_STEPS;
@@ -22,9 +22,9 @@ use super::tasks::Story;
 use super::unprotected::Protection;
 use super::violated::{by_calls, likeliest};
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
-use crate::check::memory::misses_store;
+use crate::check::exploration::{self, misses_store};
 use crate::check::missed::missed_stores;
+use crate::check::runner::Runner;
 use crate::check::traced::{Traced, writes_before_use};
 use crate::check::verdict::{Needs, is_deadlock, timing};
 
@@ -47,16 +47,16 @@ pub(crate) enum Depth {
 /// One diagnosis for each failure of an exploration. All replays share the time of the task; the later ones are left out when it is over.
 /// `ruled` is the explanation that one of them has had for its ruling.
 pub(crate) fn diagnose<'t>(
-    task: &Task<'t>,
+    runner: &Runner<'t>,
     explored: &Explored,
     sources: &Sources<'_>,
     depth: Depth,
     mut ruled: Option<Explanation<'t>>,
 ) -> (Vec<Diagnosis>, Vec<CallStacks>) {
-    let (subject, build) = (task.subject, task.gated.build);
+    let (subject, build) = (&runner.subject, runner.gated.build);
     let plan = subject.plan.as_ref().filter(|_| build == Build::Hardened && !explored.found.failures.is_empty());
     // `sources` warns if the program cannot be extracted.
-    let program = plan.and_then(|_| subject.extracted(task.observer).ok());
+    let program = plan.and_then(|_| subject.extracted(runner.observer).ok());
     let protection = plan.zip(program.as_ref()).map(|(plan, program)| Protection {
         plan,
         program,
@@ -64,18 +64,18 @@ pub(crate) fn diagnose<'t>(
         evidence: subject.project.profile().ok().map(|profile| profile.evidence()),
         early_ends: &explored.early_ends,
     });
-    let passing = Passing::of(task, explored, sources);
+    let passing = Passing::of(runner, explored, sources);
     let begin = Instant::now();
     let diagnosis = |(n, found): (usize, &FoundFailure)| {
-        let whole = task.limits.whole.map(|whole| whole.saturating_sub(begin.elapsed()));
-        let task = &Task { limits: Limits { whole, ..task.limits }, ..*task };
+        let whole = runner.limits.whole.map(|whole| whole.saturating_sub(begin.elapsed()));
+        let runner = &runner.clone().lasting(whole);
         let is_replayed =
-            n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !task.left().is_zero() && !(task.limits.stop)();
-        let mut explanation = ruled.take_if(|ruled| ruled.found == *found).unwrap_or_else(|| Explanation::of(task, found, explored.habits));
-        explanation.traced.task = *task;
+            n < MOST_REPLAYED && (n == 0 || whole.is_none_or(|left| !left.is_zero())) && !runner.left().is_zero() && !runner.is_stopped();
+        let mut explanation = ruled.take_if(|ruled| ruled.found == *found).unwrap_or_else(|| Explanation::of(runner, explored, found));
+        (explanation.traced.runner.limits, explanation.traced.runner.end) = (runner.limits, runner.end);
         let traced = &explanation.traced;
         let shown = &if is_replayed { explanation.shown(sources) } else { Callers::default().failure(found) };
-        let (mut diagnosis, is_weak) = (outline(shown, sources), explored.habits & C11 != 0 && misses_store(found));
+        let (mut diagnosis, is_weak) = (outline(shown, sources), explored.has(Feature::C11) && misses_store(found));
         let explained = Some(traced).filter(|_| is_replayed && depth >= Depth::Cause);
         let (story, caller) = (explained.and_then(Story::of), explained.and_then(|_| caller_of_abort(&explanation, shown, sources)));
         let mut lines = Vec::from_iter(caller.map(|site| format!("called from {site}")));

@@ -9,7 +9,8 @@ use model::trace::Record;
 use super::callers::Callers;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration;
+use crate::check::runner::Runner;
 use crate::check::traced::Traced;
 use crate::check::verdict::stacks::{Frame, Stacks};
 use crate::check::verdict::{Needs, timing};
@@ -22,9 +23,9 @@ pub(crate) struct Explanation<'t> {
 }
 
 impl<'t> Explanation<'t> {
-    /// Its replays keep to the limits of the task.
-    pub(crate) fn of(task: &Task<'t>, found: &FoundFailure, habits: u64) -> Self {
-        Self { found: found.clone(), traced: Traced::of(task, found, habits), needs: OnceCell::new() }
+    /// That of a failure which a search has found. Its replays keep to the runner's limits.
+    pub(crate) fn of(runner: &Runner<'t>, explored: &Explored, found: &FoundFailure) -> Self {
+        Self { found: found.clone(), traced: Traced::of(runner, found, explored.habits()), needs: OnceCell::new() }
     }
 
     /// What it needs of the machine's timing. `explored` is the search that has found it.

@@ -3,16 +3,15 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::setup::{MostSteps, Setup};
+use explorer::strategy::config::Name;
+use explorer::target::setup::Setup;
 use explorer::target::watch::{Ending, Explored};
 use model::ids::SiteKey;
 use model::trace::Operation;
 use predictor::execution::Execution;
 
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
+use crate::check::runner::Runner;
 
 /// So many random schedules are run, until they have so many steps or accesses in all.
 const SAMPLES: u64 = 12;
@@ -20,15 +19,15 @@ const MOST_STEPS: u64 = 200_000;
 
 /// The accesses of some random executions that did not fail, at the user's calls. They are run when first needed.
 pub(super) struct Passing<'p> {
-    task: &'p Task<'p>,
+    runner: &'p Runner<'p>,
     explored: &'p Explored,
     sources: &'p Sources<'p>,
     runs: OnceCell<Vec<Vec<Operation>>>,
 }
 
 impl<'p> Passing<'p> {
-    pub(super) fn of(task: &'p Task<'p>, explored: &'p Explored, sources: &'p Sources<'p>) -> Self {
-        Self { task, explored, sources, runs: OnceCell::new() }
+    pub(super) fn of(runner: &'p Runner<'p>, explored: &'p Explored, sources: &'p Sources<'p>) -> Self {
+        Self { runner, explored, sources, runs: OnceCell::new() }
     }
 
     /// Whether most of the passing executions that have a pair, have the remote access between its two.
@@ -38,17 +37,11 @@ impl<'p> Passing<'p> {
     }
 
     fn run(&self) -> Vec<Vec<Operation>> {
-        let (Explored { found, habits, threads, .. }, mut runs, mut length) = (self.explored, Vec::new(), 0);
-        for seed in (0..SAMPLES).take_while(|_| !(self.task.limits.stop)()) {
-            let setup = Setup {
-                strategy: Config { name: Name::Pos, preemptions: Preemptions::Unlimited, executions: Some(1), seed },
-                steps: MostSteps::Number(MOST_STEPS - length),
-                shared: found.shared.clone(),
-                threads: *threads,
-                replay: None,
-                ..exploration::replaying(Vec::new(), None, *habits)
-            };
-            let Ok((sample, records)) = exploration::trace(&Task { setup: &setup, ..*self.task }) else { break };
+        let (Explored { found, threads, .. }, mut runs, mut length) = (self.explored, Vec::new(), 0);
+        for seed in (0..SAMPLES).take_while(|_| !self.runner.is_stopped()) {
+            let sampler = Setup::new(Name::Pos, seed, self.explored.habits()).times(1).cut_at(MOST_STEPS - length).unsimplified();
+            let setup = Setup { shared: found.shared.clone(), threads: *threads, ..sampler };
+            let Ok((sample, records)) = self.runner.trace(&setup) else { break };
             if sample.found.failures.is_empty() && !sample.timed_out {
                 let execution = Execution::of(&records, &|site| self.sources.users_function(site));
                 runs.push(execution.events().iter().map(|event| event.operation).filter(|own| own.kind.access().is_some()).collect());

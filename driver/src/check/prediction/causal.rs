@@ -15,7 +15,7 @@ use crate::base::wording::counted;
 pub(super) fn search(runs: &mut Runs<'_>, options: &Prediction, code: &Code) -> Result<(), Failure> {
     let missing = |error| Failure::toolchain(format!("--strategy mcr: cannot start z3: {error}"), "sudo apt-get install -y z3");
     let mut solver = Z3::start(options.solver_timeout).map_err(missing)?;
-    let mut search = Search::new(code, if runs.task.setup.races { Properties::DeadlocksAndRaces } else { Properties::Deadlocks });
+    let mut search = Search::new(code, if runs.runner.setup.races { Properties::DeadlocksAndRaces } else { Properties::Deadlocks });
     // The gate repeats an execution until its trace has all its shared accesses.
     runs.launcher.setup.end = End::Strategy;
     let mut step = Step::Run(Direction::default());

@@ -14,7 +14,8 @@ use predictor::execution::Execution;
 
 use super::traces;
 use crate::base::error::Failure;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration;
+use crate::check::runner::Runner;
 
 /// One directed execution.
 pub(super) struct Run {
@@ -39,17 +40,17 @@ pub(super) struct Launcher {
 }
 
 impl Launcher {
-    pub(super) fn new(task: &Task<'_>, program: &Program) -> Self {
+    pub(super) fn new(runner: &Runner<'_>, program: &Program) -> Self {
         let sites = program.sites().into_iter().map(|(site, (function, _))| (site, function));
-        let arguments = task.arguments.iter().flat_map(|argument| [argument.as_encoded_bytes(), b"\0"]);
+        let arguments = runner.arguments.iter().flat_map(|argument| [argument.as_encoded_bytes(), b"\0"]);
         Self {
-            name: task.subject.name(task.gated.build).display().to_string(),
-            setup: task.setup.clone(),
-            subject: arguments.fold(fnv1a(task.gated.identity.as_bytes()), fnv1a_from),
+            name: runner.name(),
+            setup: runner.setup(),
+            subject: arguments.fold(fnv1a(runner.gated.identity.as_bytes()), fnv1a_from),
             started: Instant::now(),
-            process: task.subject.process(task.gated, task.arguments),
+            process: runner.process(),
             functions: sites.filter(|&(_, function)| !is_standard_library(&program.function(function).name)).collect(),
-            limits: task.limits,
+            limits: runner.limits,
         }
     }
 

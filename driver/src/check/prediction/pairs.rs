@@ -12,18 +12,18 @@ use super::options::Method;
 use super::patterns::{ATTEMPTS, direction, observe};
 use super::runs::Runs;
 use crate::base::error::Failure;
-use crate::check::exploration::Task;
+use crate::check::runner::Runner;
 
 /// Not every execution has every pair, so this many are observed.
 const OBSERVATIONS: usize = 3;
 /// In each, a pair has a turn with each of its best so many conflicting accesses that it has not had yet.
 const TURNS: usize = 2;
 
-/// Tries the pairs with these frontiers, within the limits of a task. Adds those that another thread interleaved to `reached`.
-pub(crate) fn force(task: &Task<'_>, pairs: &[[SiteKey; 2]], reached: &mut BTreeSet<[SiteKey; 2]>) -> Result<Explored, Failure> {
-    let program = task.subject.extracted(task.observer)?;
+/// Tries the pairs with these frontiers, within the limits of a runner. Adds those that another thread interleaved to `reached`.
+pub(crate) fn force(runner: &Runner<'_>, pairs: &[[SiteKey; 2]], reached: &mut BTreeSet<[SiteKey; 2]>) -> Result<Explored, Failure> {
+    let program = runner.subject.extracted(runner.observer)?;
     let code = Code::of(&program, Units::Pairs(pairs.iter().copied().collect()));
-    let (mut runs, mut tried) = (Runs::new(task, &program), BTreeSet::new());
+    let (mut runs, mut tried) = (Runs::new(runner, &program), BTreeSet::new());
     for round in 0..OBSERVATIONS {
         let Some(execution) = observe(&mut runs, round)?.and_then(|run| run.execution) else { break };
         let mut by_pair: BTreeMap<Option<[SiteKey; 2]>, Vec<Candidate>> = BTreeMap::new();

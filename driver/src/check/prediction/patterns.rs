@@ -53,9 +53,9 @@ pub(super) fn search(runs: &mut Runs<'_>, options: &Prediction, code: &Code, div
         "tried {tried} of {all}; {followed} of {}{shard} reached their interleaving{early}",
         counted(directed, "directed run")
     ));
-    if !implicated.is_empty() && runs.task.gated.build == Build::Original {
+    if !implicated.is_empty() && runs.runner.gated.build == Build::Original {
         runs.remark(format!("the failures implicate {}; `harden` protects those first", counted(implicated.len(), "pair")));
-        runs.task.subject.project.implicate(implicated)?;
+        runs.runner.subject.project.implicate(implicated)?;
     }
     ended
 }
@@ -141,7 +141,7 @@ impl Search<'_, '_> {
 
 /// Traces the execution of a round. A trace has only the accesses to memory that is known to be shared, so the first is made twice.
 pub(super) fn observe(runs: &mut Runs<'_>, round: usize) -> Result<Option<Run>, Failure> {
-    let seed = mix(runs.task.setup.strategy.seed, round as u64);
+    let seed = mix(runs.runner.setup.strategy.seed, round as u64);
     let direction = Direction { slice: SLICES[round % SLICES.len()], seed, ..Direction::default() };
     if round == 0 && runs.longest == 0 && !runs.is_over() {
         runs.observe(direction.clone())?;
@@ -173,7 +173,7 @@ pub(super) fn direction(
     }
     Some(Direction {
         bias: if attempt == 0 { Bias::Resume(victim) } else { Bias::Delay(victim) },
-        seed: mix(runs.task.setup.strategy.seed, candidate.key ^ attempt as u64),
+        seed: mix(runs.runner.setup.strategy.seed, candidate.key ^ attempt as u64),
         patience: runs.patience(),
         ..direction
     })
@@ -181,11 +181,11 @@ pub(super) fn direction(
 
 /// The baselines without a first phase: random schedules that are only monitored, or in which AtomFuzzer pauses threads.
 pub(super) fn sample(runs: &mut Runs<'_>, method: Method, code: &Code, division: Division) -> Result<(), Failure> {
-    let is_limited = runs.task.setup.strategy.executions.is_some() || runs.task.limits.whole.is_some();
+    let is_limited = runs.runner.setup.strategy.executions.is_some() || runs.runner.limits.whole.is_some();
     let (mut violating, mut distinct, traced) = (0_u64, BTreeMap::new(), method == Method::Passive);
     let aim = if traced { Aim::None } else { Aim::Reacquisition };
     while !runs.is_over() && (is_limited || runs.sum.executions < SAMPLES) {
-        let seed = [runs.sum.executions, division.shard.index.into()].into_iter().fold(runs.task.setup.strategy.seed, mix);
+        let seed = [runs.sum.executions, division.shard.index.into()].into_iter().fold(runs.runner.setup.strategy.seed, mix);
         let run = runs.observe(Direction { aim, slice: 1, seed, patience: runs.patience(), traced, ..Direction::default() })?;
         let Some(execution) = run.execution else { break };
         let observed = analyze(&execution, code, Scope::AtomicSets).observed;

@@ -15,7 +15,7 @@ use predictor::execution::Execution;
 use super::launcher::{Launcher, Run};
 use crate::base::error::Failure;
 use crate::base::event::Event;
-use crate::check::exploration::Task;
+use crate::check::runner::Runner;
 
 /// Without `--max-steps`, an execution is cut after so many steps.
 const MOST_STEPS: u64 = 2_000_000;
@@ -23,7 +23,7 @@ const MOST_STEPS: u64 = 2_000_000;
 const MOST_MINIMIZED: usize = 10;
 
 pub(super) struct Runs<'a> {
-    pub(super) task: &'a Task<'a>,
+    pub(super) runner: &'a Runner<'a>,
     pub(super) launcher: Launcher,
     pub(super) sum: Explored,
     /// The steps of the longest observed execution.
@@ -31,25 +31,25 @@ pub(super) struct Runs<'a> {
 }
 
 impl<'a> Runs<'a> {
-    pub(super) fn new(task: &'a Task<'a>, program: &Program) -> Self {
-        let mut launcher = Launcher::new(task, program);
+    pub(super) fn new(runner: &'a Runner<'a>, program: &Program) -> Self {
+        let mut launcher = Launcher::new(runner, program);
         // So the gate does not repeat an execution that finds more shared memory.
         launcher.setup.end = End::FirstFailure;
         if launcher.setup.steps == MostSteps::AsMeasured {
             launcher.setup.steps = MostSteps::Number(MOST_STEPS);
         }
-        Self { task, launcher, sum: nothing(), longest: 0 }
+        Self { runner, launcher, sum: nothing(), longest: 0 }
     }
 
     pub(super) fn is_out_of_time(&self) -> bool {
-        (self.task.limits.stop)() || self.launcher.limits().whole == Some(Duration::ZERO)
+        self.runner.is_stopped() || self.launcher.limits().whole == Some(Duration::ZERO)
     }
 
     /// Whether a limit ends the search.
     pub(super) fn is_over(&self) -> bool {
         self.is_out_of_time()
-            || self.task.setup.strategy.executions.is_some_and(|most| self.sum.counts.executions() >= most)
-            || (self.task.setup.end == End::FirstFailure && self.sum.has_failed())
+            || self.runner.setup.strategy.executions.is_some_and(|most| self.sum.counts.executions() >= most)
+            || (self.runner.setup.end == End::FirstFailure && self.sum.has_failed())
     }
 
     /// For how many steps of an execution threads may be paused.
@@ -90,7 +90,7 @@ impl<'a> Runs<'a> {
         if run.execution.is_some() {
             setup.shared.clone_from(&run.explored.found.shared);
         }
-        (setup.habits, setup.threads) = (self.sum.habits | run.explored.habits, self.sum.threads.max(run.explored.threads));
+        (setup.habits, setup.threads) = (self.sum.habits().with(run.explored.habits()).word(), self.sum.threads.max(run.explored.threads));
         self.longest = self.longest.max(run.explored.steps);
     }
 
@@ -115,7 +115,7 @@ impl<'a> Runs<'a> {
         }
         self.sum.found.failures = failures;
         let progress = Progress { schedules: self.sum.counts.schedules, failed: self.sum.counts.failed, estimate: None };
-        (self.task.observer)(Event::Exploring { program: &self.launcher.name, progress });
+        (self.runner.observer)(Event::Exploring { program: &self.launcher.name, progress });
         Ok(has_new)
     }
 

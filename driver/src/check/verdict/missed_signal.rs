@@ -1,7 +1,6 @@
 //! Finds the thread of a library that has missed a signal in a hang. The proof is a replay: with one spurious wake-up of it, the test passes.
 
-use explorer::target::page::waking;
-use explorer::target::setup::Setup;
+use explorer::target::habits::Habits;
 use model::event::EventKind;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::{Operation, Record};
@@ -10,16 +9,16 @@ use super::owner::is_library_thread;
 use super::stacks::{Stacks, described};
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task};
+use crate::check::exploration;
+use crate::check::runner::Runner;
 
 /// Each of them costs a replay.
 const MOST_TRIED: usize = 8;
 
 /// That thread, in words. `replay` leads to the hang, and `records` are its trace.
-pub(super) fn of(replay: &Task<'_>, records: &[Record], sources: &Sources<'_>) -> Result<Option<String>, Failure> {
+pub(super) fn of(replay: &Runner<'_>, records: &[Record], sources: &Sources<'_>) -> Result<Option<String>, Failure> {
     for (thread, site) in suspects(records, sources).into_iter().take(MOST_TRIED) {
-        let setup = Setup { habits: replay.setup.habits | waking(thread), ..replay.setup.clone() };
-        let woken = exploration::run(&Task { setup: &setup, ..*replay })?;
+        let woken = replay.search(&replay.setup().with(Habits::waking(thread)))?;
         if exploration::has_ended(&woken) && woken.found.failures.is_empty() && woken.found.divergence.is_none() {
             let place = site.and_then(|site| sources.position(site)).map(|place| format!(" at {place}")).unwrap_or_default();
             return Ok(Some(format!("{thread} of the library misses a signal and waits{place}")));

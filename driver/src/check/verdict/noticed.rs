@@ -7,17 +7,18 @@ use model::trace::Record;
 
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, MOST_STEPS, Task};
+use crate::check::exploration::{self, MOST_STEPS};
+use crate::check::runner::Runner;
 
 /// Whether code outside the libraries makes a call in `later` that it never makes on an idle machine. The threads in `apart` do not count.
-pub(super) fn by_test(replay: &Task<'_>, later: &[Record], apart: &BTreeSet<ThreadId>, sources: &Sources<'_>) -> Result<bool, Failure> {
+pub(super) fn by_test(replay: &Runner<'_>, later: &[Record], apart: &BTreeSet<ThreadId>, sources: &Sources<'_>) -> Result<bool, Failure> {
     let mut unusual = calls(later.iter().filter(|record| record.origin().is_some_and(|(thread, _)| !apart.contains(&thread))));
     unusual.retain(|&site| sources.users_function(site).is_some_and(|function| !sources.is_from_library(function)));
     if unusual.is_empty() {
         return Ok(false);
     }
-    let idle = exploration::without_preemption(replay.setup.habits, MOST_STEPS);
-    let (_, usual) = exploration::trace(&Task { setup: &idle, ..*replay })?;
+    let idle = exploration::without_preemption(replay.setup.habits(), MOST_STEPS);
+    let (_, usual) = replay.trace(&idle)?;
     Ok(!unusual.is_subset(&calls(usual.iter())))
 }
 

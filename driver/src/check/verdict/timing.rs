@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::target::detail::{Disposal, Remark, Timer};
 use explorer::target::found::FoundFailure;
+use explorer::target::habits::{Feature, Habits};
 use explorer::target::machine::Pace;
-use explorer::target::page::{BUSY, IDLE, Note, STILL_CLOCK, TASKS, TIMELY, TIMEOUT_BESIDE_CHILD, TIMERS};
+use explorer::target::notes::Sign;
+use explorer::target::page::Note;
 use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
@@ -19,17 +21,16 @@ use super::{missed_signal, noticed};
 use crate::base::error::Failure;
 use crate::base::seeded::Seeded;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, Task, steps};
+use crate::check::exploration::{self, steps};
+use crate::check::runner::Runner;
 use crate::check::traced::{Traced, disposed_at};
 
-/// Whether a failure comes again in a fresh process, with `more` habits.
-pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure, more: u64) -> Result<Replay, Failure> {
-    if (task.limits.stop)() {
+/// Whether a failure comes again in a fresh process, with these habits.
+pub(crate) fn replay(runner: &Runner<'_>, explored: &Explored, found: &FoundFailure, habits: Habits) -> Result<Replay, Failure> {
+    if runner.is_stopped() {
         return Ok(Replay::Unknown);
     }
-    let scheduled = || exploration::replay_of(found, explored.habits | more);
-    let setup = Seeded::of(explored, found).map_or_else(scheduled, Seeded::setup);
-    let again = exploration::run(&Task { setup: &setup, ..*task })?;
+    let again = Seeded::of(explored, found).map_or_else(|| runner.replay(found, habits), |seeded| runner.search(&seeded.setup()))?;
     Ok(match again.found.divergence {
         None if again.found.failures.iter().any(|again| again.kind == found.kind) => Replay::Fails,
         None if again.timed_out && again.counts.schedules == 0 => Replay::Unknown,
@@ -40,28 +41,32 @@ pub(crate) fn replay(task: &Task<'_>, explored: &Explored, found: &FoundFailure,
 /// Whether a failure's schedule has a timer or polls the clock.
 pub(crate) fn is_timed(explored: &Explored, found: &FoundFailure) -> bool {
     let timers = [EventKind::Sleep, EventKind::WaitTimeout { by: None }, EventKind::LockTimeout { by: None }].map(EventKind::code);
-    steps(found).iter().any(|step| timers.contains(&step.kind)) || explored.notes & (Note::LateTime.bit() | TIMEOUT_BESIDE_CHILD) != 0
+    steps(found).iter().any(|step| timers.contains(&step.kind))
+        || explored.shows(Note::LateTime)
+        || explored.shows(Sign::TimeoutBesideChild)
 }
 
 /// Whether a failure needs any stall at all. A patch must not be blamed for one that does.
-pub(crate) fn needs_early_timer(task: &Task<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
-    Ok(is_timed(explored, found) && replay(task, explored, found, TIMELY)? != Replay::Fails)
+pub(crate) fn needs_early_timer(runner: &Runner<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
+    let timely = if explored.habits().pace() == Pace::Free { explored.habits().at(Pace::Timely) } else { explored.habits() };
+    Ok(is_timed(explored, found) && replay(runner, explored, found, timely)? != Replay::Fails)
 }
 
 /// What a failure needs of the machine's timing.
 pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Result<Needs, Failure> {
-    let (task, is_stalling) = (&traced.task, Pace::of(explored.habits) == Pace::Stalling);
-    if explored.habits & TIMELY != 0 && !is_stalling {
+    let (runner, habits) = (&traced.runner, explored.habits());
+    let (is_stalling, replay_at) = (habits.pace() == Pace::Stalling, |pace| replay(runner, explored, found, habits.at(pace)));
+    if habits.pace() != Pace::Free && !is_stalling {
         return Ok(Needs::Little);
     }
     if Seeded::of(explored, found).is_some() {
-        return Ok(if explored.notes & (TIMERS | Note::LateTime.bit()) == 0 { Needs::Little } else { Needs::Stall(None) });
+        return Ok(if exploration::has_timers(explored) { Needs::Stall(None) } else { Needs::Little });
     }
     if !is_timed(explored, found) && !is_stalling {
         // Its steps took no time. A result that is computed from the clock counts only if it comes again where they take some.
         let is_result =
             matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus | FailureKind::OutputMismatch | FailureKind::Signal);
-        let again = if is_result && explored.notes & STILL_CLOCK != 0 { replay(task, explored, found, IDLE)? } else { Replay::Fails };
+        let again = if is_result && explored.shows(Sign::StillClock) { replay_at(Pace::Idle)? } else { Replay::Fails };
         return Ok(match again {
             Replay::Fails => Needs::Little,
             Replay::Differs => Needs::StillClock,
@@ -69,8 +74,8 @@ pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailu
         });
     }
     // A schedule of the stalling machine takes other steps on these.
-    for machine in [BUSY, IDLE].into_iter().filter(|_| !is_stalling) {
-        match replay(task, explored, found, machine)? {
+    for pace in [Pace::Busy, Pace::Idle].into_iter().filter(|_| !is_stalling) {
+        match replay_at(pace)? {
             Replay::Fails => return Ok(Needs::Little),
             Replay::Unknown => return Ok(Needs::Unknown),
             Replay::Differs => {}
@@ -86,33 +91,33 @@ pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailu
     if let Some(at) = by_other.and_then(|(own, user)| disposed_at(own, user, records)) {
         timers::assign_to_library(&mut ended, &records[..=at], sources);
     }
-    let has_tasks = explored.habits & TASKS != 0;
+    let has_tasks = explored.has(Feature::Tasks);
     let Some(mut stall) = timers::longest(&timers, &crossed, &ended, has_tasks, sources) else {
         let is_measured = is_stalling && crossed.is_empty() && again.found.failures.iter().any(|again| again.kind == found.kind);
         return Ok(if is_measured { Needs::Little } else { Needs::Stall(None) });
     };
-    let replay = &Task { setup: &traced.setup, ..*task };
+
     let crossed: Vec<&Ended> = crossed.iter().filter_map(|timer| ended.get(&timer.step)).collect();
     // An async runtime waits for the timers of all tasks, those of the test among them. And a test that is told of a timeout may go
     // wrong all by itself.
     if has_tasks
         || (stall.owner == Owner::Caller && is_callers_own(found, &ended))
-        || (is_fatal(found.kind) && is_noticed(replay, stall.owner, &crossed, records, sources)?)
+        || (is_fatal(found.kind) && is_noticed(runner, stall.owner, &crossed, records, sources)?)
     {
         stall.owner = Owner::Test;
     }
     if matches!(found.kind, FailureKind::DeadlockCondition | FailureKind::LostWakeUp) {
-        stall.missed_signal = missed_signal::of(replay, records, sources)?;
+        stall.missed_signal = missed_signal::of(runner, records, sources)?;
     }
     // Runs that were left out must not excuse a failure.
-    Ok(if task.left().is_zero() && stall.missed_signal.is_none() { Needs::Unknown } else { Needs::Stall(Some(stall)) })
+    Ok(if runner.left().is_zero() && stall.missed_signal.is_none() { Needs::Unknown } else { Needs::Stall(Some(stall)) })
 }
 
 /// The stall in the schedule of a failure that needs little. A test may rely on a short sleep too, and its reader has to know.
 pub(crate) fn short_stall(traced: &Traced<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Option<Stall> {
     let (records, timers) = is_timed(explored, found).then(|| (traced.records(), timers_of(traced)))?;
     let early: Vec<Timer> = timers.iter().copied().filter(|timer| timer.stall > 0).collect();
-    timers::longest(&timers, &early, &timers::ended(records, &timers, sources), explored.habits & TASKS != 0, sources)
+    timers::longest(&timers, &early, &timers::ended(records, &timers, sources), explored.has(Feature::Tasks), sources)
 }
 
 fn timers_of(traced: &Traced<'_>) -> BTreeSet<Timer> {
@@ -124,7 +129,7 @@ fn disposal(found: &FoundFailure) -> Option<Disposal> {
 }
 
 /// Whether the test takes another path after one of these timers of the code under test.
-fn is_noticed(replay: &Task<'_>, owner: Owner, crossed: &[&Ended], records: &[Record], sources: &Sources<'_>) -> Result<bool, Failure> {
+fn is_noticed(replay: &Runner<'_>, owner: Owner, crossed: &[&Ended], records: &[Record], sources: &Sources<'_>) -> Result<bool, Failure> {
     let beside_test: BTreeSet<ThreadId> = crossed.iter().filter(|timer| !timer.is_in_library_thread).map(|timer| timer.thread).collect();
     // Outside a library, the test's code cannot be told from the code under test, which may take any path after its own timer.
     if owner == Owner::Test || (owner == Owner::CodeUnderTest && !beside_test.is_empty()) {

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use explorer::strategy::config::{Config, Name};
+use explorer::strategy::config::Name;
 use explorer::target::detail::{ON_DESCRIPTOR, Stack};
 use explorer::target::found::FoundFailure;
-use explorer::target::page::{COARSE, IDLE, LISTS_RACES, MOST_RECORDED, ONLY_NAMES_RACES, STOPS_AT_ONCE, WARNS};
-use explorer::target::setup::{End, MostSteps, Sequel, Setup};
+use explorer::target::habits::{Feature, Request};
+use explorer::target::machine::Pace;
+use explorer::target::page::MOST_RECORDED;
+use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::race_stacks::StackRequest;
@@ -17,7 +19,8 @@ use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::explanation::frames::{Frame, file_of};
-use crate::check::exploration::{self, Task};
+use crate::check::exploration::{self, MOST_STEPS};
+use crate::check::runner::Runner;
 
 /// The schedules that run under the race detector before a search.
 pub(crate) const RACE_RUNS: u64 = 16;
@@ -61,35 +64,27 @@ impl Race {
 }
 
 /// The setup that looks for races in some random schedules on an idle machine, from that of a test's searches. It stops at a race only if they do.
-pub(crate) fn detecting(search: &Setup, executions: Option<u64>) -> Setup {
-    Setup {
-        strategy: Config { name: Name::Pos, executions: executions.into_iter().chain(search.strategy.executions).min(), ..search.strategy },
-        races: true,
-        // The detector's memory grows with the steps.
-        steps: MostSteps::Number(MOST_RECORDED),
-        habits: search.habits | IDLE | STOPS_AT_ONCE | WARNS | if search.races { 0 } else { LISTS_RACES },
-        ..search.clone()
-    }
+pub(crate) fn detecting(search: Setup, executions: u64) -> Setup {
+    let lists = (!search.races).then_some(Request::ListsRaces);
+    // The detector's memory grows with the steps.
+    let sampler = search.by(Name::Pos).at_most(executions).cut_at(MOST_RECORDED).at(Pace::Idle);
+    Setup { races: true, ..sampler.with(Request::StopsAtOnce).with(Request::Warns).with(lists) }
 }
 
 /// The same for the schedule without preemption and those that differ from it last. They may end where no fair one does, as when producers outrun a consumer for ever.
-pub(crate) fn detecting_unfairly(search: &Setup, executions: u64) -> Setup {
-    let fair = detecting(search, Some(executions));
-    let strategy = Config { name: Name::DepthFirst, ..fair.strategy };
-    Setup { strategy, steps: MostSteps::Number(exploration::MOST_STEPS), habits: fair.habits & !(IDLE | COARSE), ..fair }
+pub(crate) fn detecting_unfairly(search: Setup) -> Setup {
+    detecting(search, RACE_RUNS).by(Name::DepthFirst).cut_at(MOST_STEPS).at(Pace::Free).without(Feature::Coarse)
 }
 
-/// The same as `detecting` with the habits of another machine. It goes on after a failure, which may need a long stall there.
-pub(crate) fn detecting_on(search: &Setup, machine: u64) -> Setup {
-    let idle = detecting(search, Some(RACE_RUNS / 4));
-    let (steps, habits) = (MostSteps::Number(exploration::MOST_STEPS), idle.habits & !(IDLE | COARSE) | machine);
-    Setup { steps, habits, end: End::Strategy, sequel: Sequel::Nothing, ..idle }
+/// The same as `detecting` at another pace. It goes on after a failure, which may need a long stall there.
+pub(crate) fn detecting_at(search: Setup, pace: Pace) -> Setup {
+    detecting(search, RACE_RUNS / 4).cut_at(MOST_STEPS).at(pace).without(Feature::Coarse).until(End::Strategy).unsimplified()
 }
 
 /// Adds the new races among the failures of a search. Those that are known or suppressed are taken out of it.
 pub(crate) fn add(
     races: &mut Vec<Race>,
-    task: &Task<'_>,
+    runner: &Runner<'_>,
     explored: &mut Explored,
     suppressions: &Suppressions,
     sources: &Sources<'_>,
@@ -98,7 +93,7 @@ pub(crate) fn add(
     let mut sift = |explored: &mut Explored, suppressed: &[SiteKey]| {
         let is_new = |race: &Race, known: &[Race]| known.iter().all(|known| known.places() != race.places());
         explored.found.failures.retain(|found| described(found, sources).is_none_or(|race| is_new(&race, races)));
-        let (again, mut last_suppressed) = (with_stacks(task, explored, suppressed, sources)?, None);
+        let (again, mut last_suppressed) = (with_stacks(runner, explored, suppressed, sources)?, None);
         for found in std::mem::take(&mut explored.found.failures) {
             match described(again.iter().find(|again| again.message == found.message).unwrap_or(&found), sources) {
                 Some(race) if race.is_covered_by(suppressions) => last_suppressed = last_suppressed.max(Some(found.first)),
@@ -114,8 +109,8 @@ pub(crate) fn add(
     let Some(last) = sift(explored, &[])? else { return Ok(()) };
     // The detector reports a pair of sites once, and only so many pairs. So a suppressed race may have taken the place of another.
     let suppressed = suppressed_sites(suppressions, sources);
-    let setup = Setup { habits: task.setup.habits & !WARNS, ..repeating(task.setup, past_suppressed(last, explored)) };
-    let mut hidden = run_for_stacks(task, &setup, all, &suppressed, sources)?;
+    let setup = repeating(runner.setup(), past_suppressed(last, explored)).without(Request::Warns);
+    let mut hidden = run_for_stacks(runner, setup, all, &suppressed, sources)?;
     hidden.found.failures.retain(|found| described(found, sources).is_some_and(|race| !race.is_covered_by(suppressions)));
     sift(&mut hidden, &suppressed)?;
     hidden.found.failures.iter_mut().for_each(|found| found.details.retain(|line| Stack::read(line).is_none()));
@@ -141,7 +136,12 @@ fn suppressed_sites(suppressions: &Suppressions, sources: &Sources<'_>) -> Vec<S
 }
 
 /// Finds the races of a search again, now with their stacks. Following calls is too slow to be done where there may be no race.
-fn with_stacks(task: &Task<'_>, explored: &Explored, suppressed: &[SiteKey], sources: &Sources<'_>) -> Result<Vec<FoundFailure>, Failure> {
+fn with_stacks(
+    runner: &Runner<'_>,
+    explored: &Explored,
+    suppressed: &[SiteKey],
+    sources: &Sources<'_>,
+) -> Result<Vec<FoundFailure>, Failure> {
     let mut by_execution = BTreeMap::new();
     let mut races = Vec::new();
     for (found, sites) in explored.found.failures.iter().filter_map(|found| Some((found, sites(found)?))) {
@@ -150,38 +150,36 @@ fn with_stacks(task: &Task<'_>, explored: &Explored, suppressed: &[SiteKey], sou
     }
     let Some(&last) = by_execution.keys().next_back() else { return Ok(Vec::new()) };
     // Races that are only listed have just the beginnings of their schedules, so the same seed takes the place of a replay.
-    let setups = if task.setup.habits & LISTS_RACES == 0 {
-        by_execution.values().map(|found| exploration::replaying(found.steps.clone(), Some(found.kind), explored.habits)).collect()
+    let setups = if !runner.setup.has(Request::ListsRaces) {
+        by_execution.values().map(|found| exploration::replaying(found.steps.clone(), Some(found.kind), explored.habits())).collect()
     } else {
-        let setup = repeating(task.setup, last);
-        vec![Setup { habits: setup.habits & !WARNS, ..setup }]
+        vec![repeating(runner.setup(), last).without(Request::Warns)]
     };
     let mut found = Vec::new();
-    for setup in &setups {
-        found.extend(run_for_stacks(task, setup, races.clone(), suppressed, sources)?.found.failures);
+    for setup in setups {
+        found.extend(run_for_stacks(runner, setup, races.clone(), suppressed, sources)?.found.failures);
     }
     Ok(found)
 }
 
 /// The setup that repeats so many of a sampler's executions, and spends no time on their failures.
-pub(crate) fn repeating(setup: &Setup, executions: u64) -> Setup {
-    let strategy = Config { executions: Some(setup.strategy.executions.map_or(executions, |all| all.min(executions))), ..setup.strategy };
-    Setup { strategy, habits: setup.habits | ONLY_NAMES_RACES, sequel: Sequel::Nothing, ..setup.clone() }
+pub(crate) fn repeating(setup: Setup, executions: u64) -> Setup {
+    setup.at_most(executions).with(Request::OnlyNamesRaces).unsimplified()
 }
 
 /// Runs a setup with its calls followed, so that these races and all warnings get their stacks.
 pub(crate) fn run_for_stacks(
-    task: &Task<'_>,
-    setup: &Setup,
+    runner: &Runner<'_>,
+    setup: Setup,
     races: Vec<[SiteKey; 2]>,
     suppressed: &[SiteKey],
     sources: &Sources<'_>,
 ) -> Result<Explored, Failure> {
-    let Some(limits) = task.limits_now().filter(|_| !(task.limits.stop)()) else { return Ok(Explored::too_late(setup)) };
+    if runner.is_stopped() {
+        return Ok(Explored::too_late(&setup));
+    }
     let request = StackRequest { races, functions: sources.users_functions(), suppressed: suppressed.to_vec() };
-    let process = task.subject.process(task.gated, task.arguments);
-    let ran = Requested::stacks(&process, setup, &request, limits).and_then(|started| started.wait(&mut |_| ()));
-    ran.map(|(again, _)| again).map_err(|error| exploration::cannot_run(&task.subject.name(task.gated.build).display().to_string(), &error))
+    runner.asking(setup).request(|process, setup, limits| Requested::stacks(process, setup, &request, limits))
 }
 
 /// The sites of a failure that is a data race.

@@ -12,7 +12,7 @@ use super::suppressions::Suppressions;
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::explanation::frames::Frame;
-use crate::check::exploration::Task;
+use crate::check::runner::Runner;
 
 /// A wrong call that the C library lets pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,10 +68,10 @@ pub(crate) struct Warnings {
 }
 
 impl Warnings {
-    /// Takes the warnings out of the remarks of some runs. `task` repeats those for the stacks of new ones.
+    /// Takes the warnings out of the remarks of some runs. `runner` repeats those for the stacks of new ones.
     pub(crate) fn add(
         &mut self,
-        task: &Task<'_>,
+        runner: &Runner<'_>,
         explored: &mut Explored,
         suppressions: &Suppressions,
         sources: &Sources<'_>,
@@ -81,7 +81,7 @@ impl Warnings {
         new.retain(|warning| !self.seen.contains(&key(warning)));
         let Some(last) = new.iter().map(|warning| warning.execution).max() else { return Ok(()) };
         let executions = if suppressions.has_warnings() { races::past_suppressed(last, explored) } else { last };
-        let again = take(&mut races::run_for_stacks(task, &races::repeating(task.setup, executions), Vec::new(), &[], sources)?);
+        let again = take(&mut races::run_for_stacks(runner, races::repeating(runner.setup(), executions), Vec::new(), &[], sources)?);
         new.retain(|found| again.iter().all(|again| key(again) != key(found)));
         for found @ warning::Warning { kind, thread, site, stack, .. } in again.iter().chain(&new) {
             let mut stack = Frame::stack(stack.0.iter().copied(), Some(*site), sources);

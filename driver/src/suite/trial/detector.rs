@@ -2,14 +2,17 @@
 
 use std::time::{Duration, Instant};
 
-use explorer::target::page::{AWAITS_TIMER, COARSE, IDLE, LEAVES_THREADS, LINGERS, LOCK_CYCLE, ONLY_NAMES_RACES, REUSES_THREADS};
-use explorer::target::setup::{MostSteps, Setup};
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::habits::{Feature, Request};
+use explorer::target::machine::Pace;
+use explorer::target::notes::Sign;
+use explorer::target::setup::Setup;
+use explorer::target::watch::Explored;
 use model::report::FailureKind;
 
 use super::{Judged, LEAST_RUN, Trial};
 use crate::base::error::Failure;
-use crate::check::exploration::{self, MOST_STEPS, Task, fails, is_failure};
+use crate::check::exploration::{MOST_STEPS, fails, is_failure};
+use crate::check::runner::Runner;
 use crate::suite::doubts::{self, First, Origin};
 use crate::suite::findings::races::{self, RACE_RUNS};
 use crate::suite::findings::suppressions::Suppressions;
@@ -27,7 +30,7 @@ impl Trial<'_> {
     pub(in crate::suite) fn detect_races(&mut self, [share, whole]: [Duration; 2], left: Duration) -> Judged {
         self.detection.suppressions = Suppressions::of(self.case)?;
         if self.length.is_short() && self.first == First::Passed && self.spent <= whole {
-            let (mut traced, records) = exploration::trace(&self.task(&doubts::first_run(&self.setup(0)), whole.min(left)))?;
+            let (mut traced, records) = self.runner(self.setup(0), whole.min(left)).trace(&doubts::first_run(&self.setup(0)))?;
             self.detection.inversions = inversions::of(&records, &self.detection.suppressions, &self.sources());
             warnings::take(&mut traced);
             if fails(&traced)
@@ -40,38 +43,37 @@ impl Trial<'_> {
         let (listing, least) =
             if self.length.is_short() { (RACE_RUNS, whole.min(self.spent * DETECTOR_COST)) } else { (1, Duration::ZERO) };
         let (begin, habits) = (Instant::now(), self.habits);
-        let setup =
-            races::detecting(&self.racing(0), Some(if self.options.races && !self.seeks_races { RACE_RUNS.pow(3) } else { listing }));
+        let setup = races::detecting(self.racing(0), if self.options.races && !self.seeks_races { RACE_RUNS.pow(3) } else { listing });
         let left = || left.saturating_sub(begin.elapsed());
-        match self.detect(&setup, share.max(least).min(left()))? {
+        match self.detect(setup, share.max(least).min(left()))? {
             None if habits != self.habits => self.detect_races([share, whole], left()),
-            None if self.detection.ended.is_none() && habits & REUSES_THREADS == 0 => {
+            None if self.detection.ended.is_none() && !habits.has(Feature::ReusesThreads) => {
                 // A stress test may run for a fixed time.
-                if self.detection.notes & AWAITS_TIMER != 0 {
-                    self.detect_after_stalls(0, (share / 4).min(left()))?;
+                if self.detection.notes.has(Sign::AwaitsTimer) {
+                    self.detect_after_stalls(races::detecting_at(self.racing(0), Pace::Free), (share / 4).min(left()))?;
                 }
-                self.detect(&races::detecting_unfairly(&self.racing(0), RACE_RUNS), (share / 4).min(left()))
+                self.detect(races::detecting_unfairly(self.racing(0)), (share / 4).min(left()))
             }
-            None if self.detection.notes & LEAVES_THREADS != 0 && self.detection.fits(share / 2) => {
-                self.detect_after_stalls(IDLE | LINGERS, (share / 2).min(left())).map(|()| None)
+            None if self.detection.notes.has(Sign::LeavesThreads) && self.detection.fits(share / 2) => {
+                let lingering = races::detecting_at(self.racing(0), Pace::Idle).with(Request::Lingers);
+                self.detect_after_stalls(lingering, (share / 2).min(left())).map(|()| None)
             }
             judged => Ok(judged),
         }
     }
 
     /// Lists the warnings and lock-order inversions of a first run that has started no thread. Most have none, and are not run again.
-    pub(super) fn list_without_threads(&mut self, first: &Task<'_>, run: &mut Explored) -> Result<(), Failure> {
-        let has_cycle = run.notes & LOCK_CYCLE != 0;
+    pub(super) fn list_without_threads(&mut self, first: &Runner<'_>, run: &mut Explored) -> Result<(), Failure> {
+        let has_cycle = run.shows(Sign::LockCycle);
         if !has_cycle && !warnings::any(run) {
             return Ok(());
         }
         let (suppressions, sources) = (Suppressions::of(self.case)?, self.sources());
-        let setup = Setup { steps: MostSteps::Number(MOST_STEPS), ..first.setup.clone() };
-        let task = Task { setup: &setup, ..*first };
+        let runner = first.asking(first.setup().cut_at(MOST_STEPS));
         if has_cycle {
-            self.detection.inversions = inversions::of(&exploration::trace(&task)?.1, &suppressions, &sources);
+            self.detection.inversions = inversions::of(&runner.trace(&runner.setup)?.1, &suppressions, &sources);
         }
-        self.detection.warnings.add(&task, run, &suppressions, &sources)
+        self.detection.warnings.add(&runner, run, &suppressions, &sources)
     }
 
     /// The time of one of these runs, or what it has taken without coming to an end.
@@ -80,8 +82,8 @@ impl Trial<'_> {
     }
 
     /// Adds the races of a setup's schedules.
-    fn detect(&mut self, setup: &Setup, time: Duration) -> Judged {
-        let mut explored = self.run_briefly(setup, time)?;
+    fn detect(&mut self, setup: Setup, time: Duration) -> Judged {
+        let mut explored = self.run_briefly(&setup, time)?;
         if self.learn(&explored) {
             return Ok(None);
         }
@@ -99,25 +101,35 @@ impl Trial<'_> {
 
     /// Adds the races of some schedules on a machine that stalls threads for long. Their failures are left to the search.
     /// With `--races` so are their races, since a failure needs a schedule that replays.
-    fn detect_after_stalls(&mut self, machine: u64, time: Duration) -> Result<(), Failure> {
+    fn detect_after_stalls(&mut self, setup: Setup, time: Duration) -> Result<(), Failure> {
         if self.options.races || (self.options.stop)() {
             return Ok(());
         }
-        let setup = races::detecting_on(&self.racing(0), machine);
-        let (mut explored, task, sources) = (self.run_briefly(&setup, time)?, self.confirming(&setup, time), self.sources());
-        races::add(&mut self.detection.races, &task, &mut explored, &self.detection.suppressions, &sources)
+
+        let (mut explored, runner, sources) = (self.run_briefly(&setup, time)?, self.confirming(setup, time), self.sources());
+        races::add(&mut self.detection.races, &runner, &mut explored, &self.detection.suppressions, &sources)
     }
 
     /// Runs a setup for so long, even if an execution takes no step.
     fn run_briefly(&self, setup: &Setup, time: Duration) -> Result<Explored, Failure> {
-        let task = self.task(setup, time);
-        exploration::run(&Task { limits: Limits { step: task.limits.step.min(time.max(LEAST_RUN)), ..task.limits }, ..task })
+        self.runner(setup.clone(), time).impatient(time.max(LEAST_RUN)).run()
+    }
+
+    /// Lists the races of a search in place of the detector's own.
+    pub(super) fn list_races(
+        &mut self,
+        setup: Setup,
+        time: Duration,
+        explored: &mut Explored,
+        hidden: &Suppressions,
+    ) -> Result<(), Failure> {
+        let (mut found, runner) = (Vec::new(), self.confirming(setup, time));
+        races::add(&mut found, &runner, explored, hidden, &self.sources()).map(|()| self.detection.races = found)
     }
 
     /// Once, within a part of this time.
     pub(super) fn aim_at_races(&mut self, time: Duration) -> Judged {
-        let (aims, setup) = (std::mem::take(&mut self.detection.aims), self.racing(0));
-        let failed = aims.search(&self.task(&setup, time / 3))?;
+        let failed = std::mem::take(&mut self.detection.aims).search(&self.runner(self.racing(0), time / 3))?;
         failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
     }
 
@@ -129,7 +141,7 @@ impl Trial<'_> {
             // A race gets its stacks by a repetition of all runs before it, so long ones go in batches.
             let (batch, limit) =
                 if self.length.is_short() { (runs, time / 4 * 3) } else { (self.detection.runs_in(time / 4).clamp(1, runs), left()) };
-            if let Some(outcome) = self.detect(&races::detecting(&self.racing(round + LATER_RACE_RUNS - runs), Some(batch)), limit)? {
+            if let Some(outcome) = self.detect(races::detecting(self.racing(round + LATER_RACE_RUNS - runs), batch), limit)? {
                 return Ok(Some(outcome));
             }
             if let Some(outcome) = self.aim_at_races(left())? {
@@ -142,7 +154,7 @@ impl Trial<'_> {
 
     /// The setup that these runs start from. A long test gets coarse schedules.
     fn racing(&self, round: u64) -> Setup {
-        let long = if self.length.is_short() { 0 } else { COARSE | self.learned };
-        Setup { habits: self.habits | long | if self.options.races { 0 } else { ONLY_NAMES_RACES }, ..self.setup(round) }
+        let setup = self.setup(round).with((!self.options.races).then_some(Request::OnlyNamesRaces));
+        if self.length.is_short() { setup } else { setup.with(Feature::Coarse).with(self.learned) }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use explorer::target::page::TIMERS;
+use explorer::target::notes::Sign;
 
 use super::{Judged, Trial};
 use crate::base::wording::counted;
@@ -15,7 +15,7 @@ impl Trial<'_> {
     /// Replays their schedules, and searches near those that no longer fail.
     pub(super) fn recall(&mut self, time: Duration) -> Judged {
         for path in BTreeSet::from_iter(std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path())) {
-            let (explored, origin) = match stored::recall(&self.task(&self.setup(0), time), &path, self.options, self.case)? {
+            let (explored, origin) = match stored::recall(&self.runner(self.setup(0), time), &path, self.options, self.case)? {
                 None => continue,
                 Some(Recalled::Replayed(explored)) => (explored, Origin::Stored),
                 Some(Recalled::Sought { what, near }) => {
@@ -27,7 +27,7 @@ impl Trial<'_> {
                     (near, Origin::Search(self.first))
                 }
             };
-            self.is_timed |= explored.notes & TIMERS != 0;
+            self.is_timed |= explored.shows(Sign::Timers);
             if fails(&explored)
                 && let Some(outcome) = self.judge(explored, origin, time)?
             {

@@ -9,15 +9,14 @@ use explorer::target::watch::Explored;
 use super::{Judged, Trial};
 use crate::build::source_files::SourceFiles;
 use crate::check::explanation::Explanation;
-use crate::check::exploration::{self, Task, is_failure};
-use crate::check::memory;
+use crate::check::exploration::{self, is_failure};
+use crate::check::plan::Goal;
+use crate::check::runner::Runner;
 use crate::suite::doubts::Origin;
 use crate::suite::findings::races;
 use crate::suite::findings::suppressions::Suppressions;
 use crate::suite::known::Entry;
 use crate::suite::outcome::{Outcome, Status};
-use crate::suite::portable::Portable;
-use crate::suite::searches;
 
 impl Trial<'_> {
     /// The same verdict, unless it is a known failure. That is kept for [`Self::search_past_known`].
@@ -31,23 +30,23 @@ impl Trial<'_> {
         if !self.options.records_failures && !outcome.entries.iter().all(|entry| self.known.covers(entry)) {
             return Some(outcome);
         }
-        outcome.entries.extend(self.known_failure.take().into_iter().flat_map(|earlier| earlier.unpack().entries));
-        self.known_failure = Some(Outcome { status: Status::Known, ..outcome }.into());
+        outcome.entries.extend(self.known_failure.take().into_iter().flat_map(|earlier| earlier.entries));
+        self.known_failure = Some(Outcome { status: Status::Known, ..outcome });
         None
     }
 
     /// One execution may fail in several ways. If any is new, the known ones are left out.
-    pub(super) fn prefer_new(&self, task: &Task<'_>, explored: &mut Explored) {
+    pub(super) fn prefer_new(&self, runner: &Runner<'_>, explored: &mut Explored) {
         if self.options.known_failures.is_some() && explored.found.failures.len() > 1 {
-            let new: Vec<_> = explored.found.failures.iter().filter(|found| self.is_new(task, found, explored.habits)).cloned().collect();
+            let new: Vec<_> = explored.found.failures.iter().filter(|found| self.is_new(runner, explored, found)).cloned().collect();
             if !new.is_empty() {
                 explored.found.failures = new;
             }
         }
     }
 
-    fn is_new(&self, task: &Task<'_>, found: &FoundFailure, habits: u64) -> bool {
-        is_failure(found) && !self.known.covers(&self.entry(found, || Explanation::of(task, found, habits).location(&self.sources())))
+    fn is_new(&self, runner: &Runner<'_>, explored: &Explored, found: &FoundFailure) -> bool {
+        is_failure(found) && !self.known.covers(&self.entry(found, || Explanation::of(runner, explored, found).location(&self.sources())))
     }
 
     /// Whether it waits for that search.
@@ -57,23 +56,20 @@ impl Trial<'_> {
 
     /// Its verdict: a new failure, or the known one.
     pub(in crate::suite) fn search_past_known(&mut self, time: Duration) -> Judged {
-        let setup = memory::in_model(Setup { end: End::Strategy, races: self.options.races, ..self.setup(0) }, self.options.memory_model);
-        let (task, sources) = (self.task(&setup, time / 2), self.sources());
-        let mut explored = searches::search_on(&task, self.options.memory_model, self.length, self.is_timed)?;
+        let setup = Setup { races: self.options.races, ..self.setup(0) }.until(End::Strategy).in_model(self.options.memory_model);
+        let mut explored = self.explore(Goal::PastFailures { is_timed: self.is_timed }, setup.clone(), time / 2)?;
         if self.options.races {
-            let mut found = Vec::new();
-            races::add(&mut found, &self.confirming(&setup, time), &mut explored, &Suppressions::of(self.case)?, &sources)?;
-            self.detection.races = found;
+            self.list_races(setup.clone(), time, &mut explored, &Suppressions::of(self.case)?)?;
         }
         for one in exploration::each_failure(explored) {
-            if one.found.failures.iter().all(|found| self.is_new(&self.confirming(&setup, time), found, one.habits))
+            if one.found.failures.iter().all(|found| self.is_new(&self.confirming(setup.clone(), time), &one, found))
                 && let Some(failed) = self.judge(one, Origin::Search(self.first), time)?.filter(|outcome| outcome.status == Status::Failed)
                 && let Some(new) = self.unless_known(failed)
             {
                 return Ok(Some(new));
             }
         }
-        Ok(self.known_failure.take().map(Portable::unpack))
+        Ok(self.known_failure.take())
     }
 
     fn entry(&self, found: &FoundFailure, location: impl FnOnce() -> String) -> Entry {

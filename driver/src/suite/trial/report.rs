@@ -1,7 +1,7 @@
 //! A test's verdict with its stored schedules, its stacks and its line.
 
 use explorer::strategy::config::Name;
-use explorer::target::page::TIMELY;
+use explorer::target::machine::Pace;
 use explorer::target::watch::{Ending, Explored};
 
 use super::Trial;
@@ -10,8 +10,7 @@ use crate::base::wording::readable;
 use crate::check::explanation::Explanation;
 use crate::check::explanation::backtraces::CallStacks;
 use crate::check::explanation::explain::Depth;
-use crate::check::exploration::{self};
-use crate::check::{CheckedBuild, stage};
+use crate::check::{CheckedBuild, conclusion, stage};
 use crate::suite::outcome::{Outcome, Status};
 
 impl Trial<'_> {
@@ -36,9 +35,9 @@ impl Trial<'_> {
         if std::mem::take(&mut explored.timed_out) {
             explored.ending = Ending::Ended;
         }
-        let (setup, name) = (self.setup(0), if explored.habits & TIMELY == 0 { Name::Portfolio } else { Name::Pos });
-        let (task, sources) = (self.confirming(&setup, self.options.step_timeout), self.sources());
-        let concluded = exploration::conclude_in(folder, &task, name.to_string(), &explored, &sources);
+        let name = if explored.habits().pace() == Pace::Free { Name::Portfolio } else { Name::Pos };
+        let (task, sources) = (self.confirming(self.setup(0), self.options.step_timeout), self.sources());
+        let concluded = conclusion::conclude_in(folder, &task, name.to_string(), &explored, &sources);
         // The time for explaining what is no bug would be missing from the search of other tests.
         let depth = if status == Status::Failed { Depth::Stacks } else { Depth::Steps };
         concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth, ruled))

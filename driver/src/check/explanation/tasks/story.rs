@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use explorer::target::detail::{Remark, TaskAct, TaskStep};
 use explorer::target::found::TakenStep;
-use explorer::target::page::TASKS;
+use explorer::target::habits::Feature;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::Record;
@@ -37,7 +37,7 @@ pub(crate) struct Story<'t> {
 impl<'t> Story<'t> {
     /// `None` if the replay has no tasks, or cannot be traced.
     pub(crate) fn of(traced: &'t Traced<'_>) -> Option<Self> {
-        let steps = traced.setup.replay.as_ref().filter(|_| traced.setup.habits & TASKS != 0 && traced.explored().is_ok())?;
+        let steps = traced.runner.setup.replay.as_ref().filter(|_| traced.runner.setup.has(Feature::Tasks) && traced.explored().is_ok())?;
         let act = |remark| if let Remark::Task(act) = remark { Some((act.step, act)) } else { None };
         let acts: BTreeMap<u64, TaskStep> = traced.remarks().filter_map(act).collect();
         let polls = (1..).zip(steps).filter_map(|(number, step)| Some(((step.thread, number), *acts.get(&number)?)));

@@ -7,11 +7,11 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use explorer::target::machine::Machine;
-use explorer::target::watch::Explored;
 use model::trace::Record;
 
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
+use crate::check::budget::Budget;
 
 /// About what the gate takes on a 2.6 GHz Xeon to start an execution by each kind of driver, for a scheduling point, and for any other access or call.
 const RESTORE: Duration = Duration::from_micros(20);
@@ -34,16 +34,9 @@ const MARGIN: u32 = 3;
 const OUT_OF_TIME: &str =
     "a search hit its time limit, so the same seed may give another result\n  help: raise --timeout, or lower --max-schedules";
 
-/// The limits of one search.
-#[derive(Clone, Copy)]
-pub(crate) struct Bound {
-    pub(super) executions: u64,
-    pub(super) time: Duration,
-}
-
 /// The limits of all searches of one command.
-pub(crate) struct Budget<'a> {
-    pub(super) seed: u64,
+pub(crate) struct Rounds<'a> {
+    pub(crate) seed: u64,
     pub(super) machine: Machine,
     /// The round that the user chose.
     chosen: Option<u64>,
@@ -66,7 +59,7 @@ pub(super) enum Start {
     Fork,
 }
 
-impl<'a> Budget<'a> {
+impl<'a> Rounds<'a> {
     /// That of `fix`, whose searches may take `timeout` from now.
     pub(crate) fn new(settings: SearchSettings, timeout: Duration, observer: Observer<'a>) -> Self {
         let own = Self::of(WORK, timeout / SHARES, Instant::now() + timeout, observer);
@@ -101,43 +94,44 @@ impl<'a> Budget<'a> {
     }
 
     /// That of the executions that force pairs. Each has a process of its own.
-    pub(super) fn directed(&self) -> Bound {
-        Bound { executions: self.directed.get(), time: (self.directed_work() * MARGIN).min(self.left()).max(self.share) }
+    pub(super) fn directed(&self) -> Budget {
+        Budget::new(self.directed.get(), (self.directed_work() * MARGIN).min(self.left()).max(self.share))
     }
 
-    pub(crate) fn seed(&self) -> u64 {
-        self.seed
+    /// The executions of a round.
+    pub(super) fn length(&self) -> u64 {
+        self.round.get()
     }
 
-    pub(crate) fn round(&self) -> Bound {
+    pub(crate) fn round(&self) -> Budget {
         self.executions(self.round.get())
     }
 
-    pub(crate) fn half_round(&self) -> Bound {
+    pub(crate) fn half_round(&self) -> Budget {
         self.executions(self.round.get().div_ceil(2))
     }
 
-    pub(crate) fn quarter_round(&self) -> Bound {
+    pub(crate) fn quarter_round(&self) -> Budget {
         self.executions(self.round.get().div_ceil(4))
     }
 
     /// So many rounds, or so many executions if that is more.
-    pub(crate) fn at_least(&self, rounds: u64, executions: u64) -> Bound {
+    pub(crate) fn at_least(&self, rounds: u64, executions: u64) -> Budget {
         self.executions(self.round.get().saturating_mul(rounds).max(executions))
     }
 
-    pub(super) fn executions(&self, executions: u64) -> Bound {
+    pub(super) fn executions(&self, executions: u64) -> Budget {
         let rounds = u32::try_from(executions.div_ceil(self.round.get().max(1))).unwrap_or(u32::MAX);
         let time = match self.chosen {
             Some(_) => Duration::MAX,
             None => self.share.saturating_mul(rounds.saturating_mul(if self.has_timed_out() { 1 } else { MARGIN })),
         };
-        Bound { executions, time: time.min(self.left()).max(self.share) }
+        Budget::new(executions, time.min(self.left()).max(self.share))
     }
 
     /// So many executions, with all the time that is left.
-    pub(crate) fn until_deadline(&self, executions: u64) -> Bound {
-        Bound { executions, time: self.left() }
+    pub(crate) fn until_deadline(&self, executions: u64) -> Budget {
+        Budget::new(executions, self.left())
     }
 
     fn left(&self) -> Duration {
@@ -151,13 +145,6 @@ impl<'a> Budget<'a> {
             self.time_out();
         }
         is_over
-    }
-
-    /// Notes how a search ended. `stop` says whether the user ended it.
-    pub(super) fn note(&self, explored: &Explored, stop: fn() -> bool) {
-        if explored.timed_out && !stop() {
-            self.time_out();
-        }
     }
 
     pub(super) fn time_out(&self) {
@@ -206,8 +193,8 @@ mod tests {
     fn the_time_limit_changes_no_count_and_is_reported_once() {
         let warnings = RefCell::new(0);
         let observer = |_: Event<'_>| *warnings.borrow_mut() += 1;
-        let [short, long] = [0, 3600].map(|seconds| Budget::new(SearchSettings::default(), Duration::from_secs(seconds), &observer));
-        [&short, &long].iter().for_each(|budget| budget.calibrate(Start::Restore, &trace(0, 60)));
+        let [short, long] = [0, 3600].map(|seconds| Rounds::new(SearchSettings::default(), Duration::from_secs(seconds), &observer));
+        [&short, &long].iter().for_each(|rounds| rounds.calibrate(Start::Restore, &trace(0, 60)));
         assert_eq!(short.round().executions, long.round().executions);
         assert_eq!([long.is_over(), short.is_over(), short.is_over()], [false, true, true]);
         assert_eq!(*warnings.borrow(), 1);

@@ -1,0 +1,132 @@
+//! The searches of `fix` and of patches, each for some rounds.
+
+use std::ffi::OsString;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use explorer::strategy::config::Name;
+use explorer::target::machine::Pace;
+use explorer::target::setup::{End, Setup};
+use explorer::target::watch::{Explored, Limits};
+use model::memory::MemoryModel;
+use model::report::Build;
+use model::trace::Record;
+
+use super::rounds::{Rounds, Start};
+use crate::base::error::Failure;
+use crate::base::event::Observer;
+use crate::build::gated::Subject;
+use crate::check::budget::Budget;
+use crate::check::runner::Runner;
+use crate::check::{CheckedBuild, STEP_TIMEOUT, conclusion, exploration, plan, search, stage};
+
+const SCOUTS: u64 = 500;
+
+/// How every build is run.
+#[derive(Clone, Copy)]
+pub(crate) struct Conditions<'a> {
+    pub(crate) arguments: &'a [OsString],
+    /// Those of a single execution, such as a replay.
+    pub(crate) limits: Limits,
+    pub(crate) rounds: &'a Rounds<'a>,
+    pub(crate) observer: Observer<'a>,
+}
+
+/// What counts as a failure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Goal {
+    Failures,
+    DataRacesToo,
+    /// Only those for which no sleep or timeout has to end early.
+    TimelyFailures,
+}
+
+/// The limits of a single execution, under a command that has this much time.
+pub(crate) fn limits(time: Duration, stop: fn() -> bool) -> Limits {
+    Limits { whole: Some(time.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop }
+}
+
+impl<'a> Conditions<'a> {
+    pub(crate) fn runner(self, subject: impl Into<Arc<Subject>>, build: Build) -> Result<Runner<'a>, Failure> {
+        let setup = Setup { outcomes: true, ..Setup::new(Name::Portfolio, self.rounds.seed, self.rounds.machine) };
+        Ok(Runner::build(subject, build, self.arguments, self.limits, self.observer)?.asking(setup))
+    }
+}
+
+impl Rounds<'_> {
+    /// Sets the length of all searches from one execution of a build.
+    pub(crate) fn measure(&self, runner: &Runner<'_>) -> Result<(), Failure> {
+        let (explored, trace) = runner.trace(&runner.setup().by(Name::Pos).times(1).unsimplified())?;
+        self.calibrate(if exploration::is_restored(&explored) { Start::Restore } else { Start::Fork }, &trace);
+        Ok(())
+    }
+
+    /// Has `search` spend a budget, and tells the user if its time runs out.
+    pub(super) fn spend(
+        &self,
+        runner: &Runner<'_>,
+        budget: Budget,
+        search: impl FnOnce(&Runner<'_>) -> Result<Explored, Failure>,
+    ) -> Result<Explored, Failure> {
+        let explored = search(&runner.within(budget))?;
+        if explored.timed_out && !runner.is_stopped() {
+            self.time_out();
+        }
+        Ok(explored)
+    }
+
+    /// Searches as `check` does in the sequential model.
+    pub(crate) fn search(&self, runner: &Runner<'_>, end: End, budget: Budget) -> Result<Explored, Failure> {
+        self.spend(&runner.asking(runner.setup().until(end)), budget, |runner| {
+            search::run(runner, plan::Goal::Portfolio, MemoryModel::Sequential)?.into_result()
+        })
+    }
+
+    /// The same for any goal.
+    pub(crate) fn seek(&self, runner: &Runner<'_>, goal: Goal, end: End, budget: Budget) -> Result<Explored, Failure> {
+        let setup = match goal {
+            Goal::Failures => return self.search(runner, end, budget),
+            Goal::DataRacesToo => Setup { races: true, outcomes: false, ..runner.setup() },
+            Goal::TimelyFailures => runner.setup().by(Name::Pos).at(Pace::Timely),
+        };
+        self.spend(&runner.asking(setup.until(end)), budget, |runner| runner.run())
+    }
+
+    /// A search of [`Self::search`] that found nothing, with what `check` adds to it in a memory model.
+    pub(super) fn in_model(&self, runner: &Runner<'_>, explored: Explored, model: MemoryModel) -> Result<Explored, Failure> {
+        self.spend(runner, self.round(), |runner| search::in_model(runner, model, explored.into())?.into_result())
+    }
+
+    /// The traces of those of so many random schedules that pass.
+    pub(crate) fn passing(&self, runner: &Runner<'_>, samples: u64) -> Result<impl Iterator<Item = Result<Vec<Record>, Failure>>, Failure> {
+        // Without knowing which memory is shared, one schedule alone has too few scheduling points.
+        let scouts = self.executions(self.length().div_ceil(4).min(SCOUTS));
+        let scouted = self.spend(&runner.asking(runner.setup().unsimplified()), scouts, |runner| runner.run())?;
+        let (round, started) = (self.round(), Instant::now());
+        let is_in_time = move |_: &u64| {
+            let is_late = round.time.is_some_and(|time| started.elapsed() > time);
+            if is_late {
+                self.time_out();
+            }
+            !is_late
+        };
+        let numbers = (0..samples.min(self.length())).take_while(is_in_time);
+        Ok(numbers.filter_map(move |number| sample(runner, &scouted, self.seed.wrapping_add(number)).transpose()))
+    }
+
+    /// The result of a search as `check` gives it, with its schedules stored.
+    pub(crate) fn conclude(&self, runner: &Runner<'_>, explored: Explored) -> Result<CheckedBuild, Failure> {
+        let (runner, sources) = (&runner.clone().lasting(self.round().time), runner.sources());
+        let (checked, stored) = stage::described(runner, conclusion::conclude(runner, &explored, &sources)?, explored, &sources);
+        stored.map(|()| checked)
+    }
+}
+
+/// The trace of one random schedule, if it passes.
+fn sample(runner: &Runner<'_>, scouted: &Explored, seed: u64) -> Result<Option<Vec<Record>>, Failure> {
+    let name = if seed.is_multiple_of(2) { Name::Pct { depth: 2 } } else { Name::Pos };
+    let sampler = Setup::new(name, seed, scouted.habits()).times(1).unsimplified();
+    let (explored, trace) =
+        runner.trace(&Setup { outcomes: true, shared: scouted.found.shared.clone(), threads: scouted.threads, ..sampler })?;
+    Ok((explored.found.failures.is_empty() && !explored.timed_out).then_some(trace))
+}

@@ -1,15 +1,22 @@
 //! Sees the jobs of a search through: submits them, resubmits lost ones, and cancels what is left when the search ends early.
 
 use std::ffi::OsString;
+use std::fs;
 use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use super::options::Job;
+use explorer::parts::campaign::Shard;
+use serde::de::IgnoredAny;
+
+use super::options::{Cluster, Job};
 use super::slurm::{Queue, State};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
 
+/// The batch script, which is the same for every search.
+const SCRIPT: &str = "job.sh";
 /// How often a shard is submitted.
 const ATTEMPTS: u32 = 3;
 /// The time between two calls of `squeue` grows with the age of the search, within these bounds.
@@ -22,14 +29,17 @@ const GRACE: Duration = Duration::from_secs(10);
 
 /// The jobs of one search.
 pub(crate) struct Array<'a> {
-    pub(crate) queue: Queue,
-    pub(crate) cpus: u32,
-    /// The batch script and its arguments.
-    pub(crate) script: Vec<OsString>,
-    /// Whether a job that has left the queue did its part.
-    pub(crate) is_done: fn(&Job) -> bool,
-    pub(crate) observer: Observer<'a>,
-    pub(crate) stop: fn() -> bool,
+    queue: Queue,
+    cluster: &'a Cluster,
+    /// Shared by the nodes, and absolute.
+    pub(crate) folder: PathBuf,
+    /// One for each shard.
+    pub(crate) jobs: Vec<Job>,
+    /// What the jobs read as standard input.
+    pub(super) stdin: PathBuf,
+    cpus: u32,
+    observer: Observer<'a>,
+    stop: fn() -> bool,
 }
 
 /// A job that is not known to have ended.
@@ -40,10 +50,38 @@ struct Attempt<'a> {
     id: Option<String>,
 }
 
-impl Array<'_> {
+impl<'a> Array<'a> {
+    /// Makes the jobs' folder, which `place` chooses given a relative path that no other search has.
+    pub(crate) fn open(
+        cluster: &'a Cluster,
+        place: impl FnOnce(&Path) -> PathBuf,
+        cpus: impl TryInto<u32>,
+        observer: Observer<'a>,
+        stop: fn() -> bool,
+    ) -> Result<Self, Failure> {
+        let queue = Queue::open()?;
+        let folder = place(&Path::new("slurm").join(&queue.name));
+        let made = fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join(SCRIPT), include_str!("job.sh")));
+        let folder = made.and_then(|()| std::path::absolute(&folder)).map_err(|error| unwritable(&folder, &error))?;
+        let jobs = (1..=cluster.shards).map(|index| Job { folder: folder.clone(), shard: Shard { index, of: cluster.shards } }).collect();
+        Ok(Self { queue, cluster, folder, jobs, stdin: "/dev/null".into(), cpus: cpus.try_into().unwrap_or(u32::MAX), observer, stop })
+    }
+
+    /// How many jobs have begun.
+    pub(crate) fn started(&self) -> usize {
+        self.jobs.iter().filter(|job| job.file("log").exists()).count()
+    }
+
+    /// Removes the folder, unless it has the logs of an error. One that stays costs only space.
+    pub(crate) fn close(self, ran: &Result<(), Failure>) {
+        if ran.is_ok() || self.started() == 0 {
+            let _ = fs::remove_dir_all(&self.folder);
+        }
+    }
+
     /// Returns when no job is left. `look` is called after each poll. A shard that is lost for good is an error, once the others have ended.
-    pub(crate) fn run(&self, jobs: &[&Job], look: impl FnMut() -> ControlFlow<()>) -> Result<(), Failure> {
-        let mut attempts: Vec<_> = jobs.iter().map(|job| Attempt { job, number: 1, id: None }).collect();
+    pub(crate) fn run<'j>(&self, jobs: impl IntoIterator<Item = &'j Job>, look: impl FnMut() -> ControlFlow<()>) -> Result<(), Failure> {
+        let mut attempts: Vec<_> = jobs.into_iter().map(|job| Attempt { job, number: 1, id: None }).collect();
         let watched = self.watch(&mut attempts, look);
         // Ctrl-C also ends a running `sbatch`, whose jobs may exist by then.
         let stopped = (self.stop)();
@@ -82,7 +120,9 @@ impl Array<'_> {
         let new: Vec<_> = attempts.iter_mut().filter(|attempt| attempt.id.is_none()).collect();
         let indices: Vec<u32> = new.iter().map(|attempt| attempt.job.shard.index).collect();
         if !new.is_empty() {
-            let ids = self.queue.submit(&indices, self.cpus, &self.script)?;
+            let command = self.cluster.command.iter().map(|word| OsString::from_iter(["+".as_ref(), word.as_os_str()]));
+            let script = [&self.folder.join(SCRIPT), &self.folder, &self.stdin].map(OsString::from).into_iter().chain(command);
+            let ids = self.queue.submit(&indices, self.cpus, &Vec::from_iter(script))?;
             new.into_iter().zip(ids).for_each(|(attempt, id)| attempt.id = Some(id));
         }
         Ok(())
@@ -95,8 +135,8 @@ impl Array<'_> {
         }
         let Attempt { job, number, id } = attempt;
         // Opening the folder makes an NFS client forget that the result was missing at the last look.
-        let _ = std::fs::read_dir(&job.folder);
-        if (self.is_done)(job) {
+        let _ = fs::read_dir(&job.folder);
+        if job.result::<IgnoredAny>().is_some_and(|result| result.is_final) {
             return Ok(None);
         }
         let (id, state) = (id.unwrap_or_default(), state.map_or("unknown to Slurm", |state| &state.0));
@@ -128,6 +168,13 @@ impl Array<'_> {
     fn warn(&self, text: &str) {
         (self.observer)(Event::Warning(text));
     }
+}
+
+pub(super) fn unwritable(folder: &Path, error: &std::io::Error) -> Failure {
+    Failure::usage(
+        format!("{}: cannot write: {error}", folder.display()),
+        "--slurm needs a writable folder; for `check`, --checkpoint names one",
+    )
 }
 
 /// Where to look for the reason that a job was lost.

@@ -16,12 +16,11 @@ use explorer::target::setup::End;
 use explorer::target::watch::{Explored, Progress};
 use model::report::Coverage;
 
-use super::array::Array;
-use super::job;
+use super::array::{Array, unwritable};
+use super::job::{self, Saved};
 use super::options::{Cluster, Job, Options};
 use super::parts::{self, Joined, Parts};
 use super::runner::Runner;
-use super::slurm::Queue;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::pasted;
@@ -41,19 +40,17 @@ pub(super) fn run(runner: &Runner<'_>, options: &Options, cluster: &Cluster) -> 
     if options.prediction.is_none() {
         parts::refuse_vague("--slurm", &runner.setup, Shard { index: 1, of })?;
     }
-    let queue = Queue::open()?;
-    let root = options.checkpoint.clone().unwrap_or_else(|| runner.subject.project.folder.join("slurm").join(&queue.name));
-    let unwritable =
-        |error| Failure::usage(format!("{}: cannot write: {error}", root.display()), "with --slurm, --checkpoint names a writable folder");
-    let folder = std::path::absolute(root.join(job::folder_name(options, &runner.subject, runner.gated.build))).map_err(unwritable)?;
-    let _claim = claim(&folder).map_err(unwritable)?;
-    let jobs: Vec<Job> = (1..=of).map(|index| Job { folder: folder.clone(), shard: Shard { index, of } }).collect();
+    let mut root = PathBuf::new();
+    let place = |own: &Path| {
+        root = options.checkpoint.clone().unwrap_or_else(|| runner.subject.project.folder.join(own));
+        root.join(job::folder_name(options, &runner.subject, runner.gated.build))
+    };
+    let mut array = Array::open(cluster, place, cpus, runner.observer, runner.limits.stop)?;
+    let (_claim, jobs) = (claim(&array.folder).map_err(|error| unwritable(&root, &error))?, array.jobs.clone());
     let due = unfinished(runner, &jobs)?;
-    let script = prepare(&folder, &due).and_then(|stdin| job::script(&folder, &stdin, cluster)).map_err(unwritable)?;
-    let is_done = |job: &Job| job.result().is_some_and(|result| !result.killed);
-    let ran = Array { queue, cpus, script, is_done, observer: runner.observer, stop: runner.limits.stop }
-        .run(&due, || look(runner, options, &jobs));
-    let has_begun = jobs.iter().any(|job| job.file("log").exists());
+    prepare(&mut array, &due).map_err(|error| unwritable(&root, &error))?;
+    let ran = array.run(due, || look(runner, options, &array));
+    let has_begun = array.started() > 0;
     let (mut explored, left) = merge(runner, &jobs, Workers(cpus))?;
     let is_finished = left == 0 && !explored.timed_out;
     if !is_finished {
@@ -71,9 +68,8 @@ pub(super) fn run(runner: &Runner<'_>, options: &Options, cluster: &Cluster) -> 
     }
 }
 
-/// Makes the folder, and keeps other searches out of it where the file system has locks.
+/// Keeps other searches out of the folder where the file system has locks.
 fn claim(folder: &Path) -> io::Result<File> {
-    fs::create_dir_all(folder)?;
     let file = File::create(folder.join("lock"))?;
     if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
         Err(io::Error::other("another search is using it"))
@@ -82,15 +78,15 @@ fn claim(folder: &Path) -> io::Result<File> {
     }
 }
 
-/// Removes the results of an earlier search, and returns a file with our standard input.
-fn prepare(folder: &Path, due: &[&Job]) -> io::Result<PathBuf> {
+/// Removes the results of an earlier search, and gives the jobs our standard input.
+fn prepare(array: &mut Array<'_>, due: &[&Job]) -> io::Result<()> {
     due.iter().map(|job| job.file("result")).filter(|stale| stale.exists()).try_for_each(fs::remove_file)?;
-    let mut stdin = PathBuf::from("/dev/null");
+
     if let Some(mut file) = input_file()? {
-        stdin = folder.join("stdin");
-        io::copy(&mut file, &mut File::create(&stdin)?)?;
+        array.stdin = array.folder.join("stdin");
+        io::copy(&mut file, &mut File::create(&array.stdin)?)?;
     }
-    Ok(stdin)
+    Ok(())
 }
 
 /// A job's checkpoint. One of another build or of other options is an error.
@@ -106,16 +102,16 @@ fn unfinished<'j>(runner: &Runner<'_>, jobs: &'j [Job]) -> Result<Vec<&'j Job>, 
 /// What a job has found so far: its result, or its checkpoint if that has come further.
 fn so_far(runner: &Runner<'_>, job: &Job) -> Option<Explored> {
     let saved = campaign(runner, job).ok().map(|campaign| campaign.total());
-    saved.into_iter().chain(job.result().map(|result| result.explored())).max_by_key(|explored| explored.executions)
+    saved.into_iter().chain(job.result::<Saved>().map(|result| result.value.explored())).max_by_key(|explored| explored.executions)
 }
 
 /// Shows progress, and ends the search at the first failure if that is wanted.
-fn look(runner: &Runner<'_>, options: &Options, jobs: &[Job]) -> ControlFlow<()> {
-    let shards: Vec<Explored> = jobs.iter().filter_map(|job| so_far(runner, job)).collect();
+fn look(runner: &Runner<'_>, options: &Options, array: &Array<'_>) -> ControlFlow<()> {
+    let shards: Vec<Explored> = array.jobs.iter().filter_map(|job| so_far(runner, job)).collect();
     let counts = shards.iter().map(|explored| explored.counts);
     let (schedules, failed) = counts.fold((0, 0), |(schedules, failed), counts| (schedules + counts.schedules, failed + counts.failed));
-    let started = jobs.iter().filter(|job| job.file("log").exists()).count();
-    let program = format!("{} ({started} of {} jobs started)", runner.name(), jobs.len());
+
+    let program = format!("{} ({} of {} jobs started)", runner.name(), array.started(), array.jobs.len());
     (runner.observer)(Event::Exploring { program: &program, progress: Progress { schedules, failed, estimate: None } });
     if options.until_failure && shards.iter().any(Explored::has_failed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
 }
@@ -135,7 +131,9 @@ fn merge(runner: &Runner<'_>, jobs: &[Job], workers: Workers) -> Result<(Explore
         return Ok((merged, 0));
     }
     // A strategy that writes no checkpoints has only its result to show that it finished.
-    left.retain(|job| job.checkpoint().exists() || job.result().is_none_or(|result| result.killed || result.explored().timed_out));
+    left.retain(|job| {
+        job.checkpoint().exists() || job.result::<Saved>().is_none_or(|result| !result.is_final || result.value.explored().timed_out)
+    });
     let is_sample = shards.iter().all(|shard| matches!(shard.found.coverage, Some(Coverage::Sampled(_))));
     sum.found.coverage = is_sample.then_some(Coverage::Sampled(sum.counts.schedules));
     sum.timed_out |= runner.is_stopped();

@@ -2,7 +2,6 @@
 //!
 //! A build's folder has three files for shard I: `I.checkpoint`, `I.log`, and `I.result`, which the job writes last.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use explorer::parts::campaign::Shard;
@@ -11,26 +10,25 @@ use explorer::strategy::Counts;
 use explorer::target::found::Found;
 use explorer::target::watch::{Ending, Explored};
 use model::report::Build;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::options::{Cluster, Guide, Job, Options};
+use super::options::{Guide, Job, Options};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::Subject;
 
-/// Writes the batch script, and returns it with its arguments. It is the same for every search.
-pub(crate) fn script(folder: &Path, stdin: &Path, cluster: &Cluster) -> std::io::Result<Vec<OsString>> {
-    let script = folder.join("job.sh");
-    std::fs::write(&script, include_str!("job.sh"))?;
-    let command = cluster.command.iter().map(|word| OsString::from_iter(["+".as_ref(), word.as_os_str()]));
-    Ok([script.into(), folder.into(), stdin.into()].into_iter().chain(command).collect())
+/// What a job hands to the process that submitted it, as a file.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct JobResult<T> {
+    /// False if a signal or an error ended its search, so that another attempt may find more.
+    pub(crate) is_final: bool,
+    pub(crate) value: T,
 }
 
-/// What a job found, whatever its strategy. Unlike a checkpoint, it includes work units that were cut short.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct JobResult {
-    /// Whether a signal or an error ended the search.
-    pub(super) killed: bool,
+/// A search in such a file, whatever its strategy. Unlike a checkpoint, it includes work units that were cut short.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Saved {
     timed_out: bool,
     numbers: [u64; 10],
     found: String,
@@ -64,28 +62,45 @@ impl Job {
     }
 
     pub(super) fn store(&self, options: &Options, explored: &Explored, finished: &Result<(), Failure>) -> Result<(), Failure> {
-        let killed = finished.is_err() || (options.stop)() || (explored.ending != Ending::Ended && !explored.timed_out);
-        let result = JobResult { killed, ..JobResult::of(explored) };
-        input::write(&self.file("result"), &serde_json::to_vec(&result).expect("a result has a JSON form"))
+        let is_final = finished.is_ok() && !(options.stop)() && (explored.ending == Ending::Ended || explored.timed_out);
+        let value = Saved { timed_out: explored.timed_out && is_final, ..Saved::of(explored) };
+        JobResult { is_final, value }.write(&self.file("result"))
     }
 
-    pub(super) fn result(&self) -> Option<JobResult> {
-        serde_json::from_slice(&input::read(&self.file("result")).ok()?).ok()
+    pub(crate) fn result<T: DeserializeOwned>(&self) -> Option<JobResult<T>> {
+        JobResult::read(&self.file("result"))
     }
 }
 
-impl JobResult {
+impl<T> JobResult<T> {
+    pub(crate) fn write(&self, path: &Path) -> Result<(), Failure>
+    where
+        T: Serialize,
+    {
+        input::write(path, &serde_json::to_vec(self).expect("a result has a JSON form"))
+    }
+
+    /// `None` if there is none yet.
+    pub(crate) fn read(path: &Path) -> Option<Self>
+    where
+        T: DeserializeOwned,
+    {
+        serde_json::from_slice(&input::read(path).ok()?).ok()
+    }
+}
+
+impl Saved {
     pub(crate) fn of(explored: &Explored) -> Self {
         let Explored { steps, executions, threads, notes, habits, timed_out, .. } = *explored;
         let Counts { schedules, failed, cut, abandoned, diverged } = explored.counts;
         let numbers = [schedules, failed, cut, abandoned, diverged, steps, executions, threads, notes, habits];
-        Self { killed: false, timed_out, numbers, found: explored.found.to_text() }
+        Self { timed_out, numbers, found: explored.found.to_text() }
     }
 
     pub(crate) fn explored(&self) -> Explored {
         let [schedules, failed, cut, abandoned, diverged, steps, executions, threads, notes, habits] = self.numbers;
         let (counts, found) = (Counts { schedules, failed, cut, abandoned, diverged }, Found::from_text(&self.found));
-        Explored { counts, steps, executions, threads, notes, habits, found, timed_out: self.timed_out && !self.killed, ..nothing() }
+        Explored { counts, steps, executions, threads, notes, habits, found, timed_out: self.timed_out, ..nothing() }
     }
 }
 

@@ -23,7 +23,7 @@ pub(crate) mod prediction;
 pub(crate) mod runner;
 pub(crate) mod search;
 pub(crate) mod sequence;
-pub(crate) mod slurm;
+mod slurm;
 pub(crate) mod stage;
 pub(crate) mod summary;
 

@@ -40,7 +40,7 @@ pub enum Status {
 }
 
 /// The result of one test.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Outcome {
     /// Its name in the build system, and then in its framework.
@@ -52,6 +52,7 @@ pub struct Outcome {
     /// The time spent on it.
     pub time: Duration,
     /// Its exploration, if there was one.
+    #[serde(skip)]
     pub checked: Option<CheckedBuild>,
     /// The data races that it showed, whether or not they count as failures.
     pub races: Vec<Race>,
@@ -60,13 +61,22 @@ pub struct Outcome {
     /// Its wrong uses of mutexes and threads that do not count as failures either.
     pub warnings: Vec<Warning>,
     /// By the index of a failure.
+    #[serde(skip)]
     pub(super) stacks: Vec<CallStacks>,
     /// Its failures, as the file of known ones would have them.
     pub(super) entries: Vec<Entry>,
+    #[serde(skip)]
     pub(super) case: Case,
 }
 
 impl Outcome {
+    /// One with nothing but its verdict.
+    pub(super) fn new(case: &Case, status: Status, summary: &str) -> Self {
+        let (name, summary, case) = (case.name.clone(), summary.to_owned(), case.clone());
+        let (time, checked, races, inversions, warnings, stacks, entries) = Default::default();
+        Self { name, status, summary, time, checked, races, inversions, warnings, stacks, entries, case }
+    }
+
     /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.
     #[must_use]
     pub fn prefix(&self) -> String {

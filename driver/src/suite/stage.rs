@@ -136,18 +136,18 @@ fn run(
     let mut trials = Vec::new();
     for (index, case) in cases.iter().enumerate() {
         match (case.excluded, programs.get(&case.program)) {
-            (Some(why), _) => record(index, unexplored(case, Status::Skipped, why)),
+            (Some(why), _) => record(index, Outcome::new(case, Status::Skipped, why)),
             (None, _) if let Some(fixture) = prepared.lacks(case) => {
-                record(index, unexplored(case, Status::Inconclusive, &format!("its fixture {fixture} could not be set up")));
+                record(index, Outcome::new(case, Status::Inconclusive, &format!("its fixture {fixture} could not be set up")));
             }
             (None, Some(Ok(program))) => trials.push((index, Trial::new((options, known), case, program, (&neighborhood, index)))),
             (None, Some(Err(failure))) if !(options.stop)() => {
                 // A suite may have scripts among its tests.
                 let is_foreign =
                     failure.cause == Cause::Usage && capture::find::record_of(&case.program).is_none() && case.program.is_file();
-                record(index, unexplored(case, if is_foreign { Status::Skipped } else { Status::Inconclusive }, &failure.what));
+                record(index, Outcome::new(case, if is_foreign { Status::Skipped } else { Status::Inconclusive }, &failure.what));
             }
-            (None, _) => record(index, unexplored(case, Status::Inconclusive, "interrupted before it was built")),
+            (None, _) => record(index, Outcome::new(case, Status::Inconclusive, "interrupted before it was built")),
         }
     }
     let job = options.job();
@@ -202,23 +202,6 @@ fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Resul
         return Err(Failure::usage(format!("{name}: no test's name contains the text of --filter"), "leave it out to see all names"));
     }
     Ok((cases, subjects))
-}
-
-fn unexplored(case: &Case, status: Status, why: &str) -> Outcome {
-    let (name, summary) = (case.name.clone(), why.to_owned());
-    Outcome {
-        name,
-        status,
-        summary,
-        time: Duration::ZERO,
-        checked: None,
-        races: Vec::new(),
-        inversions: Vec::new(),
-        warnings: Vec::new(),
-        stacks: Vec::new(),
-        entries: Vec::new(),
-        case: case.clone(),
-    }
 }
 
 fn until(end: Instant) -> Duration {

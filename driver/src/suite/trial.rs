@@ -35,6 +35,7 @@ use crate::base::error::Failure;
 use crate::base::wording::unknown_runtime;
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, MOST_STEPS, fails, has_ended, is_failure};
+use crate::check::job::Saved;
 use crate::check::plain::Plain;
 use crate::check::plan::{Goal, Length, Observations};
 use crate::check::runner::Runner;
@@ -367,10 +368,11 @@ impl<'a> Trial<'a> {
     }
 
     /// The verdict that a job of a cluster came to.
-    pub(super) fn adopt(&mut self, status: Status, summary: &str, time: Duration, explored: Option<Explored>) -> Judged {
-        self.spent = time;
-        let (checked, stacks) = explored.map(|explored| self.describe(Explored { time, ..explored }, status, None)).transpose()?.unzip();
-        Ok(Some(Outcome { stacks: stacks.unwrap_or_default(), ..self.outcome(status, summary, checked) }))
+    pub(super) fn adopt(&mut self, sent: &Outcome, search: Option<&Saved>) -> Judged {
+        self.spent = sent.time;
+        let explored = search.map(|search| Explored { time: sent.time, ..search.explored() });
+        let (checked, stacks) = explored.map(|explored| self.describe(explored, sent.status, None)).transpose()?.unzip();
+        Ok(Some(Outcome { stacks: stacks.unwrap_or_default(), ..self.outcome(sent.status, &sent.summary, checked) }))
     }
 
     /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.

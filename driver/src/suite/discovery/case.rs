@@ -19,7 +19,7 @@ const SKIP_STATUS: i32 = 77;
 /// How long a build system or a test program may take to list its tests.
 pub(crate) const LISTING: Duration = Duration::from_secs(60);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Case {
     pub(crate) name: String,
     /// Absolute.
@@ -70,19 +70,7 @@ impl Case {
 
     /// The test that runs a program without arguments.
     pub(crate) fn of_program(name: String, program: PathBuf, surroundings: Surroundings) -> Self {
-        let (arguments, fixtures, skip_status) = (Vec::new(), Fixtures::default(), SKIP_STATUS);
-        Self {
-            name,
-            program,
-            arguments,
-            surroundings,
-            is_serial: false,
-            skip_status,
-            excluded: None,
-            fixtures,
-            cargo_folder: None,
-            has_run: false,
-        }
+        Self { name, program, surroundings, skip_status: SKIP_STATUS, ..Self::default() }
     }
 
     /// Sets a variable of its environment.

@@ -53,18 +53,14 @@ impl Trial<'_> {
             (is_gone, "; its known failure was not found"),
             (true, &self.remark),
         ];
+        let summary = remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark);
         Outcome {
-            entries: Vec::new(),
-            name: self.case.name.clone(),
-            status,
-            summary: remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark),
             time: self.spent,
-            stacks: Vec::new(),
             checked,
             races: self.detection.races.clone(),
             inversions: self.detection.inversions.clone(),
             warnings: self.detection.warnings.listed.clone(),
-            case: self.case.clone(),
+            ..Outcome::new(self.case, status, &summary)
         }
     }
 

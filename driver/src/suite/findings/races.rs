@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use explorer::strategy::config::Name;
-use explorer::target::detail::{ON_DESCRIPTOR, Stack};
+use explorer::target::detail::{ON_DESCRIPTOR, Racing, Stack};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Feature, Request};
 use explorer::target::machine::Pace;
 use explorer::target::page::MOST_RECORDED;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
-use model::ids::{FunctionId, SiteKey, ThreadId};
+use model::ids::{FunctionId, SiteKey};
 use model::race_stacks::StackRequest;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
@@ -95,7 +95,7 @@ pub(crate) fn add(
         explored.found.failures.retain(|found| described(found, sources).is_none_or(|race| is_new(&race, races)));
         let (again, mut last_suppressed) = (with_stacks(runner, explored, suppressed, sources)?, None);
         for found in std::mem::take(&mut explored.found.failures) {
-            match described(again.iter().find(|again| again.message == found.message).unwrap_or(&found), sources) {
+            match described(again.iter().find(|again| is_same(again, &found)).unwrap_or(&found), sources) {
                 Some(race) if race.is_covered_by(suppressions) => last_suppressed = last_suppressed.max(Some(found.first)),
                 mut race => {
                     race.iter_mut().flat_map(|race| &mut race.accesses).for_each(|access| Frame::trim(&mut access.stack));
@@ -187,21 +187,15 @@ pub(crate) fn sites(found: &FoundFailure) -> Option<[SiteKey; 2]> {
     parties(found).map(|parties| parties.map(|party| party.site))
 }
 
-/// An access as the engine names it.
-struct Party {
-    thread: ThreadId,
-    operation: String,
-    site: SiteKey,
+/// Whether two failures are races of the same two sites.
+fn is_same(one: &FoundFailure, other: &FoundFailure) -> bool {
+    sites(one).zip(sites(other)).is_some_and(|([first, second], other)| other == [first, second] || other == [second, first])
 }
 
-/// The first two details of a race are `THREAD OPERATION at SITE`.
-fn parties(found: &FoundFailure) -> Option<[Party; 2]> {
-    let party = |line: &String| {
-        let ((thread, rest), site) = line.rsplit_once(" at ").and_then(|(what, site)| Some((what.split_once(' ')?, site.parse().ok()?)))?;
-        Some(Party { thread: ThreadId(thread.strip_prefix('t')?.parse().ok()?), operation: rest.to_owned(), site })
-    };
-    let [first, second] = found.details.first_chunk().filter(|_| found.kind == FailureKind::DataRace)?.each_ref().map(party);
-    Some([first?, second?])
+/// The two accesses of a data race.
+fn parties(found: &FoundFailure) -> Option<[Racing<'_>; 2]> {
+    let [first, second] = found.details.first_chunk().filter(|_| found.kind == FailureKind::DataRace)?;
+    Some([Racing::read(first)?, Racing::read(second)?])
 }
 
 fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
@@ -209,9 +203,9 @@ fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
     let variable = parties.iter().filter(|party| !sources.is_in_library(party.site)).find_map(|party| sources.variable(party.site));
     let variable = if found.details.iter().any(|line| line == ON_DESCRIPTOR) { Some("a file descriptor") } else { variable };
     let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
-    let access = |Party { thread, operation, site }| {
+    let access = |Racing { thread, operation, site }| {
         let Stack(sites) = stacks.next().unwrap_or_default();
-        Access { thread: thread.0, operation, stack: Frame::stack(sites.into_iter(), Some(site), sources) }
+        Access { thread: thread.0, operation: operation.to_owned(), stack: Frame::stack(sites.into_iter(), Some(site), sources) }
     };
     Some(Race { variable: variable.map(str::to_owned), accesses: parties.map(access) })
 }

@@ -46,7 +46,13 @@ pub(crate) fn read_at_most(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> {
 
 /// The same in UTF-8, without a byte order mark and with `\n` for every line end.
 pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
-    let mut bytes = read_at_most(path, mebibytes)?;
+    String::from_utf8(normalized(read_at_most(path, mebibytes)?))
+        .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
+}
+
+/// Text without a byte order mark and with `\n` for every line end.
+pub(crate) fn normalized(mut bytes: Vec<u8>) -> Vec<u8> {
+    const MARK: &[u8] = "\u{feff}".as_bytes();
     // In place, since the file may be large.
     if bytes.contains(&b'\r') {
         let mut last = 0;
@@ -56,9 +62,8 @@ pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
             !is_second
         });
     }
-    let mut text = String::from_utf8(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))?;
-    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
-    Ok(text)
+    bytes.drain(..bytes.chunks(MARK.len()).take_while(|start| *start == MARK).count() * MARK.len());
+    bytes
 }
 
 fn refuse_endless(path: &Path) -> io::Result<()> {
@@ -120,6 +125,11 @@ pub(crate) fn root(files: &[&Path]) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn text_loses_its_mark_and_gets_one_kind_of_line_end() {
+        assert_eq!(normalized(b"\xef\xbb\xbfa\r\nb\rc\n\xff".to_vec()), b"a\nb\nc\n\xff");
+    }
 
     #[test]
     fn what_has_no_end_is_not_read() {

@@ -115,7 +115,7 @@ impl Known {
             content.extend(format!("\n{text}").replace('\n', line_end).bytes());
         }
         // Tables cannot follow an inline array.
-        Self::parse(&String::from_utf8_lossy(&content).trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"), path)?;
+        Self::parse(&String::from_utf8_lossy(&input::normalized(content.clone())), path)?;
         input::write(path, &content)
     }
 }

@@ -36,7 +36,7 @@ impl Suppressions {
         let bytes = input::read_at_most(&path, 16).map_err(|error| {
             Failure::usage(format!("{}: cannot read the suppressions of {OPTIONS}: {error}", path.display()), "correct or unset it")
         })?;
-        Ok(Self::parse(&String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').replace('\r', "\n")))
+        Ok(Self::parse(&String::from_utf8_lossy(&input::normalized(bytes))))
     }
 
     fn parse(text: &str) -> Self {

@@ -73,6 +73,16 @@ fn a_stored_failure_that_no_longer_replays_is_sought_and_reported_once() {
 }
 
 #[test]
+fn a_source_that_cannot_be_read_hides_no_new_failure() {
+    let sandbox = compiled(COUNTS);
+    let test = |more: &str| sandbox.shell(&format!("rm -f app.c; atomfix test ./app {BOUNDED} --known-failures known.toml {more}"));
+    sandbox.write("known.toml", "[[failure]]\ntest = 'app'\nfile = 'app.c'\nsource = 'assert(misses == 2);'\n");
+    test("").has(1, &["FAIL", "its source is missing"]);
+    test("--record-failures").has(0, &["KNOWN"]);
+    assert!(sandbox.read("known.toml").contains("source = \"line 7\""));
+}
+
+#[test]
 fn tests_are_excluded_skipped_and_ordered_as_their_suite_says() {
     let sandbox = built("conventions.c", &[]);
     let tests = "add_test(skips app skips)

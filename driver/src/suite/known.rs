@@ -1,6 +1,7 @@
 //! The file of known failures, with which only new ones fail a run.
 //!
-//! An entry has the text of the failing line and not its number, so it survives edits around that line. A key that is left out matches anything.
+//! An entry has the text of the failing line and not its number, so it survives edits around that line. The number stands in only if the source
+//! cannot be read. A key that is left out matches anything.
 //!
 //! ```toml
 //! [[failure]]
@@ -47,7 +48,9 @@ impl Entry {
     pub(super) fn of(test: &str, kind: FailureKind, location: &str, files: &SourceFiles) -> Self {
         // The place of an exit status is only the last one that was seen.
         let place = report::line_of(location).filter(|_| kind != FailureKind::ExitStatus);
-        let source = place.and_then(|(file, line)| Some(files.read(file)?.lines().nth(line.checked_sub(1)?)?.trim().to_owned()));
+        let text = |file, line: usize| Some(files.read(file)?.lines().nth(line.checked_sub(1)?)?.trim().to_owned());
+        // Without any source, an entry would cover the whole file.
+        let source = place.map(|(file, line)| text(file, line).unwrap_or_else(|| format!("line {line}")));
         let file = place.and_then(|(file, _)| file.rsplit('/').next()).map(str::to_owned);
         Self { test: Some(test.to_owned()), kind: Some(kind), file, source }
     }
@@ -59,16 +62,12 @@ impl Entry {
         Self { source: first.source.zip(second.source).map(|(one, other)| format!("{one} and {other}")), ..first }
     }
 
-    /// A source that cannot be read here does not make a failure new.
     fn covers(&self, found: &Self) -> bool {
         let unspaced = |source: &String| source.split_whitespace().collect::<String>();
         (self.test.is_none() || self.test == found.test)
             && (self.kind.is_none() || self.kind == found.kind)
             && (self.file.is_none() || self.file == found.file)
-            && self
-                .source
-                .as_ref()
-                .is_none_or(|own| found.source.as_ref().map_or(self.file.is_some(), |other| unspaced(own) == unspaced(other)))
+            && (self.source.is_none() || self.source.as_ref().map(unspaced) == found.source.as_ref().map(unspaced))
     }
 }
 

@@ -28,6 +28,10 @@ impl Trial<'_> {
         let failures = checked.explored.found.failures.iter().zip(&checked.diagnoses);
         outcome.entries = failures.map(|(found, diagnosis)| self.entry(found, || diagnosis.location.clone())).collect();
         if !self.options.records_failures && !outcome.entries.iter().all(|entry| self.known.covers(entry)) {
+            let mut files = checked.diagnoses.iter().filter_map(|diagnosis| report::line_of(&diagnosis.location));
+            if self.known.names(&self.case.name) && files.any(|(file, _)| checked.files.find(file).is_none()) {
+                outcome.summary += "; it may be a known failure, but its source is missing or newer than the program";
+            }
             return Some(outcome);
         }
         outcome.entries.extend(self.known_failure.take().into_iter().flat_map(|earlier| earlier.entries));

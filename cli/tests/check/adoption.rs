@@ -83,6 +83,15 @@ fn a_source_that_cannot_be_read_hides_no_new_failure() {
 }
 
 #[test]
+fn a_known_failure_hides_no_hang() {
+    let source = COUNTS.replace("misses++", "misses = misses + 1").replace("assert(misses == 2);", "if (misses != 2) for (;;) {}");
+    let sandbox = compiled(&source);
+    sandbox.write("known.toml", "[[failure]]\ntest = 'app'\nkind = 'assert'\n");
+    let said = sandbox.shell(&format!("atomfix test ./app {BOUNDED} --step-timeout 0.5 --known-failures known.toml"));
+    said.has(4, &["INCONCLUSIVE", "an execution hung; known to fail: assert"]);
+}
+
+#[test]
 fn tests_are_excluded_skipped_and_ordered_as_their_suite_says() {
     let sandbox = built("conventions.c", &[]);
     let tests = "add_test(skips app skips)

@@ -58,22 +58,33 @@ impl Trial<'_> {
         self.known_failure.is_some()
     }
 
-    /// Its verdict: a new failure, or the known one.
+    /// Its verdict: a new failure, or the known one. It is inconclusive if the search cannot tell whether there is a new one.
     pub(in crate::suite) fn search_past_known(&mut self, time: Duration) -> Judged {
         let setup = Setup { races: self.options.races, ..self.setup(0) }.until(End::Strategy).in_model(self.options.memory_model);
         let mut explored = self.explore(Goal::PastFailures { is_timed: self.is_timed }, setup.clone(), time / 2)?;
         if self.options.races {
             self.list_races(setup.clone(), time, &mut explored, &Suppressions::of(self.case)?)?;
         }
+        let mut doubt = match () {
+            () if explored.has_hung() => Some("an execution hung".to_owned()),
+            () if !exploration::has_ended(&explored) => Some(self.unfinished("a search for new failures ended a schedule")),
+            () => None,
+        }
+        .map(|why| self.outcome(Status::Inconclusive, why, None));
         for one in exploration::each_failure(explored) {
-            if one.found.failures.iter().all(|found| self.is_new(&self.confirming(setup.clone(), time), &one, found))
-                && let Some(failed) = self.judge(one, Origin::Search(self.first), time)?.filter(|outcome| outcome.status == Status::Failed)
-                && let Some(new) = self.unless_known(failed)
-            {
-                return Ok(Some(new));
+            if one.found.failures.iter().all(|found| self.is_new(&self.confirming(setup.clone(), time), &one, found)) {
+                match self.judge(one, Origin::Search(self.first), time)?.and_then(|outcome| self.unless_known(outcome)) {
+                    Some(new) if new.status == Status::Failed => return Ok(Some(new)),
+                    other => doubt = other.filter(|outcome| outcome.status == Status::Inconclusive).or(doubt),
+                }
             }
         }
-        Ok(self.known_failure.take())
+        Ok(self.known_failure.take().map(|known| match doubt {
+            Some(doubt) => {
+                Outcome { summary: format!("{}; known to fail: {}", doubt.summary, known.summary), entries: known.entries, ..doubt }
+            }
+            None => known,
+        }))
     }
 
     fn entry(&self, found: &FoundFailure, location: impl FnOnce() -> String) -> Entry {

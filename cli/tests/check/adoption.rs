@@ -92,6 +92,14 @@ fn a_known_failure_hides_no_hang() {
 }
 
 #[test]
+fn a_stored_failure_of_a_larger_stall_is_named() {
+    let sandbox = compiled(COUNTS);
+    sandbox.shell(&format!("atomfix test ./app {BOUNDED} --max-stall 20")).has(1, &[]);
+    sandbox.compile("app.c", &COUNTS.replace("hits = hits + 1", "hits++"), &[]);
+    sandbox.shell(&format!("atomfix test ./app {BOUNDED}")).has(0, &["the stored assert at app.c:7 is replayed only with --max-stall 20"]);
+}
+
+#[test]
 fn tests_are_excluded_skipped_and_ordered_as_their_suite_says() {
     let sandbox = built("conventions.c", &[]);
     let tests = "add_test(skips app skips)

@@ -34,6 +34,11 @@ pub(super) fn folder(case: &Case, state: &Path) -> PathBuf {
 /// What has come of a stored failure.
 pub(super) enum Recalled {
     Replayed(Explored),
+    /// It may need a longer stall than this run allows, and is not replayed.
+    BeyondStall {
+        what: String,
+        limit: MaxStall,
+    },
     /// It no longer replays. `what` is its kind and place, and `near` the search around its schedule.
     Sought {
         what: String,
@@ -52,10 +57,10 @@ pub(super) fn recall(runner: &Runner<'_>, path: &Path, options: &Options, case: 
     if setup.has(Feature::C11) && options.memory_model == MemoryModel::Sequential {
         return Ok(None);
     }
-    // It may need a stall that this run does not allow.
+    let what = format!("{} at {}", failure.kind, failure.location);
     let allowed = |limit: MaxStall| limit.time().unwrap_or(Duration::MAX);
-    if setup.habits().max_stall().is_some_and(|own| allowed(own) > allowed(options.max_stall)) {
-        return Ok(None);
+    if let Some(limit) = setup.habits().max_stall().filter(|&own| allowed(own) > allowed(options.max_stall)) {
+        return Ok(Some(Recalled::BeyondStall { what, limit }));
     }
     let mut replayed = runner.search(&setup)?;
     replayed.found.failures.retain(is_failure);
@@ -79,5 +84,5 @@ pub(super) fn recall(runner: &Runner<'_>, path: &Path, options: &Options, case: 
         // Without it the search is only repeated.
         let _ = std::fs::write(note, digest);
     }
-    Ok(Some(Recalled::Sought { what: format!("{} at {}", failure.kind, failure.location), near }))
+    Ok(Some(Recalled::Sought { what, near }))
 }

@@ -17,6 +17,10 @@ impl Trial<'_> {
         for path in BTreeSet::from_iter(std::fs::read_dir(self.folder()).into_iter().flatten().flatten().map(|entry| entry.path())) {
             let (explored, origin) = match stored::recall(&self.runner(self.setup(0), time), &path, self.options, self.case)? {
                 None => continue,
+                Some(Recalled::BeyondStall { what, limit }) => {
+                    self.remark = format!("; the stored {what} is replayed only with --max-stall {limit}");
+                    continue;
+                }
                 Some(Recalled::Replayed(explored)) => (explored, Origin::Stored),
                 Some(Recalled::Sought { what, near }) => {
                     let found = match fails(&near) {

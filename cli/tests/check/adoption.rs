@@ -124,6 +124,8 @@ endforeach";
     sandbox.write("meson.build", tests);
     sandbox.shell("meson setup build; atomfix test build --json out.json").has(1, &[]);
     assert_eq!(statuses(&sandbox), ["wipe skipped", "setup passed", "progress passed", "lost failed"]);
+    let damaged = "rm build/meson-private/meson_test_setup.dat; atomfix test build --filter progress";
+    sandbox.shell(damaged).has(0, &["Meson's own data cannot be read"]);
 }
 
 #[test]

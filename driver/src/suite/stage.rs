@@ -47,7 +47,7 @@ type Opened = (Subject, Option<Framework>);
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
     refuse_unwritable_reports(options)?;
     let known = Known::of(options)?;
-    let mut commands = discovery::commands(options)?;
+    let mut commands = discovery::commands(options, observer)?;
     let mut helpers = fixtures::take_helpers(&mut commands);
     helpers.retain(|helper| !options.excluded.iter().any(|text| helper.name.contains(text)));
     let (mut cases, subjects) = find(options, commands, observer)?;

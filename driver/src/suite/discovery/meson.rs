@@ -8,6 +8,7 @@ use serde::Deserialize;
 
 use super::case::{Case, ask};
 use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
 use crate::base::input;
 
 /// Where the file is in a build directory.
@@ -24,6 +25,9 @@ print(json.dumps(dict(
     env=dict(setup.env.get_env(dict(os.environ)).items() - os.environ.items()) if setup else {},
     exclude_suites=getattr(setup, 'exclude_suites', []),
     timeout_multiplier=getattr(setup, 'timeout_multiplier', None))))";
+
+const NO_PRIVATE: &str = "Meson's own data cannot be read, so `should_fail` and the default test setup are ignored\n  \
+                          help: put the `meson` that configured this folder on PATH";
 
 #[derive(Default, Deserialize)]
 struct Private {
@@ -46,14 +50,17 @@ struct Test {
     protocol: Option<String>,
 }
 
-pub(super) fn commands(folder: &Path, stop: fn() -> bool) -> Result<Vec<Case>, Failure> {
+pub(super) fn commands(folder: &Path, stop: fn() -> bool, observer: Observer<'_>) -> Result<Vec<Case>, Failure> {
     let path = folder.join(LISTING);
     let tests: Vec<Test> = input::read(&path)
         .and_then(|bytes| Ok(serde_json::from_slice(&bytes)?))
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "write it anew with `meson setup --reconfigure`"))?;
-    // Without Meson such a test is explored like the others, and fails as it would in a plain run.
+
     let printed = ask("meson", &["runpython", "-c", PRIVATE], folder, stop).unwrap_or_default();
-    let private: Private = printed.lines().find_map(|line| serde_json::from_str(line).ok()).unwrap_or_default();
+    let private: Private = printed.lines().find_map(|line| serde_json::from_str(line).ok()).unwrap_or_else(|| {
+        observer(Event::Warning(&format!("{}: {NO_PRIVATE}", folder.display())));
+        Private::default()
+    });
     let case = |test: Test| {
         let mut case = Case { is_serial: !test.is_parallel, ..Case::new(test.name, folder, test.cmd) };
         case.surroundings.folder = Some(test.workdir.map_or_else(|| folder.to_owned(), |own| folder.join(own)));

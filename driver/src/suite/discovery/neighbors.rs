@@ -9,7 +9,7 @@ use super::systems::{commands, is_build};
 use crate::suite::options::Options;
 
 fn list(target: &Path, stop: fn() -> bool) -> Vec<Case> {
-    commands(&Options { stop, ..Options::new(target) }).unwrap_or_default()
+    commands(&Options { stop, ..Options::new(target) }, &|_| ()).unwrap_or_default()
 }
 
 /// The commands of the outermost build directory that a program lies in, if one of them runs it. A suite that cannot be listed has none.

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::case::Case;
 use super::{automake, ctest, meson};
 use crate::base::error::Failure;
+use crate::base::event::Observer;
 use crate::suite::options::Options;
 
 const CTEST: &str = "CTestTestfile.cmake";
@@ -20,7 +21,7 @@ pub(crate) fn may_have_fixtures(program: &Path) -> bool {
 }
 
 /// The commands of a suite; of a program, that program alone.
-pub(crate) fn commands(options: &Options) -> Result<Vec<Case>, Failure> {
+pub(crate) fn commands(options: &Options, observer: Observer<'_>) -> Result<Vec<Case>, Failure> {
     let name = options.target.display();
     let target = std::path::absolute(&options.target)
         .and_then(|target| target.metadata().map(|_| target))
@@ -31,7 +32,7 @@ pub(crate) fn commands(options: &Options) -> Result<Vec<Case>, Failure> {
     } else if target.join(CTEST).is_file() {
         ctest::commands(&target, options.stop)?
     } else if target.join(meson::LISTING).is_file() {
-        meson::commands(&target, options.stop)?
+        meson::commands(&target, options.stop, observer)?
     } else if automake::is_build(&target) {
         automake::commands(&target, options.stop)?
     } else {

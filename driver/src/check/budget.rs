@@ -55,8 +55,8 @@ impl Budget {
         match stage {
             Share::Opening => self.part(|most| most.div_ceil(2), |time| time / 2).at_most(OPENING),
             Share::Nearby => self.part(|most| most, |time| time / 4).at_most(NEARBY),
-            Share::Measure => Self { time: self.time.map(|time| time - time / 10), ..self },
-            Share::Sampler { parts, of } => Self { time: self.time.map(|time| time / of * parts), ..self },
+            Share::Measure => self.part(|most| most, |time| time - time / 10),
+            Share::Sampler { parts, of } => self.part(|most| most, |time| time / of * parts),
             Share::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
             Share::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
             Share::WeakMemory { .. } if is_unlimited => DEFAULT,
@@ -72,7 +72,7 @@ impl Budget {
         }
     }
 
-    fn part(self, of_executions: fn(u64) -> u64, of_time: fn(Duration) -> Duration) -> Self {
+    fn part(self, of_executions: fn(u64) -> u64, of_time: impl Fn(Duration) -> Duration) -> Self {
         match self.executions {
             Some(most) => Self { executions: Some(of_executions(most)), ..self },
             None => Self { time: self.time.map(of_time), ..self },
@@ -99,9 +99,9 @@ impl Budget {
         self.executions.is_some() && self.time.is_some()
     }
 
-    /// Whether it has room for so many executions, each of which takes this long.
+    /// Whether it has room for so many executions, each of which takes this long. A safety limit decides nothing.
     pub(crate) fn fits(self, executions: u32, each: Duration) -> bool {
-        self.time.is_none_or(|time| time >= each * executions)
+        self.executions.is_some() || self.time.is_none_or(|time| time >= each * executions)
     }
 }
 

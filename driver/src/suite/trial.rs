@@ -91,6 +91,8 @@ pub(super) struct Trial<'a> {
     is_timed: bool,
     /// Whether more time would add no schedules.
     is_over: bool,
+    /// Whether time has ended a search that had a bound on schedules.
+    misses_bound: bool,
     /// Whether all its schedules are fewer than the detector has run.
     is_small: bool,
     /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
@@ -137,6 +139,7 @@ impl<'a> Trial<'a> {
             learned: Learned::default(),
             is_timed: false,
             is_over: false,
+            misses_bound: false,
             is_small: false,
             seeks_races: false,
         }
@@ -326,6 +329,7 @@ impl<'a> Trial<'a> {
             return self.judge(explored, Origin::Search(self.first), time);
         }
         self.is_over = !explored.timed_out;
+        self.misses_bound |= explored.timed_out && self.options.max_schedules.is_some();
         self.is_small |= explored.is_exhaustive() && explored.counts.schedules < RACE_RUNS;
         if let Some(Estimate::Unseen(new)) = explored.estimate {
             self.weight = new.max(LEAST_WEIGHT);

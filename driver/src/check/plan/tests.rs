@@ -74,6 +74,15 @@ fn the_samplers_of_a_busy_machine_share_what_is_left() {
 }
 
 #[test]
+fn with_a_bound_on_executions_the_speed_of_the_machine_changes_no_stage() {
+    let slow = |_: &Setup, explored: &mut Explored| explored.time *= 3;
+    for goal in [Goal::Test, Goal::BusyTest] {
+        assert_eq!(plan(goal, Length::Unknown, Some(300), slow), plan(goal, Length::Unknown, Some(300), plain));
+    }
+    assert_eq!(plan(Goal::BusyTest, Length::Short, Some(300), plain), ["pairs 300 100", "pos 300 99", "pct:3 300 98"]);
+}
+
+#[test]
 fn a_ladder_ends_at_the_first_search_that_is_enough() {
     assert_eq!(plan(Goal::Scenario { is_sampled: false }, Length::Short, None, small), ["dpor 80 100"]);
     assert_eq!(plan(Goal::Scenario { is_sampled: false }, Length::Short, None, plain), ["dpor 80 100", "pos 60 100"]);

@@ -50,6 +50,7 @@ impl Trial<'_> {
         let is_gone = status == Status::Passed && self.known.names(&self.case.name);
         let remarks = [
             (is_partial, "; races were sought only in its beginning"),
+            (status == Status::Passed && self.misses_bound, "; time ended a search before --max-schedules"),
             (is_gone, "; its known failure was not found"),
             (true, &self.remark),
         ];

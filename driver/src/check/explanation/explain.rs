@@ -44,7 +44,7 @@ pub(crate) enum Depth {
     Stacks,
 }
 
-/// One diagnosis for each failure of an exploration. All replays share the time of the task; the later ones are left out when it is over.
+/// One diagnosis for each failure of an exploration. All replays share the time of the runner; the later ones are left out when it is over.
 /// `ruled` is the explanation that one of them has had for its ruling.
 pub(crate) fn diagnose<'t>(
     runner: &Runner<'t>,

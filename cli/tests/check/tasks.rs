@@ -48,4 +48,14 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let schedule = sandbox.read(replay.rsplit(' ').next().expect("a path"));
     let choices = schedule.lines().filter(|line| line.starts_with("pick ") && *line != "pick 0").count();
     assert!((1..=3).contains(&choices), "{schedule}");
+
+    // A lock within tokio would make this order of tasks rarer, and leave the bug.
+    shell(&sandbox, "atomfix fix $(cargo atomfix build --tests) -o fixed --max-schedules 200 --timeout 600 -- --exact bug_yield")
+        .has(1, &["sold twice", "not repaired: no lock or order excludes this schedule"]);
+}
+
+#[test]
+fn a_tokio_that_lacks_a_hook_is_reported() {
+    shell(&unpacked(include_str!("cargo/unknown_tokio.txt")), "cd app && cargo atomfix test")
+        .has(4, &["app awaits: its async tasks are not explored", "did not find all its hooks"]);
 }

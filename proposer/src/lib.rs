@@ -39,3 +39,6 @@ pub use mechanisms::memory_orders::reworded;
 pub use plan::{Patch, of_plan};
 pub use syntax::file::Sources;
 pub use syntax::preprocessed::{Preprocessed, is_system_header};
+
+#[cfg(test)]
+mod tests;

@@ -6,15 +6,8 @@
 use core::ffi::{c_int, c_void};
 use core::sync::atomic::Ordering::Relaxed;
 
-use super::export;
-use crate::engine::host::real::real;
+use super::{export, interpose};
 use crate::engine::points::exit_handlers::{OWN, STATUS, has_own, is_of_system};
-use crate::sys::real::Real;
-
-static AT_EXIT: Real = Real::new(c"__cxa_atexit");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&AT_EXIT];
 
 type Handler = extern "C" fn(*mut c_void);
 
@@ -31,14 +24,16 @@ extern "C" fn run_knowing(knowing: *mut c_void) {
     handler(STATUS.load(Relaxed), argument);
 }
 
-export! {
-    fn __cxa_atexit(function: Handler, argument: *mut c_void, library: *mut c_void) -> c_int {
+interpose! {
+    fn __cxa_atexit(function: Handler, argument: *mut c_void, library: *mut c_void) -> c_int = wrapped(real) {
         if !has_own() && !is_of_system(library) {
             OWN.store(true, Relaxed);
         }
-        real!(AT_EXIT, fn(Handler, *mut c_void, *mut c_void) -> c_int, function, argument, library)
+        real()
     }
+}
 
+export! {
     fn on_exit(handler: extern "C" fn(c_int, *mut c_void), argument: *mut c_void) -> c_int {
         // SAFETY: asks for memory.
         let knowing: *mut Knowing = unsafe { libc::malloc(size_of::<Knowing>()) }.cast();

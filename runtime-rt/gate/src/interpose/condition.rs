@@ -1,37 +1,26 @@
 //! Condition variables. The C library has them in two versions; ours stand before the newer.
 
-use core::ffi::c_int;
+use core::ffi::{CStr, c_int};
 
 use model::event::Range;
 
 use super::mutex::kind;
-use super::{deadline, export, locks, storage};
-use crate::engine::host::real::real;
+use super::{deadline, initialize, interpose, locks, storage};
 use crate::engine::points::destroyed;
 use crate::engine::points::interrupts::{self, CANCELLED};
-use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::lock::LockKind;
 use crate::gate::objects::State;
 use crate::gate::perform::FOR_NOTHING;
 use crate::gate::thread::Cancellation;
 use crate::gate::waiting::Condition as Model;
-use crate::sys::real::Real;
 
 type Condition = libc::pthread_cond_t;
 type Mutex = libc::pthread_mutex_t;
 type Attributes = libc::pthread_condattr_t;
 
-static INIT: Real = Real::versioned(c"pthread_cond_init", c"GLIBC_2.3.2");
-static DESTROY: Real = Real::versioned(c"pthread_cond_destroy", c"GLIBC_2.3.2");
-static WAIT: Real = Real::versioned(c"pthread_cond_wait", c"GLIBC_2.3.2");
-static TIMED_WAIT: Real = Real::versioned(c"pthread_cond_timedwait", c"GLIBC_2.3.2");
-static CLOCK_WAIT: Real = Real::new(c"pthread_cond_clockwait");
-static SIGNAL: Real = Real::versioned(c"pthread_cond_signal", c"GLIBC_2.3.2");
-static BROADCAST: Real = Real::versioned(c"pthread_cond_broadcast", c"GLIBC_2.3.2");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&INIT, &DESTROY, &WAIT, &TIMED_WAIT, &CLOCK_WAIT, &SIGNAL, &BROADCAST];
+const NEWER: &CStr = c"GLIBC_2.3.2";
 
 pub(super) fn wait_on(engine: &Engine, condition: *mut Condition, mutex: *mut Mutex, until: Until) -> c_int {
     wait_at(engine, storage(condition), storage(mutex), kind(mutex), until)
@@ -75,65 +64,43 @@ pub(super) fn wait_until(engine: &Engine, condition: *mut Condition, mutex: *mut
     deadline(engine, time).map_or(libc::EINVAL, |until| wait_on(engine, condition, mutex, until))
 }
 
-export! {
-    fn pthread_cond_init(condition: *mut Condition, attributes: *const Attributes) -> c_int {
-        destroyed::before_initializing(storage(condition));
-        if let Some(engine) = running() {
-            destroyed::initialize(engine, storage(condition), State::Condition(Model::default()));
-        }
-        real!(INIT, fn(*mut Condition, *const Attributes) -> c_int, condition, attributes)
+interpose! {
+    fn pthread_cond_init(condition: *mut Condition, attributes: *const Attributes) -> c_int = wrapped(real), version = NEWER {
+        initialize(condition, real, || State::Condition(Model::default()))
     }
 
-    fn pthread_cond_destroy(condition: *mut Condition) -> c_int {
-        match running() {
-            // The real one would wait for real waiters, of which there are none.
-            Some(engine) => {
-                destroyed::destroy(engine, storage(condition));
-                0
-            }
-            None => real!(DESTROY, fn(*mut Condition) -> c_int, condition),
-        }
+    fn pthread_cond_destroy(condition: *mut Condition) -> c_int = modeled(engine), version = NEWER {
+        // The real one would wait for real waiters, of which there are none.
+        destroyed::destroy(engine, storage(condition));
+        0
     }
 
-    fn pthread_cond_wait(condition: *mut Condition, mutex: *mut Mutex) -> c_int {
-        match running() {
-            Some(engine) => wait_on(engine, condition, mutex, Until::Forever),
-            None => real!(WAIT, fn(*mut Condition, *mut Mutex) -> c_int, condition, mutex),
-        }
+    fn pthread_cond_wait(condition: *mut Condition, mutex: *mut Mutex) -> c_int = modeled(engine), version = NEWER {
+        wait_on(engine, condition, mutex, Until::Forever)
     }
 
-    fn pthread_cond_timedwait(condition: *mut Condition, mutex: *mut Mutex, time: *const libc::timespec) -> c_int {
-        match running() {
-            Some(engine) => wait_until(engine, condition, mutex, time),
-            None => real!(TIMED_WAIT, fn(*mut Condition, *mut Mutex, *const libc::timespec) -> c_int, condition, mutex, time),
-        }
+    fn pthread_cond_timedwait(
+        condition: *mut Condition,
+        mutex: *mut Mutex,
+        time: *const libc::timespec,
+    ) -> c_int = modeled(engine), version = NEWER {
+        wait_until(engine, condition, mutex, time)
     }
 
-    fn pthread_cond_clockwait(condition: *mut Condition, mutex: *mut Mutex, clock: libc::clockid_t, time: *const libc::timespec) -> c_int {
-        match running() {
-            Some(engine) => wait_until(engine, condition, mutex, time),
-            None => real!(
-                CLOCK_WAIT,
-                fn(*mut Condition, *mut Mutex, libc::clockid_t, *const libc::timespec) -> c_int,
-                condition,
-                mutex,
-                clock,
-                time
-            ),
-        }
+    fn pthread_cond_clockwait(
+        condition: *mut Condition,
+        mutex: *mut Mutex,
+        clock: libc::clockid_t,
+        time: *const libc::timespec,
+    ) -> c_int = modeled(engine) {
+        wait_until(engine, condition, mutex, time)
     }
 
-    fn pthread_cond_signal(condition: *mut Condition) -> c_int {
-        match running() {
-            Some(engine) => engine.point(Ask::Signal { condition: storage(condition) }),
-            None => real!(SIGNAL, fn(*mut Condition) -> c_int, condition),
-        }
+    fn pthread_cond_signal(condition: *mut Condition) -> c_int = modeled(engine), version = NEWER {
+        engine.point(Ask::Signal { condition: storage(condition) })
     }
 
-    fn pthread_cond_broadcast(condition: *mut Condition) -> c_int {
-        match running() {
-            Some(engine) => engine.point(Ask::Broadcast { condition: storage(condition) }),
-            None => real!(BROADCAST, fn(*mut Condition) -> c_int, condition),
-        }
+    fn pthread_cond_broadcast(condition: *mut Condition) -> c_int = modeled(engine), version = NEWER {
+        engine.point(Ask::Broadcast { condition: storage(condition) })
     }
 }

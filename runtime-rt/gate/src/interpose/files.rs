@@ -6,10 +6,8 @@ use core::ffi::{c_char, c_int, c_void};
 
 use explorer::target::page::FLUSHES_ALL;
 
-use super::{export, fail};
+use super::{export, fail, interpose};
 use crate::engine::host::control;
-use crate::engine::host::real::real;
-use crate::engine::points::exit_handlers::FLUSH;
 use crate::engine::runtime::instance::running;
 use crate::engine::syscalls::seen::ASKED;
 use crate::sys::call::{Errno, system_call, word};
@@ -31,14 +29,16 @@ pub(super) fn ask_of(descriptor: c_int, place: *mut libc::stat) -> c_int {
     if descriptor < 0 { fail(libc::EBADF) } else { ask(descriptor, NOTHING.as_ptr(), place, word(libc::AT_EMPTY_PATH)) }
 }
 
-export! {
-    fn fflush(stream: *mut c_void) -> c_int {
+interpose! {
+    fn fflush(stream: *mut c_void) -> c_int = wrapped(real) {
         if stream.is_null() && running().is_some_and(|engine| !engine.model.borrow().is_last()) {
             control::note_bit(FLUSHES_ALL);
         }
-        real!(FLUSH, fn(*mut c_void) -> c_int, stream)
+        real()
     }
+}
 
+export! {
     fn fstat(descriptor: c_int, place: *mut libc::stat) -> c_int {
         ask_of(descriptor, place)
     }

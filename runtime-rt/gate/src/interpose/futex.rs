@@ -13,10 +13,7 @@ use crate::engine::syscalls::futexes::{note_caller, perform};
 use crate::sys::call::{self, Errno};
 use crate::sys::real::Real;
 
-static SYSCALL: Real = Real::new(c"syscall");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&SYSCALL];
+pub(super) static SYSCALL: Real = Real::new(c"syscall");
 
 /// Passes on where it was called from, behind its own arguments.
 #[cfg_attr(not(test), unsafe(no_mangle))]

@@ -33,11 +33,12 @@ use core::ffi::c_int;
 use model::event::Range;
 use model::pair::Rw;
 
-use crate::engine::points::{destroyed, lifetime};
-use crate::engine::runtime::instance::Engine;
+use crate::engine::points::{destroyed, exit_handlers, interrupts, lifetime};
+use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::syscalls::arguments::{deadline, peek, storage};
 use crate::engine::time::clocks;
 use crate::gate::ask::{Ask, Nanoseconds};
+use crate::gate::objects::State;
 use crate::sys::stream;
 
 /// Defines exported functions. In tests they keep to themselves, so that the test runner is not interposed.
@@ -49,6 +50,53 @@ macro_rules! export {
     )*};
 }
 use export;
+
+/// Defines exported functions that stand in front of the C library's, and `REALS`, the list of those. Each has one of two forms:
+///
+/// - `= modeled(engine) { .. }`: the body runs for a controlled thread. Any other caller gets the C library's function.
+/// - `= wrapped(real) { .. }`: the body runs for every caller, and `real()` passes the arguments on.
+macro_rules! interpose {
+    (@modeled $engine:ident, $real:ident, $body:block) => {
+        match $crate::engine::runtime::instance::running() {
+            Some($engine) => $body,
+            None => $real(),
+        }
+    };
+    (@wrapped $name:ident, $real:ident, $body:block) => {{
+        let $name = $real;
+        $body
+    }};
+    ($(
+        fn $name:ident($($argument:ident: $type:ty),* $(,)?) $(-> $result:ty)?
+            = $form:ident($given:ident) $(, version = $version:ident)? $body:block
+    )*) => {
+        #[expect(non_upper_case_globals, reason = "each has the name of its function")]
+        mod reals {
+            use $crate::sys::real::Real;
+            $(pub(super) static $name: Real = Real::named(concat!(stringify!($name), "\0"))$(.version(super::$version))?;)*
+        }
+
+        pub(super) static REALS: &[&$crate::sys::real::Real] = &[$(&reals::$name),*];
+
+        $crate::interpose::export! {$(
+            fn $name($($argument: $type),*) $(-> $result)? {
+                let real = move || $crate::engine::host::real::real!(reals::$name, fn($($type),*) $(-> $result)?, $($argument),*);
+                interpose!(@$form $given, real, $body)
+            }
+        )*}
+    };
+}
+use interpose;
+
+/// Has the C library initialize an object. The model then knows it in this state.
+fn initialize<T>(object: *mut T, real: impl FnOnce() -> c_int, state: impl FnOnce() -> State) -> c_int {
+    destroyed::before_initializing(storage(object));
+    let result = real();
+    if let Some(engine) = running().filter(|_| result == 0) {
+        destroyed::initialize(engine, storage(object), state());
+    }
+    result
+}
 
 /// A span of time; `None` for what is none.
 fn time(span: *const libc::timespec) -> Option<Nanoseconds> {
@@ -91,9 +139,9 @@ fn set_errno(error: c_int) {
 pub(crate) fn look_up_all() {
     let all = [
         at_exit::REALS,
-        futex::REALS,
         barrier::REALS,
         condition::REALS,
+        files::REALS,
         keys::REALS,
         mutex::REALS,
         named::REALS,
@@ -107,7 +155,7 @@ pub(crate) fn look_up_all() {
         threads::REALS,
         time::REALS,
         waits::REALS,
-        stream::REALS,
+        &[&futex::SYSCALL, &exit_handlers::FINALIZE, &exit_handlers::FLUSH, &interrupts::EXIT, &stream::FIRST],
     ];
     for real in all.into_iter().flatten() {
         real.address();

@@ -5,32 +5,18 @@ use core::ffi::c_int;
 use explorer::target::page::Note;
 use explorer::target::warning;
 
-use super::{deadline, export, peek, storage};
+use super::{deadline, initialize, interpose, peek, storage};
 use crate::engine::host::control;
-use crate::engine::host::real::real;
 use crate::engine::points::{destroyed, stamps};
-use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::holds::RESERVED;
 use crate::gate::lock::{Lock, LockKind, Relock, Robustness};
 use crate::gate::objects::State;
 use crate::sys::guarded;
-use crate::sys::real::Real;
 
 type Mutex = libc::pthread_mutex_t;
 type Attributes = libc::pthread_mutexattr_t;
-
-static INIT: Real = Real::new(c"pthread_mutex_init");
-static DESTROY: Real = Real::new(c"pthread_mutex_destroy");
-static LOCK: Real = Real::new(c"pthread_mutex_lock");
-static TRY_LOCK: Real = Real::new(c"pthread_mutex_trylock");
-static TIMED_LOCK: Real = Real::new(c"pthread_mutex_timedlock");
-static CLOCK_LOCK: Real = Real::new(c"pthread_mutex_clocklock");
-static UNLOCK: Real = Real::new(c"pthread_mutex_unlock");
-static CONSISTENT: Real = Real::new(c"pthread_mutex_consistent");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&INIT, &DESTROY, &LOCK, &TRY_LOCK, &TIMED_LOCK, &CLOCK_LOCK, &UNLOCK, &CONSISTENT];
 
 /// Where the C library keeps a mutex's kind.
 const KIND_AT: usize = 16;
@@ -115,67 +101,39 @@ pub(super) fn destroy(engine: &Engine, mutex: *mut Mutex) -> c_int {
     0
 }
 
-export! {
-    fn pthread_mutex_init(mutex: *mut Mutex, attributes: *const Attributes) -> c_int {
-        destroyed::before_initializing(storage(mutex));
-        let result = real!(INIT, fn(*mut Mutex, *const Attributes) -> c_int, mutex, attributes);
-        if let Some(engine) = running().filter(|_| result == 0) {
-            destroyed::initialize(engine, storage(mutex), State::Lock(Lock::new(kind(mutex))));
-        }
-        result
+interpose! {
+    fn pthread_mutex_init(mutex: *mut Mutex, attributes: *const Attributes) -> c_int = wrapped(real) {
+        initialize(mutex, real, || State::Lock(Lock::new(kind(mutex))))
     }
 
-    fn pthread_mutex_destroy(mutex: *mut Mutex) -> c_int {
-        if let Some(engine) = running() {
-            return destroy(engine, mutex);
-        }
-        real!(DESTROY, fn(*mut Mutex) -> c_int, mutex)
+    fn pthread_mutex_destroy(mutex: *mut Mutex) -> c_int = modeled(engine) {
+        destroy(engine, mutex)
     }
 
-    fn pthread_mutex_lock(mutex: *mut Mutex) -> c_int {
-        match running() {
-            Some(engine) => engine.point(Ask::Lock { lock: storage(mutex), kind: kind(mutex), until: Until::Forever }),
-            None => real!(LOCK, fn(*mut Mutex) -> c_int, mutex),
-        }
+    fn pthread_mutex_lock(mutex: *mut Mutex) -> c_int = modeled(engine) {
+        engine.point(Ask::Lock { lock: storage(mutex), kind: kind(mutex), until: Until::Forever })
     }
 
-    fn pthread_mutex_trylock(mutex: *mut Mutex) -> c_int {
-        match running() {
-            Some(engine) => try_lock(engine, mutex),
-            None => real!(TRY_LOCK, fn(*mut Mutex) -> c_int, mutex),
-        }
+    fn pthread_mutex_trylock(mutex: *mut Mutex) -> c_int = modeled(engine) {
+        try_lock(engine, mutex)
     }
 
-    fn pthread_mutex_timedlock(mutex: *mut Mutex, time: *const libc::timespec) -> c_int {
-        match running() {
-            Some(engine) => lock_until(engine, mutex, time),
-            None => real!(TIMED_LOCK, fn(*mut Mutex, *const libc::timespec) -> c_int, mutex, time),
-        }
+    fn pthread_mutex_timedlock(mutex: *mut Mutex, time: *const libc::timespec) -> c_int = modeled(engine) {
+        lock_until(engine, mutex, time)
     }
 
-    fn pthread_mutex_clocklock(mutex: *mut Mutex, clock: libc::clockid_t, time: *const libc::timespec) -> c_int {
-        match running() {
-            Some(engine) => lock_until(engine, mutex, time),
-            None => real!(CLOCK_LOCK, fn(*mut Mutex, libc::clockid_t, *const libc::timespec) -> c_int, mutex, clock, time),
-        }
+    fn pthread_mutex_clocklock(mutex: *mut Mutex, clock: libc::clockid_t, time: *const libc::timespec) -> c_int = modeled(engine) {
+        lock_until(engine, mutex, time)
     }
 
-    fn pthread_mutex_consistent(mutex: *mut Mutex) -> c_int {
-        match running() {
-            Some(engine) => {
-                engine.take_site();
-                let mut model = engine.model.borrow_mut();
-                let id = model.objects.at(storage(mutex), || State::Lock(Lock::new(kind(mutex))));
-                model.objects.lock(id).make_consistent(engine.current())
-            }
-            None => real!(CONSISTENT, fn(*mut Mutex) -> c_int, mutex),
-        }
+    fn pthread_mutex_consistent(mutex: *mut Mutex) -> c_int = modeled(engine) {
+        engine.take_site();
+        let mut model = engine.model.borrow_mut();
+        let id = model.objects.at(storage(mutex), || State::Lock(Lock::new(kind(mutex))));
+        model.objects.lock(id).make_consistent(engine.current())
     }
 
-    fn pthread_mutex_unlock(mutex: *mut Mutex) -> c_int {
-        match running() {
-            Some(engine) => engine.point(Ask::Unlock { lock: storage(mutex), kind: kind(mutex) }),
-            None => real!(UNLOCK, fn(*mut Mutex) -> c_int, mutex),
-        }
+    fn pthread_mutex_unlock(mutex: *mut Mutex) -> c_int = modeled(engine) {
+        engine.point(Ask::Unlock { lock: storage(mutex), kind: kind(mutex) })
     }
 }

@@ -11,24 +11,15 @@ use explorer::target::page::Note;
 use model::cause::Cause;
 
 use super::semaphore::Semaphore;
-use super::{export, fail, set_errno, storage};
+use super::{fail, interpose, set_errno, storage};
 use crate::engine::host::control;
-use crate::engine::host::real::real;
 use crate::engine::points::{lifetime, stamps};
 use crate::engine::runtime::heap;
-use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::runtime::instance::Engine;
 use crate::engine::state::named::Named;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::objects::State;
 use crate::gate::readiness::Readiness;
-use crate::sys::real::Real;
-
-static OPEN: Real = Real::new(c"sem_open");
-static CLOSE: Real = Real::new(c"sem_close");
-static UNLINK: Real = Real::new(c"sem_unlink");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&OPEN, &CLOSE, &UNLINK];
 
 fn point(engine: &Engine) {
     engine.point(Ask::Call { ready: Readiness::Always, until: Until::Forever, why: Cause::Meet });
@@ -66,11 +57,8 @@ fn open(engine: &Engine, name: &[u8], flags: c_int, count: c_uint) -> Result<*mu
     Ok(place)
 }
 
-export! {
-    fn sem_open(name: *const c_char, flags: c_int, mode: libc::mode_t, count: c_uint) -> *mut Semaphore {
-        let Some(engine) = running() else {
-            return real!(OPEN, fn(*const c_char, c_int, libc::mode_t, c_uint) -> *mut Semaphore, name, flags, mode, count);
-        };
+interpose! {
+    fn sem_open(name: *const c_char, flags: c_int, mode: libc::mode_t, count: c_uint) -> *mut Semaphore = modeled(engine) {
         control::note(Note::SharedObjects);
         point(engine);
         match open(engine, &bytes(name), flags, count) {
@@ -82,8 +70,7 @@ export! {
         }
     }
 
-    fn sem_close(semaphore: *mut Semaphore) -> c_int {
-        let Some(engine) = running() else { return real!(CLOSE, fn(*mut Semaphore) -> c_int, semaphore) };
+    fn sem_close(semaphore: *mut Semaphore) -> c_int = modeled(engine) {
         point(engine);
         let mut names = engine.syscalls.names.borrow_mut();
         match names.0.iter_mut().find(|one| one.place == semaphore && one.opened > 0) {
@@ -95,8 +82,7 @@ export! {
         }
     }
 
-    fn sem_unlink(name: *const c_char) -> c_int {
-        let Some(engine) = running() else { return real!(UNLINK, fn(*const c_char) -> c_int, name) };
+    fn sem_unlink(name: *const c_char) -> c_int = modeled(engine) {
         point(engine);
         match engine.syscalls.names.borrow_mut().find(&bytes(name)) {
             Some(known) => {

@@ -6,23 +6,16 @@
 use core::cell::Cell;
 use core::ffi::c_int;
 
-use super::{export, peek, storage};
-use crate::engine::host::real::real;
+use super::{interpose, peek, storage};
 use crate::engine::points::request::leave_abandoned;
-use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::runtime::instance::Engine;
 use crate::engine::state::once::{MARK, Running};
 use crate::gate::ask::Ask;
 use crate::gate::objects::State;
 use crate::gate::stamp::ONCE_DONE;
-use crate::sys::real::Real;
 
 type Once = libc::pthread_once_t;
 pub(super) type Routine = extern "C" fn();
-
-static ONCE: Real = Real::new(c"pthread_once");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&ONCE];
 
 /// In a fiber: runs the routine, unless that was done, or waits for whoever does.
 pub(super) fn enter(engine: &Engine, once: *mut Once, routine: Routine) {
@@ -46,14 +39,9 @@ pub(super) fn enter(engine: &Engine, once: *mut Once, routine: Routine) {
     }
 }
 
-export! {
-    fn pthread_once(once: *mut Once, routine: Routine) -> c_int {
-        match running() {
-            Some(engine) => {
-                enter(engine, once, routine);
-                0
-            }
-            None => real!(ONCE, fn(*mut Once, Routine) -> c_int, once, routine),
-        }
+interpose! {
+    fn pthread_once(once: *mut Once, routine: Routine) -> c_int = modeled(engine) {
+        enter(engine, once, routine);
+        0
     }
 }

@@ -4,23 +4,10 @@
 
 use core::ffi::{c_int, c_void};
 
-use super::{deadline, export, fail, store};
-use crate::engine::host::real::real;
+use super::{deadline, fail, interpose, store};
 use crate::engine::points::interrupts;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::gate::ask::{Ask, Nanoseconds, Until};
-use crate::sys::real::Real;
-
-static WAIT: Real = Real::new(c"sigwait");
-static WAIT_INFO: Real = Real::new(c"sigwaitinfo");
-static TIMED_WAIT: Real = Real::new(c"sigtimedwait");
-static PAUSE: Real = Real::new(c"pause");
-static SUSPEND: Real = Real::new(c"sigsuspend");
-static MASK: Real = Real::new(c"pthread_sigmask");
-static PROCESS_MASK: Real = Real::new(c"sigprocmask");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&WAIT, &WAIT_INFO, &TIMED_WAIT, &PAUSE, &SUSPEND, &MASK, &PROCESS_MASK];
 
 type Set = libc::sigset_t;
 
@@ -81,68 +68,47 @@ fn suspend(engine: &Engine, blocked: Option<u64>) -> c_int {
     fail(libc::EINTR)
 }
 
-export! {
-    fn sigwait(set: *const Set, place: *mut c_int) -> c_int {
-        match running() {
-            Some(engine) => loop {
-                let signal = take(engine, bits(set), Until::Forever);
-                if !is_interrupted(signal, bits(set)) {
-                    store(place, signal);
-                    return 0;
-                }
-            },
-            None => real!(WAIT, fn(*const Set, *mut c_int) -> c_int, set, place),
-        }
-    }
-
-    fn sigwaitinfo(set: *const Set, information: *mut c_void) -> c_int {
-        match running() {
-            Some(engine) => take_informed(engine, bits(set), information, Until::Forever),
-            None => real!(WAIT_INFO, fn(*const Set, *mut c_void) -> c_int, set, information),
-        }
-    }
-
-    fn sigtimedwait(set: *const Set, information: *mut c_void, time: *const libc::timespec) -> c_int {
-        match running() {
-            Some(engine) => {
-                let until = match deadline(engine, time) {
-                    Some(Until::Deadline(Nanoseconds(span))) => {
-                        Until::Deadline(Nanoseconds(engine.model.borrow().now().0.saturating_add(span)))
-                    }
-                    Some(Until::Forever) => Until::Forever,
-                    None => return fail(libc::EINVAL),
-                };
-                take_informed(engine, bits(set), information, until)
+interpose! {
+    fn sigwait(set: *const Set, place: *mut c_int) -> c_int = modeled(engine) {
+        loop {
+            let signal = take(engine, bits(set), Until::Forever);
+            if !is_interrupted(signal, bits(set)) {
+                store(place, signal);
+                return 0;
             }
-            None => real!(TIMED_WAIT, fn(*const Set, *mut c_void, *const libc::timespec) -> c_int, set, information, time),
         }
     }
 
-    fn pause() -> c_int {
-        match running() {
-            Some(engine) => {
-                interrupts::look_for_cancellation(engine);
-                suspend(engine, None)
+    fn sigwaitinfo(set: *const Set, information: *mut c_void) -> c_int = modeled(engine) {
+        take_informed(engine, bits(set), information, Until::Forever)
+    }
+
+    fn sigtimedwait(set: *const Set, information: *mut c_void, time: *const libc::timespec) -> c_int = modeled(engine) {
+        let until = match deadline(engine, time) {
+            Some(Until::Deadline(Nanoseconds(span))) => {
+                Until::Deadline(Nanoseconds(engine.model.borrow().now().0.saturating_add(span)))
             }
-            None => real!(PAUSE, fn() -> c_int,),
-        }
+            Some(Until::Forever) => Until::Forever,
+            None => return fail(libc::EINVAL),
+        };
+        take_informed(engine, bits(set), information, until)
     }
 
-    fn sigsuspend(set: *const Set) -> c_int {
-        match running() {
-            Some(engine) => {
-                interrupts::look_for_cancellation(engine);
-                suspend(engine, Some(bits(set)))
-            }
-            None => real!(SUSPEND, fn(*const Set) -> c_int, set),
-        }
+    fn pause() -> c_int = modeled(engine) {
+        interrupts::look_for_cancellation(engine);
+        suspend(engine, None)
     }
 
-    fn pthread_sigmask(how: c_int, set: *const Set, before: *mut Set) -> c_int {
-        change_mask(set, || real!(MASK, fn(c_int, *const Set, *mut Set) -> c_int, how, set, before))
+    fn sigsuspend(set: *const Set) -> c_int = modeled(engine) {
+        interrupts::look_for_cancellation(engine);
+        suspend(engine, Some(bits(set)))
     }
 
-    fn sigprocmask(how: c_int, set: *const Set, before: *mut Set) -> c_int {
-        change_mask(set, || real!(PROCESS_MASK, fn(c_int, *const Set, *mut Set) -> c_int, how, set, before))
+    fn pthread_sigmask(how: c_int, set: *const Set, before: *mut Set) -> c_int = wrapped(real) {
+        change_mask(set, real)
+    }
+
+    fn sigprocmask(how: c_int, set: *const Set, before: *mut Set) -> c_int = wrapped(real) {
+        change_mask(set, real)
     }
 }

@@ -12,11 +12,9 @@ use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
-use super::{deadline, export, storage, store};
+use super::{deadline, interpose, storage, store};
 use crate::engine::execution::fibers::{equip, make_room};
-use crate::engine::execution::lenders::CREATE;
 use crate::engine::host::control;
-use crate::engine::host::real::real;
 use crate::engine::points::interrupts::{self, EXIT};
 use crate::engine::points::lifetime;
 use crate::engine::runtime::habits;
@@ -26,40 +24,6 @@ use crate::engine::state::habit_set::Habit;
 use crate::engine::syscalls::thread_names;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::thread::{Cancellation, Life};
-use crate::sys::real::Real;
-
-static JOIN: Real = Real::new(c"pthread_join");
-static TRY_JOIN: Real = Real::new(c"pthread_tryjoin_np");
-static TIMED_JOIN: Real = Real::new(c"pthread_timedjoin_np");
-static CLOCK_JOIN: Real = Real::new(c"pthread_clockjoin_np");
-static DETACH: Real = Real::new(c"pthread_detach");
-static CANCEL: Real = Real::new(c"pthread_cancel");
-static TEST_CANCEL: Real = Real::new(c"pthread_testcancel");
-static CANCEL_STATE: Real = Real::new(c"pthread_setcancelstate");
-static CANCEL_TYPE: Real = Real::new(c"pthread_setcanceltype");
-static KILL: Real = Real::new(c"pthread_kill");
-static QUEUE: Real = Real::new(c"pthread_sigqueue");
-
-static SET_NAME: Real = Real::new(c"pthread_setname_np");
-static GET_NAME: Real = Real::new(c"pthread_getname_np");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[
-    &JOIN,
-    &TRY_JOIN,
-    &TIMED_JOIN,
-    &CLOCK_JOIN,
-    &DETACH,
-    &EXIT,
-    &CANCEL,
-    &TEST_CANCEL,
-    &CANCEL_STATE,
-    &CANCEL_TYPE,
-    &KILL,
-    &QUEUE,
-    &SET_NAME,
-    &GET_NAME,
-];
 
 type Function = extern "C" fn(*mut c_void) -> *mut c_void;
 type Attributes = libc::pthread_attr_t;
@@ -205,28 +169,23 @@ pub(super) fn detach(engine: &Engine, identity: libc::pthread_t) -> c_int {
     }
 }
 
-export! {
-    fn pthread_create(place: *mut libc::pthread_t, attributes: *const Attributes, function: Function, argument: *mut c_void) -> c_int {
+interpose! {
+    fn pthread_create(
+        place: *mut libc::pthread_t,
+        attributes: *const Attributes,
+        function: Function,
+        argument: *mut c_void,
+    ) -> c_int = wrapped(real) {
         let Some(engine) = running() else {
             if installed().is_none() {
                 EARLY.store(true, Relaxed);
             }
-            return real!(
-                CREATE,
-                fn(*mut libc::pthread_t, *const Attributes, Function, *mut c_void) -> c_int,
-                place,
-                attributes,
-                function,
-                argument
-            );
+            return real();
         };
         start(engine, place, attributes, Routine { function, argument })
     }
 
-    fn pthread_setname_np(identity: libc::pthread_t, text: *const c_char) -> c_int {
-        let Some(engine) = running() else {
-            return real!(SET_NAME, fn(libc::pthread_t, *const c_char) -> c_int, identity, text);
-        };
+    fn pthread_setname_np(identity: libc::pthread_t, text: *const c_char) -> c_int = modeled(engine) {
         let Some(thread) = owner(engine, identity) else { return libc::ENOENT };
         // SAFETY: the program passes a string that ends with a zero.
         if unsafe { CStr::from_ptr(text) }.count_bytes() > 15 {
@@ -236,10 +195,7 @@ export! {
         0
     }
 
-    fn pthread_getname_np(identity: libc::pthread_t, place: *mut c_char, room: usize) -> c_int {
-        let Some(engine) = running() else {
-            return real!(GET_NAME, fn(libc::pthread_t, *mut c_char, usize) -> c_int, identity, place, room);
-        };
+    fn pthread_getname_np(identity: libc::pthread_t, place: *mut c_char, room: usize) -> c_int = modeled(engine) {
         let Some(thread) = owner(engine, identity) else { return libc::ENOENT };
         let name = thread_names::get(engine, thread);
         if room < size_of_val(&name) {
@@ -251,20 +207,12 @@ export! {
         0
     }
 
-    fn pthread_join(identity: libc::pthread_t, place: *mut *mut c_void) -> c_int {
-        let Some(engine) = running() else {
-            return real!(JOIN, fn(libc::pthread_t, *mut *mut c_void) -> c_int, identity, place);
-        };
+    fn pthread_join(identity: libc::pthread_t, place: *mut *mut c_void) -> c_int = modeled(engine) {
         finish(engine, identity, place)
     }
 
-    fn pthread_timedjoin_np(identity: libc::pthread_t, place: *mut *mut c_void, time: *const libc::timespec) -> c_int {
-        match running() {
-            Some(engine) => deadline(engine, time).map_or(libc::EINVAL, |until| timed_join(engine, identity, place, until)),
-            None => {
-                real!(TIMED_JOIN, fn(libc::pthread_t, *mut *mut c_void, *const libc::timespec) -> c_int, identity, place, time)
-            }
-        }
+    fn pthread_timedjoin_np(identity: libc::pthread_t, place: *mut *mut c_void, time: *const libc::timespec) -> c_int = modeled(engine) {
+        deadline(engine, time).map_or(libc::EINVAL, |until| timed_join(engine, identity, place, until))
     }
 
     fn pthread_clockjoin_np(
@@ -272,24 +220,11 @@ export! {
         place: *mut *mut c_void,
         clock: libc::clockid_t,
         time: *const libc::timespec,
-    ) -> c_int {
-        match running() {
-            Some(engine) => deadline(engine, time).map_or(libc::EINVAL, |until| timed_join(engine, identity, place, until)),
-            None => real!(
-                CLOCK_JOIN,
-                fn(libc::pthread_t, *mut *mut c_void, libc::clockid_t, *const libc::timespec) -> c_int,
-                identity,
-                place,
-                clock,
-                time
-            ),
-        }
+    ) -> c_int = modeled(engine) {
+        deadline(engine, time).map_or(libc::EINVAL, |until| timed_join(engine, identity, place, until))
     }
 
-    fn pthread_tryjoin_np(identity: libc::pthread_t, place: *mut *mut c_void) -> c_int {
-        let Some(engine) = running() else {
-            return real!(TRY_JOIN, fn(libc::pthread_t, *mut *mut c_void) -> c_int, identity, place);
-        };
+    fn pthread_tryjoin_np(identity: libc::pthread_t, place: *mut *mut c_void) -> c_int = modeled(engine) {
         habits::show(engine, Habit::LooksForEnds);
         let site = engine.take_site();
         if let Some(child) = find(engine, identity).filter(|&child| child != engine.current()) {
@@ -302,28 +237,22 @@ export! {
         finish(engine, identity, place)
     }
 
-    fn pthread_detach(identity: libc::pthread_t) -> c_int {
-        let Some(engine) = running() else { return real!(DETACH, fn(libc::pthread_t) -> c_int, identity) };
+    fn pthread_detach(identity: libc::pthread_t) -> c_int = modeled(engine) {
         detach(engine, identity)
     }
 
-    fn pthread_cancel(identity: libc::pthread_t) -> c_int {
-        let Some(engine) = running() else { return real!(CANCEL, fn(libc::pthread_t) -> c_int, identity) };
+    fn pthread_cancel(identity: libc::pthread_t) -> c_int = modeled(engine) {
         reach(engine, identity, |to| {
             habits::show(engine, Habit::Interrupts);
             engine.point(Ask::Cancel { to })
         })
     }
 
-    fn pthread_testcancel() {
-        match running() {
-            Some(engine) => interrupts::look_for_cancellation(engine),
-            None => real!(TEST_CANCEL, fn(),),
-        }
+    fn pthread_testcancel() = modeled(engine) {
+        interrupts::look_for_cancellation(engine)
     }
 
-    fn pthread_setcancelstate(state: c_int, before: *mut c_int) -> c_int {
-        let Some(engine) = running() else { return real!(CANCEL_STATE, fn(c_int, *mut c_int) -> c_int, state, before) };
+    fn pthread_setcancelstate(state: c_int, before: *mut c_int) -> c_int = modeled(engine) {
         let wanted = match state {
             ENABLE => Cancellation::Enabled,
             DISABLE => Cancellation::Disabled,
@@ -335,23 +264,19 @@ export! {
         0
     }
 
-    fn pthread_setcanceltype(kind: c_int, before: *mut c_int) -> c_int {
+    fn pthread_setcanceltype(kind: c_int, before: *mut c_int) -> c_int = wrapped(real) {
         if running().is_some() && kind != 0 {
             interrupts::refuse_asynchronous();
         }
         // The C library keeps it; it is of no consequence.
-        real!(CANCEL_TYPE, fn(c_int, *mut c_int) -> c_int, kind, before)
+        real()
     }
 
-    fn pthread_kill(identity: libc::pthread_t, signal: c_int) -> c_int {
-        let Some(engine) = running() else { return real!(KILL, fn(libc::pthread_t, c_int) -> c_int, identity, signal) };
+    fn pthread_kill(identity: libc::pthread_t, signal: c_int) -> c_int = modeled(engine) {
         reach(engine, identity, |to| interrupts::send(engine, to, signal))
     }
 
-    fn pthread_sigqueue(identity: libc::pthread_t, signal: c_int, value: *mut c_void) -> c_int {
-        let Some(engine) = running() else {
-            return real!(QUEUE, fn(libc::pthread_t, c_int, *mut c_void) -> c_int, identity, signal, value);
-        };
+    fn pthread_sigqueue(identity: libc::pthread_t, signal: c_int, value: *mut c_void) -> c_int = modeled(engine) {
         control::note(Note::QueuedSignals);
         reach(engine, identity, |to| interrupts::send(engine, to, signal))
     }

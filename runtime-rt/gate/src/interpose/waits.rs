@@ -4,19 +4,11 @@ use core::ffi::c_int;
 
 use explorer::target::page::Note;
 
-use super::{export, fail};
+use super::{fail, interpose};
 use crate::engine::host::control;
-use crate::engine::host::real::real;
 use crate::engine::runtime::instance::running;
 use crate::engine::syscalls::calls::perform;
 use crate::sys::call::{Errno, word};
-use crate::sys::real::Real;
-
-static EPOLL_WAIT: Real = Real::new(c"epoll_wait");
-static POLL: Real = Real::new(c"poll");
-
-/// All of them.
-pub(super) static REALS: &[&Real] = &[&EPOLL_WAIT, &POLL];
 
 /// Makes the call, if others have landed before it and the caller is sure to be a fiber.
 fn land(number: libc::c_long, arguments: [usize; 6]) -> Option<c_int> {
@@ -28,14 +20,12 @@ fn land(number: libc::c_long, arguments: [usize; 6]) -> Option<c_int> {
     })
 }
 
-export! {
-    fn epoll_wait(set: c_int, events: *mut libc::epoll_event, room: c_int, limit: c_int) -> c_int {
-        land(libc::SYS_epoll_wait, [word(set), events.expose_provenance(), word(room), word(limit), 0, 0])
-            .unwrap_or_else(|| real!(EPOLL_WAIT, fn(c_int, *mut libc::epoll_event, c_int, c_int) -> c_int, set, events, room, limit))
+interpose! {
+    fn epoll_wait(set: c_int, events: *mut libc::epoll_event, room: c_int, limit: c_int) -> c_int = wrapped(real) {
+        land(libc::SYS_epoll_wait, [word(set), events.expose_provenance(), word(room), word(limit), 0, 0]).unwrap_or_else(real)
     }
 
-    fn poll(list: *mut libc::pollfd, count: usize, limit: c_int) -> c_int {
-        land(libc::SYS_poll, [list.expose_provenance(), count, word(limit), 0, 0, 0])
-            .unwrap_or_else(|| real!(POLL, fn(*mut libc::pollfd, usize, c_int) -> c_int, list, count, limit))
+    fn poll(list: *mut libc::pollfd, count: usize, limit: c_int) -> c_int = wrapped(real) {
+        land(libc::SYS_poll, [list.expose_provenance(), count, word(limit), 0, 0, 0]).unwrap_or_else(real)
     }
 }

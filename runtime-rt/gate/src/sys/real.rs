@@ -18,9 +18,15 @@ impl Real {
         Self { name, version: None, address: AtomicUsize::new(0) }
     }
 
-    /// A function that the C library has in several versions, of which the look-up without a version finds the oldest.
-    pub(crate) const fn versioned(name: &'static CStr, version: &'static CStr) -> Self {
-        Self { name, version: Some(version), address: AtomicUsize::new(0) }
+    /// The same for a macro, which can make no C string. The name ends with a zero.
+    pub(crate) const fn named(name: &'static str) -> Self {
+        let Ok(name) = CStr::from_bytes_with_nul(name.as_bytes()) else { panic!("a name ends with a zero") };
+        Self::new(name)
+    }
+
+    /// For a function that the C library has in several versions, of which the look-up without a version finds the oldest.
+    pub(crate) const fn version(self, version: &'static CStr) -> Self {
+        Self { version: Some(version), ..self }
     }
 
     /// Its address; `None` where the C library has no such function.

@@ -21,10 +21,7 @@ struct Stream {
 }
 
 /// The first of all streams that there are, which lead from one to the next.
-static FIRST: Real = Real::new(c"_IO_list_all");
-
-/// All of them.
-pub(crate) static REALS: &[&Real] = &[&FIRST];
+pub(crate) static FIRST: Real = Real::new(c"_IO_list_all");
 
 /// The upper half of the flags of every stream.
 const MAGIC: u32 = 0xfbad_0000;

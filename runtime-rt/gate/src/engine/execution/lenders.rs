@@ -65,7 +65,7 @@ fn attributes() -> (libc::pthread_attr_t, usize) {
 /// Left free below the parked frame: more than the red zone.
 const GAP: usize = 512;
 
-pub(crate) static CREATE: Real = Real::new(c"pthread_create");
+static CREATE: Real = Real::new(c"pthread_create");
 
 /// Creates parked threads until there are `count`. Returns how many there are, fewer when the system has no more.
 ///

@@ -9,7 +9,7 @@ use super::holds::Hold;
 use super::lock::LockKind;
 use super::readiness::{Fed, Readiness};
 
-pub(crate) use crate::sys::poll::Nanoseconds;
+pub(crate) use crate::sys::time::Nanoseconds;
 
 /// Whether a wait has an end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

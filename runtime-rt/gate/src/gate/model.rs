@@ -267,6 +267,11 @@ impl Model {
         Nanoseconds(EPOCH.0 + self.clock.0)
     }
 
+    /// The virtual time when a span has passed.
+    pub(crate) fn after(&self, span: Nanoseconds) -> Nanoseconds {
+        Nanoseconds(self.now().0.saturating_add(span.0))
+    }
+
     /// What a deadline in wall-clock time is in virtual time, and the other way round: they run together.
     pub(crate) fn advance(&mut self, span: Nanoseconds) {
         self.clock.0 = self.clock.0.saturating_add(span.0);

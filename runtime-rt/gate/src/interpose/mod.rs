@@ -36,10 +36,9 @@ use model::pair::Rw;
 use crate::engine::points::{destroyed, exit_handlers, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::syscalls::arguments::{deadline, peek, storage};
-use crate::engine::time::clocks;
-use crate::gate::ask::{Ask, Nanoseconds};
+use crate::gate::ask::Ask;
 use crate::gate::objects::State;
-use crate::sys::stream;
+use crate::sys::{given, stream};
 
 /// Defines exported functions. In tests they keep to themselves, so that the test runner is not interposed.
 macro_rules! export {
@@ -98,13 +97,6 @@ fn initialize<T>(object: *mut T, real: impl FnOnce() -> c_int, state: impl FnOnc
     result
 }
 
-/// A span of time; `None` for what is none.
-fn time(span: *const libc::timespec) -> Option<Nanoseconds> {
-    // SAFETY: the program passes a valid time.
-    let libc::timespec { tv_sec, tv_nsec } = *unsafe { span.as_ref() }?;
-    clocks::span(tv_sec, tv_nsec)
-}
-
 /// In a fiber: a step that looks at an object without changing it.
 fn look(engine: &Engine, object: Range) {
     engine.take_site();
@@ -115,10 +107,7 @@ fn look(engine: &Engine, object: Range) {
 
 /// Stores through a pointer that the program may leave null.
 fn store<T>(place: *mut T, value: T) {
-    if !place.is_null() {
-        // SAFETY: the program passes a valid place.
-        unsafe { place.write(value) };
-    }
+    given::store(place.expose_provenance(), value);
 }
 
 /// Reports an error as functions do that return -1.

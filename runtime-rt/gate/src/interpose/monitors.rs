@@ -1,7 +1,7 @@
 //! What the runtime of property monitors (`runtime-rt/monitor`) asks of the gate. Its mutex and its wake-ups are modeled like the program's.
 
 use alloc::string::String;
-use core::ffi::{CStr, c_char};
+use core::ffi::c_char;
 use core::sync::atomic::AtomicU32;
 use core::sync::atomic::Ordering::Relaxed;
 
@@ -16,14 +16,10 @@ use crate::engine::runtime::instance::running;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::model::Model;
 use crate::gate::thread::Life;
+use crate::sys::given;
 
 fn range(word: &AtomicU32) -> Range {
     Range { address: word.as_ptr().addr() as u64, length: 4 }
-}
-
-fn text<'a>(pointer: *const c_char) -> &'a CStr {
-    // SAFETY: the monitor runtime passes strings that end with a zero and outlive its call.
-    unsafe { CStr::from_ptr(pointer) }
 }
 
 export! {
@@ -64,11 +60,9 @@ export! {
         let Some(engine) = running() else { return false };
         let lives = |thread: usize| engine.model.borrow().threads[thread].life == Life::Alive;
         let identified = threads::owner(engine, identity).map(|thread| thread.index());
-        if name.is_null() {
-            return identified.is_some_and(lives);
-        }
+        let Some(name) = given::text(name) else { return identified.is_some_and(lives) };
         let fibers = engine.execution.fibers.borrow();
-        let has_name = |thread: usize| fibers[thread].told.name.get().is_some_and(|own| own.bytes() == text(name).to_bytes_with_nul());
+        let has_name = |thread: usize| fibers[thread].told.name.get().is_some_and(|own| own.bytes() == name.to_bytes_with_nul());
         (0..fibers.len()).any(|thread| Some(thread) != identified && lives(thread) && has_name(thread))
     }
 
@@ -76,7 +70,7 @@ export! {
     fn __atomfix_gate_monitor_fail(is_deadlock: bool, report: *const c_char) {
         let Some(engine) = running() else { return };
         fail(engine, |_| {
-            let report = text(report).to_string_lossy();
+            let report = given::text(report).unwrap_or_default().to_string_lossy();
             let mut lines = report.lines().map(String::from);
             let (location, message) = (lines.next(), lines.next().unwrap_or_default());
             let kind = if is_deadlock { FailureKind::DeadlockCondition } else { FailureKind::Assert };

@@ -3,8 +3,7 @@
 //!
 //! Opening, closing and unlinking are system calls as far as other threads can tell, and count as such.
 
-use alloc::vec::Vec;
-use core::ffi::{CStr, c_char, c_int, c_uint};
+use core::ffi::{c_char, c_int, c_uint};
 use core::ptr::null_mut;
 
 use explorer::target::page::Note;
@@ -20,17 +19,14 @@ use crate::engine::state::named::Named;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::objects::State;
 use crate::gate::readiness::Readiness;
+use crate::sys::given;
 
 fn point(engine: &Engine) {
     engine.point(Ask::Call { ready: Readiness::Always, until: Until::Forever, why: Cause::Meet });
 }
 
-fn bytes(name: *const c_char) -> Vec<u8> {
-    if name.is_null() {
-        return Vec::new();
-    }
-    // SAFETY: the C library demands a string that ends with a zero.
-    unsafe { CStr::from_ptr(name) }.to_bytes().to_vec()
+fn bytes<'a>(name: *const c_char) -> &'a [u8] {
+    given::text(name).unwrap_or_default().to_bytes()
 }
 
 /// In a fiber: the semaphore, or the error.
@@ -61,7 +57,7 @@ interpose! {
     fn sem_open(name: *const c_char, flags: c_int, mode: libc::mode_t, count: c_uint) -> *mut Semaphore = modeled(engine) {
         control::note(Note::SharedObjects);
         point(engine);
-        match open(engine, &bytes(name), flags, count) {
+        match open(engine, bytes(name), flags, count) {
             Ok(place) => place,
             Err(error) => {
                 set_errno(error);
@@ -84,7 +80,7 @@ interpose! {
 
     fn sem_unlink(name: *const c_char) -> c_int = modeled(engine) {
         point(engine);
-        match engine.syscalls.names.borrow_mut().find(&bytes(name)) {
+        match engine.syscalls.names.borrow_mut().find(bytes(name)) {
             Some(known) => {
                 known.name = None;
                 0

@@ -1,7 +1,7 @@
 //! The end of the process, in all its forms, and new processes.
 
 use alloc::string::String;
-use core::ffi::{CStr, c_char, c_int, c_uint, c_void};
+use core::ffi::{c_char, c_int, c_uint, c_void};
 
 use explorer::target::page::Note;
 use model::report::FailureKind;
@@ -15,13 +15,10 @@ use crate::engine::points::interrupts;
 use crate::engine::runtime::instance::running;
 use crate::engine::time::clock;
 use crate::engine::traps::child;
+use crate::sys::given;
 
 pub(super) fn text(pointer: *const c_char) -> String {
-    if pointer.is_null() {
-        return String::from("?");
-    }
-    // SAFETY: the compiler passes strings that end with a zero.
-    String::from_utf8_lossy(unsafe { CStr::from_ptr(pointer) }.to_bytes()).into_owned()
+    given::text(pointer).unwrap_or(c"?").to_string_lossy().into_owned()
 }
 
 /// What another process does is not explored. Whether this one is.
@@ -30,9 +27,7 @@ fn note_fork() -> bool {
     if let Some(engine) = running {
         control::note(Note::Forks);
         child::prepare(engine);
-        let ran = engine.suspend();
-        clock::give_back();
-        engine.go_on(ran);
+        engine.aside(clock::give_back);
     }
     running.is_some()
 }

@@ -4,10 +4,11 @@
 
 use core::ffi::{c_int, c_void};
 
-use super::{deadline, fail, interpose, store};
+use super::{fail, interpose, store};
 use crate::engine::points::interrupts;
 use crate::engine::runtime::instance::{Engine, running};
-use crate::gate::ask::{Ask, Nanoseconds, Until};
+use crate::engine::syscalls::arguments::time_limit;
+use crate::gate::ask::{Ask, Until};
 
 type Set = libc::sigset_t;
 
@@ -84,14 +85,7 @@ interpose! {
     }
 
     fn sigtimedwait(set: *const Set, information: *mut c_void, time: *const libc::timespec) -> c_int = modeled(engine) {
-        let until = match deadline(engine, time) {
-            Some(Until::Deadline(Nanoseconds(span))) => {
-                Until::Deadline(Nanoseconds(engine.model.borrow().now().0.saturating_add(span)))
-            }
-            Some(Until::Forever) => Until::Forever,
-            None => return fail(libc::EINVAL),
-        };
-        take_informed(engine, bits(set), information, until)
+        time_limit(engine, time).map_or_else(|| fail(libc::EINVAL), |until| take_informed(engine, bits(set), information, until))
     }
 
     fn pause() -> c_int = modeled(engine) {

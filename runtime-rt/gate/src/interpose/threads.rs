@@ -266,7 +266,8 @@ interpose! {
 
     fn pthread_setcanceltype(kind: c_int, before: *mut c_int) -> c_int = wrapped(real) {
         if running().is_some() && kind != 0 {
-            interrupts::refuse_asynchronous();
+            // Asynchronous cancellation is treated as deferred.
+            control::note(Note::Cancels);
         }
         // The C library keeps it; it is of no consequence.
         real()

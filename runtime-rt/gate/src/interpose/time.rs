@@ -8,10 +8,13 @@ use crate::engine::time::alarm;
 use crate::engine::time::clocks::{self, Rest};
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
-use crate::sys::call::process;
+use crate::sys::call::{Errno, process};
+use crate::sys::time::{Fraction, SECOND};
+
+type Time = libc::timespec;
 
 /// What a clock says; `None` where there is none of this number.
-fn read(engine: &Engine, clock: libc::clockid_t) -> Option<libc::timespec> {
+fn read(engine: &Engine, clock: libc::clockid_t) -> Option<Time> {
     engine.hope(Hope::Time);
     // A loop that looks at nothing but the clock has no other place at which it waits for time to pass.
     if alarm::is_overdue(engine) || engine.with_current(|fiber| fiber.circle.borrow().is_found()) {
@@ -21,33 +24,22 @@ fn read(engine: &Engine, clock: libc::clockid_t) -> Option<libc::timespec> {
     clocks::read(engine, clock).map(as_time)
 }
 
-fn now(engine: &Engine) -> libc::timespec {
+fn now(engine: &Engine) -> Time {
     read(engine, libc::CLOCK_REALTIME).unwrap_or(as_time(Nanoseconds(0)))
 }
 
-fn as_time(time: Nanoseconds) -> libc::timespec {
-    let [tv_sec, tv_nsec] = clocks::parts(time).map(|part| i64::try_from(part).unwrap_or(i64::MAX));
-    libc::timespec { tv_sec, tv_nsec }
+fn as_time(time: Nanoseconds) -> Time {
+    let [tv_sec, tv_nsec] = time.parts(Fraction::Nano).map(|part| i64::try_from(part).unwrap_or(i64::MAX));
+    Time { tv_sec, tv_nsec }
 }
 
-/// In a fiber: sleeps by a clock; the result, or the error.
-pub(super) fn sleep_by(
-    engine: &Engine,
-    clock: libc::clockid_t,
-    flags: c_int,
-    wanted: *const libc::timespec,
-    rest: *mut libc::timespec,
-) -> c_int {
-    let Some(wanted) = crate::interpose::time(wanted).filter(|_| clocks::can_sleep_by(engine, clock)) else { return libc::EINVAL };
-    let Err(Rest(left)) = clocks::sleep_by(engine, clock, flags, wanted) else { return 0 };
-    if flags & libc::TIMER_ABSTIME == 0 {
-        store(rest, as_time(left));
-    }
-    libc::EINTR
+/// In a fiber: sleeps by a clock; 0, or the error.
+pub(super) fn sleep_by(engine: &Engine, clock: libc::clockid_t, flags: c_int, time: *const Time, rest: *mut Time) -> c_int {
+    clocks::sleep_by(engine, clock, flags, [time.expose_provenance(), rest.expose_provenance()]).map_or_else(|Errno(error)| error, |()| 0)
 }
 
 interpose! {
-    fn clock_gettime(clock: libc::clockid_t, place: *mut libc::timespec) -> c_int = modeled(engine) {
+    fn clock_gettime(clock: libc::clockid_t, place: *mut Time) -> c_int = modeled(engine) {
         match read(engine, clock) {
             Some(time) => {
                 store(place, time);
@@ -72,30 +64,25 @@ interpose! {
     }
 
     fn gettimeofday(place: *mut libc::timeval, zone: *mut c_void) -> c_int = modeled(engine) {
-        let libc::timespec { tv_sec, tv_nsec } = now(engine);
+        let Time { tv_sec, tv_nsec } = now(engine);
         store(place, libc::timeval { tv_sec, tv_usec: tv_nsec / 1000 });
         0
     }
 
     fn time(place: *mut libc::time_t) -> libc::time_t = modeled(engine) {
-        let libc::timespec { tv_sec, .. } = now(engine);
+        let Time { tv_sec, .. } = now(engine);
         store(place, tv_sec);
         tv_sec
     }
 
-    fn nanosleep(time: *const libc::timespec, rest: *mut libc::timespec) -> c_int = modeled(engine) {
+    fn nanosleep(time: *const Time, rest: *mut Time) -> c_int = modeled(engine) {
         match sleep_by(engine, libc::CLOCK_MONOTONIC, 0, time, rest) {
             0 => 0,
             error => fail(error),
         }
     }
 
-    fn clock_nanosleep(
-        clock: libc::clockid_t,
-        flags: c_int,
-        time: *const libc::timespec,
-        rest: *mut libc::timespec,
-    ) -> c_int = modeled(engine) {
+    fn clock_nanosleep(clock: libc::clockid_t, flags: c_int, time: *const Time, rest: *mut Time) -> c_int = modeled(engine) {
         sleep_by(engine, clock, flags, time, rest)
     }
 
@@ -107,12 +94,11 @@ interpose! {
     }
 
     fn sleep(seconds: c_uint) -> c_uint = modeled(engine) {
-        match clocks::sleep(engine, Nanoseconds(u64::from(seconds) * 1_000_000_000)) {
+        match clocks::sleep(engine, Nanoseconds(u64::from(seconds) * SECOND)) {
             Ok(()) => 0,
             Err(Rest(left)) => {
                 set_errno(libc::EINTR);
-                let [seconds, _] = clocks::parts(left);
-                c_uint::try_from(seconds).unwrap_or(c_uint::MAX)
+                c_uint::try_from(left.0 / SECOND).unwrap_or(c_uint::MAX)
             }
         }
     }

@@ -5,21 +5,12 @@
 use core::ffi::c_void;
 
 use super::guarded;
+use super::trap::{RED_ZONE, RIP, RSP, registers};
 
-/// What code may keep below its stack pointer.
-const RED_ZONE: usize = 128;
-/// What is needed below that.
+/// What is needed below the red zone.
 const ROOM: usize = 1 << 14;
 /// Faults this near to the stack pointer are the stack's.
 const NEAR: usize = 1 << 16;
-
-const RSP: usize = libc::REG_RSP.cast_unsigned() as usize;
-const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
-
-fn registers<'a>(context: *mut c_void) -> &'a mut [i64] {
-    // SAFETY: the kernel passes a valid `ucontext_t`, which is there as long as the handler runs.
-    unsafe { &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs }
-}
 
 fn stack(registers: &[i64]) -> usize {
     usize::try_from(registers[RSP].cast_unsigned()).unwrap_or(0)

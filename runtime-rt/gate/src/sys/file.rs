@@ -50,17 +50,26 @@ pub(crate) fn unnamed() -> Result<File, Errno> {
 
 /// The status of a path, without following a link at its end.
 pub(crate) fn status(path: &CStr) -> Result<libc::stat, Errno> {
-    status_by(libc::SYS_lstat, path.as_ptr().expose_provenance())
+    status_at(HERE, path.as_ptr().expose_provenance(), libc::AT_SYMLINK_NOFOLLOW)
 }
 
 pub(crate) fn status_of(file: i32) -> Result<libc::stat, Errno> {
-    status_by(libc::SYS_fstat, word(file))
+    status_by(libc::SYS_fstat, |status| [word(file), status, 0, 0, 0, 0])
 }
 
-fn status_by(number: libc::c_long, file: usize) -> Result<libc::stat, Errno> {
+/// Whether a path of the program's, as `openat` takes it, names a pipe.
+pub(crate) fn is_pipe(folder: usize, path: usize) -> bool {
+    status_at(folder, path, 0).is_ok_and(|status| status.st_mode & libc::S_IFMT == libc::S_IFIFO)
+}
+
+fn status_at(folder: usize, path: usize, flags: i32) -> Result<libc::stat, Errno> {
+    status_by(libc::SYS_newfstatat, |status| [folder, path, status, word(flags), 0, 0])
+}
+
+fn status_by(number: libc::c_long, arguments: impl FnOnce(usize) -> [usize; 6]) -> Result<libc::stat, Errno> {
     let mut status = MaybeUninit::<libc::stat>::zeroed();
     // SAFETY: the kernel reads the path, if it is one, and writes a whole `stat`.
-    unsafe { system_call(number, [file, status.as_mut_ptr().expose_provenance(), 0, 0, 0, 0]) }?;
+    unsafe { system_call(number, arguments(status.as_mut_ptr().expose_provenance())) }?;
     // SAFETY: as above.
     Ok(unsafe { status.assume_init() })
 }

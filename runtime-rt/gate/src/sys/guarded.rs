@@ -6,6 +6,8 @@
 use core::arch::naked_asm;
 use core::ffi::c_void;
 
+use super::trap::{self, RIP};
+
 /// What was read, as it is returned in two registers.
 #[repr(C)]
 struct Read {
@@ -51,9 +53,7 @@ pub(crate) fn word(address: usize) -> Option<u64> {
 
 /// In a handler of a fault: whether it was a read of ours, which then goes on without what it was to read.
 pub(crate) fn recover(context: *mut c_void) -> bool {
-    const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
-    // SAFETY: the kernel passes a valid `ucontext_t`.
-    let registers = unsafe { &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs };
+    let registers = trap::registers(context);
     let address = |code: usize| (code as u64).cast_signed();
     let loads: [extern "C" fn(usize) -> Read; 2] = [load_byte, load_word];
     let ours = loads.iter().any(|&load| registers[RIP] == address(load as usize));

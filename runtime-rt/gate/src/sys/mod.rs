@@ -3,6 +3,7 @@
 pub(crate) mod call;
 pub(crate) mod fault;
 pub(crate) mod file;
+pub(crate) mod given;
 pub(crate) mod guarded;
 pub(crate) mod ipc;
 pub(crate) mod maps;
@@ -14,6 +15,7 @@ pub(crate) mod signal;
 pub(crate) mod stream;
 pub(crate) mod switch;
 pub(crate) mod text;
+pub(crate) mod time;
 pub(crate) mod trap;
 pub(crate) mod unwind;
 pub(crate) mod vdso;

@@ -5,6 +5,8 @@
 use alloc::vec::Vec;
 
 use super::call::{Errno, system_call, word};
+use super::time::{Fraction, Nanoseconds};
+use super::{file, path};
 
 /// A moment that has come.
 static NOW: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 0 };
@@ -141,13 +143,7 @@ pub(crate) fn child_changed(kind: u32, id: usize) -> bool {
 
 /// What a descriptor is open for, as its link in `/proc` says it: a path, or `pipe:[7]`, `socket:[8]`, `anon_inode:[eventfd]`.
 pub(crate) fn link(descriptor: i32) -> Vec<u8> {
-    let path = alloc::format!("/proc/self/fd/{descriptor}\0");
-    let mut text = alloc::vec![0_u8; 256];
-    let arguments = [path.as_ptr().expose_provenance(), text.as_mut_ptr().expose_provenance(), text.len(), 0, 0, 0];
-    // SAFETY: the kernel reads the path and writes at most the length given.
-    let length = unsafe { system_call(libc::SYS_readlink, arguments) }.unwrap_or(0);
-    text.truncate(length);
-    text
+    (descriptor >= 0).then(|| path::of_descriptor(descriptor)).flatten().unwrap_or_default()
 }
 
 /// One integer option of a socket.
@@ -165,12 +161,15 @@ pub(crate) fn set_option(descriptor: i32, level: i32, option: i32, value: i32) {
 /// Reads one.
 pub(crate) fn option_at(descriptor: i32, level: i32, option: i32) -> Option<i32> {
     // Long enough for the credentials of a peer, whose first word is the process.
-    let mut value = [0_i32; 3];
-    let mut length = 12_u32;
+    read_option(descriptor, level, option, [0_i32; 3]).map(|[value, ..]| value)
+}
+
+fn read_option<T: Copy, const N: usize>(descriptor: i32, level: i32, option: i32, mut value: [T; N]) -> Option<[T; N]> {
+    let mut length = u32::try_from(size_of_val(&value)).ok()?;
     let [value_at, length_at] = [(&raw mut value).expose_provenance(), (&raw mut length).expose_provenance()];
-    let arguments = [word(descriptor), word(level), word(option), value_at, length_at, 0];
-    // SAFETY: the kernel writes at most `length` bytes of `value`, and `length`.
-    unsafe { system_call(libc::SYS_getsockopt, arguments) }.ok().map(|_| value[0])
+    // SAFETY: the kernel writes at most `length` bytes of `value`, which is made of integers, and `length`.
+    unsafe { system_call(libc::SYS_getsockopt, [word(descriptor), word(level), word(option), value_at, length_at, 0]) }.ok()?;
+    Some(value)
 }
 
 /// Whether an option of a socket is a time limit, whichever size its times have.
@@ -182,46 +181,20 @@ pub(crate) fn is_time_limit(option: usize) -> bool {
 /// How long calls on a socket wait for this event.
 pub(crate) fn time_limit(descriptor: i32, events: i16) -> Option<Nanoseconds> {
     let option = if events & libc::POLLIN == 0 { libc::SO_SNDTIMEO } else { libc::SO_RCVTIMEO };
-    let (mut value, mut length) = ([0_u64; 2], 16_u32);
-    let [value_at, length_at] = [(&raw mut value).expose_provenance(), (&raw mut length).expose_provenance()];
-    let arguments = [word(descriptor), word(libc::SOL_SOCKET), word(option), value_at, length_at, 0];
-    // SAFETY: the kernel writes at most `length` bytes of `value`, and `length`.
-    unsafe { system_call(libc::SYS_getsockopt, arguments) }.ok()?;
-    let [seconds, microseconds] = value;
-    (value != [0, 0]).then(|| Nanoseconds(seconds.saturating_mul(1_000_000_000).saturating_add(microseconds * 1000)))
+    read_option(descriptor, libc::SOL_SOCKET, option, [0; 2])
+        .filter(|&time| time != [0, 0])
+        .map(|time| Nanoseconds::of(time, Fraction::Micro))
 }
 
 /// The file's device and number.
 pub(crate) fn identity(descriptor: i32) -> Option<(u64, u64)> {
-    status(descriptor).map(|status| (status.st_dev, status.st_ino))
+    file::status_of(descriptor).ok().map(|status| (status.st_dev, status.st_ino))
 }
 
 /// Whether a descriptor is of `/dev/random` or `/dev/urandom`.
 pub(crate) fn is_random(descriptor: i32) -> bool {
     let devices = [libc::makedev(1, 8), libc::makedev(1, 9)];
-    status(descriptor).is_some_and(|status| status.st_mode & libc::S_IFMT == libc::S_IFCHR && devices.contains(&status.st_rdev))
-}
-
-fn status(descriptor: i32) -> Option<libc::stat> {
-    let mut stat = core::mem::MaybeUninit::<libc::stat>::zeroed();
-    let arguments = [word(descriptor), stat.as_mut_ptr().expose_provenance(), 0, 0, 0, 0];
-    // SAFETY: the kernel writes a whole `stat`.
-    unsafe { system_call(libc::SYS_fstat, arguments) }.ok()?;
-    // SAFETY: as above; zeroed memory is a valid `stat` too.
-    Some(unsafe { stat.assume_init() })
-}
-
-/// Whether a path, as `openat` takes it, names a pipe.
-pub(crate) fn is_pipe(folder: usize, path: usize) -> bool {
-    let mut stat = core::mem::MaybeUninit::<libc::stat>::zeroed();
-    let arguments = [folder, path, stat.as_mut_ptr().expose_provenance(), 0, 0, 0];
-    // SAFETY: the kernel reads the program's path and writes a whole `stat`.
-    if unsafe { system_call(libc::SYS_newfstatat, arguments) }.is_err() {
-        return false;
-    }
-    // SAFETY: as above.
-    let stat = unsafe { stat.assume_init() };
-    stat.st_mode & libc::S_IFMT == libc::S_IFIFO
+    file::status_of(descriptor).is_ok_and(|status| status.st_mode & libc::S_IFMT == libc::S_IFCHR && devices.contains(&status.st_rdev))
 }
 
 /// Whether calls on the descriptor return at once where they would have to wait.
@@ -254,7 +227,3 @@ pub(crate) enum Waiting {
     /// They do.
     Allowed,
 }
-
-/// A point of virtual time, or a span of it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Nanoseconds(pub(crate) u64);

@@ -5,15 +5,20 @@ use core::arch::naked_asm;
 use core::ffi::c_void;
 use core::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-use super::call::{system_call, word};
+use super::call::{Errno, system_call, word};
 
-/// The kernel's form of an action.
+/// What the kernel is told of a handler, in its form.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(C)]
-struct Action {
-    handler: usize,
-    flags: u64,
-    restorer: usize,
-    mask: u64,
+pub(crate) struct Action {
+    /// Its address, or `SIG_DFL` or `SIG_IGN`.
+    pub(crate) handler: usize,
+    /// `SA_…`.
+    pub(crate) flags: usize,
+    /// Where the handler returns to.
+    pub(crate) restorer: usize,
+    /// Signals that are blocked while it runs.
+    pub(crate) mask: usize,
 }
 
 /// A handler that gets all there is to know.
@@ -68,24 +73,27 @@ pub(crate) fn leaving() -> usize {
 
 /// Installs a handler, to be run on the alternate stack, with no signal blocked in it.
 pub(crate) fn install(signal: i32, handler: Handler) {
-    const RESTORER: u64 = 0x0400_0000;
-    let flags = u64::from((libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER).cast_unsigned()) | RESTORER;
-    let action = Action { handler: handler as usize, flags, restorer: way_back as extern "C" fn() as usize, mask: 0 };
-    let arguments = [word(signal), (&raw const action).expose_provenance(), 0, 8, 0, 0];
-    // SAFETY: the kernel reads the action; the handler is one that never returns into something it has broken.
-    let _ = unsafe { system_call(libc::SYS_rt_sigaction, arguments) };
+    const RESTORER: usize = 0x0400_0000;
+    let flags = word(libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER) | RESTORER;
+    tell_kernel(word(signal), Action { handler: handler as usize, flags, restorer: returning(), mask: 0 });
 }
 
 /// The default again, if it is this handler that is installed.
 pub(crate) fn uninstall(signal: i32, handler: Handler) {
-    let mut action = Action { handler: 0, flags: 0, restorer: 0, mask: 0 };
-    let place = (&raw mut action).expose_provenance();
-    // SAFETY: the kernel writes the action.
-    let told = unsafe { system_call(libc::SYS_rt_sigaction, [word(signal), 0, place, 8, 0, 0]) };
-    if told.is_ok() && action.handler == handler as usize {
-        let default = Action { handler: libc::SIG_DFL, flags: 0, restorer: 0, mask: 0 };
-        let arguments = [word(signal), (&raw const default).expose_provenance(), 0, 8, 0, 0];
-        // SAFETY: the kernel reads the action.
-        let _ = unsafe { system_call(libc::SYS_rt_sigaction, arguments) };
+    if of_kernel(word(signal)).is_ok_and(|action| action.handler == handler as usize) {
+        tell_kernel(word(signal), Action::default());
     }
+}
+
+/// What the kernel does about a signal.
+pub(crate) fn of_kernel(signal: usize) -> Result<Action, Errno> {
+    let mut action = Action::default();
+    // SAFETY: the kernel only writes the action.
+    unsafe { system_call(libc::SYS_rt_sigaction, [signal, 0, (&raw mut action).expose_provenance(), 8, 0, 0]) }.map(|_| action)
+}
+
+/// Sets that, to an action of ours, one that the program has given, or one that leads to it.
+pub(crate) fn tell_kernel(signal: usize, action: Action) {
+    // SAFETY: the kernel only reads the action.
+    let _ = unsafe { system_call(libc::SYS_rt_sigaction, [signal, (&raw const action).expose_provenance(), 0, 8, 0, 0]) };
 }

@@ -1,8 +1,10 @@
 //! Where the program's own code lies, and that of the libraries whose threads are known: the C library's, and C++'s.
 
-use alloc::string::String;
 use core::ffi::{CStr, c_int, c_void};
+use core::ptr::{null, null_mut};
 use core::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use super::given;
 
 /// The first is the program itself. Empty ones begin and end at 0.
 static KNOWN: [Code; 16] = [const { Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) } }; 16];
@@ -22,6 +24,13 @@ struct Code {
 }
 
 impl Code {
+    /// Makes it a segment of an object, from this offset on.
+    fn set(&self, object: &libc::dl_phdr_info, segment: &libc::Elf64_Phdr, offset: u64) {
+        let begin = object.dlpi_addr.wrapping_add(segment.p_vaddr);
+        self.begin.store(begin + offset, Relaxed);
+        self.end.store(begin.saturating_add(segment.p_memsz), Relaxed);
+    }
+
     fn contains(&self, address: u64) -> bool {
         (self.begin.load(Relaxed)..self.end.load(Relaxed)).contains(&address)
     }
@@ -44,24 +53,33 @@ const LIBRARIES: [&[u8]; 11] = [
 
 /// Before the program begins: looks where code is.
 pub(crate) fn look() {
-    let mut at = [0_usize; 2];
-    // SAFETY: the callback keeps to its type, and is passed a place of this type.
-    unsafe { libc::dl_iterate_phdr(Some(look_at), (&raw mut at).cast()) };
+    let (mut at, mut constants) = (0, 0);
+    each_object(&mut |object| look_at(object, &mut at, &mut constants));
 }
 
-/// The first object is the program itself.
-unsafe extern "C" fn look_at(object: *mut libc::dl_phdr_info, _: usize, at: *mut c_void) -> c_int {
-    // SAFETY: the dynamic linker passes a valid object.
-    let object = unsafe { &*object };
-    // SAFETY: `look` passes the place, and does not look at it meanwhile.
-    let [at, constants] = unsafe { &mut *at.cast::<[usize; 2]>() };
+/// Shows each loaded object to `look`. The first is the program itself.
+pub(crate) fn each_object(mut look: &mut dyn FnMut(&libc::dl_phdr_info)) {
+    unsafe extern "C" fn show(object: *mut libc::dl_phdr_info, _: usize, look: *mut c_void) -> c_int {
+        // SAFETY: `each_object` passes its closure, and does not use it meanwhile.
+        let look = unsafe { &mut *look.cast::<&mut dyn FnMut(&libc::dl_phdr_info)>() };
+        // SAFETY: the dynamic linker passes a valid object.
+        look(unsafe { &*object });
+        0
+    }
+    // SAFETY: the callback keeps to its type.
+    unsafe { libc::dl_iterate_phdr(Some(show), (&raw mut look).cast()) };
+}
+
+pub(crate) fn headers(object: &libc::dl_phdr_info) -> &[libc::Elf64_Phdr] {
     // SAFETY: the dynamic linker says how many headers there are.
-    let headers = unsafe { core::slice::from_raw_parts(object.dlpi_phdr, usize::from(object.dlpi_phnum)) };
+    unsafe { core::slice::from_raw_parts(object.dlpi_phdr, usize::from(object.dlpi_phnum)) }
+}
+
+fn look_at(object: &libc::dl_phdr_info, at: &mut usize, constants: &mut usize) {
+    let headers = headers(object);
     for header in headers.iter().filter(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_W == 0) {
         if let Some(constant) = CONSTANT.get(*constants) {
-            let begin = object.dlpi_addr.wrapping_add(header.p_vaddr);
-            constant.begin.store(begin, Relaxed);
-            constant.end.store(begin.saturating_add(header.p_memsz), Relaxed);
+            constant.set(object, header, 0);
             *constants += 1;
         }
     }
@@ -69,31 +87,23 @@ unsafe extern "C" fn look_at(object: *mut libc::dl_phdr_info, _: usize, at: *mut
     let is_own =
         path(object).rsplit(|&byte| byte == b'/').nth(1).is_some_and(|folder| folder.ends_with(model::abi::LIBRARY_FOLDER.as_bytes()));
     if *at > 0 && !is_known(name) && !is_own {
-        return 0;
+        return;
     }
     let data = headers.iter().rfind(|header| header.p_type == libc::PT_LOAD && header.p_memsz > header.p_filesz);
     if let Some(data) = data.filter(|_| name.starts_with(b"libc.so")) {
-        let begin = object.dlpi_addr.wrapping_add(data.p_vaddr);
-        LIBC_BSS.begin.store(begin + data.p_filesz, Relaxed);
-        LIBC_BSS.end.store(begin + data.p_memsz, Relaxed);
+        LIBC_BSS.set(object, data, data.p_filesz);
     }
     let code = headers.iter().find(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_X != 0);
     let vacant = if is_own { OWN.iter().find(|own| own.end.load(Relaxed) == 0) } else { KNOWN.get(*at) };
     if let (Some(known), Some(code)) = (vacant, code) {
-        let begin = object.dlpi_addr.wrapping_add(code.p_vaddr);
-        known.begin.store(begin, Relaxed);
-        known.end.store(begin.saturating_add(code.p_memsz), Relaxed);
+        known.set(object, code, 0);
         *at += usize::from(!is_own);
     }
-    0
 }
 
-fn path(object: &libc::dl_phdr_info) -> &[u8] {
-    if object.dlpi_name.is_null() {
-        return &[];
-    }
-    // SAFETY: the dynamic linker's names end with a zero.
-    unsafe { CStr::from_ptr(object.dlpi_name) }.to_bytes()
+/// Empty for the program itself.
+pub(crate) fn path(object: &libc::dl_phdr_info) -> &[u8] {
+    given::text(object.dlpi_name).unwrap_or_default().to_bytes()
 }
 
 fn file_name(object: &libc::dl_phdr_info) -> &[u8] {
@@ -146,25 +156,15 @@ pub(crate) fn behind_stub(address: u64) -> u64 {
 }
 
 /// The function at an address: its name, if its library shows it, and the library's file.
-pub(crate) fn symbol(address: u64) -> (Option<String>, Option<String>) {
-    let mut found: libc::Dl_info = libc::Dl_info {
-        dli_fname: core::ptr::null(),
-        dli_fbase: core::ptr::null_mut(),
-        dli_sname: core::ptr::null(),
-        dli_saddr: core::ptr::null_mut(),
-    };
-    let place: *const c_void = core::ptr::with_exposed_provenance(usize::try_from(address).unwrap_or(0));
+pub(crate) fn symbol<'a>(address: u64) -> (Option<&'a str>, Option<&'a str>) {
+    let mut found = libc::Dl_info { dli_fname: null(), dli_fbase: null_mut(), dli_sname: null(), dli_saddr: null_mut() };
     // SAFETY: looks an address up, whatever it is.
-    if unsafe { libc::dladdr(place, &raw mut found) } == 0 {
+    if unsafe { libc::dladdr(given::place(address), &raw mut found) } == 0 {
         return (None, None);
     }
-    let text = |text: *const libc::c_char| {
-        // SAFETY: the dynamic linker's names end with a zero, and stay while the library is loaded.
-        (!text.is_null()).then(|| unsafe { CStr::from_ptr(text) }.to_str().ok()).flatten()
-    };
-    let name = text(found.dli_sname).filter(|_| found.dli_saddr.addr() == place.addr());
-    let file = text(found.dli_fname).and_then(|path| path.rsplit('/').next());
-    (name.map(String::from), file.map(String::from))
+    let text = |text| given::text(text)?.to_str().ok();
+    let name = text(found.dli_sname).filter(|_| found.dli_saddr.addr() as u64 == address);
+    (name, text(found.dli_fname).and_then(|path| path.rsplit('/').next()))
 }
 
 /// Where the object or function of this name is, if any library has it.

@@ -1,6 +1,21 @@
-//! The registers of code that was interrupted at a system call, as `engine::traps::landing` saves them.
+//! The registers of code that was interrupted by a signal: as the kernel passes them, and as `engine::traps::landing` saves them.
 
 use core::arch::x86_64::__cpuid;
+use core::ffi::c_void;
+
+/// What code may keep below its stack pointer.
+pub(crate) const RED_ZONE: usize = 128;
+
+/// Places in [`registers`].
+pub(crate) const RAX: usize = libc::REG_RAX.cast_unsigned() as usize;
+pub(crate) const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
+pub(crate) const RSP: usize = libc::REG_RSP.cast_unsigned() as usize;
+
+/// In a handler: the registers that the interrupted code goes on with.
+pub(crate) fn registers<'a>(context: *mut c_void) -> &'a mut [i64] {
+    // SAFETY: the kernel passes a valid `ucontext_t`, which is there as long as the handler runs.
+    unsafe { &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs }
+}
 
 /// Registers of the interrupted code, as they lie on its stack.
 #[repr(C)]

@@ -10,17 +10,16 @@ use core::cell::RefCell;
 use core::ffi::c_char;
 
 use explorer::strategy::Strategy;
-use explorer::target::page::{Phase, Word};
+use explorer::target::page::Word;
 
-use super::{fork, sandbox};
+use super::fork;
 use crate::engine::execution::lenders;
-use crate::engine::execution::run::{self, Ended};
+use crate::engine::execution::run::Ended;
 use crate::engine::host::{arena, control, descriptors};
 use crate::engine::libraries::output;
 use crate::engine::runtime::instance::{Engine, Main};
 use crate::engine::state::fiber::Lender;
 use crate::engine::time::clock;
-use crate::engine::traps::dispatch;
 use crate::sys::call;
 
 /// What a fresh process is to do. In the engine's memory.
@@ -54,26 +53,12 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     let page = alloc::format!("ATOMFIX_CHECK={}\0", descriptors::page_descriptor());
     let environment = environment(own.0, &page);
     call::seek_input(0, libc::SEEK_SET);
-    let child = fork::fork(engine);
-    if child == 0 {
-        start_anew(own.0, &environment);
-    }
-    if child < 0 {
-        control::unable("no process can be started for an execution", fork::TOO_LITTLE);
-    }
-    control::set(Word::Child, u64::from(child.unsigned_abs()));
-    let status = call::wait_for(child);
-    sandbox::leave(child);
-    control::set(Word::Child, 0);
+    let Some(status) = fork::fork_and_wait(engine) else { start_anew(own.0, &environment) };
     control::set(Word::Job, 0);
     engine.main.set(own.0);
     engine.initial.set(own.1);
     engine.own_stack.set(own.2);
-    engine.come_home();
     *engine.execution.lenders.borrow_mut() = lenders;
-    if control::get(Word::Phase) == Phase::Broken as u64 {
-        call::exit_process(70);
-    }
     fork::conclude(engine, job.result.take(), status)
 }
 
@@ -83,17 +68,9 @@ fn code() -> usize {
 
 /// What a fresh process finds in its environment: what this one found, with what it took out of it.
 fn environment(main: Main, page: &str) -> Vec<*const c_char> {
-    let mut list = Vec::new();
-    let mut at = main.environment;
-    loop {
-        // SAFETY: the environment is a list that ends with null.
-        let entry = unsafe { at.read() };
-        if entry.is_null() {
-            break;
-        }
-        list.push(entry.cast_const());
-        at = at.wrapping_add(1);
-    }
+    // SAFETY: the environment is a list that ends with null.
+    let entries = (0..).map(|at| unsafe { main.environment.wrapping_add(at).read() }.cast_const());
+    let mut list: Vec<*const c_char> = entries.take_while(|entry| !entry.is_null()).collect();
     list.push(page.as_ptr().cast());
     list.extend([c"GLIBC_TUNABLES=glibc.pthread.rseq=0", c"LD_BIND_NOW=1"].map(core::ffi::CStr::as_ptr));
     list.push(core::ptr::null());
@@ -136,13 +113,8 @@ impl Job {
     pub(crate) fn run(&self, engine: &Engine) -> ! {
         output::keep();
         lenders::ensure(&mut engine.execution.lenders.borrow_mut(), self.lenders);
-        // Where it is missing, calls pass unseen, as has been said.
-        let _ = dispatch::begin(engine);
         // SAFETY: the process that asks waits, and uses it no more until this one has ended.
         let strategy = unsafe { &mut *self.strategy };
-        let ended = run::execute(engine, strategy, self.limit);
-        sandbox::look_at_end(engine, &ended);
-        *self.result.borrow_mut() = Some(ended);
-        call::exit_process(0)
+        fork::run_and_exit(engine, strategy, self.limit, &self.result)
     }
 }

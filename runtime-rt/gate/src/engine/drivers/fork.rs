@@ -20,7 +20,7 @@ use crate::engine::traps::dispatch;
 use crate::sys::call;
 
 /// What to do where the system refuses a process.
-pub(crate) const TOO_LITTLE: &str = "there are too many processes (`ulimit -u`), or too little memory is left; use fewer workers (`-j`)";
+const TOO_LITTLE: &str = "there are too many processes (`ulimit -u`), or too little memory is left; use fewer workers (`-j`)";
 
 /// Status of a child that left its result.
 const LEFT_RESULT: i32 = 0;
@@ -30,39 +30,31 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     let result: Box<RefCell<Option<Ended>>> = Box::default();
     // The child shares this offset, and the next one is to read the same input.
     let input = call::seek_input(0, libc::SEEK_CUR);
-    match fork(engine) {
-        0 => {
-            // Not inherited; where it is missing, calls pass unseen, as has been said.
-            let _ = dispatch::begin(engine);
-            clock::take();
-            let ended = run::execute(engine, strategy, limit);
-            sandbox::look_at_end(engine, &ended);
-            *result.borrow_mut() = Some(ended);
-            call::exit_process(0)
-        }
-        child if child > 0 => {
-            control::set(Word::Child, u64::from(child.unsigned_abs()));
-            let status = call::wait_for(child);
-            sandbox::leave(child);
-            control::set(Word::Child, 0);
-            call::seek_input(input, libc::SEEK_SET);
-            engine.come_home();
-            if control::get(Word::Phase) == Phase::Broken as u64 {
-                call::exit_process(70);
-            }
-            conclude(engine, result.take(), status)
-        }
-        _ => control::unable("no process can be started for an execution", TOO_LITTLE),
-    }
+    let Some(status) = fork_and_wait(engine) else {
+        clock::take();
+        run_and_exit(engine, strategy, limit, &result)
+    };
+    call::seek_input(input, libc::SEEK_SET);
+    conclude(engine, result.take(), status)
+}
+
+/// In an execution's own process: runs it, and leaves its result in the engine's memory.
+pub(super) fn run_and_exit(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, result: &RefCell<Option<Ended>>) -> ! {
+    // Not inherited; where it is missing, calls pass unseen, as has been said.
+    let _ = dispatch::begin(engine);
+    let ended = run::execute(engine, strategy, limit);
+    sandbox::look_at_end(engine, &ended);
+    *result.borrow_mut() = Some(ended);
+    call::exit_process(0)
 }
 
 /// How an execution ended whose process ended with this status, and had left this result.
-pub(crate) fn conclude(engine: &Engine, result: Option<Ended>, status: Result<i32, call::Errno>) -> Ended {
-    match (result, status) {
-        (Some(ended), Ok(status)) if status == LEFT_RESULT => ended,
-        (_, Ok(status)) => Ended::Failed(died(engine, status)),
-        (_, Err(error)) => control::broken(&alloc::format!("waiting for a child failed: errno {}", error.0)),
+pub(super) fn conclude(engine: &Engine, result: Option<Ended>, status: i32) -> Ended {
+    engine.come_home();
+    if control::get(Word::Phase) == Phase::Broken as u64 {
+        call::exit_process(70);
     }
+    result.filter(|_| status == LEFT_RESULT).unwrap_or_else(|| Ended::Failed(died(engine, status)))
 }
 
 unsafe extern "C" {
@@ -70,8 +62,10 @@ unsafe extern "C" {
     fn _Fork() -> libc::pid_t;
 }
 
-/// A child that dies with us: one that runs for ever must not be left behind when `atomfix` is killed.
-pub(crate) fn fork(engine: &Engine) -> libc::pid_t {
+/// Returns `None` in a new child, and here its wait status.
+///
+/// The child dies with us: one that runs for ever must not be left behind when `atomfix` is killed.
+pub(super) fn fork_and_wait(engine: &Engine) -> Option<i32> {
     // SAFETY: the child uses only what it inherits.
     let child = unsafe { _Fork() };
     if child == 0 {
@@ -79,8 +73,16 @@ pub(crate) fn fork(engine: &Engine) -> libc::pid_t {
         // SAFETY: changes only what the kernel does to this process when its parent ends. It cannot fail with these arguments.
         let _ = unsafe { call::system_call(libc::SYS_prctl, arguments) };
         sandbox::enter(engine);
+        return None;
     }
-    child
+    if child < 0 {
+        control::unable("no process can be started for an execution", TOO_LITTLE);
+    }
+    control::set(Word::Child, u64::from(child.unsigned_abs()));
+    let status = call::wait_for(child);
+    sandbox::leave(child);
+    control::set(Word::Child, 0);
+    Some(status.unwrap_or_else(|error| control::broken(&alloc::format!("waiting for a child failed: errno {}", error.0))))
 }
 
 /// What went wrong when the child died on its own.

@@ -2,8 +2,7 @@
 //!
 //! It is kept in a static variable, which every driver resets with the rest of the program's memory.
 
-use alloc::string::String;
-use core::ffi::{CStr, c_char};
+use core::ffi::c_char;
 use core::ptr::null_mut;
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicPtr, AtomicU32, AtomicU64};
@@ -12,6 +11,7 @@ use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 
 use super::failure::Failed;
+use crate::sys::given;
 
 /// The exit status of a Rust program whose main thread has panicked, and of a failed test.
 pub(crate) const STATUS: i32 = 101;
@@ -41,10 +41,7 @@ pub(crate) unsafe fn keep(thread: ThreadId, site: Option<SiteKey>, message: *con
 
 /// That panic as a failure.
 pub(crate) fn failure() -> Option<Failed> {
-    let text = |place: &AtomicPtr<c_char>| {
-        // SAFETY: the invariant of `MESSAGE`, which is not null here.
-        String::from_utf8_lossy(unsafe { CStr::from_ptr(place.load(Relaxed)) }.to_bytes()).into_owned()
-    };
+    let text = |place: &AtomicPtr<c_char>| given::text(place.load(Relaxed)).unwrap_or_default().to_string_lossy().into_owned();
     has_happened().then(|| {
         let (thread, site) = (ThreadId(THREAD.load(Relaxed)), Some(SiteKey(SITE.load(Relaxed))).filter(|site| site.0 != 0));
         let failed = Failed::new(FailureKind::Assert, Some(thread), site, &text(&MESSAGE));

@@ -5,7 +5,6 @@
 use alloc::ffi::CString;
 use alloc::format;
 use alloc::string::String;
-use core::ffi::CStr;
 
 use model::external;
 use model::external::handed::{Callee, Handed, Handing, handed, only_reads};
@@ -14,7 +13,7 @@ use model::pair::Rw;
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::library::callees::Outsider;
-use crate::sys::text;
+use crate::sys::{given, text};
 
 /// What a callee does with what it is handed.
 pub(crate) fn handed_by(engine: &Engine, handing: Handing, callee: u64) -> Handed {
@@ -50,9 +49,9 @@ fn at(address: u64, called: Option<&str>) -> Outsider {
         return Outsider::new(String::from("the program"), Handed::Nothing);
     }
     let (symbol, file) = text::symbol(target);
-    let name = called.map(String::from).or(symbol);
+    let name = called.or(symbol).map(String::from);
     // The C library may have loaded more of its own.
-    let is_known = !text::is_foreign(target) || file.as_deref().is_some_and(|file| text::is_known(file.as_bytes()));
+    let is_known = !text::is_foreign(target) || file.is_some_and(|file| text::is_known(file.as_bytes()));
     let handed = match &name {
         _ if !is_known => Handed::Anything,
         // Of some, the C library has one for each processor, whose names it does not show.
@@ -60,7 +59,7 @@ fn at(address: u64, called: Option<&str>) -> Outsider {
         Some(name) => handed(name, true),
     };
     let words = name.as_deref().map_or_else(|| String::from("a function"), |name| format!("`{name}`"));
-    let words = format!("{words} of {}", file.as_deref().unwrap_or("an unknown library"));
+    let words = format!("{words} of {}", file.unwrap_or("an unknown library"));
     Outsider { symbol: name, ..Outsider::new(words, handed) }
 }
 
@@ -73,7 +72,5 @@ fn named(name: &str) -> Outsider {
 
 /// The constant text at an address.
 pub(crate) fn text_at(address: u64) -> &'static str {
-    let text: *const core::ffi::c_char = core::ptr::with_exposed_provenance(usize::try_from(address).unwrap_or(0));
-    // SAFETY: the passes hand a constant text that ends with a zero.
-    unsafe { CStr::from_ptr(text) }.to_str().unwrap_or("?")
+    given::text(given::place(address)).and_then(|text| text.to_str().ok()).unwrap_or("?")
 }

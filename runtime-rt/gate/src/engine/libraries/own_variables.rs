@@ -13,10 +13,7 @@ use crate::sys::call;
 
 /// In a fiber: how many bytes there are from here to the end of the variable.
 pub(crate) fn rest_of(engine: &Engine, address: u64) -> Option<u32> {
-    let ran = engine.suspend();
-    let rest = find(engine.libraries.own_variables.0.borrow_mut().get_or_insert_with(|| look().unwrap_or_default()), address);
-    engine.go_on(ran);
-    rest
+    engine.aside(|| find(engine.libraries.own_variables.0.borrow_mut().get_or_insert_with(|| look().unwrap_or_default()), address))
 }
 
 fn find(variables: &[Extent], address: u64) -> Option<u32> {

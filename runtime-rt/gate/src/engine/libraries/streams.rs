@@ -113,9 +113,7 @@ pub(crate) fn standard(engine: &Engine, address: u64) -> Option<Standard> {
     let known = engine.libraries.streams.known.borrow();
     let stream = known.iter().find(|stream| stream.object.contains(&address))?;
     if stream.kind == Standard::Output && engine.libraries.streams.touched.replace(false) {
-        let ran = engine.suspend();
-        engine.libraries.streams.elsewhere.set(![1, 2].into_iter().all(printed::is_kept));
-        engine.go_on(ran);
+        engine.aside(|| engine.libraries.streams.elsewhere.set(![1, 2].into_iter().all(printed::is_kept)));
     }
     let is_elsewhere = stream.kind == Standard::Output && engine.libraries.streams.elsewhere.get();
     let has_other_buffer = stream.buffer.is_some_and(|(place, first)| read(place) != Some(first));

@@ -14,22 +14,9 @@ use super::lifetime;
 use crate::engine::host::control;
 use crate::engine::libraries::handed;
 use crate::engine::runtime::instance::Engine;
-use crate::sys::call::{Errno, system_call, word};
-use crate::sys::signal::restorer_range;
-
-/// What the kernel is told of a handler, in its form.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[repr(C)]
-pub(crate) struct Action {
-    /// Its address, or one of the words below.
-    pub(crate) handler: usize,
-    /// `SA_…`.
-    pub(crate) flags: usize,
-    /// Where the handler returns to.
-    pub(crate) restorer: usize,
-    /// Signals that are blocked while it runs.
-    pub(crate) mask: usize,
-}
+use crate::sys::call::word;
+use crate::sys::given;
+use crate::sys::signal::{Action, of_kernel, restorer_range, tell_kernel};
 
 /// The default is meant.
 pub(crate) const DEFAULT: usize = 0;
@@ -98,23 +85,8 @@ pub(crate) fn on_delivery(engine: &Engine, signal: c_int) -> Action {
     if is_deferred(signal) {
         return ACTIONS[word(signal) - 1].get();
     }
-    let (ran, (start, length)) = (engine.suspend(), restorer_range());
-    let known = of_kernel(word(signal)).ok();
-    engine.go_on(ran);
+    let (known, (start, length)) = (engine.aside(|| of_kernel(word(signal))).ok(), restorer_range());
     known.filter(|action| !(start..start + length).contains(&action.restorer)).unwrap_or_default()
-}
-
-/// What the kernel does about a signal.
-pub(crate) fn of_kernel(signal: usize) -> Result<Action, Errno> {
-    let mut action = Action::default();
-    // SAFETY: the kernel only writes the action.
-    unsafe { system_call(libc::SYS_rt_sigaction, [signal, 0, (&raw mut action).expose_provenance(), 8, 0, 0]) }.map(|_| action)
-}
-
-/// Sets that, to an action that the program has given or one that leads to it.
-pub(crate) fn tell_kernel(signal: usize, action: Action) {
-    // SAFETY: the kernel only reads the action.
-    let _ = unsafe { system_call(libc::SYS_rt_sigaction, [signal, (&raw const action).expose_provenance(), 0, 8, 0, 0]) };
 }
 
 /// Bits, by signal: those of the kernel's whose action is kept here and not yet told to it.
@@ -144,16 +116,10 @@ pub(crate) fn defer(signal: usize, new: usize, old: usize) -> Option<isize> {
 
 /// Reads the program's new action, if it gives one, and writes the old one where it asks for that.
 pub(crate) fn exchange(before: Action, new: usize, old: usize, set: impl FnOnce(Action)) {
-    let new: *const Action = core::ptr::with_exposed_provenance(new);
-    // SAFETY: the program passes a valid action, or null.
-    if let Some(&new) = unsafe { new.as_ref() } {
+    if let Some(new) = given::load(new) {
         set(new);
     }
-    let old: *mut Action = core::ptr::with_exposed_provenance_mut(old);
-    if !old.is_null() {
-        // SAFETY: as above.
-        unsafe { old.write(before) };
-    }
+    given::store(old, before);
 }
 
 /// Sets what is done about a signal.

@@ -13,7 +13,7 @@ use model::ids::ThreadId;
 use model::pair::Rw;
 
 use super::endings;
-use super::handlers::{self, Action, DEFAULT, IGNORE};
+use super::handlers::{self, DEFAULT, IGNORE};
 use crate::engine::host::control;
 use crate::engine::host::real::real;
 use crate::engine::runtime::habits;
@@ -22,8 +22,9 @@ use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::perform::{INTERRUPTED, bit};
 use crate::gate::thread::{Cancellation, Life, Thread};
-use crate::sys::call;
 use crate::sys::real::Real;
+use crate::sys::signal::Action;
+use crate::sys::{call, given};
 
 /// The result of a wait on a condition in which the thread was cancelled: it leaves the waiters first.
 pub(crate) const CANCELLED: i32 = -3;
@@ -95,8 +96,7 @@ pub(crate) fn is_due(engine: &Engine, me: ThreadId) -> bool {
 /// In a fiber: a place where a thread that was cancelled ends.
 pub(crate) fn look_for_cancellation(engine: &Engine) {
     if engine.points.habits.has(Habit::Interrupts) {
-        engine.request_once(engine.current(), Request { ask: Ask::Look, site: None });
-        take_signals(engine);
+        look_for_signals(engine);
         end_if_cancelled(engine);
     }
 }
@@ -125,9 +125,7 @@ pub(crate) fn with_mask(engine: &Engine, mask: Option<u64>, wait: impl FnOnce() 
 pub(crate) fn pending(engine: &Engine, place: usize) -> usize {
     look_for_signals(engine);
     let signals = engine.model.borrow().threads[engine.current().index()].waiting();
-    let place: *mut u64 = core::ptr::with_exposed_provenance_mut(place);
-    // SAFETY: the program passes a valid set.
-    unsafe { place.write(signals) };
+    given::store(place, signals);
     0
 }
 
@@ -293,11 +291,6 @@ fn run_with_information(handler: usize, signal: c_int) {
     // SAFETY: the program has given the address of a handler of this form.
     let handler = unsafe { core::mem::transmute::<usize, extern "C" fn(c_int, *mut i32, *mut u64)>(handler) };
     handler(signal, information.as_mut_ptr(), context.as_mut_ptr());
-}
-
-/// In a fiber: what a thread that asks to be cancelled at any instruction gets instead.
-pub(crate) fn refuse_asynchronous() {
-    control::note(Note::Cancels);
 }
 
 pub(crate) static EXIT: Real = Real::new(c"pthread_exit");

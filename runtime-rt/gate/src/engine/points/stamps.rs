@@ -7,6 +7,7 @@ use crate::engine::runtime::instance::Engine;
 use crate::engine::state::destroyed_objects::MARK;
 use crate::gate::ask::Ask;
 use crate::gate::stamp::Stamp;
+use crate::sys::given::place;
 
 /// The objects whose memory the operation touches in the C library too. Not a `once` whose routine threw: that is noticed late, when it
 /// may be gone.
@@ -51,7 +52,7 @@ pub(crate) fn renew_object(engine: &Engine, object: Range) {
     // The model is not borrowed here: the restore driver takes a fault at the first write to a page.
     if let Some(Stamp { address, word }) = stamp(engine, object).filter(|stamp| read(stamp.address) != stamp.word) {
         // SAFETY: a word of an object that the program has just passed, and that the C library would write to.
-        unsafe { place(address).write_unaligned(word) };
+        unsafe { place::<u32>(address).write_unaligned(word) };
     }
 }
 
@@ -61,11 +62,7 @@ fn stamp(engine: &Engine, object: Range) -> Option<Stamp> {
     objects.get(objects.id(object)?).stamp()
 }
 
-fn place(address: u64) -> *mut u32 {
-    core::ptr::with_exposed_provenance_mut(usize::try_from(address).unwrap_or(0))
-}
-
 fn read(address: u64) -> u32 {
     // SAFETY: a word of an object that the program has just passed.
-    unsafe { place(address).read_unaligned() }
+    unsafe { place::<u32>(address).read_unaligned() }
 }

@@ -19,6 +19,7 @@ use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::Ask;
 use crate::gate::tasks::{Poll, Task, Wait, Wakers};
+use crate::sys::given::place;
 
 /// One of so many tasks at the front of a queue runs next.
 const MOST_READY: u64 = 16;
@@ -117,9 +118,7 @@ fn tell(engine: &Engine, act: TaskAct) {
     if engine.search.asked.get() & LISTS_TASKS != 0
         && let Some(task) = engine.tasks.borrow_mut().polled(engine.current()).map(|task| task.id.0)
     {
-        let ran = engine.suspend();
-        control::remark(&Remark::Task(TaskStep { step: engine.recorder.borrow().length(), task, act }).to_string());
-        engine.go_on(ran);
+        engine.aside(|| control::remark(&Remark::Task(TaskStep { step: engine.recorder.borrow().length(), task, act }).to_string()));
     }
 }
 
@@ -242,10 +241,6 @@ fn pop(engine: &Engine, notice: Notice, queue: Queue) {
             queue.set_length(0);
         }
     }
-}
-
-fn place<T>(address: u64) -> *mut T {
-    core::ptr::with_exposed_provenance_mut(usize::try_from(address).unwrap_or(0))
 }
 
 /// The address of a `VecDeque` of pointers to tasks, which the running thread has borrowed.

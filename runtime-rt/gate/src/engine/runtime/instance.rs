@@ -189,6 +189,15 @@ impl Engine {
         self.active.set(ran);
     }
 
+    /// Does some work as the engine, whose system calls go straight to the kernel.
+    #[inline]
+    pub(crate) fn aside<T>(&self, work: impl FnOnce() -> T) -> T {
+        let ran = self.suspend();
+        let result = work();
+        self.go_on(ran);
+        result
+    }
+
     /// In the engine: lets a fiber run until it comes back. `reply` is what its request is answered with.
     #[inline(always)]
     pub(crate) fn resume(&self, thread: ThreadId, reply: i32) -> Stop {

@@ -6,11 +6,12 @@
 use super::{entropy, fault_actions, process_id, thread_names};
 use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::time::clocks::{self, parts};
-use crate::engine::time::{alarm, timers};
+use crate::engine::time::{alarm, clocks, timers};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::EPOCH;
-use crate::sys::call::word;
+use crate::sys::call::{descriptor, word};
+use crate::sys::given::{load, store};
+use crate::sys::time::Fraction::{Micro, Nano};
 
 /// What the call returns, if it is one of these.
 pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<isize> {
@@ -19,19 +20,19 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
         clocks::note_read(engine);
     }
     match number {
-        libc::SYS_clock_gettime => Some(match clocks::read(engine, crate::sys::call::descriptor(first)) {
+        libc::SYS_clock_gettime => Some(match clocks::read(engine, descriptor(first)) {
             Some(time) => {
-                store(second, parts(time));
+                store(second, time.parts(Nano));
                 0
             }
             None => -(libc::EINVAL as isize),
         }),
         libc::SYS_gettimeofday => {
-            store(first, in_microseconds(clocks::now(engine)));
+            store(first, clocks::now(engine).parts(Micro));
             Some(0)
         }
         libc::SYS_time => {
-            let [seconds, _] = parts(clocks::now(engine));
+            let [seconds, _] = clocks::now(engine).parts(Nano);
             store(first, seconds);
             isize::try_from(seconds).ok()
         }
@@ -44,10 +45,7 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
         libc::SYS_sigaltstack => Some(other_stack(engine, first, second)),
         libc::SYS_alarm => Some(alarm::set_seconds(engine, first)),
         libc::SYS_setitimer if first == word(libc::ITIMER_REAL) => {
-            let new: *const [u64; 4] = core::ptr::with_exposed_provenance(second);
-            // SAFETY: the program passes valid times, or null.
-            let new = unsafe { new.as_ref() }.copied().unwrap_or_default();
-            store(third, alarm::set_interval(engine, new));
+            store(third, alarm::set_interval(engine, load(second).unwrap_or_default()));
             Some(0)
         }
         libc::SYS_getitimer => {
@@ -59,13 +57,13 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
             Some(0)
         }
         libc::SYS_getrusage => {
-            let worked = match crate::sys::call::descriptor(first) {
+            let worked = match descriptor(first) {
                 libc::RUSAGE_SELF => clocks::worked_by_all(engine),
                 libc::RUSAGE_THREAD => clocks::worked_by_caller(engine),
                 _ => Nanoseconds(0),
             };
             let mut usage = [0_u64; 18];
-            [usage[0], usage[1]] = in_microseconds(worked);
+            [usage[0], usage[1]] = worked.parts(Micro);
             store(second, usage);
             Some(0)
         }
@@ -81,26 +79,10 @@ pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
     }
 }
 
-/// Seconds and microseconds.
-fn in_microseconds(time: Nanoseconds) -> [u64; 2] {
-    let [seconds, nanoseconds] = parts(time);
-    [seconds, nanoseconds / 1000]
-}
-
-pub(super) fn store<T>(address: usize, value: T) {
-    let place: *mut T = core::ptr::with_exposed_provenance_mut(address);
-    if !place.is_null() {
-        // SAFETY: the program passes a valid place, or null.
-        unsafe { place.write(value) };
-    }
-}
-
 /// Keeps what the thread has said of another stack for handlers. Nothing runs there: faults are handled on our own, other handlers where the thread is.
 fn other_stack(engine: &Engine, new: usize, old: usize) -> isize {
     let before = engine.with_current(|fiber| fiber.told.other_stack.get());
-    let new: *const [usize; 3] = core::ptr::with_exposed_provenance(new);
-    // SAFETY: the program passes a valid description, or null.
-    if let Some(&new) = unsafe { new.as_ref() } {
+    if let Some(new) = load(new) {
         engine.with_current(|fiber| fiber.told.other_stack.set(Some(new)));
     }
     store(old, before.unwrap_or([0, word(libc::SS_DISABLE), 0]));
@@ -111,9 +93,7 @@ fn other_stack(engine: &Engine, new: usize, old: usize) -> isize {
 fn mask(engine: &Engine, how: usize, set: usize, before: usize) -> isize {
     let me = engine.current().index();
     let old = engine.model.borrow().threads[me].blocked;
-    let given: *const u64 = core::ptr::with_exposed_provenance(set);
-    // SAFETY: the program passes a valid set, or null.
-    if let Some(&given) = unsafe { given.as_ref() } {
+    if let Some(given) = load::<u64>(set) {
         const BLOCK: usize = libc::SIG_BLOCK.cast_unsigned() as usize;
         const UNBLOCK: usize = libc::SIG_UNBLOCK.cast_unsigned() as usize;
         let new = match how {

@@ -7,8 +7,7 @@ use model::pair::Rw;
 
 use crate::engine::points::lifetime;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::time::clocks;
-use crate::gate::ask::Until;
+use crate::gate::ask::{Nanoseconds, Until};
 
 /// The storage of an object that the program points to.
 pub(crate) fn storage<T>(object: *const T) -> Range {
@@ -24,7 +23,15 @@ pub(crate) fn deadline(engine: &Engine, at: *const libc::timespec) -> Option<Unt
     // SAFETY: the C library demands a valid time.
     let libc::timespec { tv_sec, tv_nsec } = unsafe { at.read() };
     // What lies before the beginning is over.
-    clocks::span(tv_sec.max(0), tv_nsec).map(Until::Deadline)
+    Nanoseconds::checked(tv_sec.max(0), tv_nsec).map(Until::Deadline)
+}
+
+/// The same for a time that counts from now.
+pub(crate) fn time_limit(engine: &Engine, span: *const libc::timespec) -> Option<Until> {
+    Some(match deadline(engine, span)? {
+        Until::Deadline(span) => Until::Deadline(engine.model.borrow().after(span)),
+        Until::Forever => Until::Forever,
+    })
 }
 
 /// Reads a word of an object's own storage, where the C library keeps what initialization said.

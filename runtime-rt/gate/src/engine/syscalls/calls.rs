@@ -14,8 +14,8 @@ use model::ids::{SiteKey, ThreadId};
 use super::outside::has_children;
 use super::shapes::{Late, Limit, Pieces, Shape, late_socket, later, mask, shape, span_at};
 use super::{
-    answers, broken_pipes, entropy, fault_actions, file_times, futexes, handovers, obstacles, origins, own_path, process_id, refusals,
-    seen, tcp, thread_names, undone, vectors,
+    broken_pipes, entropy, fault_actions, file_times, futexes, handovers, obstacles, origins, own_path, process_id, refusals, seen, tcp,
+    thread_names, undone, vectors,
 };
 use crate::engine::host::control;
 use crate::engine::points::{endings, handlers, interrupts, lifetime};
@@ -241,18 +241,10 @@ fn sleep(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Resul
         libc::SYS_nanosleep => [word(libc::CLOCK_MONOTONIC), 0, arguments[0], arguments[1]],
         _ => [arguments[0], arguments[1], arguments[2], arguments[3]],
     };
-    let (clock, flags) = (descriptor(clock), descriptor(flags));
-    let time: *const [i64; 2] = core::ptr::with_exposed_provenance(time);
-    // SAFETY: the program passes a valid time, or null.
-    let [seconds, fraction] = *unsafe { time.as_ref() }.ok_or(Errno(libc::EFAULT))?;
-    let time = clocks::span(seconds, fraction).filter(|_| clocks::can_sleep_by(engine, clock)).ok_or(Errno(libc::EINVAL))?;
-    let Err(clocks::Rest(rest)) = clocks::sleep_by(engine, clock, flags, time) else { return Ok(0) };
-    let place: *mut [u64; 2] = core::ptr::with_exposed_provenance_mut(place);
-    if !place.is_null() && flags & libc::TIMER_ABSTIME == 0 {
-        // SAFETY: as above.
-        unsafe { place.write(clocks::parts(rest)) };
+    if time == 0 {
+        return Err(Errno(libc::EFAULT));
     }
-    Err(Errno(libc::EINTR))
+    clocks::sleep_by(engine, descriptor(clock), descriptor(flags), [time, place]).map(|()| 0)
 }
 
 /// The memory of the program that a call takes away, replaces or protects: a write to all of it.
@@ -401,7 +393,7 @@ fn several(caller: &Caller<'_>, number: libc::c_long, mut arguments: [usize; 6],
         match caller.kernel(number, arguments) {
             // Linux stores the time that is left.
             Ok(0) if matches!(number, libc::SYS_select | libc::SYS_pselect6) && span.is_some_and(|span| span.0 > 0) => {
-                answers::store(given, NEVER);
+                crate::sys::given::store(given, NEVER);
                 return Ok(0);
             }
             Ok(0) if until == Until::Forever => {}

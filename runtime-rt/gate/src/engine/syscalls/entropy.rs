@@ -11,6 +11,7 @@ use crate::engine::host::control;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
+use crate::sys::given;
 
 /// A systematic search is repeated for each.
 const SEEDS: u32 = 32;
@@ -32,14 +33,11 @@ pub(crate) fn fill(engine: &Engine, address: usize, length: usize) {
         control::note_bit(RANDOM_NUMBERS);
         engine.syscalls.has_drawn.set(true);
     }
-    let place: *mut u8 = core::ptr::with_exposed_provenance_mut(address);
     let mut state = engine.syscalls.entropy.get();
     for at in 0..length {
         let [byte, ..] = split_mix(&mut state).to_le_bytes();
         // SAFETY: the program passes so many bytes.
-        let target = unsafe { place.add(at) };
-        // SAFETY: as above.
-        unsafe { target.write(byte) };
+        unsafe { given::place::<u8>((address + at) as u64).write(byte) };
     }
     engine.syscalls.entropy.set(state);
 }

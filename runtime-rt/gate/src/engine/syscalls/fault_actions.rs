@@ -6,13 +6,14 @@
 use core::arch::naked_asm;
 use core::ffi::{c_int, c_void};
 
-use crate::engine::points::handlers::{self, Action, DEFAULT, IGNORE, Kept};
+use crate::engine::points::handlers::{self, DEFAULT, IGNORE, Kept};
 use crate::engine::runtime::instance::{Engine, installed};
 use crate::engine::state::fault::Caught;
 use crate::engine::time::clock;
 use crate::sys::call::{Errno, system_call, word};
 use crate::sys::fault::{self, Frame};
-use crate::sys::{guarded, signal};
+use crate::sys::guarded;
+use crate::sys::signal::{self, Action};
 
 /// The signals, and what the program has last set for each.
 static FAULTS: [(c_int, Kept); 2] = [(libc::SIGSEGV, Kept::new()), (libc::SIGBUS, Kept::new())];
@@ -33,10 +34,10 @@ pub(crate) unsafe fn pass(number: libc::c_long, arguments: [usize; 6]) -> Result
         // SAFETY: the caller vouches for it.
         return unsafe { system_call(number, arguments) };
     };
-    let known = handlers::of_kernel(signal)?;
+    let known = signal::of_kernel(signal)?;
     handlers::exchange(if known.handler == filter_address() { kept.get() } else { known }, new, old, |new| {
         kept.set(new);
-        handlers::tell_kernel(signal, filtered(new));
+        signal::tell_kernel(signal, filtered(new));
     });
     Ok(0)
 }
@@ -86,7 +87,7 @@ fn hand_over(engine: Option<&Engine>, signal: c_int, address: usize, frame: Fram
     let kept = kept(word(signal))?;
     let action = kept.get();
     if action.handler <= IGNORE || engine.is_some_and(|engine| is_blocked(engine, signal)) {
-        handlers::tell_kernel(word(signal), Action::default());
+        signal::tell_kernel(word(signal), Action::default());
         return None;
     }
     if action.flags & RESETHAND != 0 {

@@ -6,13 +6,12 @@ use core::mem::offset_of;
 
 use explorer::target::page::READS_FILE_TIMES;
 
-use super::{answers, seen};
+use super::seen;
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::time::clocks::{self, SECOND};
-use crate::gate::ask::Nanoseconds;
-use crate::sys::{call, guarded};
+use crate::sys::time::{Fraction, Nanoseconds, SECOND};
+use crate::sys::{call, given, guarded};
 
 /// The kernel's shortest tick. No program can rely on finer stamps.
 const TICK: u64 = 1_000_000;
@@ -50,7 +49,7 @@ pub(super) fn after(engine: &Engine, number: libc::c_long, arguments: &[usize; 6
     control::note_bit(READS_FILE_TIMES);
     for place in stamps.iter().map(|offset| result + offset) {
         if let Some(time) = translated(engine, place) {
-            answers::store(place, clocks::parts(Nanoseconds(time)));
+            given::store(place, Nanoseconds(time).parts(Fraction::Nano));
         }
     }
 }

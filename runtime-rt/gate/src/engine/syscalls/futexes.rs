@@ -6,34 +6,21 @@ use explorer::target::page::Note;
 use model::event::Range;
 use model::pair::Rw;
 
-use super::arguments::{deadline, peek};
+use super::arguments::{deadline, peek, time_limit};
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
-use crate::gate::ask::{Ask, Nanoseconds, Until};
+use crate::gate::ask::{Ask, Until};
 use crate::sys::call::{self, Errno};
 use crate::sys::{guarded, text};
 
 const WAIT: usize = 0;
-
 const WAKE: usize = 1;
-
 const UNLOCK_PI: usize = 7;
-
 const WAIT_BITSET: usize = 9;
-
 const WAKE_BITSET: usize = 10;
 
 fn number(value: usize) -> u32 {
     call::descriptor(value).cast_unsigned()
-}
-
-/// The time limit; `None` for what is no time.
-fn until(engine: &Engine, operation: usize, time: usize) -> Option<Until> {
-    let until = deadline(engine, core::ptr::with_exposed_provenance(time))?;
-    Some(match until {
-        Until::Deadline(span) if operation == WAIT => Until::Deadline(Nanoseconds(engine.model.borrow().now().0.saturating_add(span.0))),
-        _ => until,
-    })
 }
 
 fn word(address: usize) -> Range {
@@ -73,7 +60,10 @@ pub(crate) fn perform(engine: &Engine, [address, operation, value, time, _, bits
     match operation {
         WAIT_BITSET | WAKE_BITSET if bits == 0 => Some(Err(Errno(libc::EINVAL))),
         WAIT | WAIT_BITSET => {
-            match until(engine, operation, time).map_or(libc::EINVAL, |until| wait(engine, address, number(value), until, bits)) {
+            let until = if operation == WAIT { time_limit } else { deadline };
+            match until(engine, core::ptr::with_exposed_provenance(time))
+                .map_or(libc::EINVAL, |until| wait(engine, address, number(value), until, bits))
+            {
                 0 => Some(Ok(0)),
                 error => Some(Err(Errno(error))),
             }

@@ -16,9 +16,8 @@ pub(super) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 
     let ((libc::SYS_readlink, &[link, place, room, ..]) | (libc::SYS_readlinkat, &[_, link, place, room, ..])) = (number, arguments) else {
         return None;
     };
-    let ran = engine.suspend();
-    let is_own = [&b"/proc/self/exe"[..], alloc::format!("/proc/{}/exe", process()).as_bytes()].contains(&&*path::at(link));
-    engine.go_on(ran);
+    let is_own =
+        engine.aside(|| [&b"/proc/self/exe"[..], alloc::format!("/proc/{}/exe", process()).as_bytes()].contains(&&*path::at(link)));
     let own = engine.syscalls.own_path.borrow();
     let own = own.as_ref().filter(|_| is_own)?;
     let (place, length): (*mut u8, usize) = (core::ptr::with_exposed_provenance_mut(place), own.len().min(room));

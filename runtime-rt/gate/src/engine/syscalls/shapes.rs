@@ -199,7 +199,9 @@ pub(crate) fn late_socket(engine: &Engine, descriptor: i32, events: i16) -> Late
 
 /// Whether a path that is to be opened names a pipe, whose opening waits for its other end.
 fn is_pipe(folder: usize, path: usize, flags: usize) -> bool {
-    flags & word(libc::O_NONBLOCK | libc::O_PATH) == 0 && flags & word(libc::O_ACCMODE) != word(libc::O_RDWR) && poll::is_pipe(folder, path)
+    flags & word(libc::O_NONBLOCK | libc::O_PATH) == 0
+        && flags & word(libc::O_ACCMODE) != word(libc::O_RDWR)
+        && crate::sys::file::is_pipe(folder, path)
 }
 
 pub(crate) fn span_at(address: usize, fractions: u64) -> Option<Nanoseconds> {

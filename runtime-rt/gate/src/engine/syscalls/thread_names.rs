@@ -3,7 +3,7 @@
 //! A thread begins with its creator's name, the initial one with that of the process. Most threads name themselves and nobody asks: names are
 //! scheduling points only where one is given by one thread and asked for by another. What is seen of names in `/proc` is named (`own_files`).
 
-use core::ffi::{CStr, c_int};
+use core::ffi::c_int;
 
 use model::ids::ThreadId;
 use model::pair::Rw;
@@ -13,19 +13,13 @@ use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::thread_name::Name;
 use crate::gate::ask::Ask;
+use crate::sys::given;
 
 /// The system call `prctl`, where it is about the caller's name.
 pub(crate) fn answer(engine: &Engine, what: usize, place: usize) -> Option<isize> {
     match c_int::try_from(what) {
-        Ok(libc::PR_SET_NAME) => {
-            let text: *const u8 = core::ptr::with_exposed_provenance(place);
-            set(engine, engine.current(), read(text));
-        }
-        Ok(libc::PR_GET_NAME) => {
-            let place: *mut Name = core::ptr::with_exposed_provenance_mut(place);
-            // SAFETY: the program passes room for a name.
-            unsafe { place.write_unaligned(get(engine, engine.current())) };
-        }
+        Ok(libc::PR_SET_NAME) => set(engine, engine.current(), read(core::ptr::with_exposed_provenance(place))),
+        Ok(libc::PR_GET_NAME) => given::store(place, get(engine, engine.current())),
         _ => return None,
     }
     Some(0)
@@ -96,12 +90,7 @@ pub(crate) fn get(engine: &Engine, thread: ThreadId) -> Name {
 /// What the kernel calls a process: its file's name. The file that is explored is another one, but the program is told its own.
 fn of_process(engine: &Engine) -> Name {
     // SAFETY: what `main` is given; there may be no argument.
-    let path = unsafe { engine.main.get().arguments.read() };
-    if path.is_null() {
-        return Name::default();
-    }
-    // SAFETY: arguments are strings that end with a zero.
-    let path = unsafe { CStr::from_ptr(path) }.to_bytes_with_nul();
+    let path = given::text(unsafe { engine.main.get().arguments.read() }).unwrap_or_default().to_bytes_with_nul();
     let begin = path.iter().rposition(|&byte| byte == b'/').map_or(0, |slash| slash + 1);
     read(path[begin..].as_ptr())
 }

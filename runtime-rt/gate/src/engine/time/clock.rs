@@ -9,6 +9,7 @@ use crate::gate::ask::Nanoseconds;
 use crate::gate::thread::Hope;
 use crate::sys::call::{system_call, word};
 use crate::sys::guarded;
+use crate::sys::trap::{self, RAX, RIP};
 
 const ENABLED: i32 = 1;
 const FAULTS: i32 = 2;
@@ -31,12 +32,9 @@ fn set(mode: i32) {
 /// In a handler: whether it was such an instruction, which is answered then.
 pub(crate) fn answer(engine: &Engine, context: *mut c_void) -> bool {
     const STEP: Nanoseconds = Nanoseconds(1000);
-    const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
-    const RAX: usize = libc::REG_RAX.cast_unsigned() as usize;
     const RCX: usize = libc::REG_RCX.cast_unsigned() as usize;
     const RDX: usize = libc::REG_RDX.cast_unsigned() as usize;
-    // SAFETY: the kernel passes a valid `ucontext_t`.
-    let registers = unsafe { &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs };
+    let registers = trap::registers(context);
     let code = |at: usize| guarded::byte(usize::try_from(registers[RIP]).ok()?.checked_add(at)?);
     let length = match [0, 1, 2].map(code) {
         [Some(0x0f), Some(0x31), _] => 2,

@@ -14,8 +14,9 @@ use crate::engine::state::fiber::Fiber;
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
-
-pub(crate) const SECOND: u64 = 1_000_000_000;
+use crate::sys::call::Errno;
+use crate::sys::given;
+use crate::sys::time::Fraction;
 
 /// Whose work a clock counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -124,11 +125,6 @@ fn worked(engine: &Engine, work: Work) -> Nanoseconds {
     }
 }
 
-/// Seconds and nanoseconds.
-pub(crate) fn parts(Nanoseconds(time): Nanoseconds) -> [u64; 2] {
-    [time / SECOND, time % SECOND]
-}
-
 /// What is left of a sleep that a handler ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Rest(pub(crate) Nanoseconds);
@@ -152,22 +148,15 @@ pub(crate) fn sleep(engine: &Engine, span: Nanoseconds) -> Result<(), Rest> {
     }
 }
 
-/// In a fiber: sleeps until a clock says so much, or for so long.
-pub(crate) fn sleep_by(engine: &Engine, clock: libc::clockid_t, flags: i32, time: Nanoseconds) -> Result<(), Rest> {
-    let said = match read(engine, clock) {
-        Some(said) if flags & libc::TIMER_ABSTIME != 0 => said,
-        _ => Nanoseconds(0),
-    };
-    sleep(engine, Nanoseconds(time.0.saturating_sub(said.0)))
-}
-
-/// Whether threads can sleep by a clock.
-pub(crate) fn can_sleep_by(engine: &Engine, clock: libc::clockid_t) -> bool {
-    clock != libc::CLOCK_THREAD_CPUTIME_ID && read(engine, clock).is_some()
-}
-
-/// A time as programs give it to the system; `None` for what is none.
-pub(crate) fn span(seconds: i64, nanoseconds: i64) -> Option<Nanoseconds> {
-    let fraction = u64::try_from(nanoseconds).ok().filter(|&fraction| fraction < SECOND)?;
-    Some(Nanoseconds(u64::try_from(seconds).ok()?.saturating_mul(SECOND).saturating_add(fraction)))
+/// In a fiber: `clock_nanosleep`, with the addresses of its time and of the place for what is left.
+pub(crate) fn sleep_by(engine: &Engine, clock: libc::clockid_t, flags: i32, [time, rest]: [usize; 2]) -> Result<(), Errno> {
+    let time = given::load(time).and_then(|[seconds, nanoseconds]: [i64; 2]| Nanoseconds::checked(seconds, nanoseconds));
+    let time = time.filter(|_| clock != libc::CLOCK_THREAD_CPUTIME_ID && read(engine, clock).is_some()).ok_or(Errno(libc::EINVAL))?;
+    let is_absolute = flags & libc::TIMER_ABSTIME != 0;
+    let said = read(engine, clock).filter(|_| is_absolute).unwrap_or_default();
+    let Err(Rest(left)) = sleep(engine, Nanoseconds(time.0.saturating_sub(said.0))) else { return Ok(()) };
+    if !is_absolute {
+        given::store(rest, left.parts(Fraction::Nano));
+    }
+    Err(Errno(libc::EINTR))
 }

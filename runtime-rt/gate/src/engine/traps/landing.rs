@@ -6,19 +6,16 @@
 
 use core::arch::naked_asm;
 
-/// What code may keep below its stack pointer.
-const RED_ZONE: u64 = 128;
+use crate::sys::given;
+use crate::sys::trap::{RED_ZONE, RIP, RSP};
 
 /// In a handler: lets the interrupted code go on at the landing. The registers are those that it was interrupted with, behind
 /// the instruction that makes the call.
 pub(crate) fn land(registers: &mut [i64]) {
-    const RSP: usize = libc::REG_RSP.cast_unsigned() as usize;
-    const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
     let [stack, instruction] = [registers[RSP], registers[RIP]].map(i64::cast_unsigned);
-    let place = stack - RED_ZONE - 8;
-    let target: *mut u64 = core::ptr::with_exposed_provenance_mut(usize::try_from(place).unwrap_or(0));
+    let place = stack - RED_ZONE as u64 - 8;
     // SAFETY: below the red zone of the interrupted code, on its stack.
-    unsafe { target.write(instruction) };
+    unsafe { given::place::<u64>(place).write(instruction) };
     registers[RSP] = place.cast_signed();
     registers[RIP] = (landing as extern "C" fn() as usize as u64).cast_signed();
 }

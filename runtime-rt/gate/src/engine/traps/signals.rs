@@ -18,6 +18,7 @@ use crate::engine::runtime::instance::{Engine, Stop, installed, running};
 use crate::engine::state::fault::Fault;
 use crate::engine::syscalls::futexes;
 use crate::engine::time::clock;
+use crate::sys::trap::{self, RAX, RIP, RSP};
 use crate::sys::{fault, guarded, signal};
 
 /// Bytes of the stack that handlers run on.
@@ -153,16 +154,12 @@ pub(crate) fn hung(thread: Option<ThreadId>, site: Option<SiteKey>) -> Failed {
 extern "C" fn on_system_call(_: i32, _: *mut libc::siginfo_t, context: *mut c_void) {
     let Some(engine) = running() else { control::broken("a system call of the engine's own was caught") };
     engine.suspend();
-    // SAFETY: the kernel passes a valid `ucontext_t`.
-    let registers = unsafe { &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs };
+    let registers = trap::registers(context);
     let argument = |register: i32| {
         let value = usize::try_from(register).ok().and_then(|at| registers.get(at)).copied().unwrap_or(0);
         usize::try_from(value.cast_unsigned()).unwrap_or(0)
     };
     let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9].map(argument);
-    const RAX: usize = libc::REG_RAX.cast_unsigned() as usize;
-    const RIP: usize = libc::REG_RIP.cast_unsigned() as usize;
-    const RSP: usize = libc::REG_RSP.cast_unsigned() as usize;
     let address = |value: usize| (value as u64).cast_signed();
     if registers[RAX] == libc::SYS_futex {
         futexes::note_caller(registers[RIP].cast_unsigned());

@@ -4,6 +4,12 @@
 
 pub(crate) mod host;
 
+pub(crate) mod kernel;
+
+pub(crate) mod undo;
+
+pub(crate) mod unmodeled;
+
 pub(crate) mod state;
 
 pub(crate) mod runtime;
@@ -15,8 +21,6 @@ pub(crate) mod libraries;
 pub(crate) mod points;
 
 pub(crate) mod time;
-
-pub(crate) mod unmodeled;
 
 pub(crate) mod syscalls;
 

@@ -9,8 +9,10 @@ use explorer::target::page::FLUSHES_ALL;
 use super::{export, fail, interpose};
 use crate::engine::host::control;
 use crate::engine::runtime::instance::running;
-use crate::engine::syscalls::seen::ASKED;
 use crate::sys::call::{Errno, system_call, word};
+
+/// Has `fstat` and its kin be steps when the program asks, and changes nothing else of what they do.
+const ASKED: usize = libc::AT_NO_AUTOMOUNT.cast_unsigned() as usize;
 
 const NOTHING: &core::ffi::CStr = c"";
 

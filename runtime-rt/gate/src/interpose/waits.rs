@@ -6,6 +6,7 @@ use explorer::target::page::Note;
 
 use super::{fail, interpose};
 use crate::engine::host::control;
+use crate::engine::kernel::call::Call;
 use crate::engine::runtime::instance::running;
 use crate::engine::syscalls::calls::perform;
 use crate::sys::call::{Errno, word};
@@ -14,7 +15,7 @@ use crate::sys::call::{Errno, word};
 fn land(number: libc::c_long, arguments: [usize; 6]) -> Option<c_int> {
     let engine = running().filter(|_| !control::has_noted(Note::EarlyThread) && !control::has_noted(Note::RawThreads))?;
     let would_land = engine.model.borrow().calls() > 0 && !engine.restorer.is_protecting();
-    would_land.then(|| match perform(engine, number, arguments) {
+    would_land.then(|| match perform(engine, &Call { number, arguments }) {
         Ok(ready) => c_int::try_from(ready).unwrap_or(c_int::MAX),
         Err(Errno(error)) => fail(error),
     })

@@ -3,7 +3,7 @@
 //! Every private writable mapping is write-protected once. The first write to a page faults: its content is kept, and it
 //! stays writable from then on, to be copied back before every further execution. Every so often those are protected again that the last
 //! execution left as they were: what hardly any writes to is not worth copying each time. What the kernel keeps is not put back,
-//! so system calls are looked at (`dispatch`). Descriptors that an execution has made are closed (`undone`); one that leaves other traces ends, and the exploration
+//! so system calls are looked at (`dispatch`). Descriptors that an execution has made are closed (`leftovers`); one that leaves other traces ends, and the exploration
 //! begins anew with the fork driver.
 //!
 //! Not restored: the engine's own stack and its shared mappings.

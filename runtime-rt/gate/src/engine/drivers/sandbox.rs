@@ -14,8 +14,7 @@ use crate::engine::execution::run::Ended;
 use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, keeper};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::sandboxed::{Obstacle, Opened, Start};
-use crate::engine::syscalls::obstacles;
+use crate::engine::undo::sandboxed::{Obstacle, Opened, Start};
 use crate::sys::call::{self, Errno};
 use crate::sys::{file, path};
 
@@ -107,7 +106,7 @@ fn reopen(&Opened { descriptor, ref path }: &Opened) -> Result<(), Errno> {
 /// In the execution's process, while its unnamed files still take room; and again after it, in case it has died.
 pub(super) fn look_at_end(engine: &Engine, ended: &Ended) {
     if matches!(ended, Ended::Failed(_)) {
-        obstacles::look_for_room(engine);
+        engine.syscalls.sandboxed.look_for_room();
     }
 }
 

@@ -17,7 +17,6 @@ use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::freed::Lifetimes;
 use crate::engine::state::guide::Guide;
 use crate::engine::state::habit_set::Habits;
-use crate::engine::state::leftovers::Leftovers;
 use crate::engine::state::library::callees::Outsiders;
 use crate::engine::state::library::expected::Expected;
 use crate::engine::state::library::extents::OwnVariables;
@@ -28,11 +27,12 @@ use crate::engine::state::named::Names;
 use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
 use crate::engine::state::rounds::Rounds;
-use crate::engine::state::sandboxed::Sandboxed;
 use crate::engine::state::supplies::Supplies;
 use crate::engine::state::tracing::channels::Channels;
 use crate::engine::state::tracing::follower::Follower;
 use crate::engine::state::tracing::race_stacks::RaceStacks;
+use crate::engine::undo::leftovers::Leftovers;
+use crate::engine::undo::sandboxed::Sandboxed;
 
 /// How spinning and hanging threads are noticed.
 #[derive(Default)]

@@ -16,14 +16,13 @@ use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::recorder::Recorder;
-use crate::engine::state::restorer::Restorer;
 use crate::engine::state::timer_table::Timers;
-use crate::engine::state::unmodeled_use::Unseen;
+use crate::engine::undo::restorer::Restorer;
+use crate::engine::unmodeled::unseen::Unseen;
 use crate::gate::model::Model;
 use crate::gate::shadow::Shadow;
 use crate::gate::tasks::Tasks;
 use crate::gate::thread::Hope;
-use crate::sys::call::process;
 use crate::sys::switch::{StackPointer, TlsBase, set_tls_base, swap};
 
 /// Why a fiber went back to the engine.
@@ -268,9 +267,4 @@ impl Engine {
         self.with_current(|fiber| fiber.circle.borrow_mut().hope(hope));
         self.liveness.rounds.look();
     }
-}
-
-/// The thread of this execution to which `gettid` gives this number.
-pub(crate) fn thread(engine: &Engine, number: usize) -> Option<ThreadId> {
-    number.checked_sub(process()).filter(|&index| index < engine.model.borrow().threads.len()).map(ThreadId::new)
 }

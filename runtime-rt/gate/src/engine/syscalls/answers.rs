@@ -4,6 +4,7 @@
 //! Not handled: the processor's own time stamps and random numbers.
 
 use super::{entropy, fault_actions, process_id, thread_names};
+use crate::engine::kernel::call::Call;
 use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::time::{alarm, clocks, timers};
@@ -14,8 +15,8 @@ use crate::sys::given::{load, store};
 use crate::sys::time::Fraction::{Micro, Nano};
 
 /// What the call returns, if it is one of these.
-pub(crate) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<isize> {
-    let [first, second, third, ..] = *arguments;
+pub(crate) fn answer(engine: &Engine, &Call { number, arguments }: &Call) -> Option<isize> {
+    let [first, second, third, ..] = arguments;
     if matches!(number, libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time) {
         clocks::note_read(engine);
     }

@@ -40,10 +40,3 @@ pub(crate) fn peek<T>(object: *const T, offset: usize) -> c_int {
     // SAFETY: callers name words within the object, and the program passes a valid one.
     unsafe { word.read() }
 }
-
-/// The two descriptors that the kernel has just written to this address.
-pub(super) fn descriptor_pair(address: usize) -> [i32; 2] {
-    let pair: *const [i32; 2] = core::ptr::with_exposed_provenance(address);
-    // SAFETY: the call has succeeded, so the kernel has written there.
-    unsafe { pair.read_unaligned() }
-}

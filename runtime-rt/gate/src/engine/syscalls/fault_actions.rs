@@ -6,11 +6,12 @@
 use core::arch::naked_asm;
 use core::ffi::{c_int, c_void};
 
+use crate::engine::kernel::call::{Call, Outcome};
 use crate::engine::points::handlers::{self, DEFAULT, IGNORE, Kept};
 use crate::engine::runtime::instance::{Engine, installed};
 use crate::engine::state::fault::Caught;
 use crate::engine::time::clock;
-use crate::sys::call::{Errno, system_call, word};
+use crate::sys::call::{system_call, word};
 use crate::sys::fault::{self, Frame};
 use crate::sys::guarded;
 use crate::sys::signal::{self, Action};
@@ -28,7 +29,7 @@ fn kept(signal: usize) -> Option<&'static Kept> {
 ///
 /// # Safety
 /// As `system_call`.
-pub(crate) unsafe fn pass(number: libc::c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
+pub(crate) unsafe fn pass(&Call { number, arguments }: &Call) -> Outcome {
     let [signal, new, old, ..] = arguments;
     let Some(kept) = kept(signal).filter(|_| number == libc::SYS_rt_sigaction) else {
         // SAFETY: the caller vouches for it.

@@ -6,8 +6,8 @@ use core::mem::offset_of;
 
 use explorer::target::page::READS_FILE_TIMES;
 
-use super::seen;
 use crate::engine::host::control;
+use crate::engine::kernel::call::Call;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::sys::time::{Fraction, Nanoseconds, SECOND};
@@ -32,7 +32,7 @@ pub(super) fn before(engine: &Engine) {
 }
 
 /// After a call that has succeeded.
-pub(super) fn after(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) {
+pub(super) fn after(engine: &Engine, call: &Call) {
     const OF_STAT: &[usize] = &[offset_of!(libc::stat, st_atime), offset_of!(libc::stat, st_mtime), offset_of!(libc::stat, st_ctime)];
     const OF_STATX: &[usize] = &[
         offset_of!(libc::statx, stx_atime),
@@ -40,10 +40,10 @@ pub(super) fn after(engine: &Engine, number: libc::c_long, arguments: &[usize; 6
         offset_of!(libc::statx, stx_ctime),
         offset_of!(libc::statx, stx_mtime),
     ];
-    let (result, stamps) = match number {
-        libc::SYS_stat | libc::SYS_lstat => (arguments[1], OF_STAT),
-        libc::SYS_newfstatat if seen::is_seen(number, arguments) => (arguments[2], OF_STAT),
-        libc::SYS_statx => (arguments[4], OF_STATX),
+    let (result, stamps) = match call.number {
+        libc::SYS_stat | libc::SYS_lstat => (call.arguments[1], OF_STAT),
+        libc::SYS_newfstatat if call.row().is_seen() => (call.arguments[2], OF_STAT),
+        libc::SYS_statx => (call.arguments[4], OF_STATX),
         _ => return,
     };
     control::note_bit(READS_FILE_TIMES);

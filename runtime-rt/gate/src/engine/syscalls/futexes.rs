@@ -8,6 +8,7 @@ use model::pair::Rw;
 
 use super::arguments::{deadline, peek, time_limit};
 use crate::engine::host::control;
+use crate::engine::kernel::call::Outcome;
 use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Ask, Until};
 use crate::sys::call::{self, Errno};
@@ -54,7 +55,7 @@ fn wait(engine: &Engine, address: usize, expected: u32, until: Until, bits: u32)
 }
 
 /// A futex operation of a controlled thread, by the arguments of the call; `None` for what is not modelled.
-pub(crate) fn perform(engine: &Engine, [address, operation, value, time, _, bits]: [usize; 6]) -> Option<Result<usize, Errno>> {
+pub(crate) fn perform(engine: &Engine, [address, operation, value, time, _, bits]: [usize; 6]) -> Option<Outcome> {
     let operation = operation & 0x7f;
     let bits = if matches!(operation, WAIT_BITSET | WAKE_BITSET) { number(bits) } else { u32::MAX };
     match operation {

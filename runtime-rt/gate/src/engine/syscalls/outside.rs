@@ -149,3 +149,19 @@ pub(crate) fn comes_within(model: &Model, span: Nanoseconds) -> Option<bool> {
         pauses -= 1;
     }
 }
+
+/// Whether only the world outside can end this wait. To find out reads `/proc`, and an event loop waits again after each timeout,
+/// so the answer is kept until the next system call.
+pub(super) fn is_outside(engine: &Engine, ready: Readiness) -> bool {
+    let Readiness::Descriptor { descriptor, .. } = ready else { return source(ready) == Origin::Outside };
+    let calls = engine.model.borrow().calls();
+    // Starting a child is no such call.
+    if engine.syscalls.inside.borrow().get(&descriptor) == Some(&calls) && !control::has_noted(Note::Forks) {
+        return false;
+    }
+    let is_outside = source(ready) == Origin::Outside;
+    if !is_outside {
+        engine.syscalls.inside.borrow_mut().insert(descriptor, calls);
+    }
+    is_outside
+}

@@ -1,5 +1,6 @@
 //! The link `/proc/self/exe` names the user's program and not its build with the gate, since tests look for their files beside it.
 
+use crate::engine::kernel::call::Call;
 use crate::engine::runtime::instance::Engine;
 use crate::sys::call::process;
 use crate::sys::path;
@@ -12,8 +13,10 @@ pub(crate) fn look(engine: &Engine) {
 }
 
 /// In a fiber: the result of a call, if it reads that link.
-pub(super) fn answer(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) -> Option<usize> {
-    let ((libc::SYS_readlink, &[link, place, room, ..]) | (libc::SYS_readlinkat, &[_, link, place, room, ..])) = (number, arguments) else {
+pub(super) fn answer(engine: &Engine, call: &Call) -> Option<usize> {
+    let ((libc::SYS_readlink, &[link, place, room, ..]) | (libc::SYS_readlinkat, &[_, link, place, room, ..])) =
+        (call.number, &call.arguments)
+    else {
         return None;
     };
     let is_own =

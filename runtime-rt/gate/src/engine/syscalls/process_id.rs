@@ -5,6 +5,8 @@
 
 use explorer::threads::MAX_THREADS;
 
+use crate::engine::kernel::call::{Call, thread};
+use crate::engine::kernel::row::Caveat;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::sys::call::process;
@@ -17,38 +19,23 @@ pub(crate) fn read(engine: &Engine) -> usize {
     if engine.points.habits.has(Habit::FixedProcessId) { FIXED } else { process() }
 }
 
-/// The arguments of a call with the real IDs in place of fixed ones.
-pub(crate) fn real(engine: &Engine, number: libc::c_long, mut arguments: [usize; 6]) -> [usize; 6] {
+/// A call with the real IDs in place of fixed ones.
+pub(crate) fn real(engine: &Engine, mut call: Call) -> Call {
     if engine.points.habits.has(Habit::FixedProcessId) {
-        for id in &mut arguments[ids(number)] {
+        for &at in call.row().ids {
+            let id = &mut call.arguments[at];
             *id = id.checked_sub(FIXED).filter(|&thread| thread < MAX_THREADS).map_or(*id, |thread| process() + thread);
         }
     }
-    arguments
+    call
 }
 
-/// Which arguments of a call name a process or a thread.
-fn ids(number: libc::c_long) -> core::ops::Range<usize> {
-    match number {
-        libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo | libc::SYS_setpgid => 0..2,
-        libc::SYS_getpriority | libc::SYS_setpriority => 1..2,
-        libc::SYS_kill
-        | libc::SYS_tkill
-        | libc::SYS_rt_sigqueueinfo
-        | libc::SYS_getpgid
-        | libc::SYS_getsid
-        | libc::SYS_prlimit64
-        | libc::SYS_pidfd_open
-        | libc::SYS_process_vm_readv
-        | libc::SYS_process_vm_writev
-        | libc::SYS_sched_setaffinity
-        | libc::SYS_sched_getaffinity
-        | libc::SYS_sched_setscheduler
-        | libc::SYS_sched_getscheduler
-        | libc::SYS_sched_setparam
-        | libc::SYS_sched_getparam
-        | libc::SYS_sched_setattr
-        | libc::SYS_sched_getattr => 0..1,
-        _ => 0..0,
+/// Calls about how a thread is to run name it by its number. The kernel knows none that `gettid` gave, and what it is asked of the caller,
+/// 0, holds for the one OS thread that runs them all.
+pub(crate) fn as_caller(engine: &Engine, call: Call) -> Call {
+    let is_thread = |at: usize| call.row().ids.contains(&at) && thread(&engine.model.borrow(), call.arguments[at]).is_some();
+    match call.row().caveat {
+        Caveat::Gets(Some(at)) | Caveat::Sets(Some(at)) if is_thread(at) => call.with(at, 0),
+        _ => call,
     }
 }

@@ -8,8 +8,9 @@ use explorer::target::page::{CLOCK_READS, Note, STILL_CLOCK};
 use model::ids::ThreadId;
 
 use crate::engine::host::control;
+use crate::engine::kernel::call;
 use crate::engine::liveness::circle;
-use crate::engine::runtime::instance::{self, Engine};
+use crate::engine::runtime::instance::Engine;
 use crate::engine::state::fiber::Fiber;
 use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Nanoseconds};
@@ -46,7 +47,7 @@ pub(crate) fn read(engine: &Engine, clock: libc::clockid_t) -> Option<Nanosecond
         // Those of a thread or process by its number.
         ..0 if clock & 3 > SCHEDULED => return None,
         ..0 if clock & THREADS == 0 => Work::All,
-        ..0 => Work::Of(instance::thread(engine, usize::try_from(!(clock >> 3)).ok()?)?),
+        ..0 => Work::Of(call::thread(&engine.model.borrow(), usize::try_from(!(clock >> 3)).ok()?)?),
         _ => return None,
     };
     Some(worked(engine, work))

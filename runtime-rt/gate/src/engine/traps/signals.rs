@@ -13,6 +13,7 @@ use super::dispatch::{self, Verdict};
 use super::landing;
 use crate::engine::host::control;
 use crate::engine::host::failure::{DEADLY, Failed, message};
+use crate::engine::kernel::call::Call;
 use crate::engine::points::{endings, handlers};
 use crate::engine::runtime::instance::{Engine, Stop, installed, running};
 use crate::engine::state::fault::Fault;
@@ -164,7 +165,7 @@ extern "C" fn on_system_call(_: i32, _: *mut libc::siginfo_t, context: *mut c_vo
     if registers[RAX] == libc::SYS_futex {
         futexes::note_caller(registers[RIP].cast_unsigned());
     }
-    match dispatch::handle(engine, registers[RAX], arguments) {
+    match dispatch::handle(engine, Call { number: registers[RAX], arguments }) {
         Verdict::Done(result) => registers[RAX] = result as i64,
         Verdict::ChildOn(stack) => (registers[RAX], registers[RSP]) = (0, address(stack)),
         Verdict::ByFiber => landing::land(registers),

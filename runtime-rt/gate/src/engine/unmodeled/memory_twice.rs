@@ -7,89 +7,94 @@
 //! Not handled: files that were mapped privately or read-only before `main`, or are cut by their path before they are mapped; memory of which another process has the other part.
 
 use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
 
 use explorer::target::page::Note;
 
 use crate::engine::host::control;
-use crate::engine::runtime::instance::Engine;
-use crate::sys::call::{Errno, descriptor, process, word};
+use crate::engine::kernel::call::{Call, Outcome};
+use crate::engine::kernel::row::Caveat;
+use crate::gate::model::Model;
+use crate::sys::call::{descriptor, process, word};
 use crate::sys::maps::{self, Mapping};
 use crate::sys::poll;
 
-/// What a call may have done.
-enum Deed {
-    /// Mapped this file.
-    MappedFile(i32),
-    /// Mapped what is there already, or made it writable.
-    MappedAgain,
-    /// Read a file, written to one, or cut it.
-    Moved { from: Option<i32>, to: Option<i32> },
-    /// Done to memory what no access shows.
-    Reached,
-    /// Left memory to the kernel, which looks at it later.
-    Left,
+/// What was mapped that may be a file, or be mapped again.
+#[derive(Default)]
+pub(crate) struct Mapped {
+    any: Cell<bool>,
+    /// Whether the program had a writable shared mapping before `main`. It holds for all executions.
+    pub(crate) before_main: Cell<bool>,
+    /// The numbers of files. They are told apart by number alone: few file systems agree on what their device is.
+    files: RefCell<Vec<u64>>,
 }
 
-/// After a call: notes what is memory twice.
-pub(crate) fn look(engine: &Engine, number: libc::c_long, arguments: &[usize; 6], result: Result<usize, Errno>) {
-    // Said once, it is said.
-    if control::has_noted(Note::MemoryTwice) {
-        return;
+impl Mapped {
+    /// An execution begins.
+    pub(super) fn begin(&self) {
+        self.any.set(false);
+        self.files.borrow_mut().clear();
     }
-    let [first, second, third, flags, fifth, _] = *arguments;
-    let file = |argument: usize| Some(descriptor(argument));
-    let has_mapped = engine.unseen.mapped.any.get() || engine.unseen.mapped.before_main.get();
-    let deed = match number {
-        libc::SYS_mmap if flags & word(libc::MAP_ANONYMOUS) == 0 => Deed::MappedFile(descriptor(fifth)),
-        libc::SYS_mmap if flags & word(libc::MAP_SHARED) != 0 => return engine.unseen.mapped.any.set(true),
-        libc::SYS_mremap if second == 0 => Deed::MappedAgain,
-        libc::SYS_mprotect | libc::SYS_pkey_mprotect if has_mapped && third & word(libc::PROT_WRITE) != 0 => Deed::MappedAgain,
-        libc::SYS_remap_file_pages | libc::SYS_shmat => Deed::MappedAgain,
-        libc::SYS_process_vm_readv | libc::SYS_process_vm_writev if first == process() => Deed::Reached,
-        libc::SYS_process_madvise | libc::SYS_mincore | libc::SYS_msync | libc::SYS_mlock | libc::SYS_mlock2 => Deed::Reached,
-        libc::SYS_vmsplice => Deed::Left,
-        libc::SYS_truncate if has_mapped => Deed::Reached,
-        _ if !has_mapped => return,
-        libc::SYS_read | libc::SYS_readv | libc::SYS_pread64 | libc::SYS_preadv | libc::SYS_preadv2 => {
-            Deed::Moved { from: file(first), to: None }
+
+    /// A file is mapped; whether it was before.
+    fn add(&self, file: u64) -> bool {
+        self.any.set(true);
+        let mut files = self.files.borrow_mut();
+        let was = files.contains(&file);
+        if !was {
+            files.push(file);
         }
-        libc::SYS_write | libc::SYS_writev | libc::SYS_pwrite64 | libc::SYS_pwritev | libc::SYS_pwritev2 => {
-            Deed::Moved { from: None, to: file(first) }
+        was
+    }
+
+    /// After a call: notes what is memory twice.
+    pub(super) fn look(&self, model: &RefCell<Model>, call: &Call, outcome: Outcome) {
+        // Said once, it is said.
+        if control::has_noted(Note::MemoryTwice) {
+            return;
         }
-        libc::SYS_ftruncate | libc::SYS_fallocate => Deed::Moved { from: None, to: file(first) },
-        libc::SYS_open if second & word(libc::O_TRUNC) != 0 => Deed::Moved { from: None, to: result.ok().and_then(file) },
-        libc::SYS_openat if third & word(libc::O_TRUNC) != 0 => Deed::Moved { from: None, to: result.ok().and_then(file) },
-        libc::SYS_sendfile => Deed::Moved { from: file(second), to: file(first) },
-        libc::SYS_splice | libc::SYS_copy_file_range => Deed::Moved { from: file(first), to: file(third) },
-        _ => return,
-    };
-    let beside_others = !engine.model.borrow().is_last();
-    let is_twice = match deed {
-        Deed::MappedFile(file) => number_of(file).is_some_and(|file| engine.unseen.mapped.add(file)) && is_at_two_addresses(),
-        Deed::MappedAgain => {
-            engine.unseen.mapped.any.set(true);
+        let has_flag = |at: usize, flag: i32| call.arguments[at] & word(flag) != 0;
+        let has_mapped = self.any.get() || self.before_main.get();
+        let beside_others = || !model.borrow().is_last();
+        let moves = |from, to| beside_others() && (self.is_mapped(from, |mapping| mapping.shared) || self.is_mapped(to, |_| true));
+        let maps_again = || {
+            self.any.set(true);
             is_at_two_addresses()
+        };
+        let is_twice = match call.row().caveat {
+            Caveat::Maps if !has_flag(3, libc::MAP_ANONYMOUS) => {
+                number_of(call.int(4)).is_some_and(|file| self.add(file)) && is_at_two_addresses()
+            }
+            Caveat::Maps if has_flag(3, libc::MAP_SHARED) => return self.any.set(true),
+            Caveat::MapsAgain => maps_again(),
+            Caveat::Reaches => beside_others(),
+            Caveat::ReachesProcess => call.arguments[0] == process() && beside_others(),
+            Caveat::Lends => true,
+            _ if !has_mapped => false,
+            Caveat::Protects => has_flag(2, libc::PROT_WRITE) && maps_again(),
+            Caveat::Cuts => beside_others(),
+            Caveat::Reads => moves(Some(call.int(0)), None),
+            Caveat::Writes => moves(None, Some(call.int(0))),
+            Caveat::Moves(from, to) => moves(from.map(|at| call.int(at)), to.map(|at| call.int(at))),
+            Caveat::Opens(Some(flags)) => has_flag(flags, libc::O_TRUNC) && moves(None, outcome.ok().map(descriptor)),
+            _ => false,
+        };
+        if is_twice {
+            control::note(Note::MemoryTwice);
         }
-        Deed::Reached => beside_others,
-        Deed::Left => true,
-        Deed::Moved { from, to } => beside_others && (is_mapped(engine, from, |mapping| mapping.shared) || is_mapped(engine, to, |_| true)),
-    };
-    if is_twice {
-        control::note(Note::MemoryTwice);
+    }
+
+    /// Whether a file is memory, in a way that matters.
+    fn is_mapped(&self, file: Option<i32>, matters: impl Fn(&Mapping) -> bool) -> bool {
+        let may_be = |number: &u64| self.before_main.get() || self.files.borrow().contains(number);
+        let Some(number) = file.and_then(number_of).filter(may_be) else { return false };
+        maps::mappings()
+            .is_ok_and(|mappings| mappings.iter().any(|mapping| mapping.file.is_some_and(|file| file.number == number) && matters(mapping)))
     }
 }
 
 fn number_of(file: i32) -> Option<u64> {
     poll::identity(file).map(|(_, number)| number)
-}
-
-/// Whether a file is memory, in a way that matters.
-fn is_mapped(engine: &Engine, file: Option<i32>, matters: impl Fn(&Mapping) -> bool) -> bool {
-    let mapped = &engine.unseen.mapped;
-    let may_be = |number: &u64| mapped.before_main.get() || mapped.files.borrow().contains(number);
-    let Some(number) = file.and_then(number_of).filter(may_be) else { return false };
-    maps::mappings()
-        .is_ok_and(|mappings| mappings.iter().any(|mapping| mapping.file.is_some_and(|file| file.number == number) && matters(mapping)))
 }
 
 /// Whether two mappings have a part of one file in common, and one of them can be written to.

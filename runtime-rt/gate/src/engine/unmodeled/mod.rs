@@ -1,6 +1,6 @@
-//! Detects system calls whose effects the model does not cover, so that the result can say so.
+//! Detects system calls whose effects the model does not cover, so that the result can say so. Nothing here knows `Engine`.
 
 mod memory_twice;
-pub(crate) mod own_files;
-pub(crate) mod own_state;
+mod own_files;
+mod own_state;
 pub(crate) mod unseen;

@@ -3,52 +3,52 @@
 //! They show what threads change by accesses, and what the engine answers itself, so that no call that they make would be in conflict. The kernel
 //! knows the engine's threads, too. Use of them beside other threads is named; what only calls change (descriptors, limits) is not meant.
 
+use core::cell::{Cell, RefCell};
+
 use explorer::target::page::Note;
 
 use crate::engine::host::control;
-use crate::engine::runtime::instance::Engine;
-use crate::sys::call::{Errno, descriptor, process};
+use crate::engine::kernel::call::{Call, Outcome};
+use crate::engine::kernel::row::Caveat;
+use crate::gate::model::Model;
+use crate::sys::call::{descriptor, process};
 use crate::sys::{path, poll};
 
-/// Before a call that only names a file: notes that it is such a file.
-pub(crate) fn look_at_name(engine: &Engine, number: libc::c_long, arguments: &[usize; 6]) {
-    let path = match number {
-        libc::SYS_stat | libc::SYS_lstat | libc::SYS_access => arguments[0],
-        libc::SYS_newfstatat | libc::SYS_statx | libc::SYS_faccessat | libc::SYS_faccessat2 => arguments[1],
-        _ => return,
-    };
-    if engine.model.borrow().is_last() {
-        return;
-    }
-    let path = path::at(path);
-    let own = path.strip_prefix(b"/proc/self/").map(|rest| [alloc::format!("/proc/{}/", process()).as_bytes(), rest].concat());
-    if shows_itself(own.as_ref().unwrap_or(&path)) {
-        control::note(Note::OwnFiles);
-    }
-}
+/// Whether the execution has opened any.
+#[derive(Default)]
+pub(super) struct OwnFiles(Cell<bool>);
 
-/// After a call: notes that it uses such a file.
-pub(crate) fn look(engine: &Engine, number: libc::c_long, arguments: &[usize; 6], result: Result<usize, Errno>) {
-    let used = match (number, result) {
-        (libc::SYS_open | libc::SYS_openat | libc::SYS_openat2, Ok(opened)) => opened,
-        (
-            libc::SYS_read
-            | libc::SYS_readv
-            | libc::SYS_pread64
-            | libc::SYS_preadv
-            | libc::SYS_write
-            | libc::SYS_writev
-            | libc::SYS_pwrite64
-            | libc::SYS_pwritev
-            | libc::SYS_getdents64,
-            _,
-        ) if engine.unseen.own_files.0.get() => arguments[0],
-        _ => return,
-    };
-    if shows_itself(&poll::link(descriptor(used))) {
-        engine.unseen.own_files.0.set(true);
-        if !engine.model.borrow().is_last() {
-            control::note(Note::OwnFiles);
+impl OwnFiles {
+    /// An execution begins.
+    pub(super) fn begin(&self) {
+        self.0.set(false);
+    }
+
+    /// Before a call that only names a file: notes that it is such a file.
+    pub(super) fn look_at_name(model: &RefCell<Model>, call: &Call) {
+        if let Caveat::Names(at) = call.row().caveat
+            && !model.borrow().is_last()
+        {
+            let path = path::at(call.arguments[at]);
+            let own = path.strip_prefix(b"/proc/self/").map(|rest| [alloc::format!("/proc/{}/", process()).as_bytes(), rest].concat());
+            if shows_itself(own.as_ref().unwrap_or(&path)) {
+                control::note(Note::OwnFiles);
+            }
+        }
+    }
+
+    /// After a call: notes that it uses such a file.
+    pub(super) fn look(&self, model: &RefCell<Model>, call: &Call, outcome: Outcome) {
+        let used = match (call.row().caveat, outcome) {
+            (Caveat::Opens(_), Ok(opened)) => descriptor(opened),
+            (Caveat::Reads | Caveat::Writes | Caveat::Lists, _) if self.0.get() => call.int(0),
+            _ => return,
+        };
+        if shows_itself(&poll::link(used)) {
+            self.0.set(true);
+            if !model.borrow().is_last() {
+                control::note(Note::OwnFiles);
+            }
         }
     }
 }

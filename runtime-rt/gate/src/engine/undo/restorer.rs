@@ -139,7 +139,11 @@ impl Restorer {
     }
 
     /// Touches what the kernel is about to write to: its writes do not fault.
-    pub(crate) fn touch_range(&self, address: usize, length: usize) {
+    pub(crate) fn touch_outputs(&self, outputs: [(usize, usize); 3]) {
+        outputs.into_iter().filter(|&(address, _)| address != 0).for_each(|(address, length)| self.touch_range(address, length));
+    }
+
+    fn touch_range(&self, address: usize, length: usize) {
         let mut page = address & !(PAGE - 1);
         while page < address.saturating_add(length) {
             let known = self.dirty.borrow().iter().any(|dirty| dirty.page == page);

@@ -5,13 +5,14 @@
 use alloc::ffi::CString;
 use core::ffi::CStr;
 
+use crate::engine::kernel::call::Call;
 use crate::sys::call::{Errno, descriptor, word};
 use crate::sys::{file, path};
 
 /// The result of the call, if it is a `rename` that can be made piece by piece.
-pub(super) fn rename(number: libc::c_long, arguments: &[usize; 6]) -> Option<Result<(), Errno>> {
+pub(super) fn rename(call: &Call) -> Option<Result<(), Errno>> {
     let here = word(libc::AT_FDCWD);
-    let [from_folder, from, to_folder, to, flags] = match (number, *arguments) {
+    let [from_folder, from, to_folder, to, flags] = match (call.number, call.arguments) {
         (libc::SYS_rename, [from, to, ..]) => [here, from, here, to, 0],
         (libc::SYS_renameat, [from_folder, from, to_folder, to, ..]) => [from_folder, from, to_folder, to, 0],
         (libc::SYS_renameat2, [rest @ .., flags, _]) if flags & !(libc::RENAME_NOREPLACE as usize) == 0 => {

@@ -189,6 +189,16 @@ impl Model {
         thread
     }
 
+    /// The threads that there are now, living or not.
+    pub(crate) fn ids(&self) -> impl Iterator<Item = ThreadId> + Clone + use<> {
+        (0..self.threads.len()).map(ThreadId::new)
+    }
+
+    /// Those that live.
+    pub(crate) fn alive(&self) -> impl Iterator<Item = ThreadId> + Clone {
+        self.ids().filter(|thread| self.threads[thread.index()].life == Life::Alive)
+    }
+
     /// The number of the next new thread.
     pub(super) fn next_thread(&self) -> ThreadId {
         self.vacant.as_ref().and_then(|vacant| vacant.front().copied()).unwrap_or(ThreadId::new(self.threads.len()))

@@ -110,13 +110,12 @@ impl Model {
 
     /// Whether looking at all waits finds what is known.
     fn is_right(&self) -> bool {
-        let living = || (0..self.threads.len()).map(ThreadId::new).filter(|thread| self.threads[thread.index()].life == Life::Alive);
         let is_as_pending = |thread: ThreadId| {
             !self.is_flexible(&self.threads[thread.index()]) || self.pending[thread.index()] == Some(self.event_of(thread))
         };
         let can_go_on = |&thread: &ThreadId| !self.dependent.contains(thread) || self.is_enabled(thread);
-        living().filter(|&thread| self.dependent.contains(thread)).all(is_as_pending)
-            && living().filter(can_go_on).collect::<ThreadSet>() == self.ready
+        self.alive().filter(|&thread| self.dependent.contains(thread)).all(is_as_pending)
+            && self.alive().filter(can_go_on).collect::<ThreadSet>() == self.ready
     }
 
     /// Whether another thread was enabled at this one's last step.

@@ -31,7 +31,7 @@ impl Model {
     pub(crate) fn elapse(&mut self, thread: ThreadId) {
         let now = self.end_of_timer(thread).unwrap_or(0).max(self.elapsed.0);
         self.elapsed = Nanoseconds(now);
-        for other in (0..self.threads.len()).map(ThreadId::new) {
+        for other in self.ids() {
             self.threads[other.index()].progress.waited = self.goes_on_at(other).map_or(now, |time| time.min(now));
         }
     }

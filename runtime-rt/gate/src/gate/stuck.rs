@@ -21,7 +21,7 @@ impl Model {
                 || self.blockers(thread).next().is_some();
             entry.life == Life::Alive && !may_end && !matches!(entry.request.ask, Ask::Acquire { .. } | Ask::Take { .. })
         };
-        let mut stuck: Vec<ThreadId> = (0..self.threads.len()).map(ThreadId::new).filter(waits).collect();
+        let mut stuck: Vec<ThreadId> = self.ids().filter(waits).collect();
         loop {
             let never_acts = |other: &ThreadId| stuck.contains(other) || self.threads[other.index()].life == Life::Ended;
             let left: Vec<ThreadId> = stuck.iter().copied().filter(|&thread| self.waits_for(thread).iter().any(never_acts)).collect();

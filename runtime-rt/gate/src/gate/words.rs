@@ -97,7 +97,7 @@ impl Model {
         for (index, thread) in self.threads.iter_mut().enumerate() {
             thread.for_all = if index == 0 { signals } else { signals & !self.for_initial };
         }
-        for thread in (0..self.threads.len()).map(ThreadId::new) {
+        for thread in self.ids() {
             if self.threads[thread.index()].life == Life::Alive && self.dependent.contains(thread) {
                 self.pending[thread.index()] = Some(self.event_of(thread));
             }

@@ -4,7 +4,6 @@ use core::ffi::{c_int, c_uint, c_void};
 
 use super::{fail, interpose, set_errno, store};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::time::alarm;
 use crate::engine::time::clocks::{self, Rest};
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
@@ -17,7 +16,8 @@ type Time = libc::timespec;
 fn read(engine: &Engine, clock: libc::clockid_t) -> Option<Time> {
     engine.hope(Hope::Time);
     // A loop that looks at nothing but the clock has no other place at which it waits for time to pass.
-    if alarm::is_overdue(engine) || engine.with_current(|fiber| fiber.circle.borrow().is_found()) {
+    if engine.timers.borrow_mut().is_alarm_overdue(&engine.model.borrow()) || engine.with_current(|fiber| fiber.circle.borrow().is_found())
+    {
         engine.point(Ask::Yield);
     }
     clocks::note_read(engine);

@@ -15,7 +15,6 @@ use model::ids::ThreadId;
 use super::run::{Ended, Taking, go_on};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::recorder::ends_timer;
-use crate::engine::time::alarm;
 
 /// Takes as many steps as can be taken again; who took the last one, or how the execution ended.
 pub(crate) fn steps(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) -> Result<Option<ThreadId>, Box<Ended>> {
@@ -44,7 +43,11 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, before: &Step) -> Option<T
     let thread = before.thread;
     let (step, result) = {
         let mut model = engine.model.borrow_mut();
-        if engine.liveness.rounds.is_watching() || model.holds.has_news() || alarm::is_counting(engine) || ends_timer(before.event.kind) {
+        if engine.liveness.rounds.is_watching()
+            || model.holds.has_news()
+            || engine.timers.borrow().is_alarm_counting()
+            || ends_timer(before.event.kind)
+        {
             return None;
         }
         let event = model.ready(thread).filter(|event| event.kind == before.event.kind && event.site == before.event.site)?;

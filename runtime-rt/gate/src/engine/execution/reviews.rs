@@ -13,7 +13,6 @@ use crate::engine::runtime::groups::Woken;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
 use crate::engine::state::recorder::Recorder;
-use crate::engine::time::timers;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 
@@ -59,8 +58,7 @@ pub(super) fn end_timer(
         Some(failed) if recorder.is_done_with(thread) => return Err(Box::new(Ended::Failed(failed))),
         Some(failed) if engine.points.habits.is_current() || !engine.search.is_replay.get() => {
             model.wakes_next = true;
-            let blocked =
-                (0..model.threads.len()).map(ThreadId::new).filter(|&other| other != thread && !model.is_spinning(other)).collect();
+            let blocked = model.ids().filter(|&other| other != thread && !model.is_spinning(other)).collect();
             engine.liveness.woken.replace(Some(Woken {
                 failed,
                 thread,
@@ -99,7 +97,7 @@ pub(super) fn lost_wake_up(engine: &Engine, recorder: &mut Recorder) -> Option<E
 /// Whether the program may expect a signal of a POSIX timer, or one through a `signalfd`.
 fn lacks_signal(engine: &Engine, model: &Model) -> bool {
     let may_be_pending = || control::has_noted(Note::Forks) || model.threads.iter().any(|thread| thread.waiting() != 0);
-    timers::has_others(engine) || (control::has_noted(Note::SignalDescriptors) && may_be_pending())
+    engine.timers.borrow().has_others || (control::has_noted(Note::SignalDescriptors) && may_be_pending())
 }
 
 /// The other threads that stand at no access while a timer ends, as bits; only the first 64 count. A replay has to let them run as far,

@@ -26,7 +26,7 @@ use crate::engine::state::rounds::{Digest, is_sign};
 use crate::engine::state::tracing::follower::Follower;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
-use crate::engine::time::{alarm, stall_limit, stalls, timers};
+use crate::engine::time::{stall_limit, stalls};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::compare::word;
 use crate::gate::model::Model;
@@ -106,7 +106,7 @@ fn begin(engine: &Engine) {
     engine.liveness.woken.take();
     engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
     engine.syscalls.names.borrow_mut().clear();
-    engine.timers.borrow_mut().clear();
+    engine.timers.take();
     engine.tasks.borrow_mut().begin();
     engine.syscalls.supplies.begin();
     engine.syscalls.inside.borrow_mut().clear();
@@ -163,8 +163,9 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         timely = stall_limit::allowed(engine, &mut model, &recorder, limit).map(|allowed| (allowed, model.now()));
     }
     let mut earlier = None;
-    if alarm::is_counting(engine) {
-        earlier = Some(alarm::earlier(engine, &model, &timely.map_or(*model.found_enabled(), |(enabled, _)| enabled), current));
+    if engine.timers.borrow().is_alarm_counting() {
+        earlier =
+            Some(engine.timers.borrow_mut().before_alarm(&model, &timely.map_or(*model.found_enabled(), |(enabled, _)| enabled), current));
         if earlier.take_if(|earlier| earlier.is_empty()).is_some() {
             ring_alarm(engine, &mut model)?;
             model.find_enabled();
@@ -217,7 +218,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
 pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, result: i32) -> Taking {
     let Step { thread, event } = step;
     let thread = *thread;
-    timers::fire(engine);
+    engine.fire_timers();
     engine.follow(|follower| follower.perform(&engine.model.borrow(), thread, event, result));
     engine.note_result(thread, event, result);
     control::add(Word::Steps, 1);
@@ -231,8 +232,7 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     }
     engine.liveness.overwritten.set(None);
     // A call that times out takes nothing, unless from a timer that is due.
-    let may_take =
-        event.is_call() && strategy.needs_supplies() && (result != libc::ETIMEDOUT || !engine.timers.borrow().descriptors.is_empty());
+    let may_take = event.is_call() && strategy.needs_supplies() && (result != libc::ETIMEDOUT || engine.timers.borrow().has_descriptors());
     if may_take {
         engine.syscalls.supplies.call_begins();
     }
@@ -287,7 +287,7 @@ fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId
         engine.liveness.rounds.disturb();
         return None;
     }
-    if round.is_fair && alarm::ends_wait(engine) {
+    if round.is_fair && engine.timers.borrow_mut().alarm_ends_wait(&engine.model.borrow()) {
         engine.liveness.rounds.disturb();
         return ring_alarm(engine, &mut engine.model.borrow_mut()).err();
     }
@@ -368,7 +368,7 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
     if revoke_for_one(engine, strategy, &kept) {
         return Ok(());
     }
-    if alarm::ends_wait(engine) {
+    if engine.timers.borrow_mut().alarm_ends_wait(&engine.model.borrow()) {
         return ring_alarm(engine, &mut engine.model.borrow_mut());
     }
     if engine.model.borrow_mut().release_held_event() {
@@ -385,7 +385,7 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
         control::note(Note::Signals);
     }
     let failed = deadlock(&model);
-    if (control::has_noted(Note::SignalDescriptors) || timers::has_others(engine)) && failed.kind == FailureKind::DeadlockCondition {
+    if (control::has_noted(Note::SignalDescriptors) || engine.timers.borrow().has_others) && failed.kind == FailureKind::DeadlockCondition {
         // A thread that waits for a descriptor may wait for a signal of another thread, which would have come; and so would that of a timer.
         return Err(Box::new(Ended::Passed));
     }
@@ -403,7 +403,7 @@ fn ring_alarm(engine: &Engine, model: &mut Model) -> Result<(), Box<Ended>> {
     if !(habits::learn(engine, Habit::Interrupts) & habits::learn(engine, Habit::SignalsForAll)) {
         return Err(Box::new(Ended::Learnt));
     }
-    alarm::ring(engine, model);
+    engine.timers.borrow_mut().ring_alarm(model);
     Ok(())
 }
 

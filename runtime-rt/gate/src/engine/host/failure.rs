@@ -137,7 +137,7 @@ impl Classes {
 
 /// What kind of deadlock it is when no thread of the model can go on, with a line for each thread.
 pub(crate) fn deadlock(model: &Model) -> Failed {
-    let waiting: Vec<ThreadId> = (0..model.threads.len()).map(ThreadId::new).filter(|&thread| alive(model, thread)).collect();
+    let waiting: Vec<ThreadId> = model.ids().filter(|&thread| alive(model, thread)).collect();
     deadlock_of(model, &waiting)
 }
 

@@ -14,7 +14,7 @@ use crate::gate::thread::Life;
 
 /// Adds the tasks to the deadlock of all threads. If only idle threads of a runtime explain it, it becomes the tasks' own.
 pub(crate) fn with_tasks(failed: Failed, model: &Model, tasks: &mut Tasks) -> Failed {
-    let threads = (0..model.threads.len()).map(ThreadId::new).filter(|thread| model.threads[thread.index()].life == Life::Alive);
+    let threads = model.ids().filter(|thread| model.threads[thread.index()].life == Life::Alive);
     let polled: Vec<u64> = threads.clone().flat_map(|thread| tasks.runner(thread).polls.clone()).map(|poll| poll.task).collect();
     let in_workspace: Vec<ThreadId> = threads.filter(|&thread| tasks.runner(thread).call.is_some()).collect();
     let mut waiting: Vec<(u64, &Task)> = tasks.live.iter().map(|(&at, task)| (at, task)).filter(|(at, _)| !polled.contains(at)).collect();

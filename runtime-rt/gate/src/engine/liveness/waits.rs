@@ -38,7 +38,7 @@ pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
     let request = model.threads[thread.index()].request;
     let Ask::Waiting { condition, until: Until::Deadline(_), .. } = request.ask else { return None };
     let span = model.span_of_timer(thread).filter(|&span| span >= patience)?;
-    let others = || (0..model.threads.len()).map(ThreadId::new).filter(|&other| other != thread && model.pending[other.index()].is_some());
+    let others = || model.ids().filter(|&other| other != thread && model.pending[other.index()].is_some());
     let may_act =
         |other: ThreadId| !model.is_spinning(other) && (model.found_enabled().contains(other) || model.span_of_timer(other).is_some());
     let State::Condition(state) = &model.objects.get(model.pending[thread.index()]?.object?).state else { return None };

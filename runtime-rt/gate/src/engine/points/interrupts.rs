@@ -12,10 +12,11 @@ use explorer::target::page::Note;
 use model::ids::ThreadId;
 use model::pair::Rw;
 
-use super::endings;
-use super::handlers::{self, DEFAULT, IGNORE};
+use super::{endings, lifetime};
 use crate::engine::host::control;
 use crate::engine::host::real::real;
+use crate::engine::kernel::actions::{self, DEFAULT, IGNORE};
+use crate::engine::libraries::handed;
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
@@ -23,7 +24,7 @@ use crate::gate::ask::{Ask, Request};
 use crate::gate::perform::{INTERRUPTED, bit};
 use crate::gate::thread::{Cancellation, Life, Thread};
 use crate::sys::real::Real;
-use crate::sys::signal::Action;
+use crate::sys::signal::{Action, of_kernel};
 use crate::sys::{call, given};
 
 /// The result of a wait on a condition in which the thread was cancelled: it leaves the waiters first.
@@ -82,7 +83,7 @@ pub(crate) fn request(engine: &Engine, me: ThreadId) -> i32 {
 fn has_handler(engine: &Engine) -> bool {
     let signals = engine.model.borrow().threads[engine.current().index()].deliverable();
     (1..=64).filter(|&signal| signals & bit(signal) != 0).any(|signal| {
-        let action = handlers::on_delivery(engine, signal);
+        let action = on_delivery(engine, signal);
         action.handler != IGNORE && action.handler != DEFAULT
     })
 }
@@ -222,7 +223,7 @@ pub(crate) fn send_to_process(engine: &Engine, signal: c_int) -> c_int {
     }
     habits::show(engine, Habit::Interrupts);
     habits::show(engine, Habit::SignalsForAll);
-    let is_deadly = || handlers::on_delivery(engine, signal).handler == DEFAULT && !HARMLESS.contains(&signal);
+    let is_deadly = || on_delivery(engine, signal).handler == DEFAULT && !HARMLESS.contains(&signal);
     let prefers_initial = engine.points.habits.has(Habit::LinuxSignals) && !is_deadly();
     engine.point(Ask::SendToAll { signal, prefers_initial });
     let is_deadly = is_deadly();
@@ -253,8 +254,8 @@ fn deliver(engine: &Engine, signal: c_int) -> Handled {
     const RESTART: usize = libc::SA_RESTART.cast_unsigned() as usize;
     const NODEFER: usize = libc::SA_NODEFER.cast_unsigned() as usize;
     const RESETHAND: usize = libc::SA_RESETHAND.cast_unsigned() as usize;
-    handlers::meet(engine, signal, Rw::Read);
-    let action = handlers::on_delivery(engine, signal);
+    meet_action(engine, signal, Rw::Read);
+    let action = on_delivery(engine, signal);
     match action.handler {
         IGNORE => return Handled::No,
         DEFAULT if HARMLESS.contains(&signal) => return Handled::No,
@@ -263,7 +264,7 @@ fn deliver(engine: &Engine, signal: c_int) -> Handled {
     }
     let me = engine.current().index();
     if action.flags & RESETHAND != 0 {
-        handlers::set_action(signal, Action::default());
+        actions::set_action(signal, Action::default());
     }
     let before = engine.model.borrow().threads[me].blocked;
     let own = if action.flags & NODEFER == 0 { bit(signal) } else { 0 };
@@ -294,3 +295,33 @@ fn run_with_information(handler: usize, signal: c_int) {
 }
 
 pub(crate) static EXIT: Real = Real::new(c"pthread_exit");
+
+/// In a fiber: what is to be done about a signal that no fault has caused.
+pub(crate) fn on_delivery(engine: &Engine, signal: c_int) -> Action {
+    actions::on_delivery(signal, || engine.aside(|| of_kernel(call::word(signal))).ok())
+}
+
+/// In a fiber: it uses what the program does about a signal, which others may see, or change.
+fn meet_action(engine: &Engine, signal: c_int, rw: Rw) {
+    /// Where those of signals stand among what is at no address.
+    const FIRST: u64 = 128;
+    if actions::action(signal).is_none() || engine.model.borrow().is_last() {
+        return;
+    }
+    let range = handed::nowhere(FIRST + u64::from(signal.cast_unsigned()));
+    let ordinal = engine.count_access();
+    let shared = engine.shadow.borrow_mut().touch(engine.current(), range, rw);
+    let site = engine.take_site().or_else(|| engine.with_current(|fiber| fiber.last_site.get()));
+    lifetime::access_out_of_sight(engine, ordinal, (range, rw), site, shared);
+}
+
+/// Whether the fiber makes an `rt_sigaction` itself: it may have a scheduling point.
+pub(crate) fn is_action_seen(engine: &Engine, signal: usize) -> bool {
+    c_int::try_from(signal).is_ok_and(|signal| actions::action(signal).is_some()) && !engine.model.borrow().is_last()
+}
+
+/// In a fiber: the same, of such a call, which is made then.
+pub(crate) fn set_action(engine: &Engine, [signal, new, old]: [usize; 3]) -> Option<isize> {
+    meet_action(engine, c_int::try_from(signal).ok()?, if new == 0 { Rw::Read } else { Rw::Update });
+    actions::set(signal, new, old)
+}

@@ -7,7 +7,6 @@ pub(crate) mod coarse;
 pub(crate) mod destroyed;
 pub(crate) mod endings;
 pub(crate) mod exit_handlers;
-pub(crate) mod handlers;
 pub(crate) mod interrupts;
 pub(crate) mod keys;
 pub(crate) mod lifetime;

@@ -12,6 +12,7 @@ use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
 use crate::engine::host::failure::Failed;
+use crate::engine::kernel::supplies::Supplies;
 use crate::engine::state::fault::{Caught, Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::freed::Lifetimes;
@@ -27,7 +28,6 @@ use crate::engine::state::named::Names;
 use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
 use crate::engine::state::rounds::Rounds;
-use crate::engine::state::supplies::Supplies;
 use crate::engine::state::tracing::channels::Channels;
 use crate::engine::state::tracing::follower::Follower;
 use crate::engine::state::tracing::race_stacks::RaceStacks;

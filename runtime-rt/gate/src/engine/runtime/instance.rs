@@ -14,9 +14,9 @@ use super::groups::{Execution, Libraries, Liveness, Points, RaceDetection, Searc
 use super::memory::MemoryOrders;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
+use crate::engine::kernel::timers::Timers;
 use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::recorder::Recorder;
-use crate::engine::state::timer_table::Timers;
 use crate::engine::undo::restorer::Restorer;
 use crate::engine::unmodeled::unseen::Unseen;
 use crate::gate::model::Model;
@@ -75,7 +75,7 @@ pub(crate) struct Engine {
     active: &'static Cell<bool>,
     /// Whose TLS block is in place.
     tls: Cell<TlsBase>,
-    /// Timers that are descriptors.
+    /// The alarm, and timers that are descriptors.
     pub(crate) timers: RefCell<Timers>,
     /// Async tasks.
     pub(crate) tasks: RefCell<Tasks>,
@@ -262,6 +262,15 @@ impl Engine {
 }
 
 impl Engine {
+    /// In the engine: lets the descriptors go off whose time has come.
+    #[inline]
+    pub(crate) fn fire_timers(&self) {
+        // At each step, and hardly any program has one.
+        if self.timers.borrow().has_descriptors() {
+            self.timers.borrow_mut().fire(&self.model.borrow());
+        }
+    }
+
     /// In a fiber: the thread looks at what may end its circle, and will not look the same again.
     pub(crate) fn hope(&self, hope: Hope) {
         self.with_current(|fiber| fiber.circle.borrow_mut().hope(hope));

@@ -16,7 +16,5 @@ pub(crate) mod prefix;
 pub(crate) mod recorder;
 pub(crate) mod rounds;
 pub(crate) mod spinning;
-pub(crate) mod supplies;
 pub(crate) mod thread_name;
-pub(crate) mod timer_table;
 pub(crate) mod tracing;

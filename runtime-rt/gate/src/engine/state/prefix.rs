@@ -6,7 +6,7 @@ use model::event::Range;
 
 use super::fiber::Fiber;
 use super::freed::Before;
-use super::timer_table::Timers;
+use crate::engine::kernel::timers::Timers;
 use crate::gate::model::Model;
 
 /// What one thread can change in the engine without a step, and without a system call that the restore driver cannot undo.

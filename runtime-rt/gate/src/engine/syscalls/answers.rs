@@ -3,11 +3,14 @@
 //!
 //! Not handled: the processor's own time stamps and random numbers.
 
+use explorer::target::page::Note;
+
 use super::{entropy, fault_actions, process_id, thread_names};
+use crate::engine::host::control;
+use crate::engine::kernel::actions;
 use crate::engine::kernel::call::Call;
-use crate::engine::points::handlers;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::time::{alarm, clocks, timers};
+use crate::engine::time::clocks;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::EPOCH;
 use crate::sys::call::{descriptor, word};
@@ -41,20 +44,24 @@ pub(crate) fn answer(engine: &Engine, &Call { number, arguments }: &Call) -> Opt
             entropy::fill(engine, first, second);
             isize::try_from(second).ok()
         }
-        libc::SYS_rt_sigaction => handlers::set(first, second, third),
+        libc::SYS_rt_sigaction => actions::set(first, second, third),
         libc::SYS_rt_sigprocmask => Some(mask(engine, first, second, third)),
         libc::SYS_sigaltstack => Some(other_stack(engine, first, second)),
-        libc::SYS_alarm => Some(alarm::set_seconds(engine, first)),
+        libc::SYS_alarm => Some(engine.timers.borrow_mut().set_alarm_seconds(&engine.model.borrow(), first as u64).try_into().unwrap_or(0)),
         libc::SYS_setitimer if first == word(libc::ITIMER_REAL) => {
-            store(third, alarm::set_interval(engine, load(second).unwrap_or_default()));
+            let new = load(second).unwrap_or_default();
+            let old = engine.timers.borrow_mut().set_alarm(&engine.model.borrow(), new);
+            store(third, old);
             Some(0)
         }
         libc::SYS_getitimer => {
-            store(second, if first == word(libc::ITIMER_REAL) { alarm::get_interval(engine) } else { [0; 4] });
+            let setting = (first == word(libc::ITIMER_REAL)).then(|| engine.timers.borrow().alarm_setting(&engine.model.borrow()));
+            store(second, setting.unwrap_or_default());
             Some(0)
         }
         libc::SYS_setitimer | libc::SYS_timer_settime => {
-            timers::set_other(engine);
+            control::note(Note::Alarms);
+            engine.timers.borrow_mut().has_others = true;
             Some(0)
         }
         libc::SYS_getrusage => {

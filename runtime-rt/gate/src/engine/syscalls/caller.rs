@@ -7,12 +7,11 @@ use model::ids::SiteKey;
 use super::outside::{self, PAUSE_MICROSECONDS, SHORT};
 use super::{fault_actions, file_times, handovers};
 use crate::engine::host::control;
+use crate::engine::kernel::actions::IGNORE;
 use crate::engine::kernel::call::{Call, Outcome};
 use crate::engine::kernel::row::Effect;
-use crate::engine::points::handlers::{self, IGNORE};
 use crate::engine::points::interrupts;
 use crate::engine::runtime::instance::{Engine, Stop};
-use crate::engine::time::timers;
 use crate::gate::ask::{Ask, Request, Until};
 use crate::gate::perform::bit;
 use crate::gate::readiness::Readiness;
@@ -37,11 +36,11 @@ impl<'a> Caller<'a> {
     /// Waits until it is so; or, where there is a time limit, until that passes.
     pub(super) fn wait(&self, ready: Readiness, until: Until) -> i32 {
         let engine = self.engine;
-        let until = engine.aside(|| timers::limit(engine, engine.current(), ready, until));
+        let until = engine.aside(|| engine.timers.borrow_mut().limit(engine.current(), ready, until));
         let ready = if engine.aside(|| outside::is_outside(engine, ready)) { ready.outside() } else { ready };
         let result = engine.request_call(Request { ask: Ask::Call { ready, until, why: self.why }, site: self.site });
         // The timeout of the last thread is no step.
-        engine.aside(|| timers::fire(engine));
+        engine.aside(|| engine.fire_timers());
         result
     }
 
@@ -62,7 +61,7 @@ impl<'a> Caller<'a> {
         self.engine.aside(|| {
             hasten_tcp(call, outcome);
             if call.row().effect == Effect::Registers {
-                timers::tell_waiters(self.engine, call.int(2));
+                self.engine.timers.borrow_mut().tell_waiters(&mut self.engine.model.borrow_mut(), self.engine.current(), call.int(2));
             }
         });
         handovers::note(self.engine, call, outcome, self.called);
@@ -87,7 +86,7 @@ impl<'a> Caller<'a> {
         }
         engine.unseen.after(&engine.model, call, outcome);
         engine.go_on(true);
-        if is_broken && handlers::on_delivery(engine, libc::SIGPIPE).handler != IGNORE {
+        if is_broken && interrupts::on_delivery(engine, libc::SIGPIPE).handler != IGNORE {
             interrupts::raise(engine, libc::SIGPIPE);
         }
         outcome

@@ -12,10 +12,10 @@ use super::{entropy, futexes, process_id, thread_names, waits};
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome, in_register};
 use crate::engine::kernel::row::{Caveat, Effect, Order};
-use crate::engine::points::{endings, handlers, interrupts, lifetime};
+use crate::engine::points::{endings, interrupts, lifetime};
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::library::printed;
-use crate::engine::time::{clocks, timers};
+use crate::engine::time::clocks;
 use crate::gate::ask::Ask;
 use crate::sys::call::{Errno, process};
 use crate::sys::poll;
@@ -48,7 +48,7 @@ pub(crate) fn perform(engine: &Engine, call: &Call) -> Outcome {
     }
     if matches!(call.number, libc::SYS_timerfd_create | libc::SYS_timerfd_settime | libc::SYS_timerfd_gettime) {
         caller.step();
-        return engine.aside(|| timers::call(engine, call.number, &call.arguments));
+        return engine.aside(|| engine.timers.borrow_mut().call(&mut engine.model.borrow_mut(), engine.current(), call));
     }
     if call.row().order == Order::Pages && second > 0 {
         lifetime::announce(engine, Range { address: first as u64, length: u32::try_from(second).unwrap_or(u32::MAX) }, caller.site);
@@ -72,7 +72,7 @@ fn in_model(engine: &Engine, call: &Call) -> Option<Outcome> {
     Some(match call.number {
         _ if let Some(signal) = call.own_signal() => send(engine, call, signal),
         libc::SYS_prctl => Ok(thread_names::answer(engine, first, second)?.cast_unsigned()),
-        libc::SYS_rt_sigaction => Ok(handlers::set_by_fiber(engine, [first, second, third])?.cast_unsigned()),
+        libc::SYS_rt_sigaction => Ok(interrupts::set_action(engine, [first, second, third])?.cast_unsigned()),
         libc::SYS_rt_sigpending => Ok(interrupts::pending(engine, first)),
         libc::SYS_exit_group => endings::end_process_at_once(engine, call.int(0) & 0xff),
         libc::SYS_execve | libc::SYS_execveat => {
@@ -123,7 +123,9 @@ fn note(engine: &Engine, call: &Call) {
             engine.syscalls.supplies.reach(call.int(1));
         }
         Effect::Copies(Some(least)) => engine.syscalls.supplies.reach(call.int(least)),
-        _ if call.number == libc::SYS_setsockopt && poll::is_time_limit(call.arguments[2]) => engine.timers.borrow_mut().limit_sockets(),
+        _ if call.number == libc::SYS_setsockopt && poll::is_time_limit(call.arguments[2]) => {
+            engine.timers.borrow_mut().limits_sockets = true
+        }
         _ => {}
     }
 }

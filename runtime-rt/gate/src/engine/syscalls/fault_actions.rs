@@ -6,8 +6,8 @@
 use core::arch::naked_asm;
 use core::ffi::{c_int, c_void};
 
+use crate::engine::kernel::actions::{self, DEFAULT, IGNORE, Kept};
 use crate::engine::kernel::call::{Call, Outcome};
-use crate::engine::points::handlers::{self, DEFAULT, IGNORE, Kept};
 use crate::engine::runtime::instance::{Engine, installed};
 use crate::engine::state::fault::Caught;
 use crate::engine::time::clock;
@@ -36,7 +36,7 @@ pub(crate) unsafe fn pass(&Call { number, arguments }: &Call) -> Outcome {
         return unsafe { system_call(number, arguments) };
     };
     let known = signal::of_kernel(signal)?;
-    handlers::exchange(if known.handler == filter_address() { kept.get() } else { known }, new, old, |new| {
+    actions::exchange(if known.handler == filter_address() { kept.get() } else { known }, new, old, |new| {
         kept.set(new);
         signal::tell_kernel(signal, filtered(new));
     });

@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 use explorer::target::page::{Note, Word};
 
 use crate::engine::host::control;
+use crate::engine::kernel::supplies::members;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::supplies::members;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 use crate::gate::readiness::{Fed, Readiness};

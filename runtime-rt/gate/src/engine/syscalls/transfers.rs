@@ -78,7 +78,7 @@ impl Transfer {
 
 /// Until when calls on a descriptor wait: as long as the program said, if it is a socket.
 pub(super) fn socket_limit(engine: &Engine, descriptor: i32, events: i16) -> Until {
-    let limit = if engine.timers.borrow().limits_sockets() { engine.aside(|| poll::time_limit(descriptor, events)) } else { None };
+    let limit = if engine.timers.borrow().limits_sockets { engine.aside(|| poll::time_limit(descriptor, events)) } else { None };
     limit.map_or(Until::Forever, |span| Until::Deadline(engine.model.borrow().after(span)))
 }
 

@@ -1,9 +1,6 @@
-//! Virtual time: the time-stamp counter, clocks, sleeps and timers.
+//! Virtual time: the time-stamp counter, clocks, sleeps and stalls.
 
 pub(crate) mod clock;
 pub(crate) mod clocks;
 pub(crate) mod stall_limit;
 pub(crate) mod stalls;
-pub(crate) mod timers;
-
-pub(crate) mod alarm;

@@ -8,7 +8,7 @@ use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;
 
 use super::signals;
-use crate::engine::points::handlers;
+use crate::engine::kernel::actions;
 use crate::engine::runtime::instance::{Engine, uninstall};
 use crate::sys::call::restore_signals;
 
@@ -24,7 +24,7 @@ pub(crate) fn prepare(engine: &Engine) {
 pub(crate) fn begin() {
     uninstall();
     signals::give_back();
-    handlers::give_back();
+    actions::give_back();
 }
 
 /// In the child, when it is back in the program: until then, the kernel itself may still put back which signals are blocked.

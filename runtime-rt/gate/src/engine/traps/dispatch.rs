@@ -10,9 +10,10 @@ use explorer::target::page::Note;
 
 use super::child;
 use crate::engine::host::control;
+use crate::engine::kernel::actions;
 use crate::engine::kernel::call::{Call, Outcome, in_register};
 use crate::engine::kernel::row::Undo;
-use crate::engine::points::handlers;
+use crate::engine::points::interrupts;
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::syscalls::{answers, calls, fault_actions, process_id, thread_names};
 use crate::engine::time::clock;
@@ -64,7 +65,7 @@ pub(crate) fn handle(engine: &Engine, call: Call) -> Verdict {
     if number == libc::SYS_prctl && trap::is_possible() && thread_names::is_seen(engine, arguments[0]) {
         return Verdict::ByFiber;
     }
-    if number == libc::SYS_rt_sigaction && trap::is_possible() && handlers::is_seen(engine, arguments[0]) {
+    if number == libc::SYS_rt_sigaction && trap::is_possible() && interrupts::is_action_seen(engine, arguments[0]) {
         return Verdict::ByFiber;
     }
     if let Some(result) = answers::answer(engine, &call) {
@@ -118,7 +119,7 @@ fn keeps_default_policy(call: &Call) -> bool {
 fn undo(engine: &Engine, call @ &Call { number, arguments }: &Call) -> Option<Verdict> {
     if number == libc::SYS_rt_sigaction {
         // Beside other threads the call is a step.
-        return engine.model.borrow().is_last().then(|| handlers::defer(arguments[0], arguments[1], arguments[2]))?.map(Verdict::Done);
+        return engine.model.borrow().is_last().then(|| actions::defer(arguments[0], arguments[1], arguments[2]))?.map(Verdict::Done);
     }
     (trap::is_possible() && engine.syscalls.leftovers.prepare(&engine.restorer, call)).then_some(Verdict::ByFiber)
 }

@@ -13,8 +13,9 @@ use super::dispatch::{self, Verdict};
 use super::landing;
 use crate::engine::host::control;
 use crate::engine::host::failure::{DEADLY, Failed, message};
+use crate::engine::kernel::actions;
 use crate::engine::kernel::call::Call;
-use crate::engine::points::{endings, handlers};
+use crate::engine::points::endings;
 use crate::engine::runtime::instance::{Engine, Stop, installed, running};
 use crate::engine::state::fault::Fault;
 use crate::engine::syscalls::futexes;
@@ -74,7 +75,7 @@ extern "C" fn on_signal(signal: i32, info: *mut libc::siginfo_t, context: *mut c
             "signal {signal} inside the engine, at address {address:#x}; a stray write of the program can cause that"
         ));
     }
-    if handlers::is_deferred(signal) && engine.is_at_rest() {
+    if actions::is_deferred(signal) && engine.is_at_rest() {
         engine.leave_for_good(Stop::NeedFork("the program handles a fault itself"));
     }
     let of_stack = signal == libc::SIGSEGV && fault::is_of_stack(context, address);

@@ -66,10 +66,7 @@ impl Model {
 
     /// Threads that injected locks keep waiting, any of which can be let in by taking the lock from others.
     pub(crate) fn kept_waiting(&self) -> Vec<ThreadId> {
-        (0..self.threads.len())
-            .map(ThreadId::new)
-            .filter(|&thread| self.blockers(thread).next().is_some() || self.awaited_order(thread).is_some())
-            .collect()
+        self.ids().filter(|&thread| self.blockers(thread).next().is_some() || self.awaited_order(thread).is_some()).collect()
     }
 
     /// The injected order that keeps a thread waiting.

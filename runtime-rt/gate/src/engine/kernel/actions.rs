@@ -8,12 +8,8 @@ use core::sync::atomic::AtomicUsize;
 use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::target::page::Note;
-use model::pair::Rw;
 
-use super::lifetime;
 use crate::engine::host::control;
-use crate::engine::libraries::handed;
-use crate::engine::runtime::instance::Engine;
 use crate::sys::call::word;
 use crate::sys::given;
 use crate::sys::signal::{Action, of_kernel, restorer_range, tell_kernel};
@@ -24,8 +20,6 @@ pub(crate) const DEFAULT: usize = 0;
 pub(crate) const IGNORE: usize = 1;
 
 const SIGNALS: usize = 64;
-/// Where those of signals stand among what is at no address.
-const FIRST: u64 = 128;
 /// Signals that are not ours.
 const KERNELS: [c_int; 12] = [
     libc::SIGSEGV,
@@ -77,16 +71,16 @@ pub(crate) fn action(signal: c_int) -> Option<Action> {
     place(signal).map(Kept::get)
 }
 
-/// In a fiber: what is to be done about a signal that no fault has caused.
-pub(crate) fn on_delivery(engine: &Engine, signal: c_int) -> Action {
+/// What is to be done about a signal that no fault has caused. `ask` asks the kernel.
+pub(crate) fn on_delivery(signal: c_int, ask: impl FnOnce() -> Option<Action>) -> Action {
     if !matches!(signal, libc::SIGPIPE | libc::SIGCHLD) {
         return action(signal).unwrap_or_default();
     }
     if is_deferred(signal) {
         return ACTIONS[word(signal) - 1].get();
     }
-    let (known, (start, length)) = (engine.aside(|| of_kernel(word(signal))).ok(), restorer_range());
-    known.filter(|action| !(start..start + length).contains(&action.restorer)).unwrap_or_default()
+    let (start, length) = restorer_range();
+    ask().filter(|action| !(start..start + length).contains(&action.restorer)).unwrap_or_default()
 }
 
 /// Bits, by signal: those of the kernel's whose action is kept here and not yet told to it.
@@ -134,29 +128,6 @@ pub(crate) fn give_back() {
             tell_kernel(word(signal), action);
         }
     }
-}
-
-/// In a fiber: it uses what the program does about a signal, which others may see, or change.
-pub(crate) fn meet(engine: &Engine, signal: c_int, rw: Rw) {
-    if place(signal).is_none() || engine.model.borrow().is_last() {
-        return;
-    }
-    let range = handed::nowhere(FIRST + u64::from(signal.cast_unsigned()));
-    let ordinal = engine.count_access();
-    let shared = engine.shadow.borrow_mut().touch(engine.current(), range, rw);
-    let site = engine.take_site().or_else(|| engine.with_current(|fiber| fiber.last_site.get()));
-    lifetime::access_out_of_sight(engine, ordinal, (range, rw), site, shared);
-}
-
-/// Whether the fiber makes an `rt_sigaction` itself: it may have a scheduling point.
-pub(crate) fn is_seen(engine: &Engine, signal: usize) -> bool {
-    c_int::try_from(signal).is_ok_and(|signal| place(signal).is_some()) && !engine.model.borrow().is_last()
-}
-
-/// In a fiber: the same, of such a call, which is made then.
-pub(crate) fn set_by_fiber(engine: &Engine, [signal, new, old]: [usize; 3]) -> Option<isize> {
-    meet(engine, c_int::try_from(signal).ok()?, if new == 0 { Rw::Read } else { Rw::Update });
-    set(signal, new, old)
 }
 
 /// The system call `rt_sigaction`: its result, if the signal is ours.

@@ -10,11 +10,13 @@ pub(crate) mod undo;
 
 pub(crate) mod unmodeled;
 
+pub(crate) mod record;
+
+pub(crate) mod liveness;
+
 pub(crate) mod state;
 
 pub(crate) mod runtime;
-
-pub(crate) mod liveness;
 
 pub(crate) mod libraries;
 

@@ -83,7 +83,7 @@ impl Thread {
     }
 
     /// Whether it only wants a mutex back, woken at a condition, when it asks for this.
-    pub(super) fn retakes(&self, ask: Ask) -> bool {
+    pub(crate) fn retakes(&self, ask: Ask) -> bool {
         matches!(ask, Ask::Reacquire { .. }) || (self.woken && matches!(ask, Ask::Waiting { .. }))
     }
 

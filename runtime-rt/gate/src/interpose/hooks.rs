@@ -18,9 +18,9 @@ use model::trace;
 
 use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
-use crate::engine::liveness::circle;
 use crate::engine::points::atomics::{self, Step};
 use crate::engine::points::{coarse, interrupts, lifetime, quick};
+use crate::engine::runtime::circle;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::state::fiber::Fiber;
 use crate::engine::traps::signals;

@@ -7,7 +7,7 @@ use model::event::Range;
 use model::ids::SiteKey;
 use model::pair::{Mode, Rw};
 
-use crate::engine::liveness::circle;
+use crate::engine::runtime::circle;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::fiber::Fiber;
 use crate::gate::ask::{Ask, Request};

@@ -50,8 +50,7 @@ export! {
     /// A monitor has changed its state, which no hook sees: the thread is not in a spin loop.
     fn __atomfix_gate_monitor_progress() {
         if let Some(engine) = running() {
-            engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-            engine.liveness.rounds.disturb();
+            engine.note_progress();
         }
     }
 

@@ -26,8 +26,7 @@ pub(super) fn perform(address: u64, role: Role) {
     engine.point_at(None, Ask::Access { range: word, rw: Rw::Update, atomic: true });
     let before = advance();
     if role.next(before) != before {
-        engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-        engine.liveness.rounds.disturb();
+        engine.note_progress();
     }
     if role.wakes(before) {
         engine.point_at(None, Ask::FutexWake { word, count: u32::MAX, bits: ORDER_BITS });

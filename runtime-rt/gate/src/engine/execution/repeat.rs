@@ -13,8 +13,8 @@ use explorer::strategy::{Step, Strategy};
 use model::ids::ThreadId;
 
 use super::run::{Ended, Taking, go_on};
+use crate::engine::record::recorder::ends_timer;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::recorder::ends_timer;
 
 /// Takes as many steps as can be taken again; who took the last one, or how the execution ended.
 pub(crate) fn steps(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) -> Result<Option<ThreadId>, Box<Ended>> {

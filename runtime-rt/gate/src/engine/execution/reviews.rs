@@ -8,25 +8,24 @@ use model::ids::ThreadId;
 
 use super::run::Ended;
 use crate::engine::host::control;
-use crate::engine::liveness::{endless, waits};
-use crate::engine::runtime::groups::Woken;
+use crate::engine::liveness::{deadlock, monitor};
+use crate::engine::record::recorder::Recorder;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::Recorder;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 
 /// At the step limit, and now and then before: ends an execution that is to go no further.
 #[cold]
 pub(super) fn review(engine: &Engine, model: &Model, recorder: &mut Recorder, limit: u64) -> Result<(), Box<Ended>> {
-    if let Some(failed) = waits::deadlock_beside_others(model, recorder, limit) {
+    if let Some(failed) = deadlock::beside_others(model, recorder, limit) {
         return Err(Box::new(Ended::Failed(failed)));
     }
     if model.due(ThreadId(0)).is_some() {
         control::note_bit(AWAITS_TIMER);
     }
     if recorder.length() >= limit {
-        return Err(Box::new(Ended::Cut(endless::step_limit(&recorder.steps, limit))));
+        return Err(Box::new(Ended::Cut(monitor::step_limit(&recorder.steps, limit))));
     }
     if engine.has_all_stacks() || (engine.search.asked.get() & STOPS_AT_ONCE != 0 && control::get(Word::Stop) != 0) {
         return Err(Box::new(Ended::Abandoned));
@@ -52,46 +51,16 @@ pub(super) fn end_timer(
     }
     start.into_iter().for_each(|start| model.stall_for(thread, start));
     let is_judged = engine.points.habits.has(Habit::LateWakeUps);
-    let lost = is_judged.then(|| waits::late_wake_up(model, recorder, thread, Nanoseconds(engine.liveness.patience.get()))).flatten();
+    let lost = is_judged.then(|| engine.liveness.suspect(model, recorder, thread)).flatten();
     match lost {
         // Its schedule ends here, since the search has tested it.
         Some(failed) if recorder.is_done_with(thread) => return Err(Box::new(Ended::Failed(failed))),
         Some(failed) if engine.points.habits.is_current() || !engine.search.is_replay.get() => {
-            model.wakes_next = true;
-            let blocked = model.ids().filter(|&other| other != thread && !model.is_spinning(other)).collect();
-            engine.liveness.woken.replace(Some(Woken {
-                failed,
-                thread,
-                condition: model.event(thread).range,
-                steps: recorder.steps.len(),
-                blocked,
-            }));
+            engine.liveness.wake(model, recorder, thread, failed);
         }
         _ => {}
     }
     Ok(())
-}
-
-/// Before each step after such a wake-up. It was lost if it lets another thread go on, and was not if its thread waits there again.
-#[cold]
-pub(super) fn follow_woken(engine: &Engine, model: &Model, recorder: &mut Recorder) -> Result<(), Box<Ended>> {
-    let Some(Woken { thread, condition, blocked, .. }) = *engine.liveness.woken.borrow() else { return Ok(()) };
-    if model.found_enabled().iter().any(|other| blocked.contains(other)) {
-        return lost_wake_up(engine, recorder).map_or(Ok(()), |ended| Err(Box::new(ended)));
-    }
-    if model.pending[thread.index()].is_some_and(|event| {
-        matches!(event.kind, EventKind::WaitRelease { .. } | EventKind::WaitTimeout { .. }) && event.range == condition
-    }) {
-        engine.liveness.woken.take();
-    }
-    Ok(())
-}
-
-/// The program has gone on after that wake-up, if there was one. The schedule of the failure ends at the timeout.
-pub(super) fn lost_wake_up(engine: &Engine, recorder: &mut Recorder) -> Option<Ended> {
-    let Woken { failed, steps, .. } = engine.liveness.woken.take()?;
-    recorder.keep(steps);
-    Some(Ended::Failed(failed))
 }
 
 /// Whether the program may expect a signal of a POSIX timer, or one through a `signalfd`.

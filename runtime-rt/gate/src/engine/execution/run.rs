@@ -1,6 +1,7 @@
 //! One execution: the strategy says who goes on, the model performs the event, the fiber runs on to its next one.
 
 use alloc::boxed::Box;
+use alloc::vec::Vec;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
@@ -11,26 +12,25 @@ use model::report::FailureKind;
 use model::trace::Record;
 
 use super::fibers::add_fiber;
-use super::reviews::{at_rest, end_timer, follow_woken, lost_wake_up, review};
+use super::reviews::{at_rest, end_timer, review};
 use super::{prefix, repeat};
-use crate::engine::host::failure::{Failed, deadlock};
+use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, early, panic};
-use crate::engine::liveness::{endless, several, stuck_tasks};
+use crate::engine::liveness::rounds::{Digest, is_sign};
+use crate::engine::liveness::{deadlock, monitor, several, stuck_tasks};
 use crate::engine::points::endings::by_status;
 use crate::engine::points::{coarse, quick};
+use crate::engine::record::follower::Follower;
+use crate::engine::record::recorder::{Recorded, ends_timer};
 use crate::engine::runtime::habits;
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::{Recorded, ends_timer};
-use crate::engine::state::rounds::{Digest, is_sign};
-use crate::engine::state::tracing::follower::Follower;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::{stall_limit, stalls};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::compare::word;
 use crate::gate::model::Model;
-use crate::gate::thread::Life;
 use crate::gate::timely::Pace;
 
 /// How an execution ended.
@@ -74,7 +74,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     engine.follow(|follower| follower.end(&engine.model.borrow()));
     control::raise(Word::Threads, engine.model.borrow().threads.len() as u64);
     if matches!(*ended, Ended::Passed | Ended::Failed(_)) {
-        lost_wake_up(engine, &mut engine.recorder.borrow_mut()).unwrap_or(*ended)
+        engine.liveness.lost_wake_up(&mut engine.recorder.borrow_mut()).map_or(*ended, Ended::Failed)
     } else {
         *ended
     }
@@ -93,7 +93,7 @@ fn begin(engine: &Engine) {
     engine.note_beginning();
     engine.follow(Follower::begin);
     engine.points.lifetimes.begin();
-    engine.liveness.rounds.begin();
+    engine.liveness.begin();
     if engine.points.habits.has(Habit::Tasks) {
         engine.liveness.rounds.watch_late();
     }
@@ -102,8 +102,6 @@ fn begin(engine: &Engine) {
     engine.search.guide.begin();
     engine.traps.refuges.borrow_mut().begin();
     engine.traps.caught.set(None);
-    engine.liveness.hangs.set(false);
-    engine.liveness.woken.take();
     engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
     engine.syscalls.names.borrow_mut().clear();
     engine.timers.take();
@@ -143,11 +141,13 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         free_somebody(engine, strategy)?;
     };
     let mut recorder = engine.recorder.borrow_mut();
-    if recorder.length() >= limit || recorder.length() % endless::REVIEW == endless::REVIEW - 1 || coarse::is_to_stop(engine) {
+    if recorder.length() >= limit || recorder.length() % monitor::REVIEW == monitor::REVIEW - 1 || coarse::is_to_stop(engine) {
         review(engine, &model, &mut recorder, limit)?;
     }
-    if engine.liveness.woken.borrow().is_some() {
-        follow_woken(engine, &model, &mut recorder)?;
+    if engine.liveness.has_woken()
+        && let Some(lost) = engine.liveness.follow_woken(&model, &mut recorder)
+    {
+        return Err(Box::new(Ended::Failed(lost)));
     }
     let at = recorder.steps.len();
     let mut timely = model.is_timely().then(|| model.timely_enabled());
@@ -291,14 +291,14 @@ fn look_for_round(engine: &Engine, strategy: &mut dyn Strategy, thread: ThreadId
         engine.liveness.rounds.disturb();
         return ring_alarm(engine, &mut engine.model.borrow_mut()).err();
     }
-    if several::go_round(engine, &round) {
+    if several::go_round(&round, |thread| engine.execution.fibers.borrow()[thread.index()].takes_several.has_since(round.first)) {
         if engine.liveness.rounds.ignores_library() {
             return None;
         }
         control::note(Note::SeveralLocks);
         return Some(Box::new(Ended::LeftOut));
     }
-    round.is_fair.then(|| Box::new(Ended::Failed(endless::livelock(&engine.recorder.borrow(), &round))))
+    round.is_fair.then(|| Box::new(Ended::Failed(monitor::livelock(&engine.recorder.borrow(), &round))))
 }
 
 /// After a step: revokes a hold of each cycle of waits that it closed, and one that has kept a thread waiting for too long.
@@ -351,7 +351,7 @@ fn tell_released(engine: &Engine, strategy: &mut dyn Strategy) {
 /// locks can be taken away in several ways, the strategy picks one: a part of the step that left nobody able to go on.
 #[inline(never)]
 fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box<Ended>> {
-    if engine.model.borrow().threads.iter().all(|thread| thread.life != Life::Alive) {
+    if engine.model.borrow().alive().next().is_none() {
         end_as_last(engine)?;
         return Ok(());
     }
@@ -384,7 +384,7 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
     if model.awaits_signal() {
         control::note(Note::Signals);
     }
-    let failed = deadlock(&model);
+    let failed = deadlock::of(&model, &Vec::from_iter(model.alive()));
     if (control::has_noted(Note::SignalDescriptors) || engine.timers.borrow().has_others) && failed.kind == FailureKind::DeadlockCondition {
         // A thread that waits for a descriptor may wait for a signal of another thread, which would have come; and so would that of a timer.
         return Err(Box::new(Ended::Passed));

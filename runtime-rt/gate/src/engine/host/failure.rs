@@ -7,17 +7,11 @@ use alloc::vec::Vec;
 use explorer::races::{Party, Race};
 use explorer::target::found::{FoundFailure, TakenStep, failure_text, minimized_text};
 use explorer::target::page::Word;
-use model::event::EventKind;
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 use model::report::FailureKind;
 
 use super::control;
-use crate::gate::ask::Ask;
-use crate::gate::model::Model;
-use crate::gate::objects::State;
-use crate::gate::stamp::RUST_PARKER;
-use crate::gate::thread::Life;
 
 /// One failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -132,112 +126,6 @@ impl Classes {
             control::report(&failure_text(self.list.len(), &found));
             self.list.push(found);
         }
-    }
-}
-
-/// What kind of deadlock it is when no thread of the model can go on, with a line for each thread.
-pub(crate) fn deadlock(model: &Model) -> Failed {
-    let waiting: Vec<ThreadId> = model.ids().filter(|&thread| alive(model, thread)).collect();
-    deadlock_of(model, &waiting)
-}
-
-/// The same for some threads that wait forever.
-pub(crate) fn deadlock_of(model: &Model, waiting: &[ThreadId]) -> Failed {
-    let details = waiting.iter().map(|&thread| describe(model, thread)).collect();
-    let own = waiting.iter().find(|&&thread| model.waits_for(thread).contains(&thread)).copied();
-    let cycle = waiting.iter().find(|&&thread| in_lock_cycle(model, thread)).copied();
-    let for_locks = waiting.iter().any(|&thread| in_lock_cycle(model, thread) && !is_join(model, thread));
-    let asks = |wanted: fn(&Ask) -> bool| waiting.iter().find(|&&thread| wanted(&model.threads[thread.index()].request.ask)).copied();
-    let peers = asks(|ask| {
-        matches!(ask, Ask::Waiting { .. } | Ask::Call { .. } | Ask::SemWait { .. } | Ask::BarrierLeave { .. } | Ask::FutexReturn { .. })
-    });
-    let spinner = waiting.iter().find(|&&thread| model.is_spinning(thread)).copied();
-    let (kind, thread, message) = if let Some(thread) = own {
-        (FailureKind::DeadlockSelf, Some(thread), "a thread waits for a lock that it holds itself")
-    } else if let Some(thread) = cycle.filter(|_| !for_locks) {
-        (FailureKind::DeadlockJoin, Some(thread), "threads wait for each other's end")
-    } else if let Some(thread) = cycle {
-        (FailureKind::DeadlockLock, Some(thread), "threads wait for locks in a cycle")
-    } else if let Some(thread) = spinner {
-        (FailureKind::Livelock, Some(thread), "a thread spins on a value that no other thread can change")
-    } else if let Some(thread) = asks(|ask| matches!(ask, Ask::AwaitSignal { .. })) {
-        // Whoever waits for a signal may be meant to get one from outside: that says most of what the program waits for.
-        (
-            FailureKind::DeadlockCondition,
-            Some(thread),
-            "a thread waits for a signal that no thread is left to send; none comes from outside",
-        )
-    } else if peers.is_some_and(|thread| signalled_in_vain(model, thread)) {
-        (FailureKind::LostWakeUp, peers, "a thread waits for a signal that came before the wait")
-    } else if peers.is_some_and(|thread| matches!(model.threads[thread.index()].request.ask, Ask::Call { .. })) {
-        (FailureKind::DeadlockCondition, peers, "a thread waits in a system call that no other thread can complete")
-    } else if peers.is_some() {
-        (FailureKind::DeadlockCondition, peers, "a thread waits for a signal that no other thread can give")
-    } else if let Some(thread) = asks(|ask| !matches!(ask, Ask::Join { .. } | Ask::TimedJoin { .. })) {
-        (FailureKind::DeadlockLock, Some(thread), "a thread waits for a lock that no other thread can release")
-    } else {
-        (FailureKind::DeadlockJoin, waiting.first().copied(), "threads wait for each other's end")
-    };
-    let site = thread.and_then(|thread| model.threads[thread.index()].request.site);
-    Failed { kind, thread, site, location: None, message: message.to_string(), details }
-}
-
-fn alive(model: &Model, thread: ThreadId) -> bool {
-    model.threads[thread.index()].life == Life::Alive
-}
-
-/// Whether the thread waits for another one's end.
-fn is_join(model: &Model, thread: ThreadId) -> bool {
-    matches!(model.threads[thread.index()].request.ask, Ask::Join { .. } | Ask::TimedJoin { .. })
-}
-
-/// Whether the thread waits, through holders of locks, for itself.
-fn in_lock_cycle(model: &Model, start: ThreadId) -> bool {
-    let mut todo = model.waits_for(start);
-    let mut seen = Vec::new();
-    while let Some(thread) = todo.pop() {
-        if thread == start {
-            return true;
-        }
-        if !seen.contains(&thread) {
-            seen.push(thread);
-            todo.extend(model.waits_for(thread));
-        }
-    }
-    false
-}
-
-fn signalled_in_vain(model: &Model, thread: ThreadId) -> bool {
-    match model.pending[thread.index()].and_then(|event| event.object) {
-        Some(id) => matches!(&model.objects.get(id).state, State::Condition(condition) if condition.signalled_in_vain),
-        None => false,
-    }
-}
-
-/// One line on what a thread waits for. The site stands for its source position, which `atomfix` knows.
-pub(crate) fn describe(model: &Model, thread: ThreadId) -> String {
-    use alloc::format;
-    let request = model.threads[thread.index()].request;
-    let at = request.site.map_or_else(String::new, |site| format!(" at {site}"));
-    let holders: Vec<String> = model.waits_for(thread).iter().map(ToString::to_string).collect();
-    let held = if holders.is_empty() { String::new() } else { format!(", held by {}", holders.join(" and ")) };
-    let object = model.pending[thread.index()].and_then(|event| event.object).map_or_else(String::new, |object| format!(" {object}"));
-    match request.ask {
-        _ if model.is_spinning(thread) => format!("{thread} spins{at}"),
-        Ask::Join { child } | Ask::TimedJoin { child, .. } => format!("{thread} waits for the end of {child}{at}"),
-        Ask::Waiting { .. } if model.pending[thread.index()].is_some_and(|event| event.kind == EventKind::WaitReacquire) => {
-            format!("{thread} was woken and waits for mutex{object}{held}{at}")
-        }
-        Ask::Waiting { .. } => format!("{thread} waits on condition{object}{at}"),
-        Ask::SemWait { semaphore, .. } if semaphore.length == RUST_PARKER => format!("{thread} is parked{at}"),
-        Ask::SemWait { .. } => format!("{thread} waits for semaphore{object}{at}"),
-        Ask::BarrierLeave { .. } => format!("{thread} waits at barrier{object}{at}"),
-        Ask::FutexReturn { .. } => format!("{thread} waits for the value at{object} to change{at}"),
-        Ask::Call { ready, .. } => format!("{thread} waits {ready}{at}"),
-        Ask::AwaitSignal { .. } => format!("{thread} waits for a signal to be sent{at}"),
-        Ask::Acquire { .. } | Ask::Take { .. } => format!("{thread} waits for an injected lock{held}{at}"),
-        Ask::OnceEnter { .. } => format!("{thread} waits for a once routine{object}{at}"),
-        _ => format!("{thread} waits for lock{object}{held}{at}"),
     }
 }
 

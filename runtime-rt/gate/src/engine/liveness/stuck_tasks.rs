@@ -7,14 +7,15 @@ use alloc::vec::Vec;
 use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 
-use crate::engine::host::failure::{Failed, describe};
+use super::deadlock::describe;
+use crate::engine::host::failure::Failed;
+use crate::gate::graph::leads;
 use crate::gate::model::Model;
 use crate::gate::tasks::{Task, Tasks};
-use crate::gate::thread::Life;
 
 /// Adds the tasks to the deadlock of all threads. If only idle threads of a runtime explain it, it becomes the tasks' own.
 pub(crate) fn with_tasks(failed: Failed, model: &Model, tasks: &mut Tasks) -> Failed {
-    let threads = model.ids().filter(|thread| model.threads[thread.index()].life == Life::Alive);
+    let threads = model.alive();
     let polled: Vec<u64> = threads.clone().flat_map(|thread| tasks.runner(thread).polls.clone()).map(|poll| poll.task).collect();
     let in_workspace: Vec<ThreadId> = threads.filter(|&thread| tasks.runner(thread).call.is_some()).collect();
     let mut waiting: Vec<(u64, &Task)> = tasks.live.iter().map(|(&at, task)| (at, task)).filter(|(at, _)| !polled.contains(at)).collect();
@@ -44,14 +45,12 @@ fn holders<'t>(tasks: &'t Tasks, task: &Task) -> &'t [u64] {
 
 /// Whether a task waits for a lock, and so, through holders and `JoinHandle`s, for itself.
 fn is_in_cycle(tasks: &Tasks, start: u64) -> bool {
-    let (mut todo, mut seen) = (holders(tasks, &tasks.live[&start]).to_vec(), Vec::new());
-    while let Some(address) = todo.pop() {
-        if let Some(task) = tasks.live.get(&address).filter(|_| !seen.contains(&address)) {
-            seen.push(address);
-            todo.extend(holders(tasks, task).iter().chain(&task.wait.task));
-        }
-    }
-    seen.contains(&start)
+    // From the task itself, only its lock leads on.
+    let awaited = |address: u64| {
+        let task = tasks.live.get(&address).into_iter();
+        task.flat_map(move |task| holders(tasks, task).iter().copied().chain(task.wait.task.filter(|_| address != start)))
+    };
+    leads(start, start, awaited)
 }
 
 /// The `.await` at the end of the chain of `JoinHandle`s that begins with this task.

@@ -68,8 +68,7 @@ pub(crate) fn access(engine: &Engine, range: Range, kind: Kind, expected: u64, i
         return range.address;
     };
     // The same instruction may read a later store next time, so this is no turn of an endless loop.
-    engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-    engine.liveness.rounds.disturb();
+    engine.note_progress();
     engine.note_missed(&atomic, &missed);
     engine.model.borrow().atomics.copy()
 }

@@ -82,8 +82,7 @@ pub(crate) fn finish(engine: &Engine, object: Range, site: Option<SiteKey>) {
     if is_in_use(&engine.model.borrow(), object) {
         lifetime::fail(engine, site, FailureKind::Misuse, "a synchronization object is destroyed that threads have or wait for", None);
     }
-    engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-    engine.liveness.rounds.disturb();
+    engine.note_progress();
     let is_semaphore = matches!(engine.model.borrow().objects.find(object), Some(State::Semaphore(_)));
     if is_semaphore {
         // Who waits, or comes to wait, gets as far as to find out.

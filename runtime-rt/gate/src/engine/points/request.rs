@@ -9,7 +9,7 @@ use model::ids::{SiteKey, ThreadId};
 
 use super::{interrupts, lifetime, stamps};
 use crate::engine::host::control;
-use crate::engine::liveness::circle;
+use crate::engine::runtime::circle;
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::state::fiber::Fiber;
 use crate::engine::state::habit_set::Habit;

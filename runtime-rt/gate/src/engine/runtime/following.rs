@@ -12,8 +12,8 @@ use model::race_stacks::StackRequest;
 use model::trace::Record;
 
 use super::instance::{Engine, installed};
-use crate::engine::state::tracing::follower::Follower;
-use crate::engine::state::tracing::race_stacks::RaceStacks;
+use crate::engine::record::follower::Follower;
+use crate::engine::record::race_stacks::RaceStacks;
 use crate::sys::call;
 
 impl Engine {

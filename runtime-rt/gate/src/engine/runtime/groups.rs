@@ -7,46 +7,28 @@ use core::cell::{Cell, RefCell};
 
 use explorer::races::{Race, Races};
 use explorer::target::warning::{Kind, Warning};
-use explorer::threads::ThreadSet;
-use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
-use crate::engine::host::failure::Failed;
 use crate::engine::kernel::supplies::Supplies;
+use crate::engine::record::channels::Channels;
+use crate::engine::record::follower::Follower;
+use crate::engine::record::guide::Guide;
+use crate::engine::record::lock_order::LockOrder;
+use crate::engine::record::pieces::Pieces;
+use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::state::fault::{Caught, Fault, Refuges};
 use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::state::freed::Lifetimes;
-use crate::engine::state::guide::Guide;
 use crate::engine::state::habit_set::Habits;
 use crate::engine::state::library::callees::Outsiders;
 use crate::engine::state::library::expected::Expected;
 use crate::engine::state::library::extents::OwnVariables;
 use crate::engine::state::library::known_streams::Streams;
 use crate::engine::state::library::printed::Printed;
-use crate::engine::state::lock_order::LockOrder;
 use crate::engine::state::named::Names;
-use crate::engine::state::pieces::Pieces;
 use crate::engine::state::prefix::Prefix;
-use crate::engine::state::rounds::Rounds;
-use crate::engine::state::tracing::channels::Channels;
-use crate::engine::state::tracing::follower::Follower;
-use crate::engine::state::tracing::race_stacks::RaceStacks;
 use crate::engine::undo::leftovers::Leftovers;
 use crate::engine::undo::sandboxed::Sandboxed;
-
-/// How spinning and hanging threads are noticed.
-#[derive(Default)]
-pub(crate) struct Liveness {
-    /// The states seen so far: a return to one is a livelock.
-    pub(crate) rounds: Rounds,
-    /// What the step that is being taken overwrites in memory, if that is a word.
-    pub(crate) overwritten: Cell<Option<u64>>,
-    /// Whether the process was asked to end the execution while a hook was at work, which then does so at its next beginning.
-    pub(crate) hangs: Cell<bool>,
-    /// The nanoseconds by which a wake-up must be late to count as lost.
-    pub(crate) patience: Cell<u64>,
-    pub(crate) woken: RefCell<Option<Woken>>,
-}
 
 /// What is known of code without instrumentation, and its state.
 #[derive(Default)]
@@ -185,15 +167,4 @@ pub(crate) struct Search {
     pub(crate) stops_if_long: Cell<bool>,
     /// After how many steps a debugger is told to stop.
     pub(crate) stop_at: Cell<Option<u64>>,
-}
-
-/// A wake-up that may be lost, while that is tested by waking its thread.
-pub(crate) struct Woken {
-    pub(crate) failed: Failed,
-    pub(crate) thread: ThreadId,
-    pub(crate) condition: Option<Range>,
-    /// The steps up to its timeout.
-    pub(crate) steps: usize,
-    /// The other threads that were blocked then. One that spins runs again after any change.
-    pub(crate) blocked: ThreadSet,
 }

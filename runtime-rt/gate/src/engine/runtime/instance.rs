@@ -10,19 +10,19 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use model::ids::ThreadId;
 
-use super::groups::{Execution, Libraries, Liveness, Points, RaceDetection, Search, Syscalls, Traps};
+use super::groups::{Execution, Libraries, Points, RaceDetection, Search, Syscalls, Traps};
 use super::memory::MemoryOrders;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::kernel::timers::Timers;
+use crate::engine::liveness::monitor::Monitor;
+use crate::engine::record::recorder::Recorder;
 use crate::engine::state::fiber::{Fiber, Lender};
-use crate::engine::state::recorder::Recorder;
 use crate::engine::undo::restorer::Restorer;
 use crate::engine::unmodeled::unseen::Unseen;
 use crate::gate::model::Model;
 use crate::gate::shadow::Shadow;
 use crate::gate::tasks::Tasks;
-use crate::gate::thread::Hope;
 use crate::sys::switch::{StackPointer, TlsBase, set_tls_base, swap};
 
 /// Why a fiber went back to the engine.
@@ -87,6 +87,8 @@ pub(crate) struct Engine {
     pub(crate) shadow: RefCell<Shadow>,
     /// What happened so far in it.
     pub(crate) recorder: RefCell<Recorder>,
+    /// Whether it gets on.
+    pub(crate) liveness: Monitor,
     /// What the restore driver puts back.
     pub(crate) restorer: Restorer,
     /// Why the fiber that ran last stopped, if not at a point.
@@ -94,7 +96,6 @@ pub(crate) struct Engine {
     /// What the model answers to the request of the fiber that runs next.
     reply: Cell<i32>,
     // The state of the layers above, by their folders.
-    pub(crate) liveness: Liveness,
     pub(crate) libraries: Libraries,
     pub(crate) points: Points,
     pub(crate) syscalls: Syscalls,
@@ -146,7 +147,7 @@ impl Engine {
             restorer: Restorer::default(),
             stop: RefCell::default(),
             reply: Cell::new(0),
-            liveness: Liveness::default(),
+            liveness: Monitor::default(),
             libraries: Libraries::default(),
             points: Points::default(),
             syscalls: Syscalls::default(),
@@ -259,9 +260,7 @@ impl Engine {
         self.tls.set(initial.tls);
         ENGINE.store((&raw const *self).cast_mut(), Relaxed);
     }
-}
 
-impl Engine {
     /// In the engine: lets the descriptors go off whose time has come.
     #[inline]
     pub(crate) fn fire_timers(&self) {
@@ -269,11 +268,5 @@ impl Engine {
         if self.timers.borrow().has_descriptors() {
             self.timers.borrow_mut().fire(&self.model.borrow());
         }
-    }
-
-    /// In a fiber: the thread looks at what may end its circle, and will not look the same again.
-    pub(crate) fn hope(&self, hope: Hope) {
-        self.with_current(|fiber| fiber.circle.borrow_mut().hope(hope));
-        self.liveness.rounds.look();
     }
 }

@@ -1,5 +1,6 @@
 //! `Engine` itself, and the services that every layer above uses: the program's heap, race detection, the memory model, debugger stops.
 
+pub(crate) mod circle;
 pub(crate) mod debugger;
 mod following;
 pub(crate) mod groups;

@@ -11,8 +11,8 @@ use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::instance::Engine;
+use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::tracing::race_stacks::RaceStacks;
 use crate::gate::memory::Last;
 
 impl Engine {

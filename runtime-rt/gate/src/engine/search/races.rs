@@ -9,9 +9,9 @@ use explorer::target::page::{LISTS_RACES, ONLY_NAMES_RACES};
 use model::report::FailureKind;
 
 use crate::engine::host::failure::{Classes, Failed};
+use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::runtime::memory::too_weak_line;
-use crate::engine::state::tracing::race_stacks::RaceStacks;
 
 /// Races that are only listed leave room for other classes, and keep so many steps of their schedules.
 const MOST_LISTED: usize = 50;

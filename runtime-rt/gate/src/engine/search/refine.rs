@@ -15,8 +15,8 @@ use crate::engine::drivers::driver::{self, InUse};
 use crate::engine::execution::run::Ended;
 use crate::engine::host::failure::Classes;
 use crate::engine::libraries::output;
+use crate::engine::record::recorder::{ends_timer, expected};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::recorder::{ends_timer, expected};
 
 /// Follows a schedule, and lets the running thread go on at each access that was no scheduling point in it.
 struct Refined<'e> {

@@ -15,9 +15,9 @@ use explorer::target::setup::{Sequel, Setup};
 use model::event::EventKind;
 use model::pair::Mode;
 
+use crate::engine::record::recorder::{PlainStep, Points, ends_timer, expected};
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::{PlainStep, Points, ends_timer, expected};
 
 /// Whether it follows one schedule.
 pub(super) fn replays(setup: &Setup) -> bool {

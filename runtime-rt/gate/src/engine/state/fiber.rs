@@ -10,10 +10,10 @@ use model::event::Range;
 use model::ids::SiteKey;
 
 use super::library::kept::Kept;
-use super::multi_lock::TakesSeveral;
 use super::once::Running;
-use super::spinning::Circle;
 use super::thread_name::Told;
+use crate::engine::liveness::several::TakesSeveral;
+use crate::engine::liveness::spinning::Circle;
 use crate::sys::switch::{StackPointer, TlsBase};
 
 /// A thread's routine and its argument.

@@ -7,8 +7,8 @@ use model::pair::Rw;
 
 use crate::engine::kernel::call::{Call, Outcome};
 use crate::engine::kernel::row::{Among, Effect, Waits};
+use crate::engine::record::channels::Channel;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::tracing::channels::Channel;
 use crate::sys::call::{Errno, descriptor};
 use crate::sys::poll;
 

@@ -9,7 +9,7 @@ use model::ids::ThreadId;
 
 use crate::engine::host::control;
 use crate::engine::kernel::call;
-use crate::engine::liveness::circle;
+use crate::engine::runtime::circle;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::fiber::Fiber;
 use crate::engine::state::habit_set::Habit;

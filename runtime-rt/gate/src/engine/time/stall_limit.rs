@@ -10,9 +10,9 @@ use model::ids::ThreadId;
 use model::report::FailureKind;
 
 use crate::engine::host::control;
+use crate::engine::record::recorder::Recorder;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::state::habit_set::Habit;
-use crate::engine::state::recorder::Recorder;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 

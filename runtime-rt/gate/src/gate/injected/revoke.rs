@@ -125,7 +125,7 @@ impl Model {
     }
 
     /// The holders whose injected lock or reservation the thread waits for, or whose mutex it is about to reserve, each with that lock.
-    pub(in crate::gate) fn blockers(&self, thread: ThreadId) -> impl Iterator<Item = (ThreadId, u64)> {
+    pub(crate) fn blockers(&self, thread: ThreadId) -> impl Iterator<Item = (ThreadId, u64)> {
         let entry = &self.threads[thread.index()];
         let wanted = match entry.request.ask {
             _ if entry.life != Life::Alive => None,

@@ -1,4 +1,4 @@
-//! Waits that are failures although some thread can still go on: a deadlock beside a heartbeat, and a lost wake-up that a timeout hides.
+//! Lost wake-ups that a timeout hides. A suspect is tested by waking its thread in place of the timeout.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -9,40 +9,33 @@ use model::event::{EventKind, Range};
 use model::ids::ThreadId;
 use model::report::FailureKind;
 
-use super::endless::REVIEW;
-use crate::engine::host::failure::{Failed, deadlock_of, describe};
-use crate::engine::state::recorder::Recorder;
+use super::deadlock::{describe, signalled_in_vain};
+use crate::engine::host::failure::Failed;
+use crate::engine::record::recorder::Recorder;
 use crate::gate::ask::{Ask, Nanoseconds, Until};
 use crate::gate::model::Model;
-use crate::gate::objects::State;
 
-/// The deadlock of some threads, if it has lasted while every other thread has had its turn. A program that ends soon is not blamed.
-pub(crate) fn deadlock_beside_others(model: &Model, recorder: &Recorder, limit: u64) -> Option<Failed> {
-    let stuck = model.stuck();
-    let recent = recorder.steps.get(recorder.steps.len().checked_sub(usize::try_from(REVIEW / 2).ok()?)?..)?;
-    let has_run = |thread: ThreadId| recent.iter().any(|recorded| recorded.step.thread == thread);
-    // Some programs wait for a mutex of their own that another thread unlocks.
-    let is_certain = recorder.length() >= limit || !stuck.iter().any(|&thread| model.waits_for(thread).contains(&thread));
-    let is_fair = || model.found_enabled().iter().all(|thread| has_run(thread) || model.span_of_timer(thread).is_some());
-    if stuck.is_empty() || !is_certain || stuck.iter().any(|&thread| has_run(thread)) || !is_fair() {
-        return None;
-    }
-    let mut failed = deadlock_of(model, &stuck);
-    failed.details.push("other threads run on, but none of them can end these waits".into());
-    Some(failed)
+/// A wake-up that may be lost, while that is tested by waking its thread.
+pub(super) struct Woken {
+    pub(super) failed: Failed,
+    pub(super) thread: ThreadId,
+    pub(super) condition: Option<Range>,
+    /// The steps up to its timeout.
+    pub(super) steps: usize,
+    /// The other threads that were blocked then. One that spins runs again after any change.
+    pub(super) blocked: ThreadSet,
 }
 
 /// The wake-up that may be lost, if the timeout that is the last recorded step is all that keeps the program from a deadlock, comes only after
 /// `patience`, and the thread has missed a change and its signal between checking its condition and waiting.
-pub(crate) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId, patience: Nanoseconds) -> Option<Failed> {
+pub(super) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId, patience: Nanoseconds) -> Option<Failed> {
     let request = model.threads[thread.index()].request;
     let Ask::Waiting { condition, until: Until::Deadline(_), .. } = request.ask else { return None };
     let span = model.span_of_timer(thread).filter(|&span| span >= patience)?;
     let others = || model.ids().filter(|&other| other != thread && model.pending[other.index()].is_some());
     let may_act =
         |other: ThreadId| !model.is_spinning(other) && (model.found_enabled().contains(other) || model.span_of_timer(other).is_some());
-    let State::Condition(state) = &model.objects.get(model.pending[thread.index()]?.object?).state else { return None };
-    if !state.signalled_in_vain || model.has_poller() || others().any(may_act) {
+    if !signalled_in_vain(model, thread) || model.has_poller() || others().any(may_act) {
         return None;
     }
     let signal = missed_signal(recorder, thread, condition)?;

@@ -3,6 +3,8 @@
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
+use crate::gate::graph::leads;
+
 /// Locks are named by their addresses.
 #[derive(Default)]
 pub(crate) struct LockOrder {
@@ -17,20 +19,16 @@ impl LockOrder {
         let outer = self.held.last().copied().filter(|_| !self.held.contains(&lock));
         // A recursive lock keeps its place.
         self.held.insert(if outer.is_some() { self.held.len() } else { 0 }, lock);
-        outer.is_some_and(|outer| self.edges.insert((outer, lock)) && self.leads(lock, outer))
+        outer.is_some_and(|outer| self.edges.insert((outer, lock)) && leads(lock, outer, |from| self.inner(from)))
+    }
+
+    fn inner(&self, lock: u64) -> impl Iterator<Item = u64> {
+        self.edges.range((lock, 0)..=(lock, u64::MAX)).map(|&(_, inner)| inner)
     }
 
     pub(crate) fn unlock(&mut self, lock: u64) {
         if let Some(at) = self.held.iter().position(|&held| held == lock) {
             self.held.remove(at);
         }
-    }
-
-    fn leads(&self, from: u64, to: u64) -> bool {
-        let (mut next, mut seen) = (alloc::vec![from], BTreeSet::new());
-        while let Some(lock) = next.pop() {
-            next.extend(self.edges.range((lock, 0)..=(lock, u64::MAX)).map(|&(_, inner)| inner).filter(|&inner| seen.insert(inner)));
-        }
-        seen.contains(&to)
     }
 }

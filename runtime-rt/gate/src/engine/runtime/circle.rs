@@ -1,21 +1,11 @@
-//! Spin loops: a thread that comes back to a place with nothing changed goes round in a circle.
-//!
-//! *Nothing changed* is meant exactly: no other thread has changed anything, the thread itself has written nothing off its stack that a
-//! hook sees (to memory that others see, nothing else than what was there, as who tries to set a flag that is set), and its stack and the registers that calls preserve are the same, byte for byte. Then its future is the same
-//! too, until another thread changes something; so until then it is not enabled, and no schedule is lost. A loop that
-//! counts its turns is no circle.
-//!
-//! To keep straight code fast, a place is only counted at the first pass; the state is taken at the second and compared
-//! from the third on, the newest frame first; of many passes only some are looked at. A thread that is alone is not looked
-//! at until it has gone on for long, or for a while where each of its steps counts, as others have ended and were not joined. Who
-//! changed nothing at all on the way round holds the locks that it holds all the time; others are let go on to where they hold none. Not
-//! handled here: threads that go round together (`rounds`), and circles on stacks that the program made (`makecontext`).
+//! What a running fiber tells the progress monitor: the places that it passes (`liveness::spinning`), and changes that no hook sees.
 
 use model::ids::SiteKey;
 
-use crate::engine::runtime::instance::Engine;
+use super::instance::Engine;
+use crate::engine::liveness::spinning::{Changes, Circle, hash, stack_words, state};
 use crate::engine::state::fiber::Fiber;
-use crate::engine::state::spinning::{Changes, Circle, hash, stack_words, state};
+use crate::gate::thread::Hope;
 use crate::sys::text;
 
 /// Where the address is behind them that the hook returns to.
@@ -24,6 +14,21 @@ const CALLER: usize = 48;
 const ALONE: u32 = 1000;
 /// The same where others could have come later.
 const LEFT_ALONE: u32 = 4;
+
+impl Engine {
+    /// In a fiber: the thread looks at what may end its circle, and will not look the same again.
+    pub(crate) fn hope(&self, hope: Hope) {
+        self.with_current(|fiber| fiber.circle.borrow_mut().hope(hope));
+        self.liveness.rounds.look();
+    }
+
+    /// In a fiber: it has changed something that no hook sees. So it is in no circle, and no earlier state comes again.
+    #[inline]
+    pub(crate) fn note_progress(&self) {
+        self.with_current(|fiber| fiber.circle.borrow_mut().progress());
+        self.liveness.rounds.disturb();
+    }
+}
 
 /// In a fiber: it passes a place. `frame` is where its stack begins, saved registers included.
 #[inline(always)]

@@ -1,4 +1,15 @@
-//! The states in which a thread passed each place, from which `liveness::circle` detects spin loops.
+//! Spin loops: a thread that comes back to a place with nothing changed goes round in a circle.
+//!
+//! *Nothing changed* is meant exactly: no other thread has changed anything, the thread itself has written nothing off its stack that a
+//! hook sees (to memory that others see, nothing else than what was there, as who tries to set a flag that is set), and its stack and the registers that calls preserve are the same, byte for byte. Then its future is the same
+//! too, until another thread changes something; so until then it is not enabled, and no schedule is lost. A loop that
+//! counts its turns is no circle.
+//!
+//! To keep straight code fast, a place is only counted at the first pass; the state is taken at the second and compared
+//! from the third on, the newest frame first; of many passes only some are looked at. A thread that is alone is not looked
+//! at until it has gone on for long, or for a while where each of its steps counts, as others have ended and were not joined. Who
+//! changed nothing at all on the way round holds the locks that it holds all the time; others are let go on to where they hold none. Not
+//! handled here: threads that go round together (`rounds`), and circles on stacks that the program made (`makecontext`).
 
 use alloc::vec::Vec;
 

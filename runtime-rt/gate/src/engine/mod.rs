@@ -1,6 +1,7 @@
 //! The engine: fibers, executions and how they are started.
 //!
-//! The folders are declared from the bottom layer up, and each imports only those before it.
+//! The folders are declared from the bottom layer up, and each imports only those before it. Those below `runtime` are the parts
+//! that `Engine` is made of, each with its data and its logic. Those above work on the whole.
 
 pub(crate) mod host;
 
@@ -14,7 +15,7 @@ pub(crate) mod record;
 
 pub(crate) mod liveness;
 
-pub(crate) mod state;
+pub(crate) mod process;
 
 pub(crate) mod runtime;
 

@@ -20,7 +20,7 @@ use super::lock::Lock;
 use super::objects::{Object, State};
 use super::waiting::{Condition, Once};
 
-/// Small, like all words of a live object (`engine::state::destroyed_objects`).
+/// Small, like all words of a live object (`engine::runtime::lifetimes`).
 const BUSY: u32 = 0xa7f;
 const ONCE_RUNNING: u32 = 1;
 /// What the C library leaves in a `once` whose routine has returned.

@@ -5,7 +5,7 @@ use core::ffi::{c_int, c_void};
 
 use super::interpose;
 use crate::engine::points::keys::{Function, note_created, note_deleted};
-use crate::engine::state::fiber::Destructor;
+use crate::engine::runtime::fiber::Destructor;
 
 interpose! {
     fn pthread_key_create(key: *mut libc::pthread_key_t, destructor: Option<Function>) -> c_int = wrapped(real) {

@@ -8,8 +8,8 @@ use model::ids::SiteKey;
 use model::pair::{Mode, Rw};
 
 use crate::engine::runtime::circle;
+use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::fiber::Fiber;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::holds::{Hold, Kind};
 

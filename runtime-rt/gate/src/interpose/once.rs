@@ -8,8 +8,8 @@ use core::ffi::c_int;
 
 use super::{interpose, peek, storage};
 use crate::engine::points::request::leave_abandoned;
+use crate::engine::runtime::fiber::{MARK, Running};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::once::{MARK, Running};
 use crate::gate::ask::Ask;
 use crate::gate::objects::State;
 use crate::gate::stamp::ONCE_DONE;

@@ -8,7 +8,7 @@ use super::condition::{wait_on, wait_until};
 use super::mutex::{destroy, kind, lock_until, try_lock};
 use super::{initialize, interpose, once, storage, store, threads, time};
 use crate::engine::points::{destroyed, keys};
-use crate::engine::state::fiber::Routine;
+use crate::engine::runtime::fiber::Routine;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::lock::Lock;
 use crate::gate::objects::State;

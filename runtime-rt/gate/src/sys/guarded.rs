@@ -63,6 +63,11 @@ pub(crate) fn recover(context: *mut c_void) -> bool {
     ours
 }
 
+/// The word at an aligned address, if there is one.
+pub(crate) fn aligned(address: u64) -> Option<u64> {
+    address.is_multiple_of(8).then(|| usize::try_from(address).ok().and_then(word)).flatten()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -11,12 +11,13 @@ use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 
 use super::{exec, fork, restore, sandbox};
+use crate::engine::execution::lenders;
 use crate::engine::execution::run::{self, Ended};
-use crate::engine::execution::{lenders, prefix};
 use crate::engine::host::failure::Failed;
 use crate::engine::host::{arena, control, descriptors};
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
+use crate::engine::runtime::prefix;
 use crate::engine::traps::dispatch;
 use crate::sys::maps::{Mapping, mappings};
 use crate::sys::switch::is_fast;

@@ -17,8 +17,8 @@ use crate::engine::execution::lenders;
 use crate::engine::execution::run::Ended;
 use crate::engine::host::{arena, control, descriptors};
 use crate::engine::libraries::output;
+use crate::engine::runtime::fiber::Lender;
 use crate::engine::runtime::instance::{Engine, Main};
-use crate::engine::state::fiber::Lender;
 use crate::engine::time::clock;
 use crate::sys::call;
 

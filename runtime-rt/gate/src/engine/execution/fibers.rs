@@ -8,20 +8,22 @@ use explorer::threads::MAX_THREADS;
 use model::ids::ThreadId;
 use model::report::FailureKind;
 
-use super::{prefix, reuse};
+use super::reuse;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::points::endings::{end_process, end_thread};
+use crate::engine::points::quick::SPELL;
+use crate::engine::runtime::fiber::{Fiber, Lender, Routine};
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::{Engine, Stop, running};
-use crate::engine::state::fiber::{Fiber, Routine};
-use crate::engine::state::habit_set::Habit;
+use crate::engine::runtime::prefix;
 use crate::engine::traps::child;
 use crate::sys::switch::{StackPointer, prepare};
 use crate::sys::unwind;
 
 /// In a fiber that is about to create a thread: ends the prefix, and the execution if that would be one too many.
 pub(crate) fn make_room(engine: &Engine) {
-    prefix::end(engine);
+    prefix::end(engine, SPELL);
     if engine.model.borrow().expected(engine.current()) >= MAX_THREADS {
         control::note(Note::TooManyThreads);
         let message = alloc::format!("the execution creates more than the {MAX_THREADS} threads that can be explored");
@@ -48,7 +50,7 @@ pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Optio
     Some(lender.identity)
 }
 
-pub(super) fn add_fiber(engine: &Engine, thread: ThreadId, lender: crate::engine::state::fiber::Lender, routine: Option<Routine>) {
+pub(super) fn add_fiber(engine: &Engine, thread: ThreadId, lender: Lender, routine: Option<Routine>) {
     engine.note_thread(thread);
     // SAFETY: a parked thread's free stack, or the initial thread's below our caller in `start`.
     let stack: StackPointer = unsafe { prepare(lender.stack, entry) };

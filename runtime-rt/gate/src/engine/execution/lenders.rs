@@ -12,8 +12,8 @@ use explorer::target::setup::parked;
 
 use super::fibers::unwound;
 use crate::engine::host::real::real;
+use crate::engine::runtime::fiber::{EXTRA, Lender};
 use crate::engine::runtime::heap;
-use crate::engine::state::fiber::{EXTRA, Lender};
 use crate::sys::call;
 use crate::sys::real::Real;
 use crate::sys::switch::{TlsBase, tls_base};

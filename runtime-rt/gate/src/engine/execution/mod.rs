@@ -2,7 +2,6 @@
 
 pub(crate) mod fibers;
 pub(crate) mod lenders;
-pub(crate) mod prefix;
 mod repeat;
 mod reuse;
 mod reviews;

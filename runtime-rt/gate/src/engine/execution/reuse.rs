@@ -6,8 +6,8 @@ use alloc::vec::Vec;
 
 use model::ids::ThreadId;
 
+use crate::engine::runtime::fiber::Lender;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::fiber::Lender;
 
 /// Before a new thread gets its fiber: keeps what its lender has above the free stack, or puts that back if it was lent before.
 pub(super) fn refresh(engine: &Engine, thread: ThreadId, lender: Lender) {

@@ -10,8 +10,8 @@ use super::run::Ended;
 use crate::engine::host::control;
 use crate::engine::liveness::{deadlock, monitor};
 use crate::engine::record::recorder::Recorder;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 

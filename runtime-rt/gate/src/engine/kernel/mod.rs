@@ -3,6 +3,7 @@
 pub(crate) mod actions;
 pub(crate) mod alarm;
 pub(crate) mod call;
+pub(crate) mod named;
 pub(crate) mod row;
 pub(crate) mod supplies;
 mod table;

@@ -5,19 +5,18 @@ use model::event::Range;
 use model::external::kept::Kept;
 use model::pair::Rw;
 
-use super::reading::read;
 use super::variables;
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
-use crate::sys::guarded;
+use crate::sys::guarded::{self, aligned};
 
 /// In a fiber: a call looks through the list and the names in it. Values are left to its caller, whose reads are seen.
 pub(super) fn look(engine: &Engine) {
-    let list = variables::that_show(Kept::Environment as u8).next().and_then(|variable| read(variable.address));
+    let list = variables::that_show(Kept::Environment as u8).next().and_then(|variable| aligned(variable.address));
     let Some(list) = list.filter(|_| !engine.model.borrow().is_last()) else { return };
     let touch = |address, length| engine.shadow.borrow_mut().touch(engine.current(), Range { address, length }, Rw::Read);
     for place in (list..).step_by(8) {
-        let Some(entry) = read(place) else { return };
+        let Some(entry) = aligned(place) else { return };
         if touch(place, 8) || (entry != 0 && touch(entry, name_length(entry))) {
             control::note_bit(EDITED_ENVIRONMENT);
         }

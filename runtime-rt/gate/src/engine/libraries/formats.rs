@@ -9,9 +9,9 @@ use model::external::Length;
 use model::external::format::{Argument, Class, Open, arguments};
 use model::pair::Rw;
 
-use super::reading::{MOST, read, rest};
+use super::reading::{MOST, rest};
 use crate::gate::compare;
-use crate::sys::guarded;
+use crate::sys::guarded::{self, aligned};
 
 /// Memory that an argument points to: from where on, and so many bytes.
 pub(crate) struct Told {
@@ -102,12 +102,12 @@ fn byte(address: u64) -> Option<u8> {
 fn values(list: u64, told: &[Argument]) -> Vec<Option<u64>> {
     const INTEGERS: u64 = 48;
     const DOUBLES: u64 = 176;
-    let (Some(offsets), Some(overflow), Some(saved)) = (read(list), read(list + 8), read(list + 16)) else { return Vec::new() };
+    let (Some(offsets), Some(overflow), Some(saved)) = (aligned(list), aligned(list + 8), aligned(list + 16)) else { return Vec::new() };
     let (mut integers, mut doubles, mut overflow) = (offsets & 0xffff_ffff, offsets >> 32, overflow);
     let mut next = |class: Class| match class {
         Class::Integer if integers < INTEGERS => {
             integers += 8;
-            read(saved + integers - 8)
+            aligned(saved + integers - 8)
         }
         Class::Double if doubles < DOUBLES => {
             doubles += 16;
@@ -119,7 +119,7 @@ fn values(list: u64, told: &[Argument]) -> Vec<Option<u64>> {
         }
         Class::Integer | Class::Double => {
             overflow += 8;
-            read(overflow - 8)
+            aligned(overflow - 8)
         }
     };
     let count = told.iter().map(|argument| argument.index + 1).max().unwrap_or(0);

@@ -17,16 +17,17 @@ use model::ids::SiteKey;
 use model::pair::Rw;
 
 use super::formats::{self, Width};
-use super::outsiders::{handed_by, only_reads_at, text_at};
-use super::reading::{GUARDED, MOST, SOME, read, rest};
-use super::streams::{self, standard, state_of};
-use super::{environment, static_results, variables};
+use super::reading::{GUARDED, MOST, SOME, rest};
+use super::{buffers, environment, static_results, variables};
 use crate::engine::host::control;
+use crate::engine::process::outsiders::text_at;
+use crate::engine::process::printed;
+use crate::engine::process::streams::{Standard, state_of};
+use crate::engine::runtime::fiber::Fiber;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::runtime::{habits, heap};
-use crate::engine::state::fiber::Fiber;
-use crate::engine::state::habit_set::Habit;
-use crate::engine::state::library::known_streams::Standard;
+use crate::sys::guarded::aligned;
 use crate::sys::text;
 
 /// What functions keep is no memory that anybody could name: behind this.
@@ -69,7 +70,7 @@ pub(crate) fn each_access(engine: &Engine, address: u64, handing: Handing, calle
             }
         }
         Object::Input | Object::Output => {
-            let stream = streams::of_c(engine, handing.object).filter(|stream| standard(engine, *stream) != Some(Standard::Output));
+            let stream = engine.libraries.streams.of_c(handing.object).filter(|stream| standard(engine, *stream) != Some(Standard::Output));
             if let Some(stream) = stream {
                 access(Touch { guarded: true, ..Touch::of(stream, GUARDED, rw) });
             }
@@ -80,7 +81,7 @@ pub(crate) fn each_access(engine: &Engine, address: u64, handing: Handing, calle
         Object::Arguments | Object::ArgumentsWide => each_told(formats::of_list((callee, width(handing.object)), rw, address), access),
         Object::TextBehind | Object::Behind => {
             let is_fixed = has_fixed_numbers(engine);
-            let found = read(address).filter(|found| *found != 0 && !text::is_constant(*found));
+            let found = aligned(address).filter(|found| *found != 0 && !text::is_constant(*found));
             if let Some(found) = found {
                 let bytes = if handing.object == Object::TextBehind { formats::text(found, MOST) } else { rest(found) };
                 access(Touch { guarded: true, ..Touch::of(found, bytes, rw) });
@@ -101,7 +102,7 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
         Handed::Nothing => return,
         // It may look at nothing, so that what was freed is no more than a number to it.
         Handed::Anything if engine.shadow.borrow_mut().is_freed(address) => return,
-        Handed::Pointed if handing.callee == Callee::Pointer && only_reads_at(engine, handing, callee) => Rw::Read,
+        Handed::Pointed if handing.callee == Callee::Pointer && engine.libraries.outsiders.only_reads_at(handing, callee) => Rw::Read,
         Handed::Pointed | Handed::Anything => handing.rw,
     };
     let standard = standard(engine, address);
@@ -116,12 +117,13 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
         Object::Memory => access(object()),
         Object::Given => {
             let object = object();
-            engine.libraries.streams.give(object.range);
+            engine.libraries.streams.given.borrow_mut().push(object.range);
             access(object);
         }
         Object::Guarded => {
             access(Touch { guarded: true, ..Touch::of(address, GUARDED, rw) });
-            for (range, rw) in engine.libraries.streams.given_to(address) {
+            let given = buffers::given_to(&engine.libraries.streams.given.borrow(), address);
+            for (range, rw) in given {
                 access(Touch { range, rw, guarded: true });
             }
         }
@@ -129,7 +131,7 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
             let rw = if standard == Some(Standard::Output) { Rw::Read } else { rw };
             access(state_of(address).map_or_else(|| Touch::of(address, SOME, rw), |state| Touch::of(state, STREAM_STATE, rw)));
             // Its buffer may be that of another stream, and what is in it is found by the program's own code.
-            let buffer = state_of(address).and_then(|state| streams::buffer_of(engine, state));
+            let buffer = state_of(address).and_then(|state| engine.libraries.streams.buffer_of(state));
             if let Some(buffer) = buffer.filter(|_| rw.writes()) {
                 access(Touch { guarded: true, ..Touch::of(buffer, BUFFER, rw) });
             }
@@ -142,7 +144,7 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
         }
         Object::Holder => {
             access(object());
-            if let Some(held) = read(address).filter(|held| heap::owns(*held)) {
+            if let Some(held) = aligned(address).filter(|held| heap::owns(*held)) {
                 access(Touch { guarded: true, ..Touch::of(held, rest(held), rw) });
             }
         }
@@ -151,13 +153,25 @@ fn each_access_by(engine: &Engine, address: u64, handing: Handing, callee: u64, 
             for at in 0..(handing.bytes / ENTRY_OF_LIST).max(1) {
                 let address = address + u64::from(at) * ONE_OF_MESSAGES;
                 access(Touch::of(address, MESSAGE, Rw::Update));
-                if let Some((list, count)) = read(address + LIST_OF_MESSAGE).zip(read(address + LIST_OF_MESSAGE + 8)) {
+                if let Some((list, count)) = aligned(address + LIST_OF_MESSAGE).zip(aligned(address + LIST_OF_MESSAGE + 8)) {
                     each_of_list(list, u32::try_from(count).unwrap_or(u32::MAX).saturating_mul(ENTRY_OF_LIST), rw, &mut access);
                 }
             }
         }
         _ => {}
     }
+}
+
+fn standard(engine: &Engine, address: u64) -> Option<Standard> {
+    engine.libraries.streams.standard(address, || engine.aside(|| [1, 2].into_iter().all(printed::is_kept)))
+}
+
+/// What a callee does with what it is handed.
+pub(crate) fn handed_by(engine: &Engine, handing: Handing, callee: u64) -> Handed {
+    let outsiders = &engine.libraries.outsiders;
+    // A failed look-up allocates its message. Only one execution makes it, and must have the addresses of the others.
+    let look_up = || engine.aside(|| heap::apart(|| outsiders.look_up(handing, callee)));
+    if handing.callee == Callee::Known { Handed::Pointed } else { outsiders.known(callee).unwrap_or_else(look_up) }
 }
 
 /// The accesses to what a format tells of, but to what never changes.
@@ -168,7 +182,7 @@ fn each_told(told: Vec<formats::Told>, access: impl FnMut(Touch)) {
 
 /// The access to a string's text, where that is not in the string itself.
 fn text_of(engine: &Engine, string: u64, rw: Rw) -> Option<Touch> {
-    let (text, length) = read(string).zip(read(string + 8)).filter(|&(text, _)| text != string + 16 && heap::owns(text))?;
+    let (text, length) = aligned(string).zip(aligned(string + 8)).filter(|&(text, _)| text != string + 16 && heap::owns(text))?;
     let length = u32::try_from(length).ok().filter(|&length| length < MOST);
     if !has_fixed_numbers(engine) {
         return length.map(|length| Touch::of(text, length + 1, rw));
@@ -191,7 +205,7 @@ fn each_of_list(list: u64, bytes: u32, rw: Rw, mut access: impl FnMut(Touch)) {
     for at in 0..bytes.min(MOST) / ENTRY_OF_LIST {
         let entry = list + u64::from(at * ENTRY_OF_LIST);
         access(Touch::of(entry, ENTRY_OF_LIST, Rw::Read));
-        if let Some((address, length)) = read(entry).zip(read(entry + 8)).filter(|(_, length)| *length > 0) {
+        if let Some((address, length)) = aligned(entry).zip(aligned(entry + 8)).filter(|(_, length)| *length > 0) {
             access(Touch::of(address, u32::try_from(length).unwrap_or(MOST), rw));
         }
     }

@@ -16,9 +16,9 @@ use model::report::FailureKind;
 
 use crate::engine::host::control;
 use crate::engine::host::failure::{Classes, Failed};
+use crate::engine::process::printed::{FILE, Printed};
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::library::printed::{FILE, Printed};
 use crate::sys::{call, stream};
 
 /// Lines of it that a failure shows.

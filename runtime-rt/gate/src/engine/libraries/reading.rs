@@ -1,9 +1,7 @@
-//! Reads the program's memory without faulting, and finds how far an object extends.
+//! How far an object of the program extends.
 
-use super::own_variables;
 use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::running;
-use crate::sys::guarded;
 
 /// What an object of unknown size counts as.
 pub(crate) const SOME: u32 = 64;
@@ -17,10 +15,5 @@ pub(crate) const GUARDED: u32 = 216;
 /// How many bytes there are from here to the end of the block or variable, or some where nobody knows.
 pub(crate) fn rest(address: u64) -> u32 {
     let block = heap::rest_of_block(address).map(|range| range.length);
-    block.or_else(|| own_variables::rest_of(running()?, address)).unwrap_or(SOME)
-}
-
-/// The word at an address, if there is one.
-pub(crate) fn read(address: u64) -> Option<u64> {
-    address.is_multiple_of(8).then(|| usize::try_from(address).ok().and_then(guarded::word)).flatten()
+    block.or_else(|| running().and_then(|engine| engine.aside(|| engine.libraries.own_variables.rest_of(address)))).unwrap_or(SOME)
 }

@@ -11,7 +11,7 @@ use model::memory::{Author, Kind, Operation, Order, Orders, Unfollowed};
 use model::pair::Rw;
 
 use crate::engine::host::control;
-use crate::engine::libraries::outsiders;
+use crate::engine::libraries::handed::handed_by;
 use crate::engine::runtime::instance::Engine;
 use crate::gate::memory::Announced;
 
@@ -101,7 +101,7 @@ pub(crate) fn unfollowed(engine: &Engine, what: Unfollowed, callee: u64, site: S
 /// In a fiber: a call is about to be made. Code without hooks may synchronize threads by atomics of its own.
 #[inline]
 pub(crate) fn leaves_program(engine: &Engine, handing: Handing, callee: u64, site: SiteKey) {
-    if engine.memory.is_c11.get() && handing.object != Object::Kept && outsiders::handed_by(engine, handing, callee) == Handed::Anything {
+    if engine.memory.is_c11.get() && handing.object != Object::Kept && handed_by(engine, handing, callee) == Handed::Anything {
         engine.stop_choosing(callee, || format!("the call of uninstrumented code at {site}"));
     }
 }

@@ -10,8 +10,8 @@ use model::event::Range;
 
 use super::quick;
 use crate::engine::host::control;
+use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::fiber::Fiber;
 
 /// In a fiber: whether a plain access to shared memory needs no step. If so, the race detector has been told of it.
 #[inline]

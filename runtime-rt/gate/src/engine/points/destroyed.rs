@@ -21,10 +21,9 @@ use model::report::FailureKind;
 use model::trace::Kind;
 
 use super::{lifetime, stamps};
-use crate::engine::runtime::habits;
+use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::{Engine, running};
-use crate::engine::state::destroyed_objects::{By, MARK, words};
-use crate::engine::state::habit_set::Habit;
+use crate::engine::runtime::lifetimes::{By, MARK, words};
 use crate::gate::ask::Ask;
 use crate::gate::model::Model;
 use crate::gate::objects::State;

@@ -12,9 +12,9 @@ use model::report::FailureKind;
 
 use crate::engine::host::control;
 use crate::engine::host::failure::{Failed, message};
+use crate::engine::runtime::fault::Caught;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::{Engine, Stop};
-use crate::engine::state::fault::Caught;
-use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::{Ask, Nanoseconds};
 
 /// In a fiber: the thread ends with this result.

@@ -20,7 +20,7 @@ use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::runtime::heap::{self, Standing};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::freed::GivenBack;
+use crate::engine::runtime::lifetimes::GivenBack;
 use crate::gate::ask::{Ask, Request};
 
 /// In a fiber, right before memory is used: the execution fails if it was given back.

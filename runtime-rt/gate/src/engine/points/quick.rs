@@ -8,9 +8,9 @@ use model::event::Range;
 use model::ids::SiteKey;
 use model::pair::Rw;
 
+use crate::engine::runtime::fiber::Fiber;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::fiber::Fiber;
-use crate::engine::state::habit_set::Habit;
 use crate::sys::switch::stack_pointer;
 
 /// Accesses in a spell.

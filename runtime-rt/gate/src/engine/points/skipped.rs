@@ -5,8 +5,8 @@
 
 use model::ids::ThreadId;
 
+use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::fiber::Fiber;
 use crate::gate::ask::{Ask, Request};
 
 impl Engine {

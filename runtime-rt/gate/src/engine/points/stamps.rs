@@ -4,7 +4,7 @@ use model::event::Range;
 use model::ids::ThreadId;
 
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::destroyed_objects::MARK;
+use crate::engine::runtime::lifetimes::MARK;
 use crate::gate::ask::Ask;
 use crate::gate::stamp::Stamp;
 use crate::sys::given::place;

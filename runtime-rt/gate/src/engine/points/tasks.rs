@@ -14,9 +14,8 @@ use model::ids::SiteKey;
 use model::tasks::Notice;
 
 use crate::engine::host::control;
-use crate::engine::runtime::habits;
+use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 use crate::gate::ask::Ask;
 use crate::gate::tasks::{Poll, Task, Wait, Wakers};
 use crate::sys::given::place;

@@ -2,9 +2,9 @@
 
 use model::ids::SiteKey;
 
+use super::fiber::Fiber;
 use super::instance::Engine;
 use crate::engine::liveness::spinning::{Changes, Circle, hash, stack_words, state};
-use crate::engine::state::fiber::Fiber;
 use crate::gate::thread::Hope;
 use crate::sys::text;
 

@@ -23,9 +23,9 @@ use core::sync::atomic::{AtomicBool, AtomicUsize};
 use explorer::target::page::{ADDRESS_REUSE, Note};
 use model::event::Range;
 
+use super::habits::Habit;
 use super::instance::{installed, running};
 use crate::engine::host::control;
-use crate::engine::state::habit_set::Habit;
 use crate::sys::guarded;
 use crate::sys::memory::{Sharing, map_at};
 

@@ -10,6 +10,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use model::ids::ThreadId;
 
+use super::fiber::{Fiber, Lender};
 use super::groups::{Execution, Libraries, Points, RaceDetection, Search, Syscalls, Traps};
 use super::memory::MemoryOrders;
 use crate::engine::host::control;
@@ -17,7 +18,6 @@ use crate::engine::host::failure::Failed;
 use crate::engine::kernel::timers::Timers;
 use crate::engine::liveness::monitor::Monitor;
 use crate::engine::record::recorder::Recorder;
-use crate::engine::state::fiber::{Fiber, Lender};
 use crate::engine::undo::restorer::Restorer;
 use crate::engine::unmodeled::unseen::Unseen;
 use crate::gate::model::Model;

@@ -2,13 +2,18 @@
 
 pub(crate) mod circle;
 pub(crate) mod debugger;
+pub(crate) mod fault;
+pub(crate) mod fiber;
 mod following;
 pub(crate) mod groups;
 pub(crate) mod habits;
 pub(crate) mod heap;
 pub(crate) mod instance;
+mod kept;
+pub(crate) mod lifetimes;
 pub(crate) mod memory;
 mod orders;
+pub(crate) mod prefix;
 mod rest;
 mod tracing;
 mod warnings;

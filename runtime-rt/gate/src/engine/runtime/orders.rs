@@ -10,9 +10,9 @@ use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
+use super::habits::Habit;
 use super::instance::Engine;
 use crate::engine::record::race_stacks::RaceStacks;
-use crate::engine::state::habit_set::Habit;
 use crate::gate::memory::Last;
 
 impl Engine {

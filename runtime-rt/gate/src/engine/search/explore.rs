@@ -32,10 +32,9 @@ use crate::engine::execution::run::Ended;
 use crate::engine::host::failure::Classes;
 use crate::engine::host::{arena, control};
 use crate::engine::libraries::output::{self, Endings};
-use crate::engine::runtime::habits;
+use crate::engine::process::expected::{Expected, variable};
+use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
-use crate::engine::state::library::expected::{Expected, variable};
 use crate::engine::time::stall_limit;
 use crate::gate::model::Spurious;
 

@@ -10,9 +10,9 @@
 use explorer::target::page::{Phase, Word};
 use explorer::target::setup::Setup;
 
-use crate::engine::execution::prefix;
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;
+use crate::engine::runtime::prefix;
 use crate::sys::call;
 
 /// The line to `atomfix`.

@@ -18,8 +18,8 @@ use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::libraries::output;
 use crate::engine::liveness::rounds::Ignored;
 use crate::engine::record::recorder::expected;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 use crate::engine::time::stall_limit;
 
 /// A failure that does not end the execution, or ends it only because it is long, is not looked for in shorter ones.

@@ -16,8 +16,8 @@ use model::event::EventKind;
 use model::pair::Mode;
 
 use crate::engine::record::recorder::{PlainStep, Points, ends_timer, expected};
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 
 /// Whether it follows one schedule.
 pub(super) fn replays(setup: &Setup) -> bool {

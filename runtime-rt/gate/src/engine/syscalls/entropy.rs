@@ -8,9 +8,8 @@ use explorer::strategy::{Pick, Strategy};
 use explorer::target::page::RANDOM_NUMBERS;
 
 use crate::engine::host::control;
-use crate::engine::runtime::habits;
+use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 use crate::sys::given;
 
 /// A systematic search is repeated for each.

@@ -8,8 +8,8 @@ use core::ffi::{c_int, c_void};
 
 use crate::engine::kernel::actions::{self, DEFAULT, IGNORE, Kept};
 use crate::engine::kernel::call::{Call, Outcome};
+use crate::engine::runtime::fault::Caught;
 use crate::engine::runtime::instance::{Engine, installed};
-use crate::engine::state::fault::Caught;
 use crate::engine::time::clock;
 use crate::sys::call::{system_call, word};
 use crate::sys::fault::{self, Frame};

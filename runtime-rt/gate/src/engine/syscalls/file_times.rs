@@ -8,8 +8,8 @@ use explorer::target::page::READS_FILE_TIMES;
 
 use crate::engine::host::control;
 use crate::engine::kernel::call::Call;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 use crate::sys::time::{Fraction, Nanoseconds, SECOND};
 use crate::sys::{call, given, guarded};
 

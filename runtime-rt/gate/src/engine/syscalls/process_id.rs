@@ -7,8 +7,8 @@ use explorer::threads::MAX_THREADS;
 
 use crate::engine::kernel::call::{Call, thread};
 use crate::engine::kernel::row::Caveat;
+use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
 use crate::sys::call::process;
 
 const FIXED: usize = 4_200_000;

@@ -8,10 +8,9 @@ use core::ffi::c_int;
 use model::ids::ThreadId;
 use model::pair::Rw;
 
-use crate::engine::runtime::habits;
+use crate::engine::runtime::fiber::Name;
+use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::Engine;
-use crate::engine::state::habit_set::Habit;
-use crate::engine::state::thread_name::Name;
 use crate::gate::ask::Ask;
 use crate::sys::given;
 

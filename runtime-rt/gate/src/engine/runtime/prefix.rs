@@ -5,15 +5,38 @@
 //!
 //! Not kept: a short prefix, one with a step in it (a sleep), a descriptor or a random number, and one of which each access is wanted.
 
-use crate::engine::points::quick::SPELL;
-use crate::engine::runtime::instance::{Engine, Stop};
-use crate::engine::state::habit_set::Habit;
-use crate::engine::state::prefix::Prefix;
+use alloc::vec::Vec;
 
-/// In a fiber that is about to create a thread: ends the prefix here, if that is worth it. Returns in each execution that goes on from it.
+use model::event::Range;
+
+use super::fiber::Fiber;
+use super::habits::Habit;
+use super::instance::{Engine, Stop};
+use super::lifetimes::Before;
+use crate::engine::kernel::timers::Timers;
+use crate::gate::model::Model;
+
+/// What one thread can change in the engine without a step, and without a system call that the restore driver cannot undo.
+pub(crate) struct Prefix {
+    /// The habits that it ran with.
+    habits: u64,
+    fiber: Fiber,
+    model: Model,
+    lifetimes: Before,
+    timers: Timers,
+    printed: Vec<u8>,
+    /// Memory that streams were given.
+    given: Vec<Range>,
+    /// Whose state in the kernel was asked for.
+    asked: u64,
+    clock_reads: (u64, u64),
+}
+
+/// In a fiber that is about to create a thread: ends the prefix here, if it has `least` accesses.
+/// Returns in each execution that goes on from it.
 #[inline]
-pub(crate) fn end(engine: &Engine) {
-    if engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine) {
+pub(crate) fn end(engine: &Engine, least: u64) {
+    if engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine, least) {
         engine.leave(Stop::Prefix);
         load(engine);
     }
@@ -24,9 +47,9 @@ fn is_watched(engine: &Engine) -> bool {
     engine.points.wants_each.get() || engine.races.clocks.borrow().is_some()
 }
 
-fn is_to_be_kept(engine: &Engine) -> bool {
+fn is_to_be_kept(engine: &Engine, least: u64) -> bool {
     let here = 0_u8;
-    engine.with_current(|fiber| fiber.ordinal() >= SPELL)
+    engine.with_current(|fiber| fiber.ordinal() >= least)
         && engine.restorer.covers((&raw const here).expose_provenance())
         && engine.execution.prefix.borrow().is_none()
         && engine.model.borrow().calls() == 0
@@ -39,7 +62,7 @@ fn is_to_be_kept(engine: &Engine) -> bool {
 
 /// In the engine, when the fiber has stopped at [`end`]: keeps the prefix, and lets the fiber go on.
 #[cold]
-pub(super) fn keep(engine: &Engine) -> Stop {
+pub(crate) fn keep(engine: &Engine) -> Stop {
     engine.restorer.advance();
     engine.shadow.borrow_mut().keep_prefix();
     *engine.execution.prefix.borrow_mut() = Some(Prefix {
@@ -72,7 +95,7 @@ fn load(engine: &Engine) {
 
 /// Before an execution: forgets a prefix that would now run otherwise.
 #[inline]
-pub(super) fn review(engine: &Engine) {
+pub(crate) fn review(engine: &Engine) {
     let is_stale = |prefix: &Prefix| prefix.habits != engine.points.habits.all() || is_watched(engine);
     if engine.execution.prefix.borrow().as_ref().is_some_and(is_stale) {
         forget(engine);
@@ -81,7 +104,7 @@ pub(super) fn review(engine: &Engine) {
 
 /// An execution begins: gives it an initial thread that stands at the end of the prefix. `false` if there is none.
 #[inline]
-pub(super) fn add_fiber(engine: &Engine) -> bool {
+pub(crate) fn add_fiber(engine: &Engine) -> bool {
     let Some(prefix) = &*engine.execution.prefix.borrow() else { return false };
     // The last spare one was the initial thread's in every execution, so references to it on the stack stay right.
     let Some(mut fiber) = engine.execution.spare.borrow_mut().pop() else { return false };

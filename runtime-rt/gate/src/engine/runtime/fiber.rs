@@ -9,9 +9,7 @@ use core::sync::atomic::Ordering::Relaxed;
 use model::event::Range;
 use model::ids::SiteKey;
 
-use super::library::kept::Kept;
-use super::once::Running;
-use super::thread_name::Told;
+use super::kept::Kept;
 use crate::engine::liveness::several::TakesSeveral;
 use crate::engine::liveness::spinning::Circle;
 use crate::sys::switch::{StackPointer, TlsBase};
@@ -118,26 +116,12 @@ impl Fiber {
 
     /// As `new`, in the memory of a fiber of an earlier execution.
     pub(crate) fn renew(&mut self, stack: StackPointer, lender: Lender, routine: Option<Routine>) {
-        let Self { circle, once, destructors, kept, takes_several, .. } = self;
+        let Self { mut circle, mut once, mut destructors, kept, .. } = core::mem::replace(self, Self::new(stack, lender, routine));
         circle.get_mut().begin();
-        kept.begin();
-        *takes_several = TakesSeveral::default();
         once.get_mut().clear();
         destructors.get_mut().clear();
-        self.stack.set(stack);
-        (self.tls, self.identity, self.base, self.floor) = (lender.tls, lender.identity, lender.stack, lender.floor);
-        self.routine = routine;
-        self.result.set(core::ptr::null_mut());
-        self.forgotten.set(false);
-        self.accesses.set(0);
-        self.skipped.set(0);
-        self.quick_until.set(0);
-        self.has_written.set(false);
-        self.asks_for.set(None);
-        self.call_site.set(None);
-        self.last_site.set(None);
-        self.stood.set(0);
-        self.told = Told::default();
+        kept.begin();
+        (self.circle, self.once, self.destructors, self.kept) = (circle, once, destructors, kept);
     }
 
     /// As `renew`, within one execution. Schedules name accesses by the thread's number, so their count goes on.
@@ -217,3 +201,45 @@ pub(crate) struct Lender {
 
 /// How much larger stacks are than the program's own.
 pub(crate) const EXTRA: usize = 1 << 18;
+
+/// A routine of `pthread_once` that a fiber is running.
+#[derive(Clone)]
+pub(crate) struct Running {
+    /// Where the frame of whoever called it lies, with a mark in it.
+    pub(crate) frame: usize,
+    pub(crate) once: Range,
+}
+
+pub(crate) const MARK: usize = 0x6f6e_6365_6f6e_6365;
+
+impl Running {
+    /// Whether that frame is no longer there, seen from `here`: it lies below, or other frames have come in its place.
+    pub(crate) fn is_abandoned(&self, here: usize) -> bool {
+        let mark: *const usize = core::ptr::with_exposed_provenance(self.frame);
+        // SAFETY: a word of the thread's own stack, which stays mapped.
+        self.frame <= here || unsafe { mark.read_volatile() } != MARK ^ self.frame
+    }
+}
+
+/// What a thread has told the kernel of itself that is kept here.
+#[derive(Clone, Default)]
+pub(crate) struct Told {
+    /// What it is called, if that is not what the process is.
+    pub(crate) name: Cell<Option<Name>>,
+    /// Who has used that name, as bits (`syscalls::thread_names`).
+    pub(crate) used: Cell<u8>,
+    /// Another stack for handlers, as the kernel has it: where it is, flags, how long.
+    pub(crate) other_stack: Cell<Option<[usize; 3]>>,
+}
+
+/// A name that ends with a zero.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Name(pub(crate) [u8; 16]);
+
+impl Name {
+    /// It, with the zero that ends it.
+    pub(crate) fn bytes(&self) -> &[u8] {
+        let end = self.0.iter().position(|&byte| byte == 0).unwrap_or(15);
+        &self.0[..=end]
+    }
+}

@@ -14,11 +14,6 @@ pub(crate) struct Named {
 }
 
 impl Names {
-    /// A new execution begins.
-    pub(crate) fn clear(&mut self) {
-        self.0.clear();
-    }
-
     pub(crate) fn find(&mut self, name: &[u8]) -> Option<&mut Named> {
         self.0.iter_mut().find(|one| one.name.as_deref() == Some(name))
     }

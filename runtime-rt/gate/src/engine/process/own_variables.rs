@@ -3,17 +3,30 @@
 //! It is read when it is first asked for. Not handled: variables of libraries, and of programs that were stripped.
 
 use alloc::vec::Vec;
+use core::cell::RefCell;
 
 use object::elf::{ET_EXEC, FileHeader64, SHT_SYMTAB, STT_OBJECT, SectionHeader64, Sym64};
 use object::{LittleEndian as LE, Pod, pod};
 
-use crate::engine::runtime::instance::Engine;
-use crate::engine::state::library::extents::Extent;
 use crate::sys::call;
 
-/// In a fiber: how many bytes there are from here to the end of the variable.
-pub(crate) fn rest_of(engine: &Engine, address: u64) -> Option<u32> {
-    engine.aside(|| find(engine.libraries.own_variables.0.borrow_mut().get_or_insert_with(|| look().unwrap_or_default()), address))
+/// What is known of them.
+#[derive(Default)]
+pub(crate) struct OwnVariables(RefCell<Option<Vec<Extent>>>);
+
+/// The first byte of a variable, and one behind its last.
+type Extent = (u64, u64);
+
+impl OwnVariables {
+    /// In the engine: how many bytes there are from here to the end of the variable.
+    pub(crate) fn rest_of(&self, address: u64) -> Option<u32> {
+        find(self.0.borrow_mut().get_or_insert_with(|| look().unwrap_or_default()), address)
+    }
+
+    /// Whether nobody is at work on it.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        self.0.try_borrow_mut().is_ok()
+    }
 }
 
 fn find(variables: &[Extent], address: u64) -> Option<u32> {

@@ -1,10 +1,88 @@
-//! The synchronization objects that an execution has destroyed (see `points::destroyed`).
+//! The heap blocks that an execution has freed (`points::lifetime`), and the synchronization objects that it has destroyed (`points::destroyed`).
 
 use alloc::collections::BTreeMap;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
+use explorer::target::detail::Disposal;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
+
+use crate::sys::given::place;
+
+/// The blocks that the execution gave back.
+#[derive(Default)]
+pub(crate) struct Lifetimes {
+    /// Whether there are any.
+    pub(crate) any: Cell<bool>,
+    given_back: RefCell<Vec<GivenBack>>,
+    /// How many of them belong to the prefix of all executions.
+    kept: Cell<usize>,
+    /// Locks and the like that it destroyed.
+    pub(crate) destroyed: Destroyed,
+}
+
+/// The objects that the prefix has destroyed.
+pub(crate) struct Before(BTreeMap<u64, By>);
+
+#[derive(Clone, Copy)]
+pub(crate) struct GivenBack {
+    pub(crate) block: Range,
+    pub(crate) by: ThreadId,
+    pub(crate) site: Option<SiteKey>,
+}
+
+impl Lifetimes {
+    /// An execution begins.
+    pub(crate) fn begin(&self) {
+        if self.any.replace(false) {
+            self.given_back.borrow_mut().truncate(self.kept.get());
+        }
+        if self.destroyed.any.replace(false) {
+            self.destroyed.list.borrow_mut().clear();
+        }
+    }
+
+    /// What has happened so far is the prefix of all executions.
+    pub(crate) fn keep(&self) -> Before {
+        self.kept.set(self.given_back.borrow().len());
+        Before(self.destroyed.list.borrow().clone())
+    }
+
+    /// The execution goes on from the end of the prefix.
+    pub(crate) fn go_on_from(&self, Before(destroyed): &Before) {
+        self.any.set(self.kept.get() > 0);
+        self.destroyed.any.set(!destroyed.is_empty());
+        self.destroyed.list.borrow_mut().clone_from(destroyed);
+    }
+
+    /// Between executions: undoes `keep`.
+    pub(crate) fn forget_kept(&self) {
+        self.kept.set(0);
+        self.given_back.borrow_mut().clear();
+    }
+
+    /// Whether nobody is at work on it.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        self.given_back.try_borrow_mut().is_ok() && self.destroyed.list.try_borrow_mut().is_ok()
+    }
+
+    pub(crate) fn add(&self, one: GivenBack) {
+        self.any.set(true);
+        self.given_back.borrow_mut().push(one);
+    }
+
+    /// Who gave this memory back, and where. The site stands for its source position, which `atomfix` knows.
+    pub(crate) fn whose(&self, address: u64) -> String {
+        let byte = Range { address, length: 1 };
+        let given_back = self.given_back.borrow();
+        match given_back.iter().rev().find(|one| one.block.overlaps(byte)) {
+            Some(&GivenBack { by, site, .. }) => Disposal { by, frees: true, site }.to_string(),
+            None => String::from("it was freed before"),
+        }
+    }
+}
 
 /// What fills an object that was destroyed: no small number, and the kind of an ordinary lock to who looks for that.
 pub(crate) const MARK: u32 = 0xde57_0b00;
@@ -29,22 +107,10 @@ pub(crate) struct By {
 }
 
 impl Destroyed {
-    /// An execution begins.
-    pub(crate) fn begin(&self) {
-        if self.any.replace(false) {
-            self.list.borrow_mut().clear();
-        }
-    }
-
     /// Whether there are any.
     #[inline]
     pub(crate) fn any(&self) -> bool {
         self.any.get()
-    }
-
-    /// Whether nobody is at work on it.
-    pub(crate) fn is_at_rest(&self) -> bool {
-        self.list.try_borrow_mut().is_ok()
     }
 
     /// Who destroyed what is used as this object now, if it does not live again.
@@ -61,8 +127,7 @@ impl Destroyed {
 pub(crate) fn words(Range { address, length }: Range) -> impl Iterator<Item = *mut u32> {
     const SEMAPHORE: u32 = 32;
     let count = if length == SEMAPHORE { 3 } else { (length / 4).saturating_sub(1).max(1) };
-    let first: *mut u32 = core::ptr::with_exposed_provenance_mut(usize::try_from(address).unwrap_or(0));
-    (0..count as usize).map(move |index| first.wrapping_add(index))
+    (0..count as usize).map(move |index| place::<u32>(address).wrapping_add(index))
 }
 
 /// Whether an object is as one that was initialized and, for all that the storage says, not used.

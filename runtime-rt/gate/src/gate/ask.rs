@@ -113,7 +113,40 @@ pub(crate) enum Ask {
     Sleep { span: Nanoseconds, word: Option<Range> },
 }
 
+/// What a request is like. The methods of [`Ask`] with these names say what they mean.
+#[derive(Clone, Copy)]
+struct Nature {
+    waits: bool,
+    is_steady: bool,
+    is_cancellation_point: bool,
+    continues: bool,
+}
+
 impl Ask {
+    #[inline]
+    fn nature(&self) -> Nature {
+        const PLAIN: Nature = Nature { waits: false, is_steady: false, is_cancellation_point: false, continues: false };
+        const STEADY: Nature = Nature { is_steady: true, ..PLAIN };
+        const WAITS: Nature = Nature { waits: true, ..PLAIN };
+        const CANCELS: Nature = Nature { is_cancellation_point: true, ..WAITS };
+        match self {
+            Self::Start | Self::Exit | Self::ExitProcess | Self::Fail => Nature { continues: true, ..STEADY },
+            Self::Orphan { .. } | Self::OnceAbandon { .. } | Self::OnceLeave { .. } => Nature { continues: true, ..STEADY },
+            Self::Access { .. } | Self::Yield | Self::Choose { .. } => STEADY,
+            Self::TryLock { .. } | Self::WriteArrive { .. } | Self::TryReadLock { .. } | Self::Unlock { .. } => STEADY,
+            Self::Signal { .. } | Self::Broadcast { .. } | Self::FutexWait { .. } | Self::FutexWake { .. } => STEADY,
+            Self::SemTryWait { .. } | Self::SemPost { .. } | Self::BarrierArrive { .. } => STEADY,
+            Self::SendSignal { .. } | Self::SendToAll { .. } | Self::Cancel { .. } => STEADY,
+            Self::WaitRelease { .. } | Self::Sleep { word: None, .. } => Nature { is_cancellation_point: true, ..STEADY },
+            Self::Lock { .. } | Self::ReadLock { .. } | Self::OnceEnter { .. } => WAITS,
+            Self::Reacquire { .. } | Self::BarrierLeave { .. } | Self::FutexReturn { .. } => Nature { continues: true, ..WAITS },
+            Self::Join { .. } | Self::TimedJoin { .. } | Self::SemWait { .. } | Self::Call { .. } | Self::Sleep { .. } => CANCELS,
+            Self::Waiting { .. } | Self::AwaitSignal { .. } => Nature { continues: true, ..CANCELS },
+            Self::Create { .. } | Self::CompareAndSwap { .. } | Self::Acquire { .. } | Self::Take { .. } | Self::Unreserved { .. } => PLAIN,
+            Self::Look => Nature { continues: true, ..PLAIN },
+        }
+    }
+
     /// The objects that whoever asks must still have. Not the condition that a wait which has begun is about: who wakes all may destroy it at once.
     pub(crate) fn objects(self) -> [Option<Range>; 2] {
         let one = match self {
@@ -135,22 +168,7 @@ impl Ask {
 
     /// Whether it waits, so that it is interrupted on its way.
     pub(crate) fn waits(self) -> bool {
-        matches!(
-            self,
-            Self::Lock { .. }
-                | Self::ReadLock { .. }
-                | Self::Waiting { .. }
-                | Self::Reacquire { .. }
-                | Self::SemWait { .. }
-                | Self::Join { .. }
-                | Self::TimedJoin { .. }
-                | Self::BarrierLeave { .. }
-                | Self::FutexReturn { .. }
-                | Self::OnceEnter { .. }
-                | Self::AwaitSignal { .. }
-                | Self::Sleep { word: Some(_), .. }
-                | Self::Call { .. }
-        )
+        self.nature().waits
     }
 
     /// Whether it may end by a time-out.
@@ -178,50 +196,12 @@ impl Ask {
     /// Whether others have nothing to do with it: it can be granted at any moment, and is the same event all the time.
     #[inline]
     pub(crate) fn is_steady(&self) -> bool {
-        matches!(
-            self,
-            Self::Start
-                | Self::Exit
-                | Self::ExitProcess
-                | Self::Fail
-                | Self::Access { .. }
-                | Self::TryLock { .. }
-                | Self::WriteArrive { .. }
-                | Self::TryReadLock { .. }
-                | Self::Orphan { .. }
-                | Self::Unlock { .. }
-                | Self::WaitRelease { .. }
-                | Self::Signal { .. }
-                | Self::Broadcast { .. }
-                | Self::SemTryWait { .. }
-                | Self::SemPost { .. }
-                | Self::BarrierArrive { .. }
-                | Self::OnceAbandon { .. }
-                | Self::OnceLeave { .. }
-                | Self::FutexWait { .. }
-                | Self::FutexWake { .. }
-                | Self::SendSignal { .. }
-                | Self::SendToAll { .. }
-                | Self::Cancel { .. }
-                | Self::Yield
-                | Self::Choose { .. }
-                | Self::Sleep { word: None, .. }
-        )
+        self.nature().is_steady
     }
 
     /// Whether a thread that was cancelled ends in such a wait.
     pub(crate) fn is_cancellation_point(self) -> bool {
-        matches!(
-            self,
-            Self::WaitRelease { .. }
-                | Self::Waiting { .. }
-                | Self::SemWait { .. }
-                | Self::Join { .. }
-                | Self::TimedJoin { .. }
-                | Self::AwaitSignal { .. }
-                | Self::Sleep { .. }
-                | Self::Call { .. }
-        )
+        self.nature().is_cancellation_point
     }
 
     /// Whether it ends when a handler has run, also one after which calls are to be restarted: waits for signals, sleep, `poll` and its
@@ -239,22 +219,7 @@ impl Ask {
 
     /// Whether it goes on with what the request before has begun.
     pub(crate) fn continues(self) -> bool {
-        matches!(
-            self,
-            Self::Start
-                | Self::Exit
-                | Self::ExitProcess
-                | Self::Fail
-                | Self::Orphan { .. }
-                | Self::Waiting { .. }
-                | Self::Reacquire { .. }
-                | Self::BarrierLeave { .. }
-                | Self::OnceLeave { .. }
-                | Self::OnceAbandon { .. }
-                | Self::FutexReturn { .. }
-                | Self::AwaitSignal { .. }
-                | Self::Look
-        )
+        self.nature().continues
     }
 }
 

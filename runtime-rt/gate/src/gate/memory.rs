@@ -14,6 +14,7 @@ use model::memory::Author;
 
 use super::compare::word;
 use super::model::Model;
+use super::thread::entry;
 use super::timely::Pace;
 
 /// The atomic operations of one execution.
@@ -52,13 +53,6 @@ pub(crate) enum Last {
     Other,
 }
 
-fn of<T>(all: &mut Vec<Option<T>>, thread: ThreadId) -> &mut Option<T> {
-    if all.len() <= thread.index() {
-        all.resize_with(thread.index() + 1, || None);
-    }
-    &mut all[thread.index()]
-}
-
 impl Atomics {
     /// An execution begins.
     pub(super) fn begin(&mut self) {
@@ -69,12 +63,12 @@ impl Atomics {
     /// Replaces a thread's announcement. A signal's handler may come between one and its step, and puts it back.
     #[inline]
     pub(crate) fn announce(&mut self, thread: ThreadId, announced: Option<Announced>) -> Option<Announced> {
-        core::mem::replace(of(&mut self.announced, thread), announced)
+        core::mem::replace(entry(&mut self.announced, thread), announced)
     }
 
     #[inline]
     pub(crate) fn caller(&mut self, thread: ThreadId) -> &mut Option<(Author, SiteKey)> {
-        of(&mut self.callers, thread)
+        entry(&mut self.callers, thread)
     }
 
     /// The address of the copy on which an access works that has missed a store.
@@ -111,7 +105,7 @@ impl Model {
         }
         atomics.memory.tell(atomics.cell.get());
         let is_this = |announced: &&mut Announced| event.site == Some(announced.instruction) && event.range == Some(announced.atomic.range);
-        if let Some(announced) = of(&mut atomics.announced, thread).as_mut().filter(is_this) {
+        if let Some(announced) = entry(&mut atomics.announced, thread).as_mut().filter(is_this) {
             // Where that cannot be read, the instruction is to fault.
             let latest = word(announced.atomic.range);
             let mut pick = |options| if latest.is_some() { pick(&Pick::Value { options }) } else { 0 };

@@ -53,7 +53,30 @@ pub(crate) struct Objects {
     stale: Vec<ObjectId>,
 }
 
+/// Defines the access to the state of one type of object. One that was used as something else before becomes a `new` one: its memory was
+/// used again.
+macro_rules! typed {
+    ($($name:ident: $variant:ident($type:ty) = $new:expr;)*) => {$(
+        pub(crate) fn $name(&mut self, id: ObjectId) -> &mut $type {
+            let state = self.change(id);
+            if !matches!(state, State::$variant(_)) {
+                *state = State::$variant($new);
+            }
+            let State::$variant(found) = state else { unreachable!("it was made one above") };
+            found
+        }
+    )*};
+}
+
 impl Objects {
+    typed! {
+        lock: Lock(Lock) = Lock::new(LockKind::NORMAL);
+        condition: Condition(Condition) = Condition::default();
+        semaphore: Semaphore(u32) = 0;
+        barrier: Barrier(Barrier) = Barrier { size: 1, arrived: Vec::new() };
+        once: Once(Once) = Once::New;
+    }
+
     /// Forgets all objects.
     pub(crate) fn clear(&mut self) {
         self.list.clear();
@@ -161,56 +184,6 @@ impl Objects {
     pub(crate) fn left_by(&self, thread: ThreadId) -> Vec<Range> {
         let left = |object: &&Object| matches!(&object.state, State::Lock(lock) if lock.is_left_by(thread));
         self.list.iter().filter(left).map(|object| object.range).collect()
-    }
-
-    /// The lock with this id. An object that was used as something else before becomes a lock: its memory was used again.
-    pub(crate) fn lock(&mut self, id: ObjectId) -> &mut Lock {
-        let state = self.change(id);
-        if !matches!(state, State::Lock(_)) {
-            *state = State::Lock(Lock::new(LockKind::NORMAL));
-        }
-        let State::Lock(lock) = state else { unreachable!("made a lock above") };
-        lock
-    }
-
-    /// The condition with this id, likewise.
-    pub(crate) fn condition(&mut self, id: ObjectId) -> &mut Condition {
-        let state = self.change(id);
-        if !matches!(state, State::Condition(_)) {
-            *state = State::Condition(Condition::default());
-        }
-        let State::Condition(condition) = state else { unreachable!("made a condition above") };
-        condition
-    }
-
-    /// The semaphore with this id, likewise.
-    pub(crate) fn semaphore(&mut self, id: ObjectId) -> &mut u32 {
-        let state = self.change(id);
-        if !matches!(state, State::Semaphore(_)) {
-            *state = State::Semaphore(0);
-        }
-        let State::Semaphore(count) = state else { unreachable!("made a semaphore above") };
-        count
-    }
-
-    /// The barrier with this id, likewise.
-    pub(crate) fn barrier(&mut self, id: ObjectId) -> &mut Barrier {
-        let state = self.change(id);
-        if !matches!(state, State::Barrier(_)) {
-            *state = State::Barrier(Barrier { size: 1, arrived: Vec::new() });
-        }
-        let State::Barrier(barrier) = state else { unreachable!("made a barrier above") };
-        barrier
-    }
-
-    /// The `once` with this id, likewise.
-    pub(crate) fn once(&mut self, id: ObjectId) -> &mut Once {
-        let state = self.change(id);
-        if !matches!(state, State::Once(_)) {
-            *state = State::Once(Once::New);
-        }
-        let State::Once(once) = state else { unreachable!("made a once above") };
-        once
     }
 }
 

@@ -6,6 +6,8 @@ use core::fmt;
 
 use model::ids::{SiteKey, ThreadId};
 
+use super::thread::entry;
+
 /// A task, by the order in which tasks appear.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TaskId(pub(crate) u32);
@@ -104,10 +106,7 @@ impl Tasks {
     }
 
     pub(crate) fn runner(&mut self, thread: ThreadId) -> &mut Runner {
-        if self.runners.len() <= thread.index() {
-            self.runners.resize_with(thread.index() + 1, Runner::default);
-        }
-        &mut self.runners[thread.index()]
+        entry(&mut self.runners, thread)
     }
 
     /// A thread makes a task at this address.

@@ -5,7 +5,7 @@
 use alloc::vec::Vec;
 
 use model::event::Range;
-use model::ids::ObjectId;
+use model::ids::{ObjectId, ThreadId};
 
 use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
@@ -184,4 +184,13 @@ pub(crate) enum Hope {
     Time,
     /// A random number.
     Luck,
+}
+
+/// A thread's entry in a list that grows as threads appear.
+#[inline]
+pub(crate) fn entry<T: Default>(list: &mut Vec<T>, thread: ThreadId) -> &mut T {
+    if list.len() <= thread.index() {
+        list.resize_with(thread.index() + 1, T::default);
+    }
+    &mut list[thread.index()]
 }

@@ -231,13 +231,15 @@ pub(crate) fn descriptor(value: usize) -> i32 {
     i32::from_le_bytes([a, b, c, d])
 }
 
-/// All of a file; nothing if it cannot be opened.
-pub(crate) fn read_file(path: &core::ffi::CStr) -> Vec<u8> {
-    let (mut text, mut part) = (Vec::new(), [0_u8; 1024]);
-    let Ok(file) = open(path) else { return text };
-    while let Ok(length @ 1..) = read(file, &mut part) {
-        text.extend_from_slice(&part[..length]);
-    }
+/// All of a file.
+pub(crate) fn read_file(path: &core::ffi::CStr) -> Result<Vec<u8>, Errno> {
+    let (file, mut text, mut part) = (open(path)?, Vec::new(), [0_u8; 1024]);
+    let result = loop {
+        match read(file, &mut part) {
+            Ok(length @ 1..) => text.extend_from_slice(&part[..length]),
+            end => break end.map(|_| text),
+        }
+    };
     close(file);
-    text
+    result
 }

@@ -32,21 +32,7 @@ pub(crate) struct File {
 
 /// All mappings, in ascending order.
 pub(crate) fn mappings() -> Result<Vec<Mapping>, call::Errno> {
-    let file = call::open(c"/proc/self/maps")?;
-    let mut text = Vec::new();
-    let mut part = [0_u8; 4096];
-    loop {
-        match call::read(file, &mut part) {
-            Ok(0) => break,
-            Ok(length) => text.extend_from_slice(&part[..length]),
-            Err(error) => {
-                call::close(file);
-                return Err(error);
-            }
-        }
-    }
-    call::close(file);
-    Ok(text.split(|&byte| byte == b'\n').filter_map(parse).collect())
+    Ok(call::read_file(c"/proc/self/maps")?.split(|&byte| byte == b'\n').filter_map(parse).collect())
 }
 
 /// Reads one line: `start-end perms ...`.

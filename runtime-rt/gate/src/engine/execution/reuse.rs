@@ -2,12 +2,11 @@
 //!
 //! Not handled: thread-local variables of libraries that were loaded with `dlopen` keep their values.
 
-use alloc::vec::Vec;
-
 use model::ids::ThreadId;
 
 use crate::engine::runtime::fiber::Lender;
 use crate::engine::runtime::instance::Engine;
+use crate::gate::thread::entry;
 
 /// Before a new thread gets its fiber: keeps what its lender has above the free stack, or puts that back if it was lent before.
 pub(super) fn refresh(engine: &Engine, thread: ThreadId, lender: Lender) {
@@ -17,10 +16,7 @@ pub(super) fn refresh(engine: &Engine, thread: ThreadId, lender: Lender) {
     // SAFETY: the top of the parked thread's stack mapping. That thread sleeps, and no fiber stands on its stack.
     let own = unsafe { core::slice::from_raw_parts_mut(start, length) };
     let mut all = engine.execution.pristine.borrow_mut();
-    if all.len() <= thread.index() {
-        all.resize(thread.index() + 1, Vec::new());
-    }
-    let pristine = &mut all[thread.index()];
+    let pristine = entry(&mut all, thread);
     if thread.index() < engine.execution.fibers.borrow().len() {
         own.copy_from_slice(pristine);
     } else {

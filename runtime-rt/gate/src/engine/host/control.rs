@@ -1,12 +1,12 @@
 //! The page shared with the `atomfix` process, on the target's side.
 
+use alloc::format;
 use alloc::string::String;
-use core::fmt::Write;
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU64, AtomicUsize};
 
 use explorer::guided::Guidance;
-use explorer::target::found::Unable;
+use explorer::target::found::{Unable, escape};
 use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
 use explorer::target::setup::Setup;
 
@@ -17,13 +17,7 @@ static PAGE: AtomicUsize = AtomicUsize::new(0);
 
 /// Finds the page; whether there is one. Without it the process is not being explored.
 pub(crate) fn open(descriptor: i32) -> bool {
-    match map_file(descriptor, BYTES) {
-        Ok(address) => {
-            PAGE.store(address, Relaxed);
-            true
-        }
-        Err(_) => false,
-    }
+    map_file(descriptor, BYTES).map(|address| PAGE.store(address, Relaxed)).is_ok()
 }
 
 /// Whether the page lies there.
@@ -151,10 +145,7 @@ pub(crate) fn report(text: &str) {
 
 /// The engine is wrong: says so and ends the process.
 pub(crate) fn broken(message: &str) -> ! {
-    let mut text = String::new();
-    // Writing to a string cannot fail.
-    let _ = writeln!(text, "broken {}", explorer::target::found::escape(message));
-    give_up(&text)
+    give_up(&format!("broken {}\n", escape(message)))
 }
 
 /// The program, or the machine, is such that exploring cannot go on: says so and ends the process.
@@ -174,9 +165,7 @@ fn give_up(text: &str) -> ! {
 /// As `broken`, for a panic.
 #[cfg(panic = "abort")]
 pub(crate) fn internal_error(info: &core::panic::PanicInfo<'_>) -> ! {
-    let mut text = String::new();
-    let _ = write!(text, "{info}");
-    broken(&text)
+    broken(&format!("{info}"))
 }
 
 /// A symbol that every C library has is missing.
@@ -186,7 +175,5 @@ pub(crate) fn missing_symbol() -> ! {
 
 pub(crate) fn remark(text: &str) {
     add(Word::Remarks, 1);
-    let mut line = String::new();
-    let _ = writeln!(line, "remark {}", explorer::target::found::escape(text));
-    report(&line);
+    report(&format!("remark {}\n", escape(text)));
 }

@@ -1,4 +1,4 @@
-//! The named semaphores of an execution.
+//! Semaphores with a name, which the engine keeps in place of the files behind them (`interpose::named`).
 
 use alloc::vec::Vec;
 

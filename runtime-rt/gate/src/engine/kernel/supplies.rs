@@ -116,7 +116,7 @@ impl Supplies {
 pub(crate) fn members(descriptor: i32) -> Vec<i32> {
     let path = alloc::format!("/proc/self/fdinfo/{descriptor}\0");
     let Ok(path) = core::ffi::CStr::from_bytes_with_nul(path.as_bytes()) else { return Vec::new() };
-    let text = call::read_file(path);
+    let text = call::read_file(path).unwrap_or_default();
     let number = |line: &[u8]| {
         let rest = core::str::from_utf8(line).ok()?.strip_prefix("tfd:")?;
         rest.split_whitespace().next()?.parse().ok()

@@ -12,6 +12,7 @@ use crate::gate::ask::Ask;
 use crate::gate::compare::word;
 use crate::gate::model::{Model, Spurious};
 use crate::gate::objects::AddressMap;
+use crate::gate::thread::entry;
 
 /// The trace of a directed run ends after so many records; predictions are then made from that prefix.
 const MOST_RECORDS: usize = 30_000_000;
@@ -64,10 +65,7 @@ impl Follower {
     }
 
     pub(crate) fn thread(&mut self, thread: ThreadId) -> &mut Followed {
-        if self.threads.len() <= thread.index() {
-            self.threads.resize(thread.index() + 1, Followed::default());
-        }
-        &mut self.threads[thread.index()]
+        entry(&mut self.threads, thread)
     }
 
     /// Moves a thread's stack to a site, if that is in the user's code.

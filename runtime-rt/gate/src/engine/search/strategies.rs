@@ -18,6 +18,7 @@ use model::pair::Mode;
 use crate::engine::record::recorder::{PlainStep, Points, ends_timer, expected};
 use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
+use crate::gate::thread::entry;
 
 /// Whether it follows one schedule.
 pub(super) fn replays(setup: &Setup) -> bool {
@@ -54,10 +55,7 @@ fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
 fn points(steps: &[TakenStep]) -> Vec<Points> {
     let (mut points, mut at_rest) = (Vec::<Points>::new(), 0);
     for step in steps {
-        if points.len() <= step.thread.index() {
-            points.resize(step.thread.index() + 1, Points::default());
-        }
-        let own = &mut points[step.thread.index()];
+        let own = entry(&mut points, step.thread);
         own.steps += 1;
         own.unnumbered |=
             step.ordinal.is_none() && [Mode::R, Mode::U, Mode::X].map(|mode| EventKind::Acquire { mode }.code()).contains(&step.kind);

@@ -166,7 +166,7 @@ impl Model {
             spinning_at: None,
             hope: Hope::None,
             worked: Nanoseconds(0),
-            progress: Progress::at(self.elapsed),
+            progress: Progress::at(0, self.elapsed),
             clock_reads: ClockReads::default(),
             is_detached: false,
             ending: false,

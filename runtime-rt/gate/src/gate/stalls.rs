@@ -1,30 +1,35 @@
 //! How long a schedule stalls threads. Virtual time adds up sleeps that overlap, so this has a clock of its own, which timers and leaps move.
+//!
+//! The limit on stalls and the reports of them both read it.
 
+use explorer::target::detail::Timer;
 use model::ids::ThreadId;
 
 use super::ask::Nanoseconds;
 use super::model::Model;
 
-/// Two times of a thread, on that clock.
+/// How far a thread has come on that clock.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Progress {
-    /// Its last step, from which its timer runs.
+    /// The number of its last step, from which its timer runs.
+    step: u64,
+    /// The time of that step.
     stepped: u64,
     /// Until when it is known to have waited.
     waited: u64,
 }
 
 impl Progress {
-    pub(super) fn at(Nanoseconds(now): Nanoseconds) -> Self {
-        Self { stepped: now, waited: now }
+    pub(super) fn at(step: u64, Nanoseconds(now): Nanoseconds) -> Self {
+        Self { step, stepped: now, waited: now }
     }
 }
 
 impl Model {
-    /// A thread takes a step.
+    /// A thread takes the step with this number.
     #[inline]
-    pub(crate) fn note_progress(&mut self, thread: ThreadId) {
-        self.threads[thread.index()].progress = Progress::at(self.elapsed);
+    pub(crate) fn note_progress(&mut self, thread: ThreadId, step: u64) {
+        self.threads[thread.index()].progress = Progress::at(step, self.elapsed);
     }
 
     /// Its timer ends.
@@ -43,8 +48,14 @@ impl Model {
         Nanoseconds(end.saturating_sub(first.unwrap_or(end)))
     }
 
+    /// The same for a report, which adds stalls up. So it leaves out the part that has passed with earlier timers.
+    pub(crate) fn timer_of(&self, thread: ThreadId, step: u64) -> Option<Timer> {
+        let stall = self.stall_of(thread).0.min(self.end_of_timer(thread)?.saturating_sub(self.elapsed.0));
+        Some(Timer { step, since: self.threads[thread.index()].progress.step, span: self.span_of_timer(thread)?.0, stall })
+    }
+
     fn end_of_timer(&self, thread: ThreadId) -> Option<u64> {
-        let Progress { stepped, waited } = self.threads[thread.index()].progress;
+        let Progress { stepped, waited, .. } = self.threads[thread.index()].progress;
         self.span_of_timer(thread).map(|span| stepped.saturating_add(span.0).max(waited))
     }
 
@@ -56,6 +67,36 @@ impl Model {
             true => self.end_of_timer(thread).or(Some(entry.progress.waited)),
             // A periodic wait may have used up its timeouts.
             false => self.end_of_timer(thread).filter(|_| !entry.repeats && !entry.defers_timeouts && !self.is_spinning(thread)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::gate::ask::{Ask, Request};
+
+    fn ask(model: &mut Model, thread: ThreadId, ask: Ask) {
+        model.threads[thread.index()].request = Request { ask, site: None };
+        model.publish(thread);
+        model.find_enabled();
+    }
+
+    #[test]
+    fn the_stalls_of_a_report_add_up_to_the_one_that_the_limit_measures() {
+        let (mut model, sleeper) = (Model::default(), ThreadId(0));
+        model.begin();
+        // It could start at once, and never does.
+        model.create();
+        let mut reported = 0;
+        for (step, span) in [(1, 30), (2, 50)] {
+            ask(&mut model, sleeper, Ask::Sleep { span: Nanoseconds(span), word: None });
+            let timer = model.timer_of(sleeper, step).expect("it sleeps");
+            assert_eq!(timer, Timer { step, since: step - 1, span, stall: span });
+            reported += timer.stall;
+            assert_eq!(model.stall_of(sleeper), Nanoseconds(reported));
+            model.elapse(sleeper);
+            model.note_progress(sleeper, step);
         }
     }
 }

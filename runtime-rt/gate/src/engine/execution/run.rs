@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
-use explorer::target::page::{LISTS_TIMERS, Note, Word, woken};
+use explorer::target::page::{Note, Word, woken};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;
@@ -27,7 +27,7 @@ use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::runtime::prefix;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
-use crate::engine::time::{stall_limit, stalls};
+use crate::engine::time::stall_limit;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::compare::word;
 use crate::gate::model::Model;
@@ -86,7 +86,6 @@ fn begin(engine: &Engine) {
     engine.model.borrow_mut().begin();
     engine.model.borrow_mut().pace = Pace::of(engine.points.habits.all());
     engine.model.borrow_mut().vacant = engine.points.habits.has(Habit::ReusesThreads).then(Default::default);
-    engine.search.real_time.take();
     engine.search.to_wake.set(woken(engine.search.asked.get()));
     engine.shadow.borrow_mut().begin();
     engine.recorder.borrow_mut().begin();
@@ -189,14 +188,11 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     let ordinal = if is_timer { at_rest(&model, thread) } else { engine.execution.fibers.borrow()[thread.index()].asks_for.get() };
     // Not from `step`: the processor waits where what was written in parts is copied as a whole.
     recorder.push(Recorded { step: Step { thread, event: *event }, ordinal, preempts });
-    if engine.search.asked.get() & LISTS_TIMERS != 0 {
-        stalls::measure(engine, &model, thread, recorder.length());
-    }
     if is_timer {
-        stall_limit::note_timer(engine, &mut model, thread, at as u64, limit);
+        stall_limit::note_timer(engine, &mut model, thread, recorder.length(), limit);
         end_timer(engine, &mut model, &recorder, thread, timely.map(|(_, start)| start))?;
     }
-    model.note_progress(thread);
+    model.note_progress(thread, recorder.length());
     let result = model.perform(thread, &step.event, &mut |pick| {
         let option = strategy.pick(pick);
         recorder.pick(at, option);

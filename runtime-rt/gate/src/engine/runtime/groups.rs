@@ -153,8 +153,6 @@ pub(crate) struct Search {
     pub(crate) is_replay: Cell<bool>,
     /// The habits of the setup, with those that are not reported back.
     pub(crate) asked: Cell<u64>,
-    /// Under `page::LISTS_TIMERS`: the time on a real machine, and by thread the time and the number of its last step.
-    pub(crate) real_time: RefCell<(u64, Vec<(u64, u64)>)>,
     /// The thread of `page::waking`, until it has been woken.
     pub(crate) to_wake: Cell<Option<ThreadId>>,
     /// What guides the search, if anything.

@@ -3,4 +3,3 @@
 pub(crate) mod clock;
 pub(crate) mod clocks;
 pub(crate) mod stall_limit;
-pub(crate) mod stalls;

@@ -3,8 +3,11 @@
 //! At first timers end at any step, since a library must be right whenever its own timer ends. Once an execution has failed after too long a stall,
 //! the search begins anew and holds such timers back: those of the initial thread, which are the test's, and only if need be all others.
 
+use alloc::string::ToString;
+
+use explorer::target::detail::Remark;
 use explorer::target::machine::Machine;
-use explorer::target::page::LIMITED_STALLS;
+use explorer::target::page::{LIMITED_STALLS, LISTS_TIMERS};
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 use model::report::FailureKind;
@@ -52,15 +55,18 @@ pub(crate) fn allowed(engine: &Engine, model: &mut Model, recorder: &Recorder, m
     Some(model.found_enabled().iter().filter(|&thread| allowed.contains(thread) || is_replayed(thread)).collect())
 }
 
-/// A thread's timer ends at this step.
+/// A thread's timer ends at the step with this number, from 1.
 #[inline(never)]
 pub(crate) fn note_timer(engine: &Engine, model: &mut Model, thread: ThreadId, step: u64, most_steps: u64) {
-    if let Some(limit) = at(engine, step, most_steps).filter(|_| !model.is_timely()) {
-        if model.stall_of(thread) > limit {
-            model.too_early.insert(thread);
-        }
-        model.elapse(thread);
+    if engine.search.asked.get() & LISTS_TIMERS != 0
+        && let Some(timer) = model.timer_of(thread, step)
+    {
+        control::remark(&Remark::Timer(timer).to_string());
     }
+    if !model.is_timely() && at(engine, step - 1, most_steps).is_some_and(|limit| model.stall_of(thread) > limit) {
+        model.too_early.insert(thread);
+    }
+    model.elapse(thread);
 }
 
 /// What would have kept the last execution from a stall that may be the cause of its failure.

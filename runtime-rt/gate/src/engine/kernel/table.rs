@@ -251,7 +251,6 @@ impl Call {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::kernel::row::Undo;
 
     #[test]
     fn a_call_that_may_wait_is_a_step_and_one_without_a_trace_cannot_wait() {
@@ -260,7 +259,7 @@ mod tests {
                 let row = Call { number, arguments: [argument; 6] }.row();
                 let may_wait = !matches!(row.waits, Waits::Never);
                 assert!(row.order == Order::Step || !(may_wait || row.is_cancellable), "{number}");
-                assert!(!may_wait || !matches!(row.undo, Undo::Traceless(_)), "{number}");
+                assert!(!may_wait || !matches!(row.undo, Traceless(_)), "{number}");
             }
         }
     }

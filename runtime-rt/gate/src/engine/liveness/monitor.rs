@@ -62,7 +62,7 @@ impl Monitor {
     /// Before each step of it. The wake-up was lost if it lets another thread go on, and was not if its thread waits there again.
     #[cold]
     pub(crate) fn follow_woken(&self, model: &Model, recorder: &mut Recorder) -> Option<Failed> {
-        let Some(Woken { thread, condition, blocked, .. }) = *self.woken.borrow() else { return None };
+        let &Woken { thread, condition, blocked, .. } = self.woken.borrow().as_ref()?;
         if model.found_enabled().iter().any(|other| blocked.contains(other)) {
             return self.lost_wake_up(recorder);
         }

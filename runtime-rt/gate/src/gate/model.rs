@@ -17,15 +17,14 @@ use model::ids::{ObjectId, SiteKey, ThreadId};
 use model::pair::Rw;
 
 use super::ask::{Ask, Nanoseconds, Request, Until};
-use super::ends::Ends;
 use super::holds::Holds;
 use super::lock::{Lock, LockKind};
 use super::memory::Atomics;
 use super::objects::{Objects, State};
 use super::readiness::{Polled, Readiness};
 use super::stalls::Progress;
-use super::thread::{Cancellation, Hope, Life, Thread};
-use super::timely::{ClockReads, Pace};
+use super::thread::{Hope, Life, Thread};
+use super::timely::Pace;
 use super::waiting::{Barrier, Condition, Once};
 
 /// Where virtual time begins, so that the wall clock shows a plausible date.
@@ -141,42 +140,7 @@ impl Model {
     pub(super) fn create(&mut self) -> ThreadId {
         let thread = self.next_thread();
         self.vacant.as_mut().and_then(VecDeque::pop_front);
-        let new = Thread {
-            life: Life::Alive,
-            request: Request { ask: Ask::Start, site: None },
-            asked_at: EPOCH,
-            object: None,
-            mutex: None,
-            word: NOWHERE,
-            end: NOWHERE,
-            called: NOWHERE,
-            signals: 0,
-            for_all: self.for_all & !self.for_initial,
-            blocked: 0,
-            cancelled: false,
-            cancellation: Cancellation::Enabled,
-            woken: false,
-            own_changes: 0,
-            place: 0,
-            waits: 0,
-            repeats: false,
-            heeds_others: false,
-            time_outs: Ends::default(),
-            wake_ups: Ends::default(),
-            spinning_at: None,
-            hope: Hope::None,
-            worked: Nanoseconds(0),
-            progress: Progress::at(0, self.elapsed),
-            clock_reads: ClockReads::default(),
-            is_detached: false,
-            ending: false,
-            joined: false,
-            keeps_mutex: false,
-            suspended: Vec::new(),
-            lap: None,
-            held_event: None,
-            defers_timeouts: false,
-        };
+        let new = Thread::new(self.for_all & !self.for_initial, Progress::at(0, self.elapsed));
         if let Some(old) = self.threads.get_mut(thread.index()) {
             *old = new;
         } else {
@@ -496,9 +460,6 @@ impl Model {
         }
     }
 }
-
-/// Where a thread's word lies before it is known.
-const NOWHERE: Range = Range { address: 0, length: 1 };
 
 fn event(kind: EventKind, range: Option<Range>, object: Option<ObjectId>) -> Event {
     Event { kind, range, object, site: None }

@@ -11,6 +11,7 @@ use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
 use super::events::HeldEvent;
 use super::holds::Hold;
+use super::model::EPOCH;
 use super::stalls::Progress;
 use super::timely::ClockReads;
 
@@ -43,7 +44,51 @@ pub(crate) enum Cancellation {
     Disabled,
 }
 
+/// Where a thread's word lies before it is known.
+const NOWHERE: Range = Range { address: 0, length: 1 };
+
 impl Thread {
+    /// One that is about to begin, and may take these signals of the process.
+    #[inline]
+    pub(super) fn new(for_all: u64, progress: Progress) -> Self {
+        Self {
+            life: Life::Alive,
+            request: Request { ask: Ask::Start, site: None },
+            asked_at: EPOCH,
+            object: None,
+            mutex: None,
+            word: NOWHERE,
+            end: NOWHERE,
+            called: NOWHERE,
+            signals: 0,
+            for_all,
+            blocked: 0,
+            cancelled: false,
+            cancellation: Cancellation::Enabled,
+            woken: false,
+            own_changes: 0,
+            place: 0,
+            waits: 0,
+            repeats: false,
+            heeds_others: false,
+            time_outs: Ends::default(),
+            wake_ups: Ends::default(),
+            spinning_at: None,
+            hope: Hope::None,
+            worked: Nanoseconds(0),
+            progress,
+            clock_reads: ClockReads::default(),
+            is_detached: false,
+            ending: false,
+            joined: false,
+            keeps_mutex: false,
+            suspended: Vec::new(),
+            lap: None,
+            held_event: None,
+            defers_timeouts: false,
+        }
+    }
+
     /// Gives it its words, which lie where the C library keeps what it knows of the thread with this identity: the program itself never
     /// touches them.
     pub(crate) fn name(&mut self, identity: libc::pthread_t) {

@@ -122,7 +122,7 @@ pub(crate) struct Execution {
 pub(crate) struct RaceDetection {
     /// Happens-before, if data races are looked for.
     pub(crate) clocks: RefCell<Option<Races>>,
-    /// Whether they are, and the execution has created a thread: all that came before is ordered. Asked at each access.
+    /// Whether they are, and there is another thread that was not joined. Asked at each access.
     pub(crate) is_on: Cell<bool>,
     /// Whether accesses that do not race are no steps (`points::coarse`).
     pub(crate) is_coarse: Cell<bool>,

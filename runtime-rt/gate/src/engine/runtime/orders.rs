@@ -1,6 +1,7 @@
 //! What data races are found by: of everything that orders threads, and of every access, `explorer::races` is told.
 //!
-//! Nothing is told, at next to no cost, when races are not looked for.
+//! Nothing is told, at next to no cost, when races are not looked for. No access is told while its thread is the last one: all that
+//! others have done happens before it, and it happens before all that later threads do.
 
 use explorer::memory::Link;
 use explorer::races::{Party, Race, Races};
@@ -48,6 +49,9 @@ impl Engine {
             model.atomics.last = Last::Unseen;
             model.atomics.memory.take_mixed()
         });
+        if matches!(event.kind, EventKind::Join { .. }) && self.model.borrow().is_last() {
+            self.races.is_on.set(false);
+        }
         mixed.into_iter().for_each(|site| self.stop_choosing(site.0, || alloc::format!("the mixed-size access at {site}")));
     }
 

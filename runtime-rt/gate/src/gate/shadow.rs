@@ -36,8 +36,6 @@ struct Block {
     own: Cell<u64>,
     /// Touched by another thread.
     foreign: Cell<u64>,
-    /// Touched by several threads before that thread's turn.
-    many: Cell<u64>,
     written: Cell<u64>,
     /// Given back to the heap, and not handed out again.
     freed: Cell<u64>,
@@ -49,7 +47,7 @@ struct Block {
 
 type Page = [Block; 64];
 
-/// The bytes of a block that one thread alone had touched when its last turn there ended.
+/// The bytes of a block that one thread alone had touched before the current turn there.
 struct Owner {
     thread: u64,
     bytes: u64,
@@ -293,13 +291,11 @@ impl Shadow {
         if last == thread || own | foreign == 0 {
             return;
         }
-        add(&block.many, own & foreign);
         let (mut unlisted, mut alone, mut at) = (own & !foreign, 0, block.owners.get());
         while let Some(owner) = at.map(|at| &mut self.owners[at as usize]) {
-            if owner.thread == last {
-                owner.bytes = core::mem::take(&mut unlisted);
-            } else if owner.thread == thread {
-                alone = owner.bytes & !block.many.get();
+            owner.bytes = if owner.thread == last { core::mem::take(&mut unlisted) } else { owner.bytes & !own };
+            if owner.thread == thread {
+                alone = owner.bytes;
             }
             at = owner.next;
         }
@@ -319,7 +315,6 @@ impl Block {
         self.stamp.set(to.stamp.get());
         self.own.set(to.own.get());
         self.foreign.set(to.foreign.get());
-        self.many.set(to.many.get());
         self.written.set(to.written.get());
         self.freed.set(to.freed.get());
         self.owners.set(to.owners.get());

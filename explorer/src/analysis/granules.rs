@@ -3,6 +3,7 @@
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use model::ids::SiteKey;
 use model::pair::Rw;
@@ -106,7 +107,7 @@ impl Granules {
             is_added
         }
         let (page, at) = split(granule);
-        let Some(&(_, slot)) = self.recent.get(recent(page)).filter(|(known, _)| *known == page) else { return false };
+        let Some(slot) = self.at_hand(page) else { return false };
         match &mut self.pages[slot][at] {
             Granule::Few(few) => add(few, new),
             Granule::Many(list) => add(&mut self.lists[*list], new),
@@ -121,10 +122,7 @@ impl Granules {
             past.bytes != 0
         };
         let (page, at) = split(granule);
-        let slot = match self.recent.get(recent(page)) {
-            Some(&(known, slot)) if known == page => slot,
-            _ => self.find(page),
-        };
+        let slot = self.at_hand(page).unwrap_or_else(|| self.find(page));
         let granule = &mut self.pages[slot][at];
         *granule = match *granule {
             Granule::Few([mut one, mut other]) => match [keep(&mut one).then_some(one), keep(&mut other).then_some(other)] {
@@ -161,37 +159,65 @@ impl Granules {
     }
 
     /// Forgets the accesses to the granules from the first to the last.
-    pub(super) fn forget(&mut self, span: (u64, u64)) {
-        in_use(&self.slots, span).for_each(|(granule, slot)| {
-            if let Granule::Many(list) = core::mem::replace(&mut self.pages[slot][split(granule).1], UNTOUCHED) {
-                self.spare.push(list);
+    pub(super) fn forget(&mut self, (mut first, last): (u64, u64)) {
+        while let Some((granules, slot)) = self.next_in_use(first, last) {
+            first = granules.end;
+            for granule in granules {
+                if let Granule::Many(list) = core::mem::replace(&mut self.pages[slot][split(granule).1], UNTOUCHED) {
+                    self.spare.push(list);
+                }
             }
-        });
+        }
     }
 
     /// The first access to those granules that `is_wanted` with its granule.
-    pub(super) fn first(&self, span: (u64, u64), is_wanted: impl Fn(u64, &Past) -> bool) -> Option<Past> {
-        in_use(&self.slots, span).find_map(|(granule, slot)| {
-            let all = match &self.pages[slot][split(granule).1] {
-                Granule::Few(few) => &few[..],
-                Granule::Many(list) => &self.lists[*list],
-            };
-            all.iter().find(|past| past.bytes != 0 && is_wanted(granule, past)).copied()
-        })
+    pub(super) fn first(&self, (mut first, last): (u64, u64), is_wanted: impl Fn(u64, &Past) -> bool) -> Option<Past> {
+        while let Some((granules, slot)) = self.next_in_use(first, last) {
+            first = granules.end;
+            for granule in granules {
+                let all = match &self.pages[slot][split(granule).1] {
+                    Granule::Few(few) => &few[..],
+                    Granule::Many(list) => &self.lists[*list],
+                };
+                if let Some(&past) = all.iter().find(|past| past.bytes != 0 && is_wanted(granule, past)) {
+                    return Some(past);
+                }
+            }
+        }
+        None
     }
-}
 
-/// The granules from `first` to `last` whose page is in use, each with the index of that page.
-fn in_use(slots: &BTreeMap<u64, usize>, (first, last): (u64, u64)) -> impl Iterator<Item = (u64, usize)> {
-    slots.range(split(first).0..=split(last).0).flat_map(move |(&page, &slot)| {
+    /// Of the granules from `first` to `last`, those in the first page that is in use, and its index.
+    #[inline]
+    fn next_in_use(&self, first: u64, last: u64) -> Option<(Range<u64>, usize)> {
+        let from = (first <= last).then(|| split(first).0)?;
+        let search = || self.slots.range(from..=split(last).0).next().map(|(&page, &slot)| (page, slot));
+        let (page, slot) = self.at_hand(from).map(|slot| (from, slot)).or_else(search)?;
         let start = page * PAGE as u64;
-        (first.max(start)..(last + 1).min(start + PAGE as u64)).map(move |granule| (granule, slot))
-    })
+        Some((first.max(start)..(last + 1).min(start + PAGE as u64), slot))
+    }
+
+    /// The index of a page, if that needs no search.
+    #[inline(always)]
+    fn at_hand(&self, page: u64) -> Option<usize> {
+        self.recent.get(recent(page)).filter(|(known, _)| *known == page).map(|&(_, slot)| slot)
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_span_reaches_its_granules_beyond_pages_that_are_not_in_use() {
+        let mut granules = Granules::default();
+        for granule in [63, 64, 500, 501] {
+            granules.add(granule, Past { bytes: 1, ..Past::VACANT }, |_| {});
+        }
+        granules.forget((64, 500));
+        let is_known = |granule| granules.first((0, 1000), |at, _| at == granule).is_some();
+        assert_eq!([63, 64, 500, 501].map(is_known), [true, false, false, true]);
+    }
 
     #[test]
     fn a_loop_over_the_bytes_of_a_granule_leaves_one_entry_for_each_however_often_it_runs() {

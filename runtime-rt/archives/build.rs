@@ -77,6 +77,8 @@ fn build(workspace: &Path, target: &Path, package: &str, features: &str) -> Path
     if package == "gate" {
         // What all processors since 2009 have: an instruction that counts bits, above all.
         cargo.env("RUSTFLAGS", "-C target-cpu=x86-64-v2");
+        // Intel's Skylake family decodes a jump anew each time if it crosses such a boundary, and hooks are full of jumps.
+        cargo.args(["--", "-Cllvm-args=-x86-branches-within-32B-boundaries"]);
     }
     if SHIPPED.contains(&package) {
         cargo.arg("--").args(BRANCH_TRACKING);

@@ -76,6 +76,66 @@ fn synchronized_programs_have_no_races() {
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
 }
 
+/// A thread that is past its first spell writes a variable twice, and nothing orders the second write before the initial thread's read.
+const WRITES_TWICE: &str = "#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#define IS(text) !strcmp(name, text)
+void AnnotateIgnoreWritesBegin(const char *file, int line) {}
+void AnnotateIgnoreWritesEnd(const char *file, int line) {}
+void AnnotateHappensBefore(const char *file, int line, void *object) {}
+void AnnotateHappensAfter(const char *file, int line, void *object) {}
+static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;
+static volatile int *_Atomic shown;
+static void *idle(void *name) { return name; }
+static void *work(void *name) {
+  volatile int *x = calloc(2, sizeof *x);
+  for (int n = 0; n < 3000; n++) x[1]++;
+  if (IS(\"heeded\")) AnnotateIgnoreWritesBegin(0, 0);
+  *x = 1;
+  if (IS(\"heeded\")) AnnotateIgnoreWritesEnd(0, 0);
+  if (IS(\"unlocked\")) pthread_mutex_lock(&m), pthread_mutex_unlock(&m);
+  if (IS(\"fenced\")) atomic_thread_fence(memory_order_release);
+  if (IS(\"annotated\")) AnnotateHappensBefore(0, 0, &m);
+  if (IS(\"allocated\")) free((void *)x), x = malloc(2 * sizeof *x);
+  *x = 2;
+  atomic_store_explicit(&shown, x, memory_order_relaxed);
+  return name;
+}
+int main(int argc, char **argv) {
+  pthread_t t;
+  pthread_create(&t, 0, idle, 0), pthread_join(t, 0);
+  pthread_create(&t, 0, work, argv[1]);
+  while (!shown) {}
+  pthread_mutex_lock(&m), pthread_mutex_unlock(&m), AnnotateHappensAfter(0, 0, &m);
+  int read = *shown;
+  pthread_join(t, 0);
+}
+";
+
+#[test]
+fn one_schedule_shows_the_race_of_a_repeated_write_and_replays_it() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", WRITES_TWICE, &[]);
+    for (between, line) in [("nothing", 17), ("heeded", 23), ("unlocked", 23), ("fenced", 23), ("annotated", 23), ("allocated", 23)] {
+        let search = "rm -rf app.atomfix/schedules; atomfix check ./app --races --strategy random --max-schedules 1 --memory-model sc";
+        sandbox.shell(&format!("{search} -- {between}")).has(1, &[&format!("writes at app.c:{line}"), "t0 reads at app.c:33"]);
+        sandbox.shell("atomfix replay app.atomfix/schedules/*.schedule").has(1, &["reproduced: the same failure"]);
+    }
+}
+
+#[test]
+fn a_suppressed_write_does_not_stand_for_its_repetition() {
+    let sandbox = Sandbox::new();
+    let source = WRITES_TWICE
+        .replace("  *x = 1;", "  known(x);")
+        .replace("static void *idle", "void known(volatile int *x) { *x = 1; } static void *idle");
+    sandbox.compile("app.c", &source, &[]);
+    sandbox.write("known", "race:^known$\n");
+    sandbox.shell("TSAN_OPTIONS=suppressions=known atomfix test ./app --max-schedules 1 -- nothing").has(0, &["in work at app.c:23"]);
+}
+
 #[test]
 fn a_failure_names_the_pair_that_no_passing_run_interleaved() {
     let sandbox = Sandbox::new();

@@ -6,6 +6,8 @@
 //! To give memory back is to write to it. Of a heap block larger than 4 KiB only what was touched before, in any execution, is noted.
 //!
 //! Sharing only grows, so exploring again with what was learned reaches a fixpoint.
+//!
+//! For the race detector, a block also has what the running thread has read and written of it in the *stretch* since its last step.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -25,8 +27,10 @@ const PAGE_BYTES: u64 = 4096;
 const RECENT: usize = 512;
 /// The part of a stamp that is a thread's number; the rest numbers an execution.
 const THREAD: u64 = 0xffff;
+/// Blocks whose lists of owners are found together.
+const NEIGHBORS: usize = 8;
 
-/// What is known of 64 bytes. All but `shared` is about the execution of the stamp, as the thread of the stamp sees it.
+/// What is known of 64 bytes. All but the last two fields are about the execution of the stamp, as the thread of the stamp sees it.
 #[derive(Clone, Default)]
 #[repr(align(64))]
 struct Block {
@@ -41,9 +45,11 @@ struct Block {
     freed: Cell<u64>,
     /// Shared in some execution.
     shared: Cell<u64>,
-    /// The first of a list in [`Shadow::owners`].
-    owners: Cell<Option<u32>>,
+    /// Read, and written, in the current stretch.
+    remembered: [Cell<u64>; 2],
 }
+
+const _: () = assert!(size_of::<Block>() == 64, "one cache line");
 
 type Page = [Block; 64];
 
@@ -54,6 +60,20 @@ struct Owner {
     next: Option<u32>,
 }
 
+/// A list for each block that several threads have touched in this execution.
+#[derive(Default)]
+struct Owners {
+    all: Vec<Owner>,
+    /// The first of each block's list, for neighboring blocks together.
+    heads: Vec<[Option<u32>; NEIGHBORS]>,
+    /// Places in `heads`, by where those blocks are.
+    index: AddressMap,
+}
+
+/// Bytes of one block that were just touched.
+#[derive(Clone, Copy)]
+pub(crate) struct Touched(&'static Block, u64);
+
 /// What is known of all memory that was touched.
 pub(crate) struct Shadow {
     /// The current execution's part of a stamp.
@@ -62,7 +82,9 @@ pub(crate) struct Shadow {
     recent: [(u64, &'static Page); RECENT],
     pages: Vec<&'static Page>,
     index: AddressMap,
-    owners: Vec<Owner>,
+    owners: Owners,
+    /// The blocks of which something is remembered.
+    stretch: Vec<&'static Block>,
     grown: bool,
     /// The execution whose touches all others begin with.
     prefix: Option<u64>,
@@ -73,7 +95,8 @@ pub(crate) struct Shadow {
 impl Default for Shadow {
     fn default() -> Self {
         let (recent, index) = ([(u64::MAX, new_page()); RECENT], AddressMap::default());
-        Self { execution: THREAD + 1, recent, pages: Vec::new(), index, owners: Vec::new(), grown: false, prefix: None, undo: Vec::new() }
+        let (pages, owners, stretch, undo) = Default::default();
+        Self { execution: THREAD + 1, recent, pages, index, owners, stretch, grown: false, prefix: None, undo }
     }
 }
 
@@ -83,6 +106,7 @@ impl Shadow {
         self.execution += THREAD + 1;
         self.grown = false;
         self.owners.clear();
+        self.end_stretch();
         for (block, before) in self.undo.drain(..) {
             block.reset(&before);
         }
@@ -133,31 +157,51 @@ impl Shadow {
     }
 
     /// Notes an access if that is quick and shows nothing: its memory is not freed, and is not shared unless that `is_no_matter`.
-    /// Returns whether it did.
     #[inline(always)]
-    pub(crate) fn touch_quickly(&self, thread: ThreadId, range: Range, rw: Rw, is_no_matter: impl FnOnce() -> bool) -> bool {
+    pub(crate) fn touch_quickly(&self, thread: ThreadId, range: Range, rw: Rw, is_no_matter: impl FnOnce() -> bool) -> Option<Touched> {
         let (first, more) = (range.address % BLOCK_BYTES, u64::from(range.length.wrapping_sub(1)));
         let (number, page) = &self.recent[recent(range.address / PAGE_BYTES)];
         if first + more >= BLOCK_BYTES || *number != range.address / PAGE_BYTES {
-            return false;
+            return None;
         }
         let block = within(page, range.address);
         if block.stamp.get() != self.stamp(thread) {
-            return false;
+            return None;
         }
         let bytes = (2_u64 << more).wrapping_sub(1) << first;
         let news = block.foreign.get() & if rw.writes() { u64::MAX } else { block.written.get() };
         if bytes & (news | block.shared.get()) != 0 && (bytes & news & !block.shared.get() != 0 || !is_no_matter()) {
-            return false;
+            return None;
         }
         if bytes & block.freed.get() != 0 {
-            return false;
+            return None;
         }
         add(&block.own, bytes);
         if rw.writes() {
             add(&block.written, bytes);
         }
-        true
+        Some(Touched(block, bytes))
+    }
+
+    /// Remembers an access until the stretch ends or its memory is freed; whether any of its bytes is new for its kind.
+    #[inline]
+    pub(crate) fn remember(&mut self, range: Range, rw: Rw) -> bool {
+        let mut is_new = false;
+        for (address, bytes) in parts(range) {
+            let block = self.block(address);
+            if block.remembered.iter().all(|known| known.get() == 0) {
+                self.stretch.push(block);
+            }
+            is_new |= !Touched(block, bytes).repeats(rw);
+            add(&block.remembered[usize::from(rw.writes())], bytes);
+        }
+        is_new
+    }
+
+    /// Forgets what was remembered.
+    #[inline]
+    pub(crate) fn end_stretch(&mut self) {
+        self.stretch.drain(..).flat_map(|block| &block.remembered).for_each(|known| known.set(0));
     }
 
     /// Notes an access; whether it is to memory that is known to be shared.
@@ -185,6 +229,7 @@ impl Shadow {
     pub(crate) fn mark(&mut self, block: Range, freed: bool) {
         self.each_known(block, |shadow, block, bytes| {
             shadow.renew(block);
+            block.remembered.iter().for_each(|known| known.set(known.get() & !bytes));
             block.freed.set(if freed { block.freed.get() | bytes } else { block.freed.get() & !bytes });
         });
     }
@@ -291,25 +336,55 @@ impl Shadow {
         if last == thread || own | foreign == 0 {
             return;
         }
-        let (mut unlisted, mut alone, mut at) = (own & !foreign, 0, block.owners.get());
-        while let Some(owner) = at.map(|at| &mut self.owners[at as usize]) {
-            owner.bytes = if owner.thread == last { core::mem::take(&mut unlisted) } else { owner.bytes & !own };
-            if owner.thread == thread {
-                alone = owner.bytes;
-            }
-            at = owner.next;
-        }
-        if unlisted != 0 {
-            let next = block.owners.replace(u32::try_from(self.owners.len()).ok());
-            self.owners.push(Owner { thread: last, bytes: unlisted, next });
-        }
+        let alone = self.owners.hand_over(block, last, thread);
         block.own.set(alone);
         block.foreign.set((own | foreign) & !alone);
     }
 }
 
+impl Touched {
+    /// Whether they were [remembered](Shadow::remember) with an access of this kind.
+    #[inline(always)]
+    pub(crate) fn repeats(self, rw: Rw) -> bool {
+        let Self(block, bytes) = self;
+        bytes & !block.remembered[usize::from(rw.writes())].get() == 0
+    }
+}
+
+impl Owners {
+    fn clear(&mut self) {
+        self.all.clear();
+        self.heads.clear();
+        self.index.clear();
+    }
+
+    /// Ends the turn of `last` in a block. Returns the bytes that `next` alone has touched.
+    fn hand_over(&mut self, block: &Block, last: u64, next: u64) -> u64 {
+        let number = core::ptr::from_ref(block).addr() / size_of::<Block>();
+        let group = self.index.get((number / NEIGHBORS) as u64).map_or(self.heads.len(), |group| group as usize);
+        if group == self.heads.len() {
+            self.index.insert((number / NEIGHBORS) as u64, u32::try_from(group).unwrap_or(u32::MAX));
+            self.heads.push([None; NEIGHBORS]);
+        }
+        let (head, own) = (&mut self.heads[group][number % NEIGHBORS], block.own.get());
+        let (mut unlisted, mut alone, mut at) = (own & !block.foreign.get(), 0, *head);
+        while let Some(owner) = at.map(|at| &mut self.all[at as usize]) {
+            owner.bytes = if owner.thread == last { core::mem::take(&mut unlisted) } else { owner.bytes & !own };
+            if owner.thread == next {
+                alone = owner.bytes;
+            }
+            at = owner.next;
+        }
+        if unlisted != 0 {
+            let next = core::mem::replace(head, u32::try_from(self.all.len()).ok());
+            self.all.push(Owner { thread: last, bytes: unlisted, next });
+        }
+        alone
+    }
+}
+
 impl Block {
-    /// Becomes like another block in all but what is shared.
+    /// Becomes like another block in what is about its execution.
     #[inline]
     fn reset(&self, to: &Self) {
         self.stamp.set(to.stamp.get());
@@ -317,7 +392,6 @@ impl Block {
         self.foreign.set(to.foreign.get());
         self.written.set(to.written.get());
         self.freed.set(to.freed.get());
-        self.owners.set(to.owners.get());
     }
 }
 
@@ -469,16 +543,35 @@ mod tests {
         let mut shadow = Shadow::default();
         shadow.begin();
         let at = |address| Range { address, length: 4 };
-        let quickly = |shadow: &Shadow, thread, address, rw| shadow.touch_quickly(thread, at(address), rw, || false);
+        let quickly = |shadow: &Shadow, thread, address, rw| shadow.touch_quickly(thread, at(address), rw, || false).is_some();
         assert!(!quickly(&shadow, A, 0, Rw::Read), "an unknown block");
         shadow.touch(A, at(0), Rw::Read);
         assert!(quickly(&shadow, A, 4, Rw::Write) && !quickly(&shadow, A, 62, Rw::Read) && !quickly(&shadow, B, 0, Rw::Read));
         shadow.touch(B, at(0), Rw::Read);
         assert!(quickly(&shadow, B, 0, Rw::Read) && !quickly(&shadow, B, 0, Rw::Write) && !quickly(&shadow, B, 4, Rw::Read));
         assert!(shadow.touch(B, at(4), Rw::Read), "the quick write counts");
-        assert!(!quickly(&shadow, B, 4, Rw::Read) && shadow.touch_quickly(B, at(4), Rw::Read, || true));
+        assert!(!quickly(&shadow, B, 4, Rw::Read) && shadow.touch_quickly(B, at(4), Rw::Read, || true).is_some());
         shadow.mark(at(4), true);
-        assert!(!shadow.touch_quickly(B, at(4), Rw::Read, || true));
+        assert!(shadow.touch_quickly(B, at(4), Rw::Read, || true).is_none());
+    }
+
+    #[test]
+    fn an_access_repeats_only_those_of_its_kind_since_the_last_step_and_allocation() {
+        let mut shadow = Shadow::default();
+        let at = |address, length| Range { address, length };
+        shadow.begin();
+        shadow.touch(A, at(0, 128), Rw::Write);
+        let mut are_new = |accesses: [(Range, Rw); 3]| accesses.map(|(range, rw)| shadow.remember(range, rw));
+        assert_eq!(are_new([(at(60, 8), Rw::Read), (at(64, 4), Rw::Read), (at(64, 8), Rw::Read)]), [true, false, true]);
+        assert_eq!(are_new([(at(64, 4), Rw::Write), (at(64, 4), Rw::Update), (at(60, 8), Rw::Write)]), [true, false, true]);
+        let repeats = |shadow: &Shadow| {
+            [60, 64].map(|address| shadow.touch_quickly(A, at(address, 4), Rw::Read, || false).is_some_and(|it| it.repeats(Rw::Read)))
+        };
+        assert_eq!(repeats(&shadow), [true, true]);
+        shadow.mark(at(64, 4), false);
+        assert_eq!(repeats(&shadow), [true, false]);
+        shadow.end_stretch();
+        assert_eq!(repeats(&shadow), [false, false]);
     }
 
     #[test]

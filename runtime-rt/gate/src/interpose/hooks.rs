@@ -92,7 +92,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     }
     if !place.always && quick::in_full(engine, fiber, (range, rw, site), frame) {
         if place.checks == Checks::All {
-            engine.note_access(party, range);
+            engine.note_quick(range, rw, site);
         }
         return false;
     }
@@ -161,8 +161,10 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if in_doubt {
         fiber.circle.borrow_mut().doubt(range, before);
     }
-    if place.checks == Checks::All && (stops || !is_ordered) {
+    if place.checks == Checks::All && (stops || atomic) {
         engine.note_access(party, range);
+    } else if place.checks == Checks::All && !is_ordered {
+        quick::tell_detector(engine, fiber, party, range);
     }
     stops
 }
@@ -245,10 +247,8 @@ fn whole(address: u64, length: u64) -> Option<Range> {
 extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame: usize) {
     let Some(engine) = running().filter(|engine| !engine.annotate(kind, address, length)) else { return };
     if let Some(range) = whole(address, length) {
-        if kind & KIND_ATOMIC != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site))) {
+        if kind & (KIND_ATOMIC | KIND_UNCHECKED) != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site))) {
             access(engine, range, kind, SiteKey(site), frame);
-        } else if kind & KIND_UNCHECKED == 0 {
-            engine.note_quick(range, rw(kind), SiteKey(site));
         }
     } else if kind & KIND_ATOMIC != 0 {
         engine.note_order(address, rw(kind));
@@ -258,10 +258,7 @@ extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame:
 extern "C" fn gate_read(address: u64, length: u64, number: u32, site: u64, frame: usize) -> u64 {
     const READ: u32 = Rw::Read as u32;
     match running().zip(whole(address, length)) {
-        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site))) => {
-            engine.note_quick(range, Rw::Read, SiteKey(site));
-            address
-        }
+        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site))) => address,
         Some((engine, range)) if access(engine, range, READ, SiteKey(site), frame) => {
             // A string may have another length by now.
             let now = whole(address, length).unwrap_or(range);

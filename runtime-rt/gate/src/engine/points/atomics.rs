@@ -79,7 +79,7 @@ pub(crate) fn fence(engine: &Engine, kind: Kind, site: SiteKey) {
     let Some((_, site, orders)) = resolve(engine, kind, site) else { return };
     let memory = &mut engine.model.borrow_mut().atomics.memory;
     memory.fence(engine.current(), site, orders.order);
-    engine.races.clocks.borrow_mut().iter_mut().for_each(|races| races.follow(engine.current(), memory.links()));
+    engine.tell_clocks(|races| races.follow(engine.current(), memory.links()));
 }
 
 /// In a fiber, under the C11 model: code is about to run that it may be unable to follow.

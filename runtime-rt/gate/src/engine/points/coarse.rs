@@ -21,7 +21,7 @@ pub(crate) fn passes(engine: &Engine, fiber: &Fiber, party: Party, range: Range)
         return false;
     }
     let known = engine.races.sites.borrow().len();
-    engine.note_access(party, range);
+    quick::tell_detector(engine, fiber, party, range);
     engine.races.sites.borrow().len() == known
 }
 

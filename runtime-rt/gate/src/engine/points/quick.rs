@@ -2,8 +2,11 @@
 //!
 //! Spin loops are looked for at all steps and calls, but at other accesses only in *spells*: a thread's first accesses, and as many again
 //! now and then. Outside a spell such an access is only counted and noted in the shadow. Spells follow from the thread's count of accesses
-//! alone, so a replay, which never takes the quick way, finds the same loops. The hooks tell the race detector of such an access too.
+//! alone, so a replay, which never takes the quick way, finds the same loops.
+//!
+//! The same look at the shadow says whether the race detector needs the access (`Engine::note_quick`).
 
+use explorer::races::Party;
 use model::event::Range;
 use model::ids::SiteKey;
 use model::pair::Rw;
@@ -11,6 +14,7 @@ use model::pair::Rw;
 use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
+use crate::gate::model::Model;
 use crate::sys::switch::stack_pointer;
 
 /// Accesses in a spell.
@@ -47,51 +51,57 @@ pub(crate) fn open(engine: &Engine, fiber: &Fiber) {
     }
 }
 
-/// Takes the quick way if one look at the shadow allows it; whether it did. Calls nothing.
-#[inline(always)]
-pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey)) -> bool {
-    let passes = engine.with_current(
-        #[inline(always)]
-        |fiber| is_open(fiber, stack_pointer()),
-    ) && touches_quickly(engine, range, rw);
-    if passes {
-        engine.with_current(
-            #[inline(always)]
-            |fiber| pass(fiber, (range, rw, site), stack_pointer()),
-        );
-    }
-    passes
+/// Tells the race detector of a plain access that is no step, as the quick way would have.
+#[inline]
+pub(crate) fn tell_detector(engine: &Engine, fiber: &Fiber, party: Party, range: Range) {
+    if is_in_spell(fiber) { engine.note_access(party, range) } else { engine.note_quick(range, party.rw, party.site) }
 }
 
+/// Takes a checked access the quick way if one look at the shadow allows it; whether it did. Its only call is its last act, so a hook
+/// needs no frame.
 #[inline(always)]
-fn touches_quickly(engine: &Engine, range: Range, rw: Rw) -> bool {
-    // SAFETY: nothing is borrowed until this function returns, since `touch_quickly` knows no engine.
-    let Ok(shadow) = (unsafe { engine.shadow.try_borrow_unguarded() }) else { return false };
-    // SAFETY: as above.
-    let Ok(model) = (unsafe { engine.model.try_borrow_unguarded() }) else { return false };
-    shadow.touch_quickly(
-        engine.current(),
-        range,
-        rw,
+pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey)) -> bool {
+    engine.with_current(
         #[inline(always)]
-        || model.is_last(),
+        |fiber| {
+            let frame = stack_pointer();
+            if !is_open(fiber, frame) {
+                return false;
+            }
+            // SAFETY: nothing is borrowed while this is used, since the shadow knows no engine.
+            let Ok(shadow) = (unsafe { engine.shadow.try_borrow_unguarded() }) else { return false };
+            let Some(touched) = shadow.touch_quickly(engine.current(), range, rw, || is_last(engine)) else { return false };
+            pass(fiber, (range, rw, site), frame);
+            if engine.races.is_on.get() && (engine.points.wants_calls.get() || !touched.repeats(rw)) {
+                engine.note_quick(range, rw, site);
+            }
+            true
+        },
     )
 }
 
-/// The same for any range. If it returns `false` the access may be in the shadow already, where noting it again changes nothing.
+#[inline(always)]
+fn is_last(engine: &Engine) -> bool {
+    // SAFETY: nothing is borrowed while this is used, since the model knows no engine.
+    unsafe { engine.model.try_borrow_unguarded() }.is_ok_and(Model::is_last)
+}
+
+/// Takes any access the quick way if it can, and leaves the race detector to the caller. If it returns `false` the access may be in the
+/// shadow already, where noting it again changes nothing.
 #[inline(always)]
 pub(crate) fn in_full(engine: &Engine, fiber: &Fiber, (range, rw, site): (Range, Rw, SiteKey), frame: usize) -> bool {
-    let passes = is_open(fiber, frame) && (touches_quickly(engine, range, rw) || touches(engine, range, rw));
+    let passes = is_open(fiber, frame) && touches(engine, range, rw);
     if passes {
         pass(fiber, (range, rw, site), frame);
     }
     passes
 }
 
+#[inline(always)]
 fn touches(engine: &Engine, range: Range, rw: Rw) -> bool {
-    let mut shadow = engine.shadow.borrow_mut();
-    let is_step = shadow.touch(engine.current(), range, rw) && !engine.model.borrow().is_last();
-    !is_step && !shadow.is_freed(range.address)
+    let (mut shadow, me) = (engine.shadow.borrow_mut(), engine.current());
+    shadow.touch_quickly(me, range, rw, || is_last(engine)).is_some()
+        || ((!shadow.touch(me, range, rw) || is_last(engine)) && !shadow.is_freed(range.address))
 }
 
 #[inline(always)]

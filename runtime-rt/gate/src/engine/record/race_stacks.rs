@@ -83,9 +83,14 @@ impl RaceStacks {
         keys.map(|key| key.and_then(|key| self.stacks.get(&key)).cloned().unwrap_or_default())
     }
 
+    /// Whether any site is suppressed.
+    pub(crate) fn suppresses(&self) -> bool {
+        !self.suppressed.is_empty()
+    }
+
     /// Drops the race of the access that was just made if it is suppressed, and says so.
     pub(crate) fn suppress(&mut self, race: &Race) -> bool {
-        if self.suppressed.is_empty() {
+        if !self.suppresses() {
             return false;
         }
         let ([first, _], second) = (self.of(race), self.at(race.second.thread, race.second.site));

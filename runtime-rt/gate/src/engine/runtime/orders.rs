@@ -39,12 +39,14 @@ impl Engine {
     fn follow_step(&self, thread: ThreadId, event: &Event) {
         // A step without a choice is performed while the model is borrowed, and is nothing to the memory model.
         let mut model = self.model.try_borrow_mut().ok().filter(|model| model.atomics.last != Last::Unseen);
-        if let Some(races) = self.races.clocks.borrow_mut().as_mut() {
+        // The atomic operations of the last thread order nothing.
+        let is_needless = !self.races.is_on.get() && event.kind.access().is_some();
+        self.tell_clocks(|races| {
             model.iter().for_each(|model| races.follow(thread, model.atomics.memory.links()));
-            if model.as_ref().is_none_or(|model| model.atomics.last != Last::Atomic) {
+            if !is_needless && model.as_ref().is_none_or(|model| model.atomics.last != Last::Atomic) {
                 races.perform(thread, event);
             }
-        }
+        });
         let mixed = model.take().and_then(|mut model| {
             model.atomics.last = Last::Unseen;
             model.atomics.memory.take_mixed()
@@ -55,28 +57,38 @@ impl Engine {
         mixed.into_iter().for_each(|site| self.stop_choosing(site.0, || alloc::format!("the mixed-size access at {site}")));
     }
 
+    /// Tells the detector, if there is one, of something after which no access repeats an earlier one.
+    #[inline]
+    pub(crate) fn tell_clocks(&self, tell: impl FnOnce(&mut Races)) {
+        if let Some(races) = self.races.clocks.borrow_mut().as_mut() {
+            self.shadow.borrow_mut().end_stretch();
+            tell(races);
+        }
+    }
+
     /// In a fiber: uninstrumented code releases (if it writes) or acquires the object at this address. That is no step.
     pub(crate) fn note_order(&self, address: u64, rw: Rw) {
         self.model.borrow_mut().link(self.current(), if rw.writes() { Link::Release(address) } else { Link::Acquire(address) });
-        if let Some(races) = self.races.clocks.borrow_mut().as_mut() {
-            let kind = if rw.writes() { EventKind::Unlock } else { EventKind::Lock };
-            races.perform(self.current(), &Event { kind, range: Some(Range { address, length: 1 }), object: None, site: None });
-        }
+        let (kind, range) = (if rw.writes() { EventKind::Unlock } else { EventKind::Lock }, Some(Range { address, length: 1 }));
+        self.tell_clocks(|races| races.perform(self.current(), &Event { kind, range, object: None, site: None }));
     }
 
     /// In a fiber: the program annotates memory or its own accesses for the race detector. Whether `kind` says so.
     #[inline]
     pub(crate) fn annotate(&self, kind: u32, address: u64, length: u64) -> bool {
         let is_annotation = kind & (KIND_BENIGN | KIND_IGNORE | KIND_HEED | KIND_VTABLE) != 0;
-        if is_annotation && let Some(races) = self.races.clocks.borrow_mut().as_mut() {
-            // The detector will not say which of these accesses race.
-            self.races.is_coarse.update(|is_coarse| is_coarse && kind == KIND_VTABLE);
-            match kind {
-                KIND_BENIGN => races.tolerate(Range { address, length: u32::try_from(length).unwrap_or(u32::MAX) }),
-                KIND_VTABLE => self.races.table.set(address),
-                KIND_IGNORE => races.ignore(self.current()),
-                _ => races.heed(self.current()),
-            }
+        if kind == KIND_VTABLE {
+            self.races.table.set(address);
+        } else if is_annotation {
+            self.tell_clocks(|races| {
+                // The detector will not say which of these accesses race.
+                self.races.is_coarse.set(false);
+                match kind {
+                    KIND_BENIGN => races.tolerate(Range { address, length: u32::try_from(length).unwrap_or(u32::MAX) }),
+                    KIND_IGNORE => races.ignore(self.current()),
+                    _ => races.heed(self.current()),
+                }
+            });
         }
         is_annotation
     }
@@ -173,7 +185,9 @@ impl Engine {
         self.races.stacks.borrow_mut().iter_mut().for_each(|stacks| stacks.call(self.current(), site));
     }
 
-    /// In a fiber: a plain access has taken the quick way.
+    /// In a fiber: a plain access outside a spell is no step. It is not recorded if it repeats accesses of its kind since the thread's
+    /// last step or release, as in FastTrack (Flanagan and Freund, PLDI 2009): whatever races with it races with those. This follows
+    /// from the schedule alone, so a replay names the same sites.
     #[inline(always)]
     pub(crate) fn note_quick(&self, range: Range, rw: Rw, site: SiteKey) {
         if self.races.is_on.get() {
@@ -184,7 +198,14 @@ impl Engine {
     /// Its arguments fit into registers, so that a hook can jump here and needs no frame.
     #[inline(never)]
     fn note_plain(&self, address: u64, length: u32, rw: Rw, site: SiteKey) {
-        self.detect(Party { thread: self.current(), site, rw, atomic: false }, Range { address, length });
+        let (party, range) = (Party { thread: self.current(), site, rw, atomic: false }, Range { address, length });
+        // A suppressed access must not stand for another.
+        let suppresses = || self.races.stacks.borrow().as_ref().is_some_and(RaceStacks::suppresses);
+        if self.shadow.borrow_mut().remember(range, rw) || suppresses() {
+            self.detect(party, range);
+        } else {
+            self.note_outcome(party, range, None);
+        }
     }
 
     /// In a fiber: a block is about to be given back.

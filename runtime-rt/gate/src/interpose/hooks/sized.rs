@@ -14,9 +14,7 @@ macro_rules! sized {
         extern "C" fn $name(address: u64, site: u64) {
             let Some(engine) = running() else { return };
             let range = Range { address, length: $bytes };
-            if address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site))) {
-                engine.note_quick(range, Rw::$rw, SiteKey(site));
-            } else {
+            if !(address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site)))) {
                 // Compiled to a jump, so that the hook finds the program's registers and return address.
                 __atomfix_gate_access(address, $bytes, Rw::$rw as u32, site);
             }

@@ -47,8 +47,12 @@ static long measure_shapes(std::mt19937 &random) {
 }
 
 int main() {
-  // The race detector records nothing before the first thread is created.
+  // The race detector records nothing while all other threads are joined. With BESIDE, one is not, and each atomic operation is a step.
+#ifdef BESIDE
+  std::thread([] {}).detach();
+#else
   std::thread([] {}).join();
+#endif
   std::mt19937 random;
   long sum = 0;
   for (int round = 0; round < 20; round++) sum += count_words(random) + sort_and_index(random) + measure_shapes(random);

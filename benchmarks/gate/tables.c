@@ -43,10 +43,14 @@ static long count_primes(void) {
 static void *idle(void *unused) { return unused; }
 
 int main(void) {
-  /* The race detector records nothing before the first thread is created. */
+  /* The race detector records nothing while all other threads are joined. With BESIDE, one is not. */
   pthread_t other;
   pthread_create(&other, NULL, idle, NULL);
+#ifdef BESIDE
+  pthread_detach(other);
+#else
   pthread_join(other, NULL);
+#endif
   long sum = 0;
   for (unsigned round = 0; round < 20; round++) sum += count_keys(round) + count_primes();
   printf("%ld\n", sum);

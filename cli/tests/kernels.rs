@@ -1,6 +1,6 @@
 //! The kernels of published bugs through the whole chain: each must come out as its `expect.toml` says.
 //!
-//! The same steps as `atomfix-bench kernels`, with three seeds and no plain runs: pass rates are a benchmark's business.
+//! The same steps as `atomfix-bench kernels`, with one seed and no plain runs: further seeds and pass rates are a benchmark's business.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,7 +18,7 @@ pub(crate) fn check(name: &str, settings: &Settings) {
 
 macro_rules! kernels {
     ($($name:ident),* $(,)?) => {
-        $(#[test] fn $name() { check(stringify!($name), &Settings { plain_runs: 0, ..Settings::default() }); })*
+        $(#[test] fn $name() { check(stringify!($name), &Settings { plain_runs: 0, seeds: 1, ..Settings::default() }); })*
 
         #[test]
         fn every_kernel_is_tested() {

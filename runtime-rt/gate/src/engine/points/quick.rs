@@ -21,6 +21,8 @@ use crate::sys::switch::stack_pointer;
 pub(crate) const SPELL: u64 = 1 << 11;
 /// Accesses from the beginning of one spell to that of the next.
 const PERIOD: u64 = 1 << 19;
+/// The bytes of the six registers that the general hook pushes before it takes its frame.
+const PUSHED: usize = 6 * size_of::<usize>();
 
 /// Whether anything wants to be told of each access in the execution that begins.
 pub(crate) fn is_each_access_wanted(engine: &Engine) -> bool {
@@ -64,7 +66,8 @@ pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey)) 
     engine.with_current(
         #[inline(always)]
         |fiber| {
-            let frame = stack_pointer();
+            // No higher than the general hook's, or a search would find the stack full at a later access than its replay.
+            let frame = stack_pointer() - PUSHED;
             if !is_open(fiber, frame) {
                 return false;
             }

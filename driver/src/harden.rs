@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use model::certificate::Certificate;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
+use model::ids::LockId;
 use model::plan::PLAN_SCHEMA;
 use model::program::Program;
 use model::repair::Repair;
@@ -102,7 +103,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
 /// There is no such run without a sandbox or a stored command, or if the file has no lock that calls the runtime.
 pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
     let hardened = harden(options, observer)?;
-    let (project, plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
+    let (project, mut plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
     let others = profiles::owners(&project, &options.infer.profiles);
     // A command that was profiled for another program does not run this one.
     let owners = [&project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
@@ -112,33 +113,25 @@ pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hard
     observer(Event::Running);
     let trial = Trial { command: &command, original: &project.program, hardened: &options.output };
     let tried = trial.run(&plan)?;
-    let Some((inferred, plan)) = hardened.inferred.as_ref().and_then(|inferred| Some((inferred, without_stalls(plan, &tried, observer)?)))
-    else {
-        return Ok((hardened, Some(tried)));
-    };
+    let stalling = needless_stalls(&plan, &tried);
+    let Some(inferred) = hardened.inferred.as_ref().filter(|_| !stalling.is_empty()) else { return Ok((hardened, Some(tried))) };
+    for id in &stalling {
+        let name = &plan.locks[id.index()].variable;
+        observer(Event::Warning(&format!("{id} ({name}) stalled other threads and removes no known fault, so it becomes a precaution")));
+    }
     let linked = Linked::open(&project.program)?;
     let mut program = extracted(&project, std::slice::from_ref(&linked), &|_| ())?;
     let _ = program.mark_blocking(&plan.blocking);
-    let inferred = Inferred { plan: plan.clone().into(), certificate: inference::decide::check(&program, &plan), ..inferred.clone() };
+    let certificate = inference::decide::demote(&program, &mut plan, &stalling);
+    let inferred = Inferred { plan: plan.clone().into(), certificate, ..inferred.clone() };
     let again = apply(&project, &linked, Decision { plan: plan.clone(), inferred }, &options.output, observer)?;
     Ok((Hardened { measured: hardened.measured, ..again }, Some(trial.run(&plan)?)))
 }
 
-/// Makes a precaution of each repair that has stalled the program, and that only its locking discipline speaks for. `None` if there is none.
-fn without_stalls(mut plan: Hardening, tried: &Tried, observer: Observer<'_>) -> Option<Hardening> {
-    let mut is_changed = false;
-    for (id, doubt) in &tried.doubts {
-        let lock = &plan.plan.locks[id.index()];
-        if matches!(doubt, Doubt::Stalled(_)) && reliance::is_of_discipline(lock) {
-            observer(Event::Warning(&format!(
-                "{id} ({}) stalled other threads and removes no known fault, so it becomes a precaution",
-                lock.variable
-            )));
-            plan.terms.entry(*id).or_default().class = Class::Precaution;
-            is_changed = true;
-        }
-    }
-    is_changed.then_some(plan)
+/// The repairs that have stalled the program, and that only its locking discipline speaks for.
+fn needless_stalls(plan: &Hardening, tried: &Tried) -> Vec<LockId> {
+    let stalled = tried.doubts.iter().filter(|(_, doubt)| matches!(doubt, Doubt::Stalled(_))).map(|(id, _)| *id);
+    stalled.filter(|id| reliance::is_of_discipline(&plan.locks[id.index()])).collect()
 }
 
 /// Refuses an output that cannot be written, or would replace something else than a hardened program.

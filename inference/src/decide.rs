@@ -149,8 +149,14 @@ pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId])
         pairs.iter().any(|pair| pair.tail.index() != pair.head.index() + 1 || heads.contains(&(pair.function, pair.tail)))
     };
     let demoted: Vec<LockId> = unlowered.iter().copied().filter(|lock| !is_demonstrated(lock) && !is_chain(lock)).collect();
-    demoted.iter().for_each(|&lock| plan.terms.entry(lock).or_default().class = Class::Precaution);
-    (!demoted.is_empty()).then(|| certify(&analyzed(program).0, plan))
+    (!demoted.is_empty()).then(|| demote(program, plan, &demoted))
+}
+
+/// Makes precautions of some repairs, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
+#[doc(hidden)]
+pub fn demote(program: &Program, plan: &mut Hardening, repairs: &[LockId]) -> Certificate {
+    repairs.iter().for_each(|&lock| plan.terms.entry(lock).or_default().class = Class::Precaution);
+    certify(&analyzed(program).0, plan)
 }
 
 /// Gives each pair the tier that the checker finds.

@@ -212,9 +212,17 @@ int main(void) {
   pthread_t t[2]; sem_init(&lent, 0, 0); sem_init(&back, 0, 0);
   pthread_create(t, 0, help, 0); pthread_create(t + 1, 0, own, 0); pthread_join(t[0], 0); pthread_join(t[1], 0);
 }\n";
-    let sandbox = built("app.c", source, &[]);
-    sandbox
-        .shell("atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard && ./hard")
-        .has(0, &["so it becomes a precaution"]);
-    assert!(!sandbox.read("app.atomfix/plan.toml").contains("class = \"repair\""));
+    // No hoist spans the spin, so the new precaution is on a cycle with another.
+    let spins = source
+        .replace("sem_t lent, back;", "#include <unistd.h>\nsem_t lent;\n_Atomic int back;")
+        .replace(" sem_init(&back, 0, 0);", "")
+        .replace("sem_post(&back);", "usleep(2000), back = 1;")
+        .replace("sem_post(&lent), sem_wait(&back);", "{ sem_post(&lent); while (!back) {} total++; }");
+    for source in [source, &spins] {
+        let sandbox = built("app.c", source, &[]);
+        sandbox
+            .shell("atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard && ./hard")
+            .has(0, &["so it becomes a precaution"]);
+        assert!(!sandbox.read("app.atomfix/plan.toml").contains("class = \"repair\""));
+    }
 }

@@ -87,7 +87,10 @@ impl<'a> Nesting<'a> {
 
     /// The part of a critical section that an injected lock may cover too. It ends before any wait that the runtime does not see.
     pub(super) fn coverable(&self, (function, head): Point, is_within: impl Fn(NodeId) -> bool) -> Set<NodeId> {
-        self.context.code.flow(function).after(head, |node| is_within(node) && !self.loops.waits_unseen(self.context, (function, node)))
+        self.context
+            .code
+            .flow(function)
+            .after(head, |node| is_within(node) && !self.loops.waits_unseen_after(self.context, head, (function, node)))
     }
 
     /// Takes these critical sections in place of all that the program's locks may have.

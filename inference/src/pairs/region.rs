@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::NodeId;
+use model::ids::{FunctionId, NodeId};
 
 use super::candidate::{Refusal, Region};
 use super::loops::{Loops, iterations};
@@ -36,6 +36,14 @@ impl Loops {
     /// Whether a node waits without the runtime's knowledge. A lock would stay held, so it cannot even be an end of a region.
     pub(crate) fn waits_unseen(&self, context: &Context<'_>, point: Point) -> bool {
         self.spins.contains(&point) || context.foreign_waits.contains(&point)
+    }
+
+    /// Whether such a wait lies within a hold that begins at `head`. A loop that polls around `head` ends the hold in each turn.
+    pub(crate) fn waits_unseen_after(&self, context: &Context<'_>, head: NodeId, point @ (function, node): Point) -> bool {
+        let spins = |&callee: &FunctionId| self.spins.range((callee, NodeId(0))..).next().is_some_and(|spin| spin.0 == callee);
+        let waits_in_callee = || context.foreign_waits.contains(&point) || context.execution.at(point).callees.keys().any(spins);
+        let polls = || context.code.loop_around(function, node, node).is_some_and(|(_, body)| body.contains(head));
+        self.waits_unseen(context, point) && (!polls() || waits_in_callee())
     }
 
     /// The region of a pair.

@@ -1,4 +1,4 @@
-# `make demo` shows what atomfix does; `make test` runs every check. Both install what they need (as root; otherwise they
+# `make demo` shows what atomfix does; `make test` runs the checks of CI. Both install what they need (as root; otherwise they
 # print the command). `install`, `dist` and `deb` need only a toolchain (docs/install.md).
 # The `bench` targets reproduce the published numbers, except those that docs/measurements.md marks as by hand.
 
@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -33,7 +33,12 @@ test: setup
 # For the edit loop: the tests that .config/nextest.toml selects, or those whose name matches ONLY=REGEX.
 test-quick: setup
 	@scripts/setup.sh --tests
-	$(NEXTEST) $(if $(ONLY),-E 'test(/$(ONLY)/)',--profile quick)
+	$(NEXTEST) $(if $(ONLY),--ignore-default-filter -E 'test(/$(ONLY)/)',--profile quick)
+
+# The long tests, which .config/nextest.toml lists.
+test-long: setup
+	@scripts/setup.sh --tests
+	$(NEXTEST) --ignore-default-filter -E 'not default()'
 
 # What `make test` leaves out, since it needs more than stable Rust: the injected locks under Miri (`rustup component add miri rust-src
 # --toolchain nightly`) and their build for aarch64 (`rustup target add aarch64-unknown-linux-gnu`).
@@ -41,7 +46,7 @@ test-lock-memory:
 	cargo build --profile runtime -p atomfix-rt-lock --target aarch64-unknown-linux-gnu
 	MIRIFLAGS="-Zmiri-ignore-leaks -Zmiri-permissive-provenance" cargo +nightly miri test -p atomfix-rt-lock --lib --test stress
 
-bench: build
+bench: build test-long
 	"$(RELEASE)/atomfix-bench" check-speed
 	"$(RELEASE)/atomfix-bench" scale
 	"$(RELEASE)/atomfix-bench" migration

@@ -51,6 +51,16 @@ pub(crate) struct Function<'u> {
 /// The names of a unit's symbols after aliases are resolved, and its fields if they are the project's.
 type Table = (Vec<Rc<str>>, Vec<Option<Field>>);
 
+/// What a call through a pointer runs.
+pub(crate) enum Target {
+    /// This function, which only takes a mutex or only releases one; or another that does the same.
+    Lock(Rc<str>),
+    /// Something that returns a new block.
+    Allocator,
+    /// One of these.
+    Closed(Vec<FunctionId>),
+}
+
 pub(crate) struct Code<'u> {
     /// Sorted by symbol.
     pub(crate) functions: Vec<Function<'u>>,
@@ -58,6 +68,12 @@ pub(crate) struct Code<'u> {
     pub(crate) units: Vec<Linked<'u>>,
     /// The functions whose address is taken, but kept nowhere.
     pub(crate) lent: BTreeSet<FunctionId>,
+    /// The stores that stand for the initial values of globals.
+    pub(crate) initializers: Vec<Function<'u>>,
+    /// By the function and the register that it calls.
+    pub(crate) targets: BTreeMap<(FunctionId, Register), Target>,
+    /// The targets of virtual calls on members that their own class makes, by the offset in the virtual table.
+    pub(crate) parts: BTreeMap<(Field, i64), Vec<FunctionId>>,
     tables: Vec<Table>,
     /// For each unit and record, whether it is the project's.
     own_records: Vec<Vec<bool>>,
@@ -111,31 +127,53 @@ impl<'u> Code<'u> {
                 });
             }
         }
-        let functions: Vec<Function<'u>> = functions.into_values().collect();
+        let is_variable = |own: &Function<'u>| symbols[&own.symbol].definition.is_some_and(|(own, _)| own.variable.is_some());
+        let (initializers, functions): (Vec<_>, Vec<_>) = functions.into_values().partition(is_variable);
         for (id, function) in functions.iter().enumerate() {
             symbols.entry(function.symbol.clone()).and_modify(|symbol| symbol.function = Some(id));
         }
         let own_records = units.iter().map(|linked| linked.unit.records.iter().map(|record| is_project(&record.file)).collect()).collect();
-        Self { functions, symbols, units: units.to_vec(), lent: BTreeSet::new(), tables, own_records }
+        let (targets, parts) = Default::default();
+        Self { functions, initializers, targets, parts, symbols, units: units.to_vec(), lent: BTreeSet::new(), tables, own_records }
     }
 
     /// A symbol that a function names.
     pub(crate) fn symbol_in(&self, function: FunctionId, symbol: outline::SymbolId) -> &Rc<str> {
-        &self.tables[self.functions[function].unit].0[symbol as usize]
+        self.symbol_of(&self.functions[function], symbol)
     }
 
-    /// The symbols that a function calls directly.
+    pub(crate) fn symbol_of(&self, function: &Function<'_>, symbol: outline::SymbolId) -> &Rc<str> {
+        &self.tables[function.unit].0[symbol as usize]
+    }
+
+    pub(crate) fn target(&self, function: FunctionId, callee: Operand) -> Option<&Target> {
+        if let Operand::Register(register) = callee { self.targets.get(&(function, register)) } else { None }
+    }
+
+    /// What a call runs, if it is direct or a lock or unlock through a pointer.
+    pub(crate) fn callee(&self, function: FunctionId, callee: Operand) -> Option<&Rc<str>> {
+        match (callee, self.target(function, callee)) {
+            (Operand::Symbol(symbol, _), _) => Some(self.symbol_in(function, symbol)),
+            (_, Some(Target::Lock(symbol))) => Some(symbol),
+            _ => None,
+        }
+    }
+
+    /// The symbols that a function calls so.
     pub(crate) fn called(&self, function: FunctionId) -> impl Iterator<Item = &Rc<str>> {
-        let operations = self.functions[function].outline.blocks.iter().flat_map(|block| &block.operations);
-        operations.filter_map(move |(operation, _)| match operation {
-            Operation::Call { callee: Operand::Symbol(symbol, _), .. } => Some(self.symbol_in(function, *symbol)),
+        self.functions[function].operations().filter_map(move |operation| match operation {
+            Operation::Call { callee, .. } => self.callee(function, *callee),
             _ => None,
         })
     }
 
     /// A field that a function names, if it is the project's.
     pub(crate) fn field_in(&self, function: FunctionId, field: u32) -> Option<&Field> {
-        self.tables[self.functions[function].unit].1[field as usize].as_ref()
+        self.field_of(&self.functions[function], field)
+    }
+
+    pub(crate) fn field_of(&self, function: &Function<'_>, field: u32) -> Option<&Field> {
+        self.tables[function.unit].1[field as usize].as_ref()
     }
 
     pub(crate) fn function(&self, symbol: &str) -> Option<FunctionId> {
@@ -176,7 +214,11 @@ impl<'u> Code<'u> {
     }
 }
 
-impl Function<'_> {
+impl<'u> Function<'u> {
+    pub(crate) fn operations(&self) -> impl Iterator<Item = &'u Operation> + use<'u> {
+        self.outline.blocks.iter().flat_map(|block| &block.operations).map(|(operation, _)| operation)
+    }
+
     /// `Queue::put`.
     pub(crate) fn name(&self) -> String {
         if self.scope.is_empty() { self.outline.base.clone() } else { format!("{}::{}", self.scope, self.outline.base) }
@@ -220,6 +262,11 @@ fn lasting(function: &outline::Function) -> Vec<Register> {
         }
     }
     lasting.into_iter().collect()
+}
+
+/// Whether a function of the C or C++ library returns a new block.
+pub(crate) fn is_allocator(symbol: &str) -> bool {
+    matches!(symbol, "malloc" | "calloc" | "aligned_alloc" | "_Znwm" | "_Znam" | "_ZnwmSt11align_val_t" | "_ZnwmRKSt9nothrow_t")
 }
 
 fn is_in_name(letter: char) -> bool {

@@ -6,6 +6,7 @@ use similar::{ChangeTag, TextDiff};
 
 use crate::code::{Function, FunctionId, Linked};
 use crate::data::Data;
+use crate::effects::effects;
 use crate::flow::pointer::Name;
 use crate::flow::site::Frame;
 use crate::mutexes::{Guards, Under};
@@ -29,6 +30,8 @@ pub(crate) struct Build<'u> {
     pub(crate) version: Version<'u>,
     /// By file, its lines that the other build lacks.
     changed: BTreeMap<String, BTreeSet<u32>>,
+    /// The project's functions that have such lines in either build, or whose effects differ.
+    pub(crate) edited: BTreeSet<FunctionId>,
     pub(crate) nested: Vec<Under>,
 }
 
@@ -52,9 +55,11 @@ impl<'u> Compared<'u> {
         let failing = before.accesses_at(witness.failing().map(|side| before.stack(side)));
         let build = |version: Version<'u>, tag: ChangeTag| {
             let changed = edits.iter().map(|edit| (edit.file.to_owned(), changed(edit, tag))).collect();
-            Build { nested: version.nested(&guards), version, changed }
+            Build { nested: version.nested(&guards), version, changed, edited: BTreeSet::new() }
         };
-        Self { before: build(before, ChangeTag::Delete), after: build(after, ChangeTag::Insert), guards, witness, racing, failing }
+        let (mut before, mut after) = (build(before, ChangeTag::Delete), build(after, ChangeTag::Insert));
+        (before.edited, after.edited) = (before.differing(&after), after.differing(&before));
+        Self { before, after, guards, witness, racing, failing }
     }
 
     /// A function of the patched build as it was before, if it was there.
@@ -84,6 +89,17 @@ impl<K: Ord> Known<'_, K> {
 }
 
 impl Build<'_> {
+    fn differing(&self, other: &Self) -> BTreeSet<FunctionId> {
+        let differs = |&id: &FunctionId| {
+            let own = &self.version.code.functions[id];
+            let Some(twin) = other.version.code.function(&own.symbol) else { return self.changed_lines(id).next().is_some() };
+            let done = |build: &Self, id| effects(&build.version, id).into_iter().map(|(effect, _)| effect);
+            self.changed_lines(id).chain(other.changed_lines(twin)).next().is_some()
+                || (!std::ptr::eq(own.outline, other.version.code.functions[twin].outline) && !done(self, id).eq(done(other, twin)))
+        };
+        self.version.project().filter(differs).collect()
+    }
+
     /// What runs under a mutex and has a key.
     pub(crate) fn nested_by<K: Ord>(&self, key: impl Fn(&Under) -> Option<K>) -> Known<'_, K> {
         let mut known = BTreeMap::<K, Vec<&Under>>::new();

@@ -13,6 +13,12 @@ mod witness;
 
 mod code;
 
+mod registers;
+
+mod targets;
+
+mod parts;
+
 mod lent;
 
 mod flow;
@@ -25,7 +31,11 @@ mod data;
 
 mod mutexes;
 
+mod effects;
+
 mod compared;
+
+mod extent;
 
 mod unemitted;
 
@@ -35,7 +45,11 @@ mod uses;
 
 pub use code::Linked;
 pub use compared::Edit;
+#[doc(hidden)]
+pub use extent::{Changed, Concerned};
 pub use rules::Judge;
 pub use uses::{Use, uses};
+#[doc(hidden)]
+pub use verdict::Findings;
 pub use verdict::{Line, Refusal, Rule};
 pub use witness::{Outcome, Witness};

@@ -93,6 +93,27 @@ impl Version<'_> {
         self.standing().flat_map(|holder| self.under(guards, holder, &search)).collect()
     }
 
+    /// Whether a pointer leads to a field or a global that is locked or initialized as a mutex somewhere.
+    pub(crate) fn is_mutex(&self, at: &Pointer) -> bool {
+        // The address of a global is also that of its first member.
+        let leaf = if at.hops[0].bytes == 0 { at.leaf() } else { at.resolved(&self.code).leaf() };
+        let is_it = |site: &Site| match &site.act {
+            Act::Acquire { hold: Hold { mutex, .. }, .. } | Act::Initialize { mutex, .. } => mutex.leaf() == leaf,
+            _ => false,
+        };
+        leaf.is_some() && self.project().flat_map(|function| &self.facts[function].sites).any(is_it)
+    }
+
+    /// Whether some function takes a mutex only under a condition, as a library does that can also run without threads.
+    pub(crate) fn is_optional(&self, guards: &Guards, mutex: &Name) -> bool {
+        self.standing().any(|function| {
+            let accesses = self.own_sites(function).filter(|site| matches!(site.act, Act::Access { writes: true, .. }));
+            let (held, bare): (Vec<&Site>, Vec<&Site>) =
+                accesses.partition(|site| site.held.iter().any(|hold| guards.name(&hold.mutex).as_ref() == Some(mutex)));
+            held.iter().any(|one| bare.iter().any(|other| one.place == other.place))
+        })
+    }
+
     /// Whether a thread may take a mutex that it holds.
     pub(crate) fn is_recursive(&self, guards: &Guards, hold: &Hold) -> bool {
         let sites = || self.standing().flat_map(|function| &self.facts[function].sites);

@@ -15,8 +15,10 @@ pub(crate) fn templates<'n>(compared: &Compared<'_>, edits: &[Edit<'_>], data: i
     let new =
         sites.filter(|site| site.stack.first().is_some_and(|frame| after.is_changed(&code.functions[frame.function], frame.position[0])));
     let mutexes = new.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None });
+    // A setter that nothing calls may put a client's object in place of a part.
+    let parts = code.parts.keys().map(|(field, _)| Name::Field(field.clone()));
     let names: BTreeSet<String> =
-        data.cloned().chain(mutexes).filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).collect();
+        data.cloned().chain(mutexes).chain(parts).filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).collect();
     let functions = |file| code.functions.iter().filter(move |function| function.outline.file == file);
     let has_unemitted = |edit: &Edit<'_>| {
         let emitted: BTreeSet<u32> = functions(edit.file.to_owned()).flat_map(|function| function.outline.lines.iter().copied()).collect();

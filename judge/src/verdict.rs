@@ -25,6 +25,10 @@ pub enum Rule {
     Failure,
     /// The project's other tests still pass.
     OtherClients,
+    /// The analysis can resolve what its lines do.
+    NotJudged,
+    /// Without other threads, the code gives the results that it gave before.
+    Behavior,
 }
 
 /// A line of a function.
@@ -51,11 +55,53 @@ pub struct Refusal {
     pub lines: Vec<Line>,
 }
 
+/// What speaks against a patch, by how certain it is.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Findings {
+    /// What the code proves.
+    pub faults: Vec<Refusal>,
+    /// What may be harmless or intended, unless a run shows otherwise.
+    pub suspicions: Vec<Refusal>,
+    /// What bears on the changed lines, and the analysis cannot resolve.
+    pub unresolved: Vec<Refusal>,
+}
+
+/// One of [`Findings`].
+pub(crate) enum Finding {
+    Fault(Refusal),
+    Unresolved(Refusal),
+    Suspicion(Refusal),
+}
+
+impl Finding {
+    pub(crate) fn refusal(self) -> Refusal {
+        let (Self::Fault(refusal) | Self::Unresolved(refusal) | Self::Suspicion(refusal)) = self;
+        refusal
+    }
+}
+
+/// The first finding that is more than a suspicion, or else the first.
+pub(crate) fn gravest(findings: impl IntoIterator<Item = Finding>) -> Option<Finding> {
+    findings.into_iter().min_by_key(|finding| matches!(finding, Finding::Suspicion(_)))
+}
+
+impl Line {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(file: impl Into<String>, line: u32, function: impl Into<String>) -> Self {
+        Self { file: file.into(), line, function: function.into() }
+    }
+}
+
 impl Refusal {
     /// One without lines.
     #[must_use]
     pub fn new(rule: Rule, message: impl Into<String>) -> Self {
         Self { rule, message: message.into(), lines: Vec::new() }
+    }
+
+    pub(crate) fn proved_if(self, is_certain: bool) -> Finding {
+        if is_certain { Finding::Fault(self) } else { Finding::Suspicion(self) }
     }
 
     pub(crate) fn at(self, lines: Vec<Line>) -> Self {
@@ -74,6 +120,8 @@ impl fmt::Display for Rule {
             Self::Coverage => "coverage",
             Self::Failure => "failure",
             Self::OtherClients => "other-clients",
+            Self::NotJudged => "not-judged",
+            Self::Behavior => "behavior",
         })
     }
 }

@@ -9,6 +9,8 @@ use crate::flow::analyze;
 use crate::flow::pointer::{Pointer, Root};
 use crate::flow::site::{Act, Facts, Frame, Site};
 use crate::lent::lent;
+use crate::parts::virtual_functions;
+use crate::targets::Stores;
 use crate::verdict::Line;
 use crate::witness::{Side, Spot};
 
@@ -16,7 +18,7 @@ pub(crate) struct Version<'u> {
     pub(crate) code: Code<'u>,
     pub(crate) facts: Vec<Facts>,
     /// For each function, the project's functions that call it.
-    callers: Vec<Vec<FunctionId>>,
+    pub(crate) callers: Vec<Vec<FunctionId>>,
     /// The functions that may be called with no mutex held, by callers that this program need not have.
     pub(crate) entries: BTreeSet<FunctionId>,
     /// For each function, whether it makes or ends an object or a mutex, or directs threads.
@@ -28,7 +30,8 @@ pub(crate) struct Version<'u> {
 impl<'u> Version<'u> {
     pub(crate) fn new(units: &[Linked<'u>], is_project: &dyn Fn(&str) -> bool) -> Self {
         let mut code = Code::link(units, is_project);
-        code.lent = lent(&code);
+        let stores = Stores::of(&code);
+        (code.lent, code.targets, code.parts) = (lent(&code), stores.targets(&code), virtual_functions(&code, &stores));
         let (facts, mut callers) = (analyze(&code), vec![Vec::new(); code.functions.len()]);
         let (mut entries, mut routines) = (BTreeSet::new(), BTreeSet::new());
         for ((id, function), own) in code.functions.iter().enumerate().zip(&facts) {
@@ -66,7 +69,32 @@ impl<'u> Version<'u> {
     /// The project's functions whose sites no caller's facts repeat in full.
     pub(crate) fn standing(&self) -> impl Iterator<Item = FunctionId> {
         let stands = |id: &FunctionId| !self.facts[*id].is_followed_wrapper() || self.entries.contains(id);
-        (0..self.facts.len()).filter(|&id| self.code.functions[id].is_project).filter(stands)
+        self.project().filter(stands)
+    }
+
+    pub(crate) fn project(&self) -> impl Iterator<Item = FunctionId> {
+        (0..self.facts.len()).filter(|&id| self.code.functions[id].is_project)
+    }
+
+    /// Whether a function may be called through a pointer.
+    pub(crate) fn is_taken(&self, function: FunctionId) -> bool {
+        self.code.symbols[&self.code.functions[function].symbol].is_taken
+    }
+
+    /// Whether an entry is known to start with no mutex. A callback, a function object or a virtual function may get its caller's.
+    pub(crate) fn starts_unlocked(&self, entry: FunctionId) -> bool {
+        self.routines.contains(&entry)
+            || !(self.is_taken(entry) || self.code.is_local(entry) || self.code.functions[entry].outline.base == "operator()")
+    }
+
+    /// Whether a function is no entry, and each of its callers holds a mutex over it.
+    pub(crate) fn is_only_called_locked(&self, function: FunctionId) -> bool {
+        let is_in_it = |site: &&Site| {
+            matches!(site.act, Act::Call { function: own, .. } if own == function)
+                || site.stack.iter().any(|frame| frame.function == function)
+        };
+        let sites = self.callers[function].iter().flat_map(|&caller| &self.facts[caller].sites);
+        !self.entries.contains(&function) && sites.filter(is_in_it).all(|site| !site.held.is_empty())
     }
 
     /// The functions with such a site, and all that call them.

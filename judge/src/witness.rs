@@ -1,4 +1,4 @@
-//! What traces of one build show: which accesses race, which conflict in the failure, and which functions ran beside another thread.
+//! What traces of one build show: which accesses race, which conflict in the failure, and which functions ran.
 //!
 //! Every synchronization and every atomic access is taken to order all earlier ones of its object, so a race here is a race by any definition.
 
@@ -38,8 +38,8 @@ pub struct Witness {
     pub(crate) racing: BTreeSet<Side>,
     /// Accesses of a failing execution to the same memory, one a write, that no creation or join of a thread orders.
     pub(crate) conflicts: BTreeSet<[Side; 2]>,
-    /// The functions that ran, and for each whether another thread was alive at any time.
-    pub(crate) ran: BTreeMap<String, bool>,
+    /// The functions that ran.
+    pub(crate) ran: BTreeSet<String>,
 }
 
 #[derive(Clone, Default)]
@@ -65,12 +65,12 @@ impl Witness {
             |at: &(FunctionId, NodeId)| (program.function(at.0).call_name(), position(at).map_or([0; 2], |own| [own.line, own.column]));
         let (mut last, mut calls) = (HashMap::new(), HashMap::new());
         let (mut threads, mut released) = (BTreeMap::<ThreadId, Thread>::new(), HashMap::<u64, Clock>::new());
-        let (mut conflicts, mut pairs, mut ran, mut others) = (Conflicts::default(), BTreeSet::new(), BTreeSet::new(), 0_u32);
+        let (mut conflicts, mut pairs, mut ran) = (Conflicts::default(), BTreeSet::new(), BTreeSet::new());
         for (time, event) in execution.events().iter().enumerate() {
             let (id, at) = (event.operation.thread, event.operation.site.and_then(own));
             calls.entry(event.activation).or_insert_with(|| last.get(&execution.caller(event.activation)).copied());
             last.extend(at.map(|at| (event.activation, at)));
-            ran.extend(at.map(|(function, _)| (function, others > 0)));
+            ran.extend(at.map(|(function, _)| function));
             let Some(does) = event.does() else { continue };
             let mut thread = threads.remove(&id).unwrap_or_default();
             thread.forked.include(id, time);
@@ -88,11 +88,10 @@ impl Witness {
             let child = ThreadId(u32::try_from(event.operation.operand).unwrap_or(u32::MAX));
             match does {
                 _ if is_plain(event) || !matches!(event.kind, Kind::Done(_)) => {}
-                EventKind::Create { .. } => (_, others) = (threads.insert(child, thread.clone()), others + 1),
+                EventKind::Create { .. } => _ = threads.insert(child, thread.clone()),
                 EventKind::Join { .. } if let Some(ended) = threads.get(&child) => {
                     thread.forked.join(&ended.forked);
                     thread.synchronized.join(&ended.synchronized);
-                    others = others.saturating_sub(1);
                 }
                 _ => {
                     let mutex = matches!(does, EventKind::WaitRelease { .. }).then_some(event.operation.operand);
@@ -117,9 +116,7 @@ impl Witness {
             self.racing.extend(sides.into_iter().filter(|_| is_race).filter_map(side));
             self.conflicts.extend((outcome == Outcome::Failed).then(|| Some([side(sides[0])?, side(sides[1])?])).flatten());
         }
-        for (function, is_beside_others) in ran {
-            *self.ran.entry(program.function(function).call_name()).or_default() |= is_beside_others;
-        }
+        self.ran.extend(ran.into_iter().map(|function| program.function(function).call_name()));
     }
 }
 

@@ -21,7 +21,7 @@ pub type RecordId = u32;
 /// One unit.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Unit {
-    /// The functions that it defines.
+    /// The functions that it defines. A variable whose initial value holds addresses has one too, without lines, that stores them.
     pub functions: Vec<Function>,
     /// The functions and variables that it defines or uses.
     pub symbols: Vec<Symbol>,

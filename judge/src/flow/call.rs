@@ -9,7 +9,7 @@ use super::pointer::{Hop, Origin, Pointer, Root, Value};
 use super::run::{Exit, Run};
 use super::site::{Act, Facts, Foreign, Hold};
 use super::state::State;
-use crate::code::FunctionId;
+use crate::code::{FunctionId, Target};
 
 /// A callee is followed for the values that it moves if it takes so few operations, and for its mutexes if it takes so few.
 const SMALL: usize = 120;
@@ -27,7 +27,7 @@ impl Facts {
     }
 
     /// Whether it does little but lock or unlock for its caller.
-    pub(super) fn is_thin_wrapper(&self) -> bool {
+    pub(crate) fn is_thin_wrapper(&self) -> bool {
         self.is_wrapper && self.cost <= SMALL && !self.sites.iter().any(|site| matches!(site.act, Act::Access { writes: true, .. }))
     }
 
@@ -42,7 +42,7 @@ impl Run<'_, '_> {
     pub(super) fn call(
         &mut self,
         mut state: State,
-        callee: &Value,
+        (callee, target): (&Value, Option<&Target>),
         arguments: &[Value],
         used: Option<Origin>,
         place: impl Hash,
@@ -50,11 +50,10 @@ impl Run<'_, '_> {
         let (code, result) = (self.code, used.unwrap_or(Origin { activation: 0, register: 0 }));
         self.note_passed(arguments);
         let symbol = callee.pointer().filter(|callee| callee.hops.len() == 1).map(|callee| &callee.root);
-        let Some(Root::Global(symbol)) = symbol else {
-            if let Some(kind) = self.called_indirectly() {
-                self.record(&state, Act::Foreign { kind, through: callee.pointer().cloned() });
-            }
-            return vec![(state, Value::of(Pointer::new(Root::Unknown(result))))];
+        let ((Some(Root::Global(symbol)), _) | (_, Some(Target::Lock(symbol)))) = (symbol, target) else {
+            self.call_indirectly(&state, (callee, target), arguments);
+            let root = if matches!(target, Some(Target::Allocator)) { Root::Fresh(result) } else { Root::Unknown(result) };
+            return vec![(state, Value::of(Pointer::new(root)))];
         };
         let Some(id) = code.function(symbol) else { return self.external(state, symbol, arguments, result) };
         let (function, facts) = (&code.functions[id], self.known[id].as_ref());
@@ -104,6 +103,26 @@ impl Run<'_, '_> {
             }
         }
         vec![(state, Value::of(returned.unwrap_or_else(|| Pointer::new(Root::Unknown(result)))))]
+    }
+
+    /// Notes a call through a pointer: one of each target if all are known, or else one of foreign code.
+    fn call_indirectly(&mut self, state: &State, (callee, target): (&Value, Option<&Target>), arguments: &[Value]) {
+        let code = self.code;
+        let of_part = || match &callee.pointer()?.hops[..] {
+            [.., member, object, table, _] if *object == Hop::default() && !table.is_computed => {
+                code.parts.get(&(member.fields.last()?.clone(), table.bytes))
+            }
+            _ => None,
+        };
+        if let Some(functions) = if let Some(Target::Closed(functions)) = target { Some(functions) } else { of_part() } {
+            for &function in functions {
+                self.note_callee(state, function, arguments, true);
+                self.record(state, Act::Call { function, arguments: arguments.to_vec(), is_used: true, is_invoked: true });
+            }
+        } else if let Some(kind) = self.called_indirectly() {
+            self.facts.handed.extend(arguments.iter().filter_map(Value::pointer).map(|at| (self.frames[0], at.clone())));
+            self.record(state, Act::Foreign { kind, through: callee.pointer().cloned() });
+        }
     }
 
     fn note_passed(&mut self, arguments: &[Value]) {

@@ -9,6 +9,7 @@ use super::pointer::{Origin, Pointer, Root, Value};
 use super::run::Run;
 use super::site::{Act, Hold, Imbalance};
 use super::state::State;
+use crate::code::is_allocator;
 
 /// What an attempt to lock returns when it fails. C11's functions return another number, which is no more zero than this.
 const BUSY: i64 = 16;
@@ -66,7 +67,7 @@ impl Run<'_, '_> {
             // These only keep the address of an object that is to be destroyed later.
             ("__cxa_atexit" | "__cxa_thread_atexit", _) => return vec![(state, Value::Unknown)],
             ("__assert_fail" | "abort", _) => Act::Abort,
-            ("malloc" | "calloc" | "aligned_alloc" | "_Znwm" | "_Znam" | "_ZnwmSt11align_val_t" | "_ZnwmRKSt9nothrow_t", _) => {
+            _ if is_allocator(name) => {
                 return vec![(state, Value::of(Pointer::new(Root::Fresh(result))))];
             }
             ("__cxa_throw", _) => {

@@ -50,7 +50,7 @@ pub(crate) enum Value {
 }
 
 /// A field or a global variable.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Name {
     Field(Field),
     Global(Rc<str>),

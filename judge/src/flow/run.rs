@@ -87,6 +87,7 @@ impl<'r, 'u> Run<'r, 'u> {
                     states.iter().for_each(|state| self.enter(&mut own, number, *handler, state.clone()));
                 }
                 states = states.into_iter().flat_map(|state| self.operation(&own, (number, index), operation, state)).collect();
+                self.facts.is_cut |= states.len() > MOST_STATES;
                 states.truncate(MOST_STATES);
             }
             for (path, state) in states.into_iter().enumerate() {
@@ -154,7 +155,7 @@ impl<'r, 'u> Run<'r, 'u> {
                 own.waiting.insert((to, states.len()));
                 states.push(state);
             }
-            None => {}
+            None => self.facts.is_cut = true,
         }
     }
 
@@ -209,8 +210,9 @@ impl<'r, 'u> Run<'r, 'u> {
                 return vec![state];
             }
             Operation::Call { to, callee, arguments, .. } => {
+                let target = code.target(own.function, *callee);
                 let (callee, arguments) = (value(callee), arguments.iter().map(value).collect::<Vec<_>>());
-                let paths = self.call(state, &callee, &arguments, to.map(origin), (own.id, place));
+                let paths = self.call(state, (&callee, target), &arguments, to.map(origin), (own.id, place));
                 let returned = |(mut state, result): (State, Value)| {
                     to.iter().for_each(|&to| set(&mut state, to, result.clone()));
                     state

@@ -112,6 +112,10 @@ pub(crate) struct Facts {
     pub(crate) given_own_object: BTreeSet<FunctionId>,
     /// Each function whose address it passes to a call, with all pointers that the call gets.
     pub(crate) passed: BTreeSet<(FunctionId, Vec<Pointer>)>,
+    /// The pointers that it passes to unknown functions, each with its own frame there.
+    pub(crate) handed: BTreeSet<(Frame, Pointer)>,
+    /// Whether some of its paths were dropped at a limit.
+    pub(crate) is_cut: bool,
     /// What it returns.
     pub(crate) result: Option<Value>,
     /// Whether it takes, releases or waits with a mutex on its caller's behalf.

@@ -5,57 +5,41 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use outline::Role;
-
+use super::sharing::{Claim, is_made_or_ended};
 use crate::code::FunctionId;
-use crate::compared::Compared;
+use crate::compared::{Build, Compared};
 use crate::data::{Data, Leaf};
 use crate::flow::pointer::{Name, Pointer, Root};
-use crate::flow::site::{Act, Site};
+use crate::flow::site::{Act, Frame, Hold, Site};
 use crate::mutexes::Under;
-use crate::verdict::{Refusal, Rule};
+use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::version::Version;
 use crate::walk::Reached;
 use crate::witness::Witness;
 
-/// The racing data that has more accesses under a mutex after the patch than before.
+/// The racing data of which a patch puts some access under a mutex.
 pub(super) struct Claims {
     claims: BTreeMap<Leaf, BTreeSet<Claim>>,
     /// The accesses of the patched build to that data.
     accesses: BTreeMap<Leaf, Vec<Reached>>,
 }
 
-/// A mutex, and the name through which it reaches the data. A list that guards itself in one owner need not in another.
+/// An access under a mutex, as both builds name it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Claim {
-    mutex: Name,
-    owner: Name,
+struct Covered<'b> {
+    leaf: Leaf,
+    claim: Claim,
+    /// The line of the mutex's holder; see [`Build::unchanged`].
+    line: Option<(&'b str, usize)>,
+    writes: bool,
+    is_shared: bool,
 }
 
 impl Claims {
     pub(super) fn of(compared: &Compared<'_>) -> Self {
-        let (before, after) = (&compared.before.version, &compared.after.version);
-        let weight = |version: &Version<'_>, holder: FunctionId| {
-            let holds = version.facts[holder].sites.iter().flat_map(|site| &site.held);
-            holds.map(|hold| 1 + usize::from(!hold.is_shared)).sum::<usize>()
-        };
-        let is_edited = |holder| {
-            compared.after.changed_lines(holder).next().is_some()
-                || compared.earlier(holder).is_none_or(|earlier| weight(before, earlier) != weight(after, holder))
-        };
-        let holders: Vec<FunctionId> = after.standing().filter(|&holder| weight(after, holder) > 0 && is_edited(holder)).collect();
-        let mut known = covered(compared, before, holders.iter().filter_map(|&holder| compared.earlier(holder)));
-        // A function that takes over the critical section of a callee protects nothing new.
-        for (&holder, earlier) in holders.iter().filter_map(|holder| Some((holder, compared.earlier(*holder)?))) {
-            let kept: BTreeSet<FunctionId> = after.facts[holder].callees.iter().filter_map(|&callee| compared.earlier(callee)).collect();
-            let dropped = before.facts[earlier].callees.difference(&kept).copied();
-            covered(compared, before, dropped).into_iter().for_each(|(key, places)| *known.entry(key).or_default() += places);
-        }
-        let mut claims = BTreeMap::<Leaf, BTreeSet<Claim>>::new();
-        for (key, places) in covered(compared, after, holders.into_iter()) {
-            if places > known.get(&key).copied().unwrap_or(0) {
-                claims.entry(key.0).or_default().insert(key.1);
-            }
+        let (after, mut claims) = (&compared.after.version, BTreeMap::<Leaf, BTreeSet<Claim>>::new());
+        for (leaf, claim) in newly_covered(compared) {
+            claims.entry(leaf).or_default().insert(claim);
         }
         for (leaf, claims) in &mut claims {
             // Beside the elements of its container, a function may read another object of their type, such as a key.
@@ -83,16 +67,16 @@ impl Claims {
     }
 
     /// An access that holds none of the mutexes which could cover its data.
-    pub(super) fn uncovered(&self, compared: &Compared<'_>) -> Option<Refusal> {
-        let after = &compared.after.version;
+    pub(super) fn uncovered(&self, compared: &Compared<'_>) -> Option<Finding> {
+        let (after, mut found) = (&compared.after.version, Vec::new());
         for (leaf, claims) in &self.claims {
             for claim in claims {
                 let is_owned = |reached: &&Reached| reached.access().is_some_and(|(at, _)| at.names().any(|name| name == claim.owner));
                 let all = self.accesses.get(leaf).map_or(&[][..], Vec::as_slice);
                 let mut shared: Vec<&Reached> =
-                    all.iter().filter(is_owned).filter(|reached| !is_unshared(compared, claim, reached, all)).collect();
-                shared.retain(|reached| !self.is_run_by_guarded(after, claim, reached));
-                if is_optional(compared, &claim.mutex) {
+                    all.iter().filter(is_owned).filter(|reached| !is_made_or_ended(compared, after, claim, reached)).collect();
+                shared.retain(|reached| !is_directed(after, reached) && !self.is_run_by_guarded(after, claim, reached));
+                if compared.before.version.is_optional(&compared.guards, &claim.mutex) {
                     let held: BTreeSet<_> = shared.iter().filter(|own| holds(compared, own, &claim.mutex)).map(|own| &own.stack).collect();
                     shared.retain(|own| holds(compared, own, &claim.mutex) || !held.contains(&own.stack));
                 }
@@ -103,16 +87,18 @@ impl Claims {
                 if is_atomic || mutexes.iter().any(|mutex| shared.iter().all(|reached| holds(compared, reached, mutex))) {
                     continue;
                 }
-                let Some(bare) = shared.iter().find(|reached| !holds(compared, reached, &claim.mutex)) else { continue };
+                let bare = shared.iter().filter(|reached| !holds(compared, reached, &claim.mutex));
+                let bare = bare.map(|bare| (bare, bare.held.is_empty() && writes_beside_section(compared, claim, bare)));
+                let Some((bare, is_certain)) = bare.min_by_key(|(_, is_certain)| !is_certain) else { continue };
                 let (data, mutex) = (leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
                 let (function, writes) =
                     (after.code.functions[bare.frame().function].name(), bare.access().is_some_and(|(_, writes)| writes));
                 let message =
                     format!("guards {data} with {mutex}, but {function} still {} it without that", if writes { "writes" } else { "reads" });
-                return Some(Refusal::new(Rule::Coverage, message).at(after.lines(&bare.stack)));
+                found.push(Refusal::new(Rule::Coverage, message).at(after.lines(&bare.stack)).proved_if(is_certain));
             }
         }
-        None
+        gravest(found)
     }
 
     /// Whether an access is to an argument of a function that only guarded data is given, as a sorted vector is its comparator.
@@ -138,40 +124,46 @@ impl Claims {
     }
 }
 
-/// How many accesses to racing data some functions make under each of their mutexes. One under an exclusive lock counts twice.
-fn covered(compared: &Compared<'_>, version: &Version<'_>, holders: impl Iterator<Item = FunctionId>) -> BTreeMap<(Leaf, Claim), usize> {
-    let (racing, mut places) = (&compared.racing, BTreeMap::<(Leaf, Claim), BTreeSet<_>>::new());
-    let all: Vec<Under> =
-        version.searching(racing, |search| holders.flat_map(|holder| version.under(&compared.guards, holder, search)).collect());
-    for Under { hold, mutex, reached, .. } in all {
-        let Some(((at, _), mutex)) = reached.access().zip(mutex) else { continue };
+/// The racing data that an edited function accesses under a mutex as it did not before.
+fn newly_covered(compared: &Compared<'_>) -> Vec<(Leaf, Claim)> {
+    let (before, after, mut found) = (&compared.before, &compared.after, Vec::new());
+    // An edit of a wrapper changes what its callers hold.
+    let is_wrapper = |callee: &FunctionId| after.edited.contains(callee) && after.version.facts[*callee].is_wrapper;
+    let is_edited = |&own: &FunctionId| after.edited.contains(&own) || after.version.facts[own].callees.iter().any(is_wrapper);
+    for holder in after.version.standing().filter(is_edited) {
+        let mut known = BTreeSet::new();
+        if let Some(earlier) = compared.earlier(holder) {
+            known = covered(compared, before, earlier);
+            // A function that takes over the critical section of a callee protects nothing new.
+            let kept = after.version.facts[holder].callees.iter().filter_map(|&callee| compared.earlier(callee)).collect();
+            let taken = before.version.facts[earlier].callees.difference(&kept).flat_map(|&callee| covered(compared, before, callee));
+            known.extend(taken.flat_map(|own| [Covered { line: None, ..own.clone() }, own]));
+            // Of several rewritten accesses, the one under the mutex may be one that was not.
+            for site in before.version.own_sites(earlier).filter(|site| site.held.is_empty() && before.unchanged(&site.stack[0]).is_none())
+            {
+                let Act::Access { at, writes, .. } = &site.act else { continue };
+                known.retain(|own| own.line.is_some() || own.writes != *writes || at.leaf().as_ref() != Some(&own.leaf));
+            }
+        }
+        found.extend(covered(compared, after, holder).difference(&known).map(|own| (own.leaf.clone(), own.claim.clone())));
+    }
+    found
+}
+
+/// The accesses to racing data under the mutexes of one function. One under an exclusive lock is also one under a shared lock.
+fn covered<'b>(compared: &Compared<'_>, build: &'b Build<'_>, holder: FunctionId) -> BTreeSet<Covered<'b>> {
+    let (racing, version, mut found) = (&compared.racing, &build.version, BTreeSet::new());
+    for Under { hold, mutex, reached, .. } in version.searching(racing, |search| version.under(&compared.guards, holder, search)) {
+        let Some(((at, writes), mutex)) = reached.access().zip(mutex) else { continue };
         let Some(leaf) = at.leaf().filter(|leaf| racing.leaves.contains(leaf)) else { continue };
-        let claim = Claim { owner: owner(at, &mutex), mutex };
+        let own =
+            Covered { leaf, claim: Claim::of(at, mutex), line: build.unchanged(&reached.stack[0]), writes, is_shared: hold.is_shared };
         // Another list or vector than the one that races.
-        if racing.names.contains(&claim.owner) {
-            let weights = [false].into_iter().chain((!hold.is_shared).then_some(true));
-            places.entry((leaf, claim)).or_default().extend(weights.map(|weight| (reached.stack[0], *reached.frame(), weight)));
+        if racing.names.contains(&own.claim.owner) {
+            found.extend([Covered { is_shared: true, ..own.clone() }, own]);
         }
     }
-    places.into_iter().map(|(key, places)| (key, places.len())).collect()
-}
-
-/// The field beside the mutex that leads to some memory; or else the global; or else the memory's own field.
-fn owner(at: &Pointer, mutex: &Name) -> Name {
-    let beside = at.names().rev().find(|name| name.record().is_some() && name.record() == mutex.record());
-    let global = at.names().next().filter(|name| name.record().is_none());
-    beside.or(global).or_else(|| at.names().next_back()).expect("the data has a name")
-}
-
-/// Whether the original takes a mutex only under a condition, as a library does that can also run without threads.
-fn is_optional(compared: &Compared<'_>, mutex: &Name) -> bool {
-    let before = &compared.before.version;
-    before.standing().any(|function| {
-        let accesses = before.own_sites(function).filter(|site| matches!(site.act, Act::Access { writes: true, .. }));
-        let (held, bare): (Vec<&Site>, Vec<&Site>) =
-            accesses.partition(|site| site.held.iter().any(|hold| compared.guards.name(&hold.mutex).as_ref() == Some(mutex)));
-        held.iter().any(|one| bare.iter().any(|other| one.place == other.place))
-    })
+    found
 }
 
 /// A reader's hold covers no write.
@@ -180,43 +172,22 @@ fn holds(compared: &Compared<'_>, reached: &Reached, mutex: &Name) -> bool {
     reached.held.iter().any(|hold| compared.guards.name(&hold.mutex).as_ref() == Some(mutex) && !(hold.is_shared && writes))
 }
 
-/// Whether no other thread can have the object at an access. `all` are the accesses to its data.
-fn is_unshared(compared: &Compared<'_>, claim: &Claim, reached: &Reached, all: &[Reached]) -> bool {
-    let (version, Some((at, _))) = (&compared.after.version, reached.access()) else { return false };
-    let (code, innermost) = (&version.code, reached.frame().function);
-    let makes_or_ends = |function: FunctionId| {
-        let own = &code.functions[function];
-        let is_of_object = own.outline.role != Role::Plain && at.names().any(|name| name.record() == Some(&own.scope));
-        let is_entered_for_it = own.outline.role != Role::Plain && function == reached.stack[0].function && at.root == Root::Parameter(0);
-        let manages = |site: &Site| match &site.act {
-            Act::Initialize { .. } if site.stack.iter().skip(1).any(|callee| version.initializes_lazily(callee.function)) => false,
-            Act::Initialize { mutex, .. } | Act::Destroy(mutex) => compared.guards.name(mutex).as_ref() == Some(&claim.mutex),
-            Act::Free(block) => {
-                block.hops.len() == 1
-                    && block.fields().next().is_none()
-                    && matches!(block.root, Root::Parameter(_))
-                    && claim.owner.record().is_some()
-            }
-            _ => false,
-        };
-        is_of_object || is_entered_for_it || (&*own.symbol != "main" && version.facts[function].sites.iter().any(manages))
+/// Whether an access is made by a function that starts or joins the threads, or by a local helper of it. Exploration judges those.
+fn is_directed(version: &Version<'_>, reached: &Reached) -> bool {
+    let is_helper = |frame: &Frame| version.code.is_local(frame.function) && version.code.functions[frame.function].scope.is_empty();
+    let director = reached.stack.iter().rposition(|frame| version.directs_threads(frame.function));
+    director.is_some_and(|depth| reached.stack[depth + 1..].iter().all(is_helper))
+}
+
+/// Whether an access is a write in a function that takes the mutex at another place, and so expects other threads.
+fn writes_beside_section(compared: &Compared<'_>, claim: &Claim, reached: &Reached) -> bool {
+    let (version, Act::Access { at, writes: true, is_atomic: false }) = (&compared.after.version, &reached.act) else { return false };
+    let sites = || version.facts[reached.frame().function].sites.iter();
+    let own: Vec<&Site> =
+        sites().filter(|site| site.stack == [*reached.frame()] && site.act.pointers().any(|own| own.leaf() == at.leaf())).collect();
+    let is_its = |hold: &Hold| {
+        let is_of_object = own.iter().flat_map(|site| site.act.pointers()).any(|at| at.root == hold.mutex.root);
+        compared.guards.name(&hold.mutex).as_ref() == Some(&claim.mutex) && (is_of_object || claim.mutex.record().is_none())
     };
-    // Set-up and tear-down of a module: what ran only before or after the threads, and does not depend on what it finds. Code
-    // that takes a mutex expects other threads.
-    let is_alone = |function: FunctionId| compared.witness.ran.get(&*code.functions[function].symbol) == Some(&false);
-    let own = || all.iter().filter(|other| other.frame().function == innermost);
-    let frees =
-        version.own_sites(innermost).any(|site| matches!(&site.act, Act::Free(block) if block.names().any(|name| name == claim.owner)));
-    let sets_up = frees || own().all(|other| other.access().is_some_and(|(_, writes)| writes));
-    let is_closed = version.is_beside_main(innermost) && (matches!(at.root, Root::Global(_)) && code.functions[innermost].scope.is_empty());
-    let is_directed = reached.stack.iter().rposition(|frame| version.directs_threads(frame.function)).is_some_and(|depth| {
-        reached.stack[depth + 1..].iter().all(|frame| code.is_local(frame.function) && code.functions[frame.function].scope.is_empty())
-    });
-    // The compiler puts the initializers of globals into this section.
-    let is_initializer = code.symbols[&code.functions[innermost].symbol].definition.is_some_and(|(own, _)| own.section == ".text.startup");
-    at.is_private()
-        || is_initializer
-        || is_directed
-        || reached.stack.iter().any(|frame| makes_or_ends(frame.function))
-        || (is_alone(innermost) && reached.held.is_empty() && (sets_up || is_closed))
+    claim.is_certain_at(version, reached) && sites().any(|site| matches!(&site.act, Act::Acquire { hold, .. } if is_its(hold)))
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::coverage::Claims;
-use super::{concurrency, declarations, foreign, order, owner, templates, waits};
+use super::{balance, concurrency, declarations, exclusion, foreign, order, owner, templates, waits};
 use crate::code::Linked;
 use crate::compared::{Compared, Edit};
+use crate::extent::{self, Changed, Concerned};
 use crate::flow::site::{Act, Frame};
 use crate::unemitted;
-use crate::verdict::Refusal;
+use crate::verdict::{Finding, Findings, Line, Refusal, gravest};
 use crate::witness::Witness;
 
 /// The judge of one patch.
@@ -37,19 +38,70 @@ impl<'u> Judge<'u> {
         self.unemitted.as_ref()
     }
 
-    /// The first fault under each rule that the code alone shows.
+    /// All that the code alone says against the patch, certain or not: the gravest finding of each rule.
     #[must_use]
     pub fn refusals(&self) -> Vec<Refusal> {
-        // All that follows such a path seems to run under the mutex.
-        if let Some(refusal) = order::imbalance(&self.compared) {
-            return vec![refusal];
+        self.found().into_iter().map(Finding::refusal).collect()
+    }
+
+    /// The same, by how certain each is.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn findings(&self) -> Findings {
+        let mut findings = Findings::default();
+        for finding in self.found() {
+            match finding {
+                Finding::Fault(refusal) => findings.faults.push(refusal),
+                Finding::Suspicion(refusal) => findings.suspicions.push(refusal),
+                Finding::Unresolved(refusal) => findings.unresolved.push(refusal),
+            }
         }
-        let rules = [declarations::check, owner::check, foreign::check, order::check, concurrency::check];
-        rules
-            .iter()
-            .filter_map(|rule| rule(&self.compared))
-            .chain(self.claims.uncovered(&self.compared).or_else(|| self.in_template.clone()).or_else(|| waits::check(&self.compared)))
-            .collect()
+        findings
+    }
+
+    fn found(&self) -> Vec<Finding> {
+        let compared = &self.compared;
+        let (imbalance, unresolved) = (balance::check(compared), balance::unresolved(compared));
+        // All that follows such a path seems to run under the mutex.
+        if matches!(imbalance, Some(Finding::Fault(_))) {
+            return imbalance.into_iter().collect();
+        }
+        let knows_holds = imbalance.is_none() && unresolved.is_none();
+        let by_holds = |finding: Finding| if knows_holds { finding } else { Finding::Suspicion(finding.refusal()) };
+        let elsewhere = || self.in_template.clone().or_else(|| waits::check(compared)).map(Finding::Suspicion);
+        let coverage = self.claims.uncovered(compared).or_else(elsewhere).into_iter().chain(exclusion::check(compared));
+        let found = [
+            imbalance,
+            declarations::check(compared).map(Finding::Suspicion),
+            owner::check(compared),
+            foreign::check(compared).map(Finding::Suspicion),
+            order::check(compared).map(by_holds),
+            concurrency::check(compared).map(Finding::Suspicion),
+            gravest(coverage).map(by_holds),
+            unresolved,
+        ];
+        found.into_iter().flatten().collect()
+    }
+
+    /// The lines with code that the patch inserts or changes, sorted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn changed(&self) -> Vec<Changed> {
+        extent::changed(&self.compared)
+    }
+
+    /// The functions that the patch changes, and the other users of their data.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn concerned(&self) -> Concerned {
+        extent::concerned(&self.compared)
+    }
+
+    /// A few unpatched functions that look like a patched one as it was before, the closest first.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn lookalikes(&self) -> Vec<Line> {
+        extent::lookalikes(&self.compared)
     }
 
     /// Whether the patch adds or edits a wait or a sleep, so that it may be right only while timers are timely.

@@ -1,4 +1,4 @@
-//! Order: a patch adds no relock and no cycle of mutexes, leaves no path locked, and locks no mutex outside its lifetime.
+//! Order: a patch adds no relock and no cycle of mutexes, and locks no mutex outside its lifetime.
 //!
 //! The lock order is between names, so two objects of one type share a node. A call through a pointer adds no edge; the rule on foreign
 //! code keeps new ones from under a mutex, and exploration sees the others.
@@ -10,16 +10,16 @@ use petgraph::graphmap::DiGraphMap;
 
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
-use crate::flow::pointer::{Name, Pointer};
+use crate::flow::pointer::{Name, Pointer, Root, Value};
 use crate::flow::site::{Act, Hold, Site};
 use crate::flow::successors_of;
 use crate::mutexes::Under;
-use crate::verdict::{Refusal, Rule};
+use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::version::Version;
 use crate::walk::Search;
 
-pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
-    [relock, cycle, lifetime].iter().find_map(|rule| rule(compared))
+pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
+    gravest([relock(compared), cycle(compared).map(Finding::Suspicion), lifetime(compared)].into_iter().flatten())
 }
 
 /// The lock that waits there.
@@ -27,16 +27,41 @@ fn inner_lock(under: &Under) -> Option<&Hold> {
     if let Act::Acquire { hold, waits: true } = &under.reached.act { Some(hold) } else { None }
 }
 
-fn relock(compared: &Compared<'_>) -> Option<Refusal> {
+fn relock(compared: &Compared<'_>) -> Option<Finding> {
     let (before, after) = (&compared.before, &compared.after);
     let holder = |build: &Build<'_>, under: &Under| {
         let is_relock = inner_lock(under)?.mutex.is(&under.hold.mutex) && !build.version.is_recursive(&compared.guards, &under.hold);
         is_relock.then(|| build.version.code.functions[under.reached.stack[0].function].name())
     };
     let known = before.nested_by(|under| holder(before, under));
-    let under = after.nested.iter().find(|under| holder(after, under).is_some_and(|holder| !known.excuse(&holder, under)))?;
-    let message = format!("locks {} while the thread holds it", compared.told(under.mutex.as_ref()));
-    Some(Refusal::new(Rule::Order, message).at(after.version.lines(&under.reached.stack)))
+    let mut seen = BTreeSet::new();
+    let new = after.nested.iter().filter(|under| holder(after, under).is_some_and(|holder| !known.excuse(&holder, under)));
+    gravest(new.filter(|under| seen.insert(&under.reached.stack)).map(|under| {
+        let message = format!("locks {} while the thread holds it", compared.told(under.mutex.as_ref()));
+        // A mutex that the original takes twice is recursive in a way that is not seen.
+        let is_usual = before.nested.iter().any(|old| old.mutex == under.mutex && old.is_always && holder(before, old).is_some());
+        Refusal::new(Rule::Order, message).at(after.version.lines(&under.reached.stack)).proved_if(!is_usual && must_block(compared, under))
+    }))
+}
+
+/// Whether a second lock blocks: the mutex is a plain one, and no argument, flag or choice of callee can skip either lock.
+fn must_block(compared: &Compared<'_>, under: &Under) -> bool {
+    let (version, stack) = (&compared.after.version, &under.reached.stack);
+    let acts = || version.standing().flat_map(|function| &version.facts[function].sites).map(|site| &site.act);
+    let is_plain = acts().all(|act| *act != Act::MakeRecursive)
+        || acts().any(|act| matches!(act, Act::Initialize { mutex, is_recursive: false } if compared.guards.name(mutex) == under.mutex));
+    let is_steered = |site: &Site| match &site.act {
+        Act::Call { function, arguments, .. } if stack.contains(&site.stack[0]) => {
+            let branches = version.code.functions[*function].outline.blocks.len() > 1;
+            version.is_taken(*function) || (branches && arguments.iter().any(|own| matches!(own, Value::Number(_))))
+        }
+        _ => false,
+    };
+    under.is_always
+        && is_plain
+        && !(under.hold.is_shared && inner_lock(under).is_some_and(|inner| inner.is_shared))
+        && !stack.iter().flat_map(|frame| version.own_sites(frame.function)).any(is_steered)
+        && under.mutex.as_ref().is_none_or(|mutex| !version.is_optional(&compared.guards, mutex))
 }
 
 fn cycle(compared: &Compared<'_>) -> Option<Refusal> {
@@ -59,34 +84,20 @@ fn cycle(compared: &Compared<'_>) -> Option<Refusal> {
     Some(Refusal::new(Rule::Order, message).at(compared.after.version.lines(&under.reached.stack)))
 }
 
-/// A function that other callers rely on returns with a mutex that it did not keep before, or releases one of theirs.
-pub(super) fn imbalance(compared: &Compared<'_>) -> Option<Refusal> {
-    let (before, after, name) = (&compared.before.version, &compared.after.version, |mutex: &Pointer| compared.guards.name(mutex));
-    let is_relied_on = |&function: &FunctionId| {
-        after.code.functions[function].is_project && (after.entries.contains(&function) || !after.code.is_local(function))
-    };
-    let new = (0..after.facts.len()).filter(is_relied_on).filter_map(|function| {
-        let known = &before.facts[compared.earlier(function)?].imbalances;
-        let mut own = after.facts[function].imbalances.iter();
-        Some((function, own.find(|new| !known.iter().any(|old| (name(&old.mutex), old.is_held) == (name(&new.mutex), new.is_held)))?))
-    });
-    // Its callers inherit the fault, and have larger facts.
-    let (function, fault) = new.min_by_key(|(function, _)| after.facts[*function].cost)?;
-    let mutex = compared.told(name(&fault.mutex).as_ref());
-    let message =
-        if fault.is_held { format!("leaves {mutex} locked on a path") } else { format!("unlocks {mutex} on a path that does not hold it") };
-    Some(Refusal::new(Rule::Order, message).at(vec![after.line(function, fault.line)]))
-}
-
-fn lifetime(compared: &Compared<'_>) -> Option<Refusal> {
+fn lifetime(compared: &Compared<'_>) -> Option<Finding> {
     let after = &compared.after.version;
     let fault = |function: FunctionId| {
         let (site, mutex, what) = out_of_lifetime(after, function)?;
         let message = format!("locks {} {what}", compared.told(compared.guards.name(&mutex).as_ref()));
         let is_old = compared.earlier(function).and_then(|earlier| out_of_lifetime(&compared.before.version, earlier)).is_some();
-        (!is_old).then(|| Refusal::new(Rule::Order, message).at(after.lines(&site.stack)))
+        // A global may have a static initializer too, and a lock may depend on whether its mutex exists.
+        let is_certain = || {
+            !matches!(mutex.root, Root::Global(_))
+                && compared.guards.name(&mutex).is_none_or(|name| !after.is_optional(&compared.guards, &name))
+        };
+        (!is_old).then(|| Refusal::new(Rule::Order, message).at(after.lines(&site.stack)).proved_if(is_certain()))
     };
-    after.standing().find_map(fault)
+    gravest(after.standing().filter_map(fault))
 }
 
 /// A lock that can only come before a function initializes the mutex, or only after it destroys it.

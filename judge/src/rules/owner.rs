@@ -10,32 +10,66 @@ use crate::code::{Field, FunctionId};
 use crate::compared::{Build, Compared};
 use crate::flow::pointer::{Name, Root};
 use crate::flow::site::{Act, Frame, Site};
-use crate::verdict::{Refusal, Rule};
+use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::version::Version;
 use crate::walk::Reached;
 use crate::witness::Side;
 
-pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
+pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let (before, after) = (&compared.before, &compared.after);
     let names: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| reached.access()).flat_map(|(at, _)| at.names()).collect();
-    let functions = (0..after.version.facts.len()).filter(|&function| after.version.code.functions[function].is_project);
-    for (function, earlier) in functions.filter_map(|function| Some((function, compared.earlier(function)?))) {
-        let (added, removed) = (after.changed_lines(function).next(), before.changed_lines(earlier).next());
-        let Some(line) = added.or(removed) else { continue };
-        let (name, lines) = (after.version.code.functions[function].name(), vec![after.version.line(function, line)]);
-        if assertions(&after.version, function) < assertions(&before.version, earlier) && is_client(&before.version, earlier) {
-            return Some(Refusal::new(Rule::Owner, format!("removes an assertion from {name}")).at(lines));
+    let edited = || after.edited.iter().filter_map(|&function| Some((function, compared.earlier(function)?)));
+    let is_mere_caller = |(function, earlier)| !owns(compared, &names, earlier) && is_caller(compared, (function, earlier));
+    // A repair of the owner may come with a new test, or need another call.
+    let is_in_place_of_owner = edited().all(is_mere_caller);
+    gravest(edited().filter_map(|(function, earlier)| {
+        let line = after.changed_lines(function).chain(before.changed_lines(earlier)).next()?;
+        let (name, is_client) = (after.version.code.functions[function].name(), is_client(&before.version, earlier));
+        let refusal = |message: String| Refusal::new(Rule::Owner, message).at(vec![after.version.line(function, line)]);
+        if is_client && assertions(&after.version, function) < assertions(&before.version, earlier) {
+            let is_certain = is_in_place_of_owner || before.version.is_beside_main(earlier);
+            return Some(refusal(format!("removes an assertion from {name}")).proved_if(is_certain));
         }
-        if !owns(compared, &names, earlier) && is_caller(compared, (function, earlier)) {
+        if is_mere_caller((function, earlier)) {
             let called = compared.failing.iter().filter(|reached| reached.stack.iter().any(|frame| frame.function == earlier));
             let callee = called.chain(&compared.failing).map(|reached| reached.frame().function).find(|&callee| callee != earlier);
             let owner = callee.map_or_else(|| "the code that it calls".to_owned(), |callee| before.version.code.functions[callee].name());
-            return Some(
-                Refusal::new(Rule::Owner, format!("edits {name}, a mere caller; other callers of {owner} keep the bug")).at(lines),
-            );
+            let message = format!("edits {name}, a mere caller; other callers of {owner} keep the bug");
+            return Some(refusal(message).proved_if(is_in_place_of_owner && is_test(compared, earlier)));
         }
-    }
-    None
+        let mutex = (is_client || is_test(compared, earlier)).then(|| borrowed_mutex(compared, function))??;
+        Some(Finding::Suspicion(refusal(format!("locks {} in {name}, a client; other clients keep the bug", compared.told(Some(&mutex))))))
+    }))
+}
+
+/// Whether a function of the original is certainly no part of a library: it is no member, and stands beside `main` or beside a
+/// client that ran, starts threads and has no caller, as the case of a test framework.
+fn is_test(compared: &Compared<'_>, function: FunctionId) -> bool {
+    let version = &compared.before.version;
+    let file = |function: FunctionId| &version.code.functions[function].outline.file;
+    let is_driver = |own: FunctionId| {
+        file(own) == file(function)
+            && version.callers[own].is_empty()
+            && compared.witness.ran.contains(&*version.code.functions[own].symbol)
+            && version.directs_threads(own)
+            && is_client(version, own)
+    };
+    !is_member(version, function) && (version.is_beside_main(function) || version.project().any(is_driver))
+}
+
+/// A mutex of another file or of a class that a client takes now, though no client did before.
+fn borrowed_mutex(compared: &Compared<'_>, client: FunctionId) -> Option<Name> {
+    let file = &compared.after.version.code.functions[client].outline.file;
+    let taken = |version: &Version<'_>, function: FunctionId| -> BTreeSet<Name> {
+        let sites = version.facts[function].sites.iter();
+        sites.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None }).collect()
+    };
+    let is_beside = |version: &Version<'_>, own: FunctionId| version.code.functions[own].outline.file == *file && !is_member(version, own);
+    let (before, after) = (&compared.before.version, &compared.after.version);
+    taken(after, client).into_iter().find(|mutex| {
+        after.standing().any(|own| !is_beside(after, own) && taken(after, own).contains(mutex))
+            && !before.standing().any(|own| is_beside(before, own) && taken(before, own).contains(mutex))
+    })
 }
 
 fn assertions(version: &Version<'_>, function: FunctionId) -> usize {

@@ -171,7 +171,7 @@ impl<'m> Value<'m> {
     }
 
     /// The functions, or second names of such, that a constant holds.
-    pub(super) fn functions_within(self) -> Vec<Self> {
+    pub(crate) fn functions_within(self) -> Vec<Self> {
         use ValueKind::{LLVMConstantArrayValueKind, LLVMConstantExprValueKind, LLVMConstantStructValueKind};
         match self.kind() {
             ValueKind::LLVMFunctionValueKind | ValueKind::LLVMGlobalAliasValueKind => vec![self],

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use outline::{Block as Outlined, BlockId, End, Operand, Operation, Register, Role, Unit};
 
 use super::declarations::Declarations;
+use super::initial::initializer;
 use crate::PassError;
 use crate::llvm::{Block, Function, Instruction, Module, Opcode, Predicate, Value, ValueKind, inlining_chain, name_parts, with_module};
 
@@ -14,7 +15,8 @@ pub(crate) fn outline(bitcode: &[u8]) -> Result<Unit, PassError> {
         module.run_passes("function(sroa)")?;
         let mut declarations = Declarations::of(module);
         let defined = module.functions().filter(|function| function.is_defined());
-        let functions = defined.filter_map(|function| Body::of(module, function, &mut declarations).read()).collect();
+        let mut functions: Vec<_> = defined.filter_map(|function| Body::of(module, function, &mut declarations).read()).collect();
+        functions.extend(module.globals().filter_map(|global| initializer(module, &mut declarations, global)));
         Ok(Unit { functions, ..declarations.unit })
     })
 }

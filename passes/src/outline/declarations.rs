@@ -21,7 +21,9 @@ pub(super) struct Declarations<'m> {
 impl<'m> Declarations<'m> {
     pub(super) fn of(module: Module<'m>) -> Self {
         let (layouts, places) = (Layouts::of(module), Places::new(module, module.source_name()));
-        let is_own = |value: &Value<'m>| !value.is_private() && !value.name().starts_with("llvm.");
+        // The compiler keeps the initial value of a local table in a constant of its own.
+        let is_table = |value: &Value<'m>| value.initializer().is_some_and(|own| !own.functions_within().is_empty());
+        let is_own = |value: &Value<'m>| (!value.is_private() || is_table(value)) && !value.name().starts_with("llvm.");
         let values: Vec<Value<'m>> =
             module.functions().map(Value::from).chain(module.globals()).chain(module.aliases()).filter(is_own).collect();
         let symbols: HashMap<Value<'m>, SymbolId> = values.iter().copied().zip(0..).collect();

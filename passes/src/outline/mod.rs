@@ -2,5 +2,6 @@
 
 mod body;
 mod declarations;
+mod initial;
 
 pub(crate) use body::outline;

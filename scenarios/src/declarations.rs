@@ -5,6 +5,10 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+/// The spelling of a type that stands for a module without an object. All free functions are its calls.
+#[doc(hidden)]
+pub const MODULE: &str = "struct atomfix_module";
+
 /// The language in which a header is read, and tests are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Language {
@@ -291,6 +295,26 @@ impl Type {
     #[must_use]
     pub fn target(&self) -> Option<&Self> {
         if let Shape::Pointer { target, .. } = &self.shape { Some(target) } else { None }
+    }
+
+    /// Whether it is a number, or a structure of numbers. Any value of it is well formed.
+    pub(crate) fn is_plain(&self) -> bool {
+        match &self.shape {
+            Shape::Record { fields, .. } => !fields.is_empty() && fields.iter().all(|(_, field)| field.is_plain()),
+            shape => matches!(shape, Shape::Bool | Shape::Byte | Shape::Integer | Shape::Real | Shape::Enum(_)),
+        }
+    }
+
+    /// A pointer that is shown by the text behind it.
+    pub(crate) fn contents() -> Self {
+        Self { spelling: "const void *".to_owned(), shape: Shape::Text }
+    }
+
+    /// The same, but a pointer to characters is shown by their text.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn by_contents(self) -> Self {
+        if self.target().is_some_and(|target| target.spelling == "char") { Self::contents() } else { self }
     }
 
     /// Whether it is a pointer to the type under test.

@@ -7,6 +7,8 @@ use model::external::{SyncOp, plain};
 use model::pointer::{Flow, Pointers};
 use model::program::{Callee, Function, Node, NodeKind, Program};
 
+use crate::declarations::Resolved;
+
 /// The functions of the C and C++ libraries that generated calls must not reach, by what they touch. A final `*` stands for any rest.
 #[rustfmt::skip]
 const HAZARDS: [(&str, &[&str]); 3] = [
@@ -31,6 +33,15 @@ const OPENS: &[&str] = &[
 ];
 const INITIALIZES: &[&str] =
     &["pthread_mutex_init", "pthread_rwlock_init", "pthread_spin_init", "pthread_cond_init", "sem_init", "mtx_init", "cnd_init"];
+const DESTROYS: &[&str] = &[
+    "pthread_mutex_destroy",
+    "pthread_rwlock_destroy",
+    "pthread_spin_destroy",
+    "pthread_cond_destroy",
+    "sem_destroy",
+    "mtx_destroy",
+    "cnd_destroy",
+];
 
 /// What a function may do, itself or by its callees.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -112,6 +123,21 @@ impl<'a> CallGraph<'a> {
             }
         }
         reach
+    }
+
+    /// What an operation may do. A virtual call is taken to reach the type's own method.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_operation(&self, own: &str, resolved: Option<&Resolved>) -> Reach {
+        self.reach(&[own, resolved.and_then(|resolved| resolved.symbol.as_deref()).unwrap_or(own)])
+    }
+
+    /// Whether the function with this name may destroy a lock, a condition or a semaphore.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn destroys(&self, name: &str) -> bool {
+        let mut called = self.closure(&[name], |_| &[], |_| Vec::new()).into_iter().flat_map(callees);
+        called.any(|callee| matches!(callee, Callee::Direct(callee) if is_among(DESTROYS, callee)))
     }
 
     /// If a function starts a thread, the functions whose address it takes.

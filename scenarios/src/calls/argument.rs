@@ -7,6 +7,19 @@ use crate::declarations::{Function, Language, Parameter, Shape, Type};
 /// Stands for the value in an argument's code.
 pub const HOLE: &str = "$";
 
+/// In the code of an argument that points to zeroed memory.
+const ZEROED: &str = "calloc(8, ";
+
+/// What scenarios are generated for.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// To find bugs.
+    Search,
+    /// To compare two versions. They also read what the caller may no longer own, since the original shows whether it does.
+    Comparison,
+}
+
 /// What the value of an argument means.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Domain {
@@ -51,6 +64,7 @@ pub struct Argument {
 #[derive(Clone, Copy)]
 pub(super) struct Context<'a> {
     pub(super) language: Language,
+    pub(super) purpose: Purpose,
     /// The types that some function returns.
     pub(super) handles: &'a BTreeSet<String>,
     /// As [`Declared::suppliers`](crate::declarations::Declared::suppliers).
@@ -60,6 +74,13 @@ pub(super) struct Context<'a> {
 impl Argument {
     pub(super) fn new(domain: Domain, code: impl Into<String>) -> Self {
         Self { domain, code: code.into(), variable: None, output: None, function: None, supplier: None }
+    }
+
+    /// Whether with this value it is an object that no real caller might pass: zeroed memory, or a variable that ends with the call.
+    pub(crate) fn is_made_up(&self, value: i64) -> bool {
+        let is_null = matches!(self.domain, Domain::Choice(_)) && value == 0;
+        let is_object = |of: &Type| matches!(of.shape, Shape::Record { .. }) && !of.is_plain();
+        !is_null && self.output.as_ref().map_or(self.code.contains(ZEROED), is_object)
     }
 
     fn within(self, wrap: impl Fn(&str) -> String) -> Self {
@@ -182,16 +203,20 @@ fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> V
     let cast =
         |domain| vec![Argument::new(domain, if is_cxx || target.shape == Shape::Byte { format!("({name})$") } else { HOLE.to_owned() })];
     // The library may keep the pointer, or take it for an array with a small length.
-    let zeroed = || Argument::new(Domain::Fixed, format!("({name})calloc(8, sizeof({}))", target.spelling));
+    let zeroed = || Argument::new(Domain::Fixed, format!("({name}){ZEROED}sizeof({}))", target.spelling));
     match &target.shape {
         Shape::Subject => vec![Argument::new(Domain::Other, HOLE)],
         Shape::Byte if is_const && target.spelling == "char" => vec![Argument::new(Domain::Name, HOLE)],
+        Shape::Void | Shape::Byte if !is_const && context.purpose == Purpose::Comparison => {
+            cast(Domain::Item).into_iter().map(|item| item.stored(name, Some(&Type::contents()))).collect()
+        }
         Shape::Void | Shape::Byte => cast(if is_const { Domain::Name } else { Domain::Item }),
         Shape::Record { .. } if let Some(handle) = context.handles.iter().find(|handle| name.strip_prefix("const ") == Some(handle)) => {
             vec![Argument::new(Domain::Handle(handle.clone()), HOLE)]
         }
         Shape::Record { is_complete: false, .. } if !is_cxx => supplied(context, target).into_iter().collect(),
         Shape::Record { is_complete: false, .. } | Shape::Dependent | Shape::Other | Shape::Iterator => Vec::new(),
+        Shape::Record { .. } if target.is_plain() && context.purpose == Purpose::Comparison => vec![zeroed().stored(name, Some(of))],
         Shape::Record { .. } if is_cxx => vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling))],
         Shape::Text | Shape::Sequence(_) | Shape::Optional(_) | Shape::Owner(_) | Shape::Pair(_) | Shape::Callable(_) => {
             vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling)).stored(name, Some(of).filter(|_| !is_const))]

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::argument::{Argument, Context, Domain, HOLE, ways};
+use super::argument::{Argument, Context, Domain, HOLE, Purpose, ways};
 use super::operation::{Callee, Operation, Role};
-use crate::declarations::{Declared, Form, Function, Language, Parameter, Shape, Type};
+use crate::declarations::{Declared, Form, Function, Language, MODULE, Parameter, Shape, Type};
 use crate::reach::Reach;
 use crate::rules::{Mark, Rules};
 use crate::set_up::SetUp;
@@ -28,8 +28,22 @@ pub struct Candidates {
 /// The candidates for each function of the type with this name.
 #[must_use]
 pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &Rules, set_ups: &[SetUp]) -> Vec<Candidates> {
+    candidates_for(Purpose::Search, name, declared, language, rules, set_ups)
+}
+
+/// The same for any purpose.
+#[doc(hidden)]
+#[must_use]
+pub fn candidates_for(
+    purpose: Purpose,
+    name: &str,
+    declared: &Declared,
+    language: Language,
+    rules: &Rules,
+    set_ups: &[SetUp],
+) -> Vec<Candidates> {
     let handles = handles(declared);
-    let context = Context { language, handles: &handles, suppliers: &declared.suppliers };
+    let context = Context { language, purpose, handles: &handles, suppliers: &declared.suppliers };
     let single = |way: Operation, is_declared| Candidates { name: way.name.clone(), is_declared, ways: Ok(vec![way]) };
     let own = |role, code: String| single(operation(name, "", role, Callee::Expression(code)), true);
     let factory = rules.of(name).find_map(|rule| rule.factory.clone());
@@ -103,7 +117,10 @@ fn handles(declared: &Declared) -> BTreeSet<String> {
         Shape::Pointer { target, .. } | Shape::Owner(target) => matches!(target.shape, Shape::Record { .. }),
         _ => false,
     };
-    let results = declared.functions.iter().filter(|function| function.form == Form::Method || object_at(function).is_some());
+    let results = declared
+        .functions
+        .iter()
+        .filter(|function| declared.spelling == MODULE || function.form == Form::Method || object_at(function).is_some());
     // A structure that a function also takes by value, and whose fields say all, is a value. A template's result is not known yet.
     let is_value = |of: &Type| matches!(&of.shape, Shape::Record { fields, .. } if !fields.is_empty() && fields.iter().all(|(_, field)| field.target().is_none()));
     results.map(|function| &function.result).filter(is_handle).filter(|of| !is_value(of)).map(|of| of.spelling.clone()).collect()
@@ -123,6 +140,7 @@ fn roles(function: &Function, declared: &Declared) -> Vec<Role> {
     let is_smart = matches!(&result.shape, Shape::Owner(inner) if inner.shape == Shape::Subject);
     let has_factory = || declared.functions.iter().any(|other| other.result.points_to_subject() && object_at(other).is_none());
     match (function.form, object_at(function)) {
+        _ if declared.spelling == MODULE => vec![Role::Call, Role::Initialize],
         (Form::Constructor, _) if function.parameters.iter().any(|parameter| parameter.of.shape == Shape::Subject) => vec![],
         (Form::Constructor, _) => vec![Role::Make],
         (Form::Method, _) => vec![Role::Call],

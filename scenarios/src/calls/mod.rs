@@ -9,6 +9,6 @@ mod candidates;
 mod api;
 
 pub use api::{Api, LeftOut};
-pub use argument::{Argument, Domain, HOLE};
-pub use candidates::{Candidates, candidates};
+pub use argument::{Argument, Domain, HOLE, Purpose};
+pub use candidates::{Candidates, candidates, candidates_for};
 pub use operation::{Callee, Operation, OperationId, Role};

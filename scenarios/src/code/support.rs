@@ -88,6 +88,11 @@ fn collect<'a>(of: &'a Type, all: &mut Vec<&'a Type>) -> bool {
 fn body(api: &Api, of: &Type) -> String {
     let part = |of: &Type, value: &str| shown(api, of, "out", value).unwrap_or_else(|| literal("_"));
     match &of.shape {
+        // Beside other threads the text may change or go.
+        Shape::Text if *of == Type::contents() => {
+            "api_pointer(out, value); if (value && api_observed) { api_text(out, \" to \"); api_text(out, (const char *)value); }"
+                .to_owned()
+        }
         Shape::Text => format!("{0}; api_text(out, std::string(value).c_str()); {0};", literal("\\\"")),
         Shape::Optional(inner) => format!("if (value) {}; else {};", part(inner, "*value"), literal("none")),
         Shape::Sequence(element) => {

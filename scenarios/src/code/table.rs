@@ -2,8 +2,9 @@
 
 use super::statement::object_name;
 use crate::calls::{Api, Callee, Domain, Role};
+use crate::declarations::MODULE;
 use crate::scenario::{Lane, NAMES, Plan, REENTERS, Step};
-use crate::search::{Finding, Symptom};
+use crate::search::{Difference, Finding, Symptom};
 
 /// So many sequential outcomes are listed.
 const MOST_EXPECTED: usize = 4;
@@ -11,19 +12,33 @@ const MOST_EXPECTED: usize = 4;
 /// The lines of the table.
 #[must_use]
 pub fn table(api: &Api, finding: &Finding) -> Vec<String> {
-    let Some(plan) = finding.scenario.plan(api) else { return Vec::new() };
+    let plan = finding.scenario.plan(api);
+    plan.map(|plan| lines(api, finding, &plan, ["of one object calls, on the other,", "sequential orders give"])).unwrap_or_default()
+}
+
+/// The same for a difference between two versions.
+#[doc(hidden)]
+#[must_use]
+pub fn difference(api: &Api, difference: &Difference) -> Vec<String> {
+    let expected = if difference.is_ordered { "without the patch the same order gives" } else { "sequential orders give" };
+    lines(api, &difference.finding, &difference.plan, ["calls", expected])
+}
+
+fn lines(api: &Api, finding: &Finding, plan: &Plan, [nested, gives]: [&str; 2]) -> Vec<String> {
     let cells = |lane: Lane| -> Vec<String> {
         let steps = plan.steps.iter().enumerate().filter(|(_, step)| step.lane == lane);
-        steps.map(|(at, step)| format!("{}{}", call(api, &plan, at, step), ending(&finding.symptom, at))).collect()
+        steps.map(|(at, step)| format!("{}{}", call(api, plan, at, step), ending(&finding.symptom, at))).collect()
     };
+    let is_module = api.spelling == MODULE;
+    let made = if is_module && api[finding.scenario.make.operation].role == Role::Lend { Vec::new() } else { cells(Lane::Make) };
     let set_up = api[finding.scenario.make.operation].set_up().into_iter().flat_map(|set_up| {
         let statements = set_up.statements.iter().map(|statement| format!("  {statement}"));
-        [format!("each object is set up as at {}:", set_up.place)].into_iter().chain(statements)
+        [format!("{} is set up as at {}:", if is_module { "the module" } else { "each object" }, set_up.place)]
+            .into_iter()
+            .chain(statements)
     });
-    let mut lines = [set_up.collect(), cells(Lane::Make), cells(Lane::Prefix)].concat();
-    lines.extend(
-        cells(Lane::Nested).into_iter().map(|call| format!("where the callback `nested` of one object calls, on the other, {call}")),
-    );
+    let mut lines = [set_up.collect(), made, cells(Lane::Prefix)].concat();
+    lines.extend(cells(Lane::Nested).into_iter().map(|call| format!("where the callback `nested` {nested} {call}")));
     let columns: Vec<Vec<String>> = (0..finding.scenario.threads.len())
         .map(|thread| [vec![format!("thread {}", thread + 1)], cells(Lane::Thread(thread))].concat())
         .collect();
@@ -40,7 +55,7 @@ pub fn table(api: &Api, finding: &Finding) -> Vec<String> {
             |results: &Vec<String>| format!("({})", differing.iter().map(|at| or_nothing(&results[*at])).collect::<Vec<_>>().join("; "));
         let more = if finding.expected.len() > MOST_EXPECTED { " or others" } else { "" };
         let expected: Vec<_> = finding.expected.iter().take(MOST_EXPECTED).map(listed).collect();
-        lines.push(format!("sequential orders give {}{more}, never {}", expected.join(" or "), listed(seen)));
+        lines.push(format!("{gives} {}{more}, never {}", expected.join(" or "), listed(seen)));
     }
     lines
 }
@@ -92,7 +107,7 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         (Callee::Function(name), _) => format!("{name}({arguments})"),
     };
     match lane {
-        Lane::Make if !operation.takes(&Domain::Object) => format!("{object} = {text}"),
+        Lane::Make if !operation.takes(&Domain::Object) && api.spelling != MODULE => format!("{object} = {text}"),
         _ if plan.is_handle(api, at) => format!("h{at} = {text}"),
         _ => text,
     }

@@ -81,7 +81,7 @@ pub fn minimize(
 }
 
 /// A call that does not synchronize, beside one that locks; or else the call that another one interrupts; or else one that does not return.
-fn suspect(api: &Api, scenario: &Scenario, symptom: &Symptom, interrupted: Option<usize>) -> Option<OperationId> {
+pub(super) fn suspect(api: &Api, scenario: &Scenario, symptom: &Symptom, interrupted: Option<usize>) -> Option<OperationId> {
     let steps = scenario.plan(api)?.steps;
     let open = if let Symptom::Fault { open, .. } = symptom { open.first().copied() } else { None };
     let concurrent = (0..steps.len()).filter(|&at| matches!(steps[at].lane, Lane::Thread(_)));
@@ -96,7 +96,7 @@ fn suspect(api: &Api, scenario: &Scenario, symptom: &Symptom, interrupted: Optio
 }
 
 /// The scenarios that are one step simpler. A wrapper may give way to an operation that it calls.
-fn smaller(api: &Api, calls_allowed: &[OperationId], scenario: &Scenario) -> Vec<Scenario> {
+pub(super) fn smaller(api: &Api, calls_allowed: &[OperationId], scenario: &Scenario) -> Vec<Scenario> {
     let mut all = Vec::new();
     let mut add = |change: &dyn Fn(&mut Scenario)| {
         let mut changed = scenario.clone();

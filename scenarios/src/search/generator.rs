@@ -28,6 +28,9 @@ const SIMPLE_ROUNDS: u64 = 3;
 /// The longest prefix that fills a container.
 const LONGEST_FILL: i64 = 17;
 const MOST_OBSERVERS: usize = 4;
+const LONGEST_SEQUENCE: usize = 12;
+/// Numbers that lead to the paths of errors.
+const FAR: [i64; 3] = [-1, 100, 1000];
 
 /// What a scenario is drawn from.
 pub(super) struct Generator<'a> {
@@ -82,6 +85,37 @@ impl Generator<'_> {
         let is_owned = self.api[scenario.make.operation].role == Role::Make;
         scenario.destroy = self.calibrated.destroy.filter(|id| self.random.bool() && (is_owned || self.api[*id].role != Role::Delete));
         scenario
+    }
+
+    /// Calls on one thread, about half of them `aimed`. Some runs of one call fill a container, and some numbers are out of the usual range.
+    pub(super) fn sequence(&mut self, aimed: &[OperationId]) -> Scenario {
+        let (api, Calibrated { makers, calls, readers, destroy, .. }) = (self.api, self.calibrated);
+        let (make, key) = (self.pick(makers).expect("a type under test can be made"), self.random.bool().then(|| self.random.i64(0..=2)));
+        let mut observers = self.prefix(SIMPLE_ROUNDS, key);
+        for _ in 0..self.random.usize(1..=LONGEST_SEQUENCE) {
+            let (among, key) = (if self.random.bool() { aimed } else { calls }, key.filter(|_| self.random.u8(..4) > 0));
+            let Some(mut call) = self.pick(among).map(|id| self.call(id, key)) else { continue };
+            let arguments = &api[call.operation].arguments;
+            // Beside a pointer, a number may be its length.
+            let has_memory = arguments.iter().any(|argument| matches!(argument.domain, Domain::Name | Domain::Item | Domain::Fixed));
+            for (value, _) in call.values.iter_mut().zip(arguments).filter(|(_, argument)| argument.domain == Domain::Number) {
+                *value = self.random.choice(FAR).filter(|_| !has_memory && self.random.u8(..10) == 0).unwrap_or(*value);
+            }
+            observers.push(call);
+        }
+        observers.extend((0..MOST_OBSERVERS).filter_map(|_| self.pick(readers).map(|id| self.call(id, key))));
+        let mut given = Vec::new();
+        observers.retain_mut(|call| {
+            let operation = &api[call.operation];
+            let handles =
+                call.values.iter_mut().zip(&operation.arguments).filter(|(_, argument)| matches!(argument.domain, Domain::Handle(_)));
+            handles.for_each(|(value, _)| *value = OWN_HANDLE);
+            let has_handles = operation.needs().all(|of| given.contains(&of));
+            given.extend(operation.gives().filter(|_| has_handles));
+            has_handles
+        });
+        let destroy = destroy.filter(|_| api[make.operation].role != Role::Lend);
+        Scenario { make, prefix: Vec::new(), threads: Vec::new(), observers, nested: None, destroy }
     }
 
     fn pick<T: Clone>(&mut self, among: &[T]) -> Option<T> {

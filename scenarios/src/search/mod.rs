@@ -16,14 +16,20 @@ mod finding;
 
 mod causes;
 
+mod difference;
+
 mod comparison;
 
 mod campaign;
 
+mod compat;
+
 pub use calibration::{Calibrated, calibrate};
 pub use campaign::{Campaign, Counts};
 pub use causes::{Cause, causes};
-pub use comparison::regression;
+pub use comparison::{Aim, Comparison, compare};
+pub use compat::regression;
+pub use difference::{Difference, Version};
 pub use engine::{Engine, Fault, Mode, Outcome, Pace, Run};
 pub use finding::{Finding, minimize};
 pub use oracle::{Symptom, Verdict, judge};

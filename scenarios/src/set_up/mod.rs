@@ -4,4 +4,4 @@ mod tokens;
 
 mod slice;
 
-pub use slice::{SetUp, set_ups};
+pub use slice::{SetUp, of_module, set_ups};

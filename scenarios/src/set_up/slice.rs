@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::tokens::{Token, expanded};
-use crate::declarations::{Client, Effect, Language, Shape, Statement, Type};
+use crate::declarations::{Client, Effect, Language, MODULE, Shape, Statement, Type};
 
 /// So many set-ups of one type are tried, so many of one variable, and each has at most so many statements.
 const MOST_SET_UPS: usize = 9;
@@ -110,6 +110,26 @@ pub fn set_ups(clients: &[&Client], subject: &Type, headers: &[String], language
     found.sort_by_key(|set_up| set_up.begins_use);
     found.truncate(MOST_SET_UPS);
     found
+}
+
+/// The set-up of a module without an object: the calls of the library with which `main` begins, before it hands out code of its own.
+#[doc(hidden)]
+#[must_use]
+pub fn of_module(client: &Client, language: Language) -> Option<SetUp> {
+    let read = read(client);
+    let of_main = (0..read.len()).filter(|at| read[*at].statement.is_in_main);
+    let is_parameter = |at: &usize| !read[*at].statement.text.contains(['(', '{']);
+    let early = of_main.skip_while(is_parameter).take_while(|at| !read[*at].statement.needs_own_code);
+    let chosen: Vec<usize> = early.filter(|at| read[*at].callee().is_some()).take(MOST_LENGTHS).collect();
+    Some(SetUp {
+        namespaces: client.namespaces.iter().filter(|_| language == Language::Cxx).cloned().collect(),
+        statements: written(&read, &slice(&read, &chosen, &[])?, language),
+        object: format!("({MODULE} *)malloc(1)"),
+        place: read[chosen[0]].statement.place.clone(),
+        headers: Vec::new(),
+        called_once: Vec::new(),
+        begins_use: false,
+    })
 }
 
 fn read(client: &Client) -> Vec<Read<'_>> {

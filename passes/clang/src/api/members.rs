@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use clang::{Accessibility, Availability, Entity, EntityKind, EntityVisitResult, Index, TranslationUnit, TypeKind};
-use scenarios::declarations::{Answer, Declared, Form, Function, Language, Parameter, Question, Shape};
+use scenarios::declarations::{Answer, Declared, Form, Function, Language, MODULE, Parameter, Question, Shape};
 
 use super::library::{base, declarations, definitions, errors, parameters, parse, place, primary, qualified};
 use super::types::{Subjects, without_reference};
@@ -32,7 +32,7 @@ pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) 
         return Ok(Answer { errors, ..Answer::default() });
     };
     let spelling = &spellings[number];
-    let api = if question.language == Language::C {
+    let api = if question.language == Language::C || spelling == MODULE {
         declared(&first, question, (number, spelling))
     } else {
         let all = declarations(&first, &question.home);
@@ -135,7 +135,7 @@ fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling):
             functions.extend(function(entity, subjects));
         }
     }
-    let (functions, mut suppliers): (Vec<_>, Vec<_>) = functions.into_iter().partition(is_relevant);
+    let (functions, mut suppliers): (Vec<_>, Vec<_>) = functions.into_iter().partition(|own| spelling == MODULE || is_relevant(own));
     let taken: Vec<_> = functions.iter().flat_map(|function| &function.parameters).filter_map(|parameter| parameter.of.target()).collect();
     suppliers.retain(|supplier| supplier.result.target().is_some_and(|given| taken.iter().any(|of| of.spelling == given.spelling)));
     let is_pointer =

@@ -71,6 +71,13 @@ impl Capture {
         members.flat_map(|piece| &self.units[piece.units.clone()])
     }
 
+    /// The user's objects outside of archives, each with its units.
+    #[doc(hidden)]
+    pub fn objects(&self) -> impl Iterator<Item = (&[u8], &[Unit])> {
+        let pieces = self.parts.iter().filter_map(|part| if let Part::Object(piece) = part { Some(piece) } else { None });
+        pieces.map(|piece| (&*piece.content, &self.units[piece.units.clone()]))
+    }
+
     /// The user's objects and archive members.
     pub(super) fn pieces(&self) -> impl Iterator<Item = &Piece> {
         self.parts.iter().flat_map(|part| match part {

@@ -55,6 +55,54 @@ pub struct Verdict {
     pub title: String,
     /// Empty if it was verified.
     pub refusals: Vec<judge::Refusal>,
+    /// The files that it edits.
+    #[serde(default)]
+    pub changes: Vec<Change>,
+}
+
+/// What the judgment of a patch has covered.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Shown {
+    /// What ran with the patch.
+    pub clients: Vec<Client>,
+    /// The clients that did not, each with the reason.
+    pub left_out: Vec<String>,
+    /// The changed lines that some client ran.
+    pub lines_run: Vec<judge::Line>,
+    /// The other changed lines that have code.
+    pub lines_not_run: Vec<judge::Line>,
+    /// Unchanged functions that look like a patched one.
+    pub lookalikes: Vec<judge::Line>,
+    /// What may be wrong, and refuses nothing.
+    pub warnings: Vec<judge::Refusal>,
+}
+
+/// A test, or the scenarios of a type.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Client {
+    /// Which of those it is.
+    pub kind: ClientKind,
+    /// The name of the test or the type.
+    pub name: String,
+    /// The schedules of a test, or the number of scenarios.
+    pub runs: u64,
+}
+
+/// The kinds of [`Client`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ClientKind {
+    /// The test that shows the bug.
+    Test,
+    /// Another test of the project.
+    OtherTest,
+    /// Generated scenarios on one thread.
+    Sequential,
+    /// Generated scenarios on several threads.
+    Concurrent,
 }
 
 /// A patch that compiles, and with which exploration no longer finds the failure.
@@ -69,6 +117,25 @@ pub struct Verified {
     pub verification: String,
     /// The files that it edits.
     pub changes: Vec<Change>,
+    /// What its judgment has covered. A patch of memory orders has none.
+    #[serde(default)]
+    pub shown: Option<Shown>,
+}
+
+impl Client {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(kind: ClientKind, name: &str, runs: u64) -> Self {
+        Self { kind, name: name.to_owned(), runs }
+    }
+}
+
+impl Verdict {
+    /// As [`Verified::diff`].
+    #[must_use]
+    pub fn diff(&self, root: &Path) -> String {
+        diff(&self.changes, root)
+    }
 }
 
 impl Bug {
@@ -82,7 +149,7 @@ impl Verified {
     /// For `patch -p1` or `git apply` in `root`.
     #[must_use]
     pub fn diff(&self, root: &Path) -> String {
-        self.changes.iter().map(|change| unified(&change.path_from(root), &change.old, &change.new)).collect()
+        diff(&self.changes, root)
     }
 
     /// The commit message.
@@ -100,6 +167,10 @@ impl Diagnosed {
         let patches = self.bugs.iter().filter_map(|bug| bug.patch.as_ref());
         patches.map(|patch| format!("{}\n{}", patch.message(), patch.diff(&self.root))).collect::<Vec<_>>().join("\n")
     }
+}
+
+fn diff(changes: &[Change], root: &Path) -> String {
+    changes.iter().map(|change| unified(&change.path_from(root), &change.old, &change.new)).collect()
 }
 
 /// No line begins as one of a diff does.

@@ -22,6 +22,7 @@ pub(crate) fn judged(options: &Options, file: &Path, judged: &Judged) -> Value {
             "verified": judged.refusals.is_empty(),
             "verification": judged.verification,
             "refusals": judged.refusals,
+            "shown": judged.shown,
             "failure": judged.left.as_ref().map(bug),
             "schedule": judged.schedule.as_deref().map(Path::to_string_lossy),
             "unused_files": judged.unused.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
@@ -30,14 +31,14 @@ pub(crate) fn judged(options: &Options, file: &Path, judged: &Judged) -> Value {
 }
 
 fn bug(bug: &Bug, root: &Path) -> Value {
-    let verdict = |own: &Verdict| json!({ "title": own.title, "verified": own.refusals.is_empty(), "refusals": own.refusals });
+    let verdict = |own: &Verdict| json!({ "title": own.title, "verified": own.refusals.is_empty(), "refusals": own.refusals, "diff": own.diff(root) });
     json!({
         "kind": bug.kind,
         "location": bug.location,
         "interleaving": bug.accesses,
         "uses": bug.uses,
         "candidates": bug.candidates.iter().map(verdict).collect::<Value>(),
-        "patch": bug.patch.as_ref().map(|patch| json!({ "message": patch.message(), "diff": patch.diff(root) })),
+        "patch": bug.patch.as_ref().map(|patch| json!({ "message": patch.message(), "diff": patch.diff(root), "shown": patch.shown })),
         "reasons": bug.reasons,
     })
 }

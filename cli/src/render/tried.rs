@@ -13,8 +13,9 @@ const CALLS_SHOWN: usize = 4;
 pub(crate) fn show(file: &Path, judged: &Judged) {
     let mut text = format!("{}: {}\n", file.display(), if judged.refusals.is_empty() { "verified" } else { "not verified" });
     text.extend(judged.verification.iter().map(|verification| format!("  {verification}\n")));
-    for refusal in &judged.refusals {
-        text += &format!("{}: the patch {}\n", refusal.rule, refusal.message);
+    let warnings = judged.shown.iter().flat_map(|shown| &shown.warnings).map(|warning| ("warning: ", warning));
+    for (weight, refusal) in judged.refusals.iter().map(|refusal| ("", refusal)).chain(warnings) {
+        text += &format!("{weight}{}: the patch {}\n", refusal.rule, refusal.message);
         let words = ["at"].into_iter().chain(["called from"; CALLS_SHOWN]);
         text.extend(words.zip(&refusal.lines).map(|(word, line)| format!("  {word} {line}\n")));
     }

@@ -27,6 +27,8 @@ mod search;
 
 mod plain;
 
+mod patched;
+
 mod regressions;
 
 mod cluster;
@@ -37,5 +39,5 @@ mod stage;
 
 pub use options::Options;
 pub use outcome::{Bug, LeftOut, Tested, TestedType};
-pub(crate) use regressions::{Patch, regressions};
+pub(crate) use regressions::{Compared, Patch, Told, compare};
 pub use stage::api;

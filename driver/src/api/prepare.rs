@@ -5,12 +5,12 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use model::report::Build;
-use scenarios::calls::{Api, Callee, Candidates, LeftOut, Operation, OperationId, Role, candidates};
+use scenarios::calls::{Api, Callee, Candidates, LeftOut, Operation, OperationId, Purpose, Role, candidates_for};
 use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, includes, interpreter, probe};
-use scenarios::declarations::{Answer, Declared, Language, Shape, Topic};
+use scenarios::declarations::{Answer, Declared, Function, Language, MODULE, Shape, Topic};
 use scenarios::reach::CallGraph;
 use scenarios::rules::Rules;
-use scenarios::set_up::{SetUp, set_ups};
+use scenarios::set_up::{SetUp, of_module, set_ups};
 
 use super::compiler::{Compiler, folder};
 use super::confinement;
@@ -43,29 +43,58 @@ impl Prepared {
 
 /// The type gets a folder in `root`.
 pub(super) fn prepare(target: &Target, compiler: &Compiler, rules: &Rules, root: &Path) -> Result<Prepared, Failure> {
+    prepare_declared(target, &declared(target)?, Purpose::Search, compiler, rules, root)
+}
+
+pub(super) fn declared(target: &Target) -> Result<Declared, Failure> {
     let (dialect, name) = (&target.dialect, &target.name);
     let answer = dialect.ask(includes(&target.headers), Topic::Api(target.spellings.clone()))?;
-    let Some(declared) = answer.api else {
+    answer.api.ok_or_else(|| {
         let why = answer.errors.first().map_or("it is no class or structure", |error| &error.message);
         let next = format!("name it with its template arguments, as in --class '{name}<int>'");
-        return Err(Failure::usage(format!("{}: it cannot be used: {why}", target.spellings[0]), next));
-    };
+        Failure::usage(format!("{}: it cannot be used: {why}", target.spellings[0]), next)
+    })
+}
+
+pub(super) fn prepare_declared(
+    target: &Target,
+    declared: &Declared,
+    purpose: Purpose,
+    compiler: &Compiler,
+    rules: &Rules,
+    root: &Path,
+) -> Result<Prepared, Failure> {
     let clients: Vec<_> = target.clients.iter().map(|client| &**client).collect();
-    let set_ups = set_ups(&clients, &declared.subject, &target.headers, dialect.language);
+    let mut set_ups = match (&*declared.spelling, purpose) {
+        (MODULE, _) => clients.iter().filter_map(|client| of_module(client, target.dialect.language)).collect(),
+        (_, Purpose::Search) => set_ups(&clients, &declared.subject, &target.headers, target.dialect.language),
+        (_, Purpose::Comparison) => {
+            let headers = declared.functions.iter().filter_map(|function| Some(declaring(function)?.display().to_string()));
+            set_ups(&clients, &declared.subject, &headers.collect::<Vec<_>>(), target.dialect.language)
+        }
+    };
+    // A comparison includes the test, with all its headers.
+    set_ups.iter_mut().filter(|_| purpose == Purpose::Comparison).for_each(|set_up| set_up.headers.clear());
     // A set-up may need a header that conflicts with the type's, or a helper that only its test is linked with.
-    let built = build(target, (&declared, &set_ups), compiler, rules, root);
-    built.or_else(|failure| if set_ups.is_empty() { Err(failure) } else { build(target, (&declared, &[]), compiler, rules, root) })
+    let built = build(target, (declared, &set_ups), purpose, compiler, rules, root);
+    built.or_else(|failure| if set_ups.is_empty() { Err(failure) } else { build(target, (declared, &[]), purpose, compiler, rules, root) })
+}
+
+/// The file that declares a function.
+pub(super) fn declaring(function: &Function) -> Option<PathBuf> {
+    Path::new(function.place.rsplit_once(':')?.0).canonicalize().ok()
 }
 
 fn build(
     target: &Target,
     (declared, set_ups): (&Declared, &[SetUp]),
+    purpose: Purpose,
     compiler: &Compiler,
     rules: &Rules,
     root: &Path,
 ) -> Result<Prepared, Failure> {
     let (dialect, name) = (&target.dialect, &target.name);
-    let mut all = candidates(name, declared, dialect.language, rules, set_ups);
+    let mut all = candidates_for(purpose, name, declared, dialect.language, rules, set_ups);
     let (spelling, mut headers) = (declared.spelling.clone(), target.headers.clone());
     for header in set_ups.iter().flat_map(|set_up| &set_up.headers) {
         headers.extend((!headers.contains(header)).then(|| header.clone()));
@@ -81,6 +110,9 @@ fn build(
     let (mut last, mut is_confined) = (String::new(), None);
     for round in 0..MOST_ROUNDS {
         api.operations = all.iter().filter_map(|one| one.ways.as_ref().ok()?.first()).cloned().collect();
+        for resolved in api.operations.iter_mut().flat_map(|own| &mut own.resolved).filter(|_| purpose == Purpose::Comparison) {
+            resolved.result = resolved.result.clone().by_contents();
+        }
         refuse_without_maker(&api, &all)?;
         let source = interpreter(&api);
         input::write(&file, source.text.as_bytes())?;
@@ -124,10 +156,7 @@ fn build(
             (false, Ok(())) => {}
         }
         for (number, operation) in api.operations.iter_mut().enumerate() {
-            // A virtual call is taken to reach the type's own method.
-            let (own, callee) =
-                (function_name(OperationId(number)), operation.resolved.as_ref().and_then(|resolved| resolved.symbol.as_deref()));
-            operation.reach = graph.reach(&[&own, callee.unwrap_or(&own)]);
+            operation.reach = graph.of_operation(&function_name(OperationId(number)), operation.resolved.as_ref());
         }
         let left_out = left_out(&all);
         return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, left_out });

@@ -1,113 +1,194 @@
-//! The generated scenarios of a patched type that pass without the patch and fail with it.
-//!
-//! A type is patched if the patch edits its header, or a source file that has its header's name. One that lies in the file of `main` has no
-//! other clients.
+//! Builds the interpreter of each patched type without and with the patch, and has `scenarios` compare the two.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::time::Duration;
 
-use capture::{InputKind, Unit};
 use model::report::Build;
-use scenarios::code::table::table;
+use model::trace::Record;
+use scenarios::calls::{Api, OperationId, Purpose, Role};
+use scenarios::code::interpreter::{PREFIX, function_name};
+use scenarios::code::table;
+use scenarios::declarations::MODULE;
+use scenarios::reach::CallGraph;
+use scenarios::rules::Mark;
+use scenarios::scenario::Plan;
+use scenarios::search::{Aim, Difference, Engine, Mode, Pace, Run, Symptom, Version};
 
-use scenarios::rules::{Mark, Rules};
-use scenarios::search::{Campaign, calibrate, regression};
-
-use super::compiler::Compiler;
-use super::header::with_run_path;
 use super::options::Options;
+use super::patched;
 use super::plain::title;
-use super::prepare::{Prepared, prepare};
+use super::prepare::{Prepared, prepare_declared, unconstructible};
 use super::source::Source;
-use super::target::Target;
 use super::worker::Worker;
+use crate::base::error::Failure;
 use crate::base::input;
+use crate::base::parallel::in_parallel;
 use crate::build::gated::Subject;
 use crate::project::settings::Settings;
 
-/// So many types are tried, each with so many scenarios.
-const MOST_TYPES: usize = 2;
-const SCENARIOS: usize = 150;
-/// A program with more objects of its own takes too long to compile again.
-const MOST_OBJECTS: usize = 12;
+/// The work of one type's comparison, at fixed prices.
+const WORK: Duration = Duration::from_secs(3);
+/// So many scenarios of each kind are traced, to see which lines they run.
+const MOST_TRACED: usize = 24;
 
 /// A patch of a program.
 pub(crate) struct Patch<'a> {
     /// The program without it.
     pub(crate) program: &'a Subject,
-    /// The files that it edits, by their absolute paths.
-    pub(crate) edited: Vec<&'a Path>,
-    /// Builds another program from the same sources with it.
-    pub(crate) apply: &'a dyn Fn(&Subject) -> Option<Subject>,
+    pub(crate) concerned: &'a judge::Concerned,
+    /// Whether a callback may have come under a mutex.
+    pub(crate) suspects_callbacks: bool,
+    /// Builds another program from the same sources with it, or says why it cannot.
+    pub(crate) apply: &'a (dyn Fn(&Subject) -> Result<Subject, String> + Sync),
+    pub(crate) seed: u64,
+    pub(crate) stop: fn() -> bool,
+    pub(crate) is_over: &'a dyn Fn() -> bool,
 }
 
-/// A scenario that a patch breaks.
-pub(crate) struct Regression {
-    /// What goes wrong, in one line.
-    pub(crate) title: String,
-    /// As [`Bug::scenario`](super::Bug::scenario).
-    pub(crate) scenario: Vec<String>,
+/// Gets a patched interpreter, and takes as many of its traces as it needs.
+pub(crate) type Tracer<'a> = &'a mut dyn FnMut(&Subject, &mut dyn Iterator<Item = Vec<Record>>) -> Result<(), Failure>;
+
+/// What the scenarios of one type have shown.
+pub(crate) struct Compared {
+    /// How many ran on one thread, and how many on several.
+    pub(crate) scenarios: [u64; 2],
+    pub(crate) regression: Option<Told>,
+    /// A difference that may rest on a misuse.
+    pub(crate) doubtful: Option<Told>,
+    /// A failure of both versions, between calls that all synchronize.
+    pub(crate) left: Option<Told>,
 }
 
-/// The first one of each type. What cannot be generated or built says nothing, and neither does what is left when `is_over` holds.
-pub(crate) fn regressions(patch: &Patch<'_>, seed: u64, stop: fn() -> bool, is_over: &dyn Fn() -> bool) -> Vec<Regression> {
-    let mut options = Options::new(&patch.program.program);
-    (options.suite.seed, options.suite.stop) = (seed, stop);
-    let rules = Settings::find(None, &patch.program.program).unwrap_or_default().api_rules();
-    let found = || {
-        let units: Vec<&Unit> = patch.program.linked.iter().flat_map(|linked| &linked.capture.units).collect();
-        let mut sources = Source::of(&units, &patch.program.project.cache()).ok()?;
-        let main = sources.remove(sources.iter().position(|source| source.functions.iter().any(|name| name == "main"))?);
-        let targets = patched_types(patch, &sources, &main, &rules)?;
-        let folder = input::scratch().ok()?;
-        let compiler = compiler(&options, patch.program, &sources, folder.path())?;
-        let prepared =
-            targets.iter().take_while(|_| !is_over()).filter_map(|target| prepare(target, &compiler, &rules, folder.path()).ok());
-        Some(prepared.filter_map(|prepared| first(&options, &prepared, patch, is_over)).collect())
+/// A scenario for people.
+pub(crate) struct Told {
+    /// What goes wrong, and below that its calls.
+    pub(crate) text: String,
+    /// Whether it needs no interleaving.
+    pub(crate) is_ordered: bool,
+    /// Whether a callback calls back in.
+    pub(crate) reenters: bool,
+}
+
+/// The name of each type, with its comparison or why there is none. It ends at the first regression.
+pub(crate) fn compare(patch: &Patch<'_>, tracer: Tracer<'_>) -> Result<Vec<(String, Result<Compared, String>)>, Failure> {
+    let (program, folder, mut compared) = (patch.program, input::scratch()?, Vec::new());
+    let (mut options, rules) = (Options::new(&program.program), Settings::find(None, &program.program)?.api_rules());
+    (options.suite.seed, options.suite.stop) = (patch.seed, patch.stop);
+    let units: Vec<_> = program.own().capture.objects().flat_map(|(_, units)| units).collect();
+    let sources = Source::of(&units, &program.project.cache())?;
+    let Some((test, entries)) = patched::test(&sources, &program.extracted(&|_| ())?, &patch.concerned.changed) else {
+        return Ok(compared);
     };
-    found().unwrap_or_default()
-}
-
-fn patched_types(patch: &Patch<'_>, sources: &[Source<'_>], main: &Source<'_>, rules: &Rules) -> Option<Vec<Target>> {
-    let edited: Vec<&Path> = patch.edited.iter().copied().filter(|path| *path != main.path).collect();
-    let is_edited = |file: &Path| edited.iter().any(|path| path.file_stem() == file.file_stem());
-    let (dialect, outline) = sources.iter().find(|source| is_edited(&source.path)).or(edited.first().map(|_| main))?.outline(&[])?;
-    let patched = outline.iter().filter(|outlined| outlined.files.iter().any(|file| is_edited(file.as_ref())));
-    let targets = patched.map(|outlined| Target::of(outlined, outlined.files.clone(), dialect.clone()));
-    let targets: Vec<_> = targets.filter(|target| !rules.marks(&target.name, Mark::Skip)).take(MOST_TYPES).collect();
-    (!targets.is_empty()).then_some(targets)
-}
-
-/// The program's libraries, and its objects other than that of `main`, which may be gone and are compiled again.
-fn compiler(options: &Options, program: &Subject, sources: &[Source<'_>], folder: &Path) -> Option<Compiler> {
-    let capture = &program.own().capture;
-    let libraries = capture.record.inputs.iter().filter(|input| matches!(input.kind, InputKind::Archive | InputKind::Shared));
-    let is_own = |unit: &Unit| {
-        capture.units.iter().any(|own| std::ptr::eq(own, unit)) && !capture.archived().any(|member| std::ptr::eq(member, unit))
-    };
-    let own: Vec<_> = sources.iter().filter(|source| is_own(source.unit)).collect();
-    let has_cxx = capture.record.language == capture::Language::Cxx;
-    let mut compiler = Compiler { atomfix: options.atomfix.clone(), inputs: Vec::new(), has_cxx };
-    for (number, source) in Some(own).filter(|own| own.len() <= MOST_OBJECTS)?.into_iter().enumerate() {
-        let object = folder.join(format!("source-{number}.o"));
-        compiler.compile(&source.path, &source.dialect(&[]).flags, &object).ok()?.ok()?;
-        compiler.inputs.push(object.display().to_string());
+    let compiler = patched::compiler(options.atomfix.clone(), program, test, folder.path())?;
+    for (target, declared) in patched::types(test, &entries, folder.path())? {
+        let result = match () {
+            () if rules.marks(&target.name, Mark::Skip) => Err("atomfix.toml skips it".to_owned()),
+            () if (patch.is_over)() => Err("the time ran out".to_owned()),
+            () => prepare_declared(&target, &declared, Purpose::Comparison, &compiler, &rules, folder.path())
+                .and_then(|prepared| of_type(&options, prepared, patch, tracer))
+                .map_err(|failure| failure.what.trim_start_matches(&format!("{}: ", target.name)).to_owned()),
+        };
+        let is_broken = result.as_ref().is_ok_and(|own| own.regression.is_some());
+        compared.push((target.name, result));
+        if is_broken {
+            break;
+        }
     }
-    let paths: BTreeSet<String> = libraries.map(|library| capture.record.absolute(&library.path).display().to_string()).collect();
-    compiler.inputs.push("-Wl,--start-group".to_owned());
-    compiler.inputs.extend(paths.iter().flat_map(|path| with_run_path(path)).chain(["-Wl,--end-group".to_owned()]));
-    Some(compiler)
+    Ok(compared)
 }
 
-fn first(options: &Options, prepared: &Prepared, patch: &Patch<'_>, is_over: &dyn Fn() -> bool) -> Option<Regression> {
-    let (api, patched) = (&prepared.api, (patch.apply)(&prepared.subject)?);
-    let process = |subject: &Subject| Some(subject.process(&subject.gated(Build::Original, &|_| ()).ok()?, &[]));
-    let programs = [process(&prepared.subject)?, process(&patched)?];
-    let [mut before, mut after] =
-        [Worker::new(api, &programs[0], &options.suite).ok()?, Worker::new(api, &programs[1], &options.suite).ok()?];
-    let calibrated = Some(calibrate(api, &mut before, is_over)).filter(|calibrated| !calibrated.makers.is_empty())?;
-    let mut campaign = Campaign::new(api, calibrated, options.suite.seed);
-    let mut scenarios = std::iter::from_fn(|| campaign.draw()).take(SCENARIOS).take_while(|_| !is_over());
-    let finding = scenarios.find_map(|scenario| regression(api, &scenario, &mut before, &mut after))?;
-    Some(Regression { title: title(api, &finding).0, scenario: table(api, &finding) })
+fn of_type(
+    options: &Options,
+    Prepared { mut api, mut subject, .. }: Prepared,
+    patch: &Patch<'_>,
+    tracer: Tracer<'_>,
+) -> Result<Compared, Failure> {
+    // Most of its units were instrumented for the test already.
+    subject.project.shared = Some(patch.program.project.cache());
+    let apply = patch.apply;
+    let built = in_parallel(&[None, Some(apply)], 2, |apply| {
+        let own = apply.map_or_else(|| Ok(subject.clone()), |apply| apply(&subject));
+        let own = own.map_err(|why| Failure::usage(format!("with the patch, the generated client {why}"), ""))?;
+        Ok((own.process(&own.gated(Build::Original, &|_| ())?, &[]), own))
+    });
+    let built: Vec<_> = built.into_iter().collect::<Result<_, Failure>>()?;
+    let aim = aim(&mut api, [&subject, &built[1].1], patch)?;
+    let (api, work) = (&api, &Cell::default());
+    let side = |at: usize| Worker::new(api, &built[at].0, &options.suite).map(|worker| Side { worker, work });
+    let (mut before, mut after) = (side(0)?, side(1)?);
+    before.worker.is_thorough = true;
+    let spent = || if (patch.is_over)() { f64::INFINITY } else { work.get().div_duration_f64(WORK) };
+    let found = scenarios::search::compare(api, &aim, patch.seed, [&mut before, &mut after], &spent);
+    before.worker.failure.take().or(after.worker.failure.take()).map_or(Ok(()), Err)?;
+    let found = found.ok_or_else(|| unconstructible(api, ""))?;
+    if found.regression.is_none() {
+        let kinds = found.samples.iter().zip([Mode::Ordered(&[], Pace::Settled), Mode::Concurrent]);
+        let samples =
+            kinds.flat_map(|(plans, mode)| plans.iter().step_by(plans.len().div_ceil(MOST_TRACED).max(1)).map(move |plan| (plan, mode)));
+        tracer(&built[1].1, &mut samples.zip(0..).filter_map(|((plan, mode), seed)| after.worker.trace(plan, mode, seed).ok()))?;
+    }
+    let synchronizes = |left: &&Difference| left.finding.scenario.concurrent().all(|call| api[call.operation].reach.synchronizes);
+    let [regression, doubtful, left] =
+        [found.regression.as_ref(), found.doubtful.as_ref(), found.left.iter().find(synchronizes)].map(|own| own.map(|own| told(api, own)));
+    Ok(Compared { scenarios: [found.sequential, found.concurrent], regression, doubtful, left })
+}
+
+/// Also adds to each operation what it may do with the patch.
+fn aim(api: &mut Api, [before, after]: [&Subject; 2], patch: &Patch<'_>) -> Result<Aim, Failure> {
+    let programs = [before.extracted(&|_| ())?, after.extracted(&|_| ())?];
+    let [before, after] = programs.each_ref().map(|program| CallGraph::of(program, PREFIX));
+    let mut aim = Aim { suspects_callbacks: patch.suspects_callbacks, ..Aim::default() };
+    for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
+        let name = function_name(id);
+        let (old, new) = (&mut operation.reach, after.of_operation(&name, operation.resolved.as_ref()));
+        let reaches = |functions: &BTreeSet<String>| {
+            functions.iter().filter_map(|name| name.split('@').next()).any(|name| old.callees.contains(name) || new.callees.contains(name))
+        };
+        aim.changed.extend(reaches(&patch.concerned.changed).then_some(id));
+        aim.users.extend(reaches(&patch.concerned.users).then_some(id));
+        // One that also locks may initialize on first use, as any function of a module may.
+        let (sets_up, is_module) = (new.initializes && !new.locks, api.spelling == MODULE);
+        let is_of_life_cycle = (sets_up && (is_module || !old.initializes)) || (after.destroys(&name) && !before.destroys(&name));
+        aim.life_cycle.extend((is_of_life_cycle && operation.role == Role::Call).then_some(id));
+        old.initializes = sets_up || (old.initializes && !is_module);
+        old.opens_files |= new.opens_files;
+        old.synchronizes |= new.synchronizes;
+        old.hazard = old.hazard.take().or(new.hazard);
+    }
+    Ok(aim)
+}
+
+fn told(api: &Api, difference: &Difference) -> Told {
+    let Difference { finding, plan, is_ordered } = difference;
+    let name = |at: Option<usize>| at.and_then(|at| plan.steps.get(at)).map_or("a call", |step| &api[step.call.operation].name);
+    let title = match &finding.symptom {
+        _ if !is_ordered => title(api, finding).0,
+        Symptom::Fault { kind, open, .. } => format!("{} fails ({kind})", name(open.first().copied())),
+        Symptom::Results(seen) => {
+            format!("{} gives another result", name((0..seen.len()).find(|&at| finding.expected.iter().all(|own| own[at] != seen[at]))))
+        }
+    };
+    let text = [vec![title], table::difference(api, difference)].concat().join("\n    ");
+    Told { text, is_ordered: *is_ordered, reenters: finding.scenario.nested.is_some() }
+}
+
+/// One version, and the work of both.
+struct Side<'a> {
+    worker: Worker<'a>,
+    work: &'a Cell<Duration>,
+}
+
+impl Engine for Side<'_> {
+    fn run(&mut self, plan: &Plan, mode: Mode<'_>) -> Run {
+        let run = self.worker.run(plan, mode);
+        self.work.set(self.work.get() + std::mem::take(&mut self.worker.work));
+        run
+    }
+}
+
+impl Version for Side<'_> {
+    fn count_races(&mut self, are_faults: bool) {
+        self.worker.races = are_faults;
+    }
 }

@@ -175,7 +175,7 @@ fn function_names(read: &[Read<'_>]) -> Vec<String> {
 }
 
 /// How these functions instantiate a template. Those with the plainest arguments come first, since tests must make values of them.
-fn uses(template: &str, functions: &[String]) -> Vec<String> {
+pub(super) fn uses(template: &str, functions: &[String]) -> Vec<String> {
     let start = format!("{template}<");
     let instance = |function: &String| {
         let mut depth = 0;

@@ -9,9 +9,10 @@ use explorer::target::machine::{self, Machine};
 use explorer::target::page::Note;
 use explorer::target::process::{Orders, Program};
 use explorer::target::setup::{Driver, End, Setup};
-use explorer::target::watch::{Ending, Explored, Limits, Pause, Watched};
+use explorer::target::watch::{self, Ending, Explored, Limits, Pause, Watched};
 use model::event::Range;
 use model::report::FailureKind;
+use model::trace::Record;
 use scenarios::calls::Api;
 use scenarios::code::protocol::{self, PAGE_VARIABLE, REPLY_AT, REPLY_BYTES, REQUEST_AT, STATUS_BYTES};
 use scenarios::scenario::{Lane, Plan};
@@ -21,6 +22,7 @@ use tempfile::TempDir;
 use super::confinement::surroundings;
 use crate::base::error::Failure;
 use crate::base::input;
+use crate::base::prices::{FORK, RESTORE, STEP};
 use crate::check::budget::Budget;
 use crate::check::exploration::{self, is_failure};
 use crate::check::plan::{Goal, Observations};
@@ -33,11 +35,17 @@ const MOST_INCOMPLETE: u32 = 8;
 const BOUNDED: u64 = 3000;
 /// Those of an order whose woken calls and own threads may lag behind.
 const EAGER: u64 = 200;
+/// Those of each further search of a thorough worker.
+const THOROUGH: u64 = 1500;
 const MOST_STEPS: u64 = 20_000;
 /// The safety limit of one search.
 const MOST_TIME: Duration = Duration::from_secs(3);
 /// A process is replaced after so many searches. All that any of them shared is a scheduling point in the next.
 const MOST_SEARCHES: u32 = 200;
+
+/// The prices of a search in a new process and in a resident one, besides its executions.
+const START: Duration = Duration::from_millis(10);
+const SEARCH: Duration = Duration::from_micros(200);
 
 /// A process, and what it has learned.
 struct Resident {
@@ -67,6 +75,12 @@ pub(super) struct Worker<'a> {
     incomplete: u32,
     /// The executions of concurrent scenarios.
     pub(super) schedules: u64,
+    /// Whether a data race is a failure.
+    pub(super) races: bool,
+    /// Whether a pass must be surer than usual, since it shows that a failure of another version is new.
+    pub(super) is_thorough: bool,
+    /// What its searches have cost, at fixed prices.
+    pub(super) work: Duration,
     /// Whether a thread was started before `main`.
     pub(super) has_early_thread: bool,
     /// Why no search can run, if so.
@@ -94,12 +108,37 @@ impl<'a> Worker<'a> {
             scratch,
             incomplete: 0,
             schedules: 0,
+            races: options.races,
+            is_thorough: false,
+            work: Duration::ZERO,
             has_early_thread: false,
             failure: None,
         })
     }
 
-    fn start(&self, slot: usize, setup: &Setup, limits: Limits) -> std::io::Result<Watched> {
+    /// The trace of one execution: without preemption, or by this seed.
+    pub(super) fn trace(&self, plan: &Plan, mode: Mode<'_>, seed: u64) -> std::io::Result<Vec<Record>> {
+        self.request(plan, mode)?;
+        let name = if mode == Mode::Concurrent { Name::Pos } else { Name::DepthFirst };
+        let setup = Setup::new(name, seed, setup(self.options).habits()).times(1).cut_at(MOST_STEPS).unsimplified();
+        let setup = Setup { driver: Driver::Restore, ..setup };
+        Ok(self.in_new_folder(self.slots.len(), || watch::records(self.program, &setup, self.limits()))?.1)
+    }
+
+    fn request(&self, plan: &Plan, mode: Mode<'_>) -> std::io::Result<()> {
+        self.page.write_all_at(&[0; STATUS_BYTES], 0)?;
+        self.page.write_all_at(&protocol::request(self.api, plan, mode), REQUEST_AT)
+    }
+
+    fn limits(&self) -> Limits {
+        Limits { whole: Some(MOST_TIME), step: self.options.step_timeout.min(MOST_TIME / 2), stop: self.options.stop }
+    }
+
+    fn setup(&self) -> Setup {
+        Setup { races: self.races, ..setup(self.options) }
+    }
+
+    fn in_new_folder<T>(&self, slot: usize, start: impl FnOnce() -> std::io::Result<T>) -> std::io::Result<T> {
         let folder = self.scratch.path().join(format!("work-{slot}"));
         // It is new to the first process.
         let _ = std::fs::remove_dir_all(&folder);
@@ -107,11 +146,11 @@ impl<'a> Worker<'a> {
         let page = self.scratch.path().join("page");
         let mut surroundings = surroundings(self.api, &folder).keeping(&page);
         surroundings.variables.push((PAGE_VARIABLE.into(), page.into()));
-        surroundings.enter(|| Watched::start(self.program, Orders::First(setup), limits))
+        surroundings.enter(start)
     }
 
     fn search(&mut self, slot: usize, setup: Setup) -> std::io::Result<Explored> {
-        let limits = Limits { whole: Some(MOST_TIME), step: self.options.step_timeout.min(MOST_TIME / 2), stop: self.options.stop };
+        let limits = self.limits();
         // A mapping from before `main` would make the engine choose `exec`.
         let driver = if self.slots[slot].needs_fork { Driver::Fork } else { Driver::Restore };
         let setup = Setup { driver, ..setup.cut_at(MOST_STEPS).unsimplified() };
@@ -120,8 +159,8 @@ impl<'a> Worker<'a> {
                 Some((watched.with(&Setup { shared, threads, ..setup.clone() }, limits)?, threads, searches))
             },
         );
-        let (mut watched, threads, searches) =
-            resumed.map_or_else(|| self.start(slot, &setup, limits).map(|watched| (watched, 0, 0)), Ok)?;
+        let start = || self.in_new_folder(slot, || Watched::start(self.program, Orders::First(&setup), limits));
+        let (mut watched, threads, searches) = resumed.map_or_else(|| start().map(|watched| (watched, 0, 0)), Ok)?;
         let mut pause = Pause::default();
         let explored = loop {
             match watched.look()? {
@@ -129,6 +168,7 @@ impl<'a> Worker<'a> {
                 None => pause.rest([&watched]),
             }
         };
+        self.work += price(&explored) + if searches == 0 { START } else { SEARCH };
         // A process that had to change its driver ends, so one that needs `fork` starts with it.
         self.slots[slot].needs_fork = !exploration::is_restored(&explored) && searches + 1 < MOST_SEARCHES;
         if watched.waits() && !explored.timed_out {
@@ -145,29 +185,41 @@ impl<'a> Worker<'a> {
     /// Explores a scenario that starts so many threads itself.
     fn search_concurrent(&mut self, slot: usize, threads: u64) -> std::io::Result<Explored> {
         let is_sampled = self.incomplete > MOST_INCOMPLETE && !self.incomplete.is_multiple_of(MOST_INCOMPLETE);
-        let mut seen = Observations::new(Goal::Scenario { is_sampled }, setup(self.options), self.options.memory_model);
+        let mut seen = Observations::new(Goal::Scenario { is_sampled }, self.setup(), self.options.memory_model);
         let mut is_first = true;
-        search::drive(&mut seen, Budget { executions: None, time: None }, self.options.stop, |stage| {
+        let explored = search::drive(&mut seen, Budget { executions: None, time: None }, self.options.stop, |stage| {
             let explored = self.search(slot, stage.setup.clone())?;
             if std::mem::take(&mut is_first) {
                 self.incomplete = if explored.is_exhaustive() || explored.threads <= threads { 0 } else { self.incomplete + 1 };
             }
             self.schedules += explored.counts.schedules;
-            Ok(explored)
-        })
+            Ok::<_, std::io::Error>(explored)
+        })?;
+        self.thoroughly(slot, explored, &self.setup())
+    }
+
+    /// Goes on with a search that has found nothing and is not complete, if the worker is thorough.
+    fn thoroughly(&mut self, slot: usize, mut explored: Explored, setup: &Setup) -> std::io::Result<Explored> {
+        for name in [Name::Dpor, Name::Pos, Name::Pct { depth: 3 }] {
+            if self.is_thorough && !explored.is_exhaustive() && explored.found.failures.is_empty() {
+                explored = self.search(slot, setup.clone().by(name).times(THOROUGH).in_model(self.options.memory_model))?;
+            }
+        }
+        Ok(explored)
     }
 
     fn try_run(&mut self, plan: &Plan, mode: Mode<'_>) -> std::io::Result<Run> {
-        self.page.write_all_at(&[0; STATUS_BYTES], 0)?;
-        self.page.write_all_at(&protocol::request(self.api, plan, mode), REQUEST_AT)?;
+        self.request(plan, mode)?;
         let (options, slot) = (self.options, usize::from(plan.opens_files(self.api)));
         let lanes = plan.steps.iter().filter_map(|step| if let Lane::Thread(thread) = step.lane { Some(thread + 1) } else { None });
         let (threads, model) = (1 + lanes.max().unwrap_or(0) as u64, options.memory_model);
         let ordered = Setup { races: false, ..setup(options) };
         let explored = match mode {
             Mode::Concurrent => self.search_concurrent(slot, threads),
-            Mode::FewestPreemptions => self.search(slot, setup(options).by(Name::DepthFirst).times(BOUNDED).in_model(model)),
-            Mode::Ordered(_, Pace::Eager) => self.search(slot, ordered.times(EAGER).in_model(model)),
+            Mode::FewestPreemptions => self.search(slot, self.setup().by(Name::DepthFirst).times(BOUNDED).in_model(model)),
+            Mode::Ordered(_, Pace::Eager) => self
+                .search(slot, ordered.clone().times(EAGER).in_model(model))
+                .and_then(|explored| self.thoroughly(slot, explored, &ordered)),
             Mode::Ordered(..) => self.search(slot, ordered.by(Name::DepthFirst).times(1)),
         }?;
         if matches!(explored.ending, Ending::NeverBegan(_) | Ending::Broken(_)) && !(options.stop)() {
@@ -192,6 +244,12 @@ impl<'a> Worker<'a> {
             has_own_threads: explored.threads > threads,
         })
     }
+}
+
+fn price(explored: &Explored) -> Duration {
+    let [executions, steps] = [explored.executions, explored.steps].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
+    let each = if exploration::is_restored(explored) { RESTORE } else { FORK };
+    if explored.timed_out || explored.has_hung() { MOST_TIME / 2 } else { each * executions + STEP * steps }
 }
 
 impl Engine for Worker<'_> {

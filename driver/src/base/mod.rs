@@ -6,6 +6,7 @@ pub(crate) mod event;
 pub(crate) mod input;
 pub(crate) mod parallel;
 pub(crate) mod plain_run;
+pub(crate) mod prices;
 pub(crate) mod seeded;
 pub(crate) mod settings;
 pub(crate) mod stdin;

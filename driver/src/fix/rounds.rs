@@ -10,14 +10,10 @@ use explorer::target::machine::Machine;
 use model::trace::Record;
 
 use crate::base::event::{Event, Observer};
+use crate::base::prices::{FORK, RECORD, RESTORE, STEP};
 use crate::base::settings::SearchSettings;
 use crate::check::budget::Budget;
 
-/// About what the gate takes on a 2.6 GHz Xeon to start an execution by each kind of driver, for a scheduling point, and for any other access or call.
-const RESTORE: Duration = Duration::from_micros(20);
-const FORK: Duration = Duration::from_millis(1);
-const STEP: Duration = Duration::from_nanos(400);
-const RECORD: Duration = Duration::from_nanos(20);
 /// The round of the longest tests.
 const LEAST_ROUND: u64 = 20;
 
@@ -25,7 +21,7 @@ const LEAST_ROUND: u64 = 20;
 const DIRECTED_ROUNDS: u32 = 10;
 const MOST_DIRECTED: Duration = Duration::from_secs(30);
 
-/// The work of a round of `fix`, at those prices.
+/// The work of a round of `fix`, at fixed prices.
 const WORK: Duration = Duration::from_secs(4);
 /// Its share of `--timeout`, once the result depends on time anyway. Until then a round may take [`MARGIN`] times as long.
 const SHARES: u32 = 12;

@@ -120,7 +120,7 @@ impl<'t, 'a> Patching<'t, 'a> {
                 let (built, number) = (verifier.searched(&self.basis, overlay, self.first)?, self.bug.candidates.len());
                 (compiled, explored) = (compiled + 1, explored + usize::from(built.is_ok()));
                 let mut verdict = Verdict::default();
-                verdict.title.clone_from(&candidate.title);
+                (verdict.title, verdict.changes) = (candidate.title.clone(), candidate.changes.clone());
                 self.bug.candidates.push(verdict);
                 let version = match built {
                     Ok(version) => version,

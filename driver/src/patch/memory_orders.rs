@@ -18,7 +18,7 @@ use crate::fix::searches::Goal;
 
 /// The weak-memory bug of an unedited program, if it has one, and the program with its patch, if that verifies.
 pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<Option<(Bug, Option<Version<'a>>)>, Failure> {
-    let &Verifier { workspace, conditions, warnings, .. } = verifier;
+    let &Verifier { workspace, conditions, author, .. } = verifier;
     let Some(found) = Trials::new(runner, Classes::new(), conditions.rounds).strengthen(|_| true)? else { return Ok(None) };
     let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
     (bug.kind, bug.location) = (failure.kind.to_string(), Explanation::of(runner, &found.before, failure).location(&runner.sources()));
@@ -64,7 +64,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
     }
     (conditions.observer)(Event::Patching(&patch.title));
     let overlay: Overlay = patch.changes.iter().map(|change| (change.path.clone(), change.new.clone())).collect();
-    let patched = match workspace.compile(&overlay, warnings)? {
+    let patched = match workspace.compile(&overlay, author.warnings())? {
         Ok(subject) => conditions.runner(subject, Build::Original)?,
         Err(why) => return unpatched(bug, format!("\"{}\" {why}", patch.title)),
     };
@@ -94,6 +94,6 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
 /// A stronger order takes no mutex and changes no declaration, so the judge has nothing to ask.
 fn verified(bug: &mut Bug, patch: Verified) {
     let mut verdict = Verdict::default();
-    verdict.title.clone_from(&patch.title);
+    (verdict.title, verdict.changes) = (patch.title.clone(), patch.changes.clone());
     (bug.candidates, bug.patch) = (vec![verdict], Some(patch));
 }

@@ -12,11 +12,19 @@ mod diff;
 
 mod reading;
 
+mod lines;
+
+mod races;
+
+mod generated;
+
 mod others;
 
 mod harm;
 
 mod verify;
+
+mod wording;
 
 mod objections;
 

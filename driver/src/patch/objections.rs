@@ -1,20 +1,26 @@
 //! What can still speak against a patch once a search no longer finds its failure. The cheapest question comes first.
 
 use explorer::target::setup::End;
-use judge::{Refusal, Rule};
+use judge::{Judge, Refusal, Rule};
 use model::report::FailureKind;
+use report::bugs::{Client, ClientKind, Shown};
 use report::patch::{Code, Observed};
 
+use super::lines::Lines;
 use super::reading::{self, Basis};
-use super::verify::{Verifier, Version, unexplored};
+use super::verify::{Author, Verifier, Version, unexplored};
 use super::workspace::Overlay;
-use super::{harm, others};
+use super::{generated, harm, others, races};
 use crate::base::error::Failure;
 use crate::base::event::Event;
-use crate::base::wording::{counted, readable};
-use crate::check::conclusion;
+use crate::base::wording::readable;
 use crate::check::explanation::Explanation;
+use crate::check::runner::Runner;
 use crate::fix::searches::Goal;
+
+/// To see which changed lines run, so many executions of the test are traced before the other clients, and so many after them.
+const FIRST_TRACED: u64 = 4;
+const MOST_TRACED: u64 = 48;
 
 impl<'a> Verifier<'a> {
     /// Why a version is no verified patch of the `earlier` one.
@@ -27,37 +33,78 @@ impl<'a> Verifier<'a> {
             return Ok(Some(refusal));
         }
         (self.conditions.observer)(Event::Judging);
-        if let Some(refusal) = self.beyond_the_test(basis, version)? {
-            return Ok(Some(refusal));
-        }
-        (self.conditions.observer)(Event::Judging);
-        if let Some(why) = self.workspace.broken_branch(&version.overlay)? {
-            return Ok(Some(Refusal::new(Rule::Declarations, why)));
-        }
-        Ok(others::check(&basis.subject, &version.runner, &version.overlay, self.conditions)?.map(|tried| version.others.set(tried)).err())
+        self.reader.judge(basis, &version.runner.subject, &version.overlay, |judge| {
+            let (mut shown, mut lines) = (Shown::default(), Lines::new(&version.runner.subject, judge.changed()));
+            shown.clients.push(Client::new(ClientKind::Test, &version.runner.name(), version.searched().counts.schedules));
+            let refusal = self.beyond_the_failure(judge, basis, [earlier, version], (&mut shown, &mut lines));
+            ([shown.lines_run, shown.lines_not_run], shown.lookalikes) = (lines.split(), judge.lookalikes());
+            version.shown.replace(shown);
+            refusal
+        })?
     }
 
-    /// A fault in a function that the program does not call, or a data race on the data that a patch protects.
-    fn beyond_the_test(&self, basis: &Basis, version: &Version<'a>) -> Result<Option<Refusal>, Failure> {
-        let runner = &version.runner;
-        self.reader.judge(basis, &runner.subject, &version.overlay, |judge| {
-            let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, &runner.subject, &version.overlay, templates));
-            let unemitted = unemitted.transpose()?.flatten();
-            if unemitted.is_some() || !judge.protects_data() {
-                return Ok(unemitted);
-            }
-            let explored =
-                self.conditions.rounds.seek(runner, Goal::DataRacesToo, End::Strategy, self.conditions.rounds.quarter_round())?;
-            let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace).peekable();
-            Ok(match races.peek() {
-                None => None,
-                Some(_) => judge.race_left(&reading::witness(
-                    self.conditions.rounds,
-                    runner,
-                    races.map(|race| Explanation::of(runner, &explored, race)),
-                )?),
-            })
-        })?
+    /// Compares all else that the two versions do.
+    fn beyond_the_failure(
+        &self,
+        judge: &Judge<'_>,
+        basis: &Basis,
+        [earlier, version]: [&Version<'a>; 2],
+        (shown, lines): (&mut Shown, &mut Lines),
+    ) -> Result<Option<Refusal>, Failure> {
+        let (conditions, Version { runner, overlay, .. }) = (self.conditions, version);
+        let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, &runner.subject, overlay, templates));
+        let mut findings = unemitted.transpose()?.flatten().unwrap_or_else(|| judge.findings());
+        let fault = self.author.refusals(&mut findings).into_iter().next();
+        shown.warnings = findings.suspicions;
+        if let Some(refusal) = fault.map_or_else(|| self.race(judge, [earlier, version]), |fault| Ok(Some(fault)))? {
+            return Ok(Some(refusal));
+        }
+        (conditions.observer)(Event::Judging);
+        if let Some(why) = self.workspace.broken_branch(overlay)? {
+            return Ok(Some(Refusal::new(Rule::Declarations, why)));
+        }
+        lines.add(&runner.subject, conditions.rounds.passing(runner, FIRST_TRACED)?.flatten())?;
+        if let Some(refusal) = others::check(basis, (runner, overlay), conditions, (shown, lines))? {
+            return Ok(Some(refusal));
+        }
+        (conditions.observer)(Event::Judging);
+        if let Some(refusal) = generated::check((&basis.subject, overlay), &judge.concerned(), conditions, (shown, lines))? {
+            return Ok(Some(refusal));
+        }
+        if conditions.is_over() {
+            return Ok(Some(Refusal::new(
+                Rule::NotJudged,
+                "was not compared with the original in time; run `atomfix fix` with a longer --timeout",
+            )));
+        }
+        if !lines.are_all_run() {
+            lines.add(&runner.subject, conditions.rounds.passing(runner, MOST_TRACED)?.flatten())?;
+        }
+        let blind = lines.rewritten_blindly().filter(|_| self.author == Author::Atomfix).map(|line| {
+            let mut refusal = Refusal::new(Rule::NotJudged, "adds more than a guard to code that no client ran");
+            refusal.lines.push(line.clone());
+            refusal
+        });
+        Ok(findings.unresolved.into_iter().next().or(blind))
+    }
+
+    /// A data race of the test that is new, or is on the data that the patch protects.
+    fn race(&self, judge: &Judge<'_>, [earlier, version]: [&Version<'a>; 2]) -> Result<Option<Refusal>, Failure> {
+        let (rounds, runner) = (self.conditions.rounds, &version.runner);
+        let seek = |runner: &Runner<'_>, budget| {
+            rounds.seek(&runner.asking(runner.setup().unsimplified()), Goal::DataRacesToo, End::Strategy, budget)
+        };
+        let explored = seek(runner, rounds.quarter_round())?;
+        let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace).peekable();
+        if judge.protects_data()
+            && races.peek().is_some()
+            && let Some(left) =
+                judge.race_left(&reading::witness(rounds, runner, races.map(|race| Explanation::of(runner, &explored, race)))?)
+        {
+            return Ok(Some(left));
+        }
+        let versions = [earlier, version].map(|own| (&own.runner, &own.overlay));
+        races::added(versions, &explored, |last| seek(&earlier.runner, self.conditions.outlasting(last)))
     }
 
     /// What makes a version worse than an earlier one, though it has no failure of a new class. A new deadlock can have the class of an
@@ -85,30 +132,5 @@ impl<'a> Verifier<'a> {
             }
         }
         Ok(None)
-    }
-
-    /// What was checked of a verified version, for its commit message.
-    pub(super) fn verification(&self, version: &Version<'a>) -> String {
-        let (explored, others) = (version.searched(), version.others.get());
-        let result = match (version.explored.found.failures.is_empty(), version.goal) {
-            (false, _) => "neither this failure nor a new one",
-            (true, Goal::Failures) => "no failure",
-            (true, Goal::DataRacesToo) => "no failure and no data race",
-            (true, Goal::TimelyFailures) => "no failure, unless a timer fires early",
-        };
-        let passed = (others.passed > 0).then(|| format!(" It also passes {}.", counted(others.passed, "other test")));
-        let left = (others.left > 0).then(|| {
-            format!(
-                " {} not run.",
-                if others.left == 1 { "1 other test was".to_owned() } else { format!("{} other tests were", others.left) }
-            )
-        });
-        format!(
-            "Verified by atomfix: the patched source compiles without a new warning, breaks none of the rules for other callers, and {} \
-             search of {} finds {result}.{}",
-            if conclusion::is_complete(&version.runner, explored) { "a complete" } else { "an incomplete" },
-            counted(explored.counts.schedules, "schedule"),
-            passed.into_iter().chain(left).collect::<String>()
-        )
     }
 }

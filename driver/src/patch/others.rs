@@ -1,7 +1,7 @@
-//! The project's other tests: none that passed may fail with a patch.
+//! The project's other tests: none may newly fail or race with a patch, or on one thread print something else.
 //!
 //! They are the other cases of the test program, and the tests of the build directory that it lies in. Each runs once, and those with
-//! threads get a short search. A failure counts if a longer search without the patch finds none.
+//! threads get a short search. A failure or a race counts if a longer search without the patch finds none.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,11 +15,17 @@ use explorer::target::watch::{Explored, Limits};
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
 use model::report::Build;
+use proposer::change::decode;
+use report::bugs::{Client, ClientKind, Shown};
 
+use super::lines::Lines;
+use super::races::{self, Edited};
+use super::reading::Basis;
 use super::workspace::{Overlay, Warnings, Workspace};
-use crate::api;
 use crate::base::error::Failure;
 use crate::base::event::Event;
+use crate::base::plain_run::PlainRun;
+use crate::base::wording::counted;
 use crate::build::gated::{Gated, Subject};
 use crate::check::budget::Budget;
 use crate::check::exploration::{self, is_failure};
@@ -40,14 +46,6 @@ const TIME: Duration = Duration::from_secs(3);
 /// The search without the patch is so many times as long.
 const EFFORT: u32 = 5;
 
-/// How many other tests were tried with a patch.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Tried {
-    pub(super) passed: usize,
-    /// Those for which there was no time or room, or whose fixture failed.
-    pub(super) left: usize,
-}
-
 /// A test program without and with the patch.
 type Builds<'a> = [Runner<'a>; 2];
 
@@ -61,38 +59,37 @@ impl Drop for Made {
     }
 }
 
-/// `before` is the program without any patch, and `patched` has the `overlay`.
+/// Returns why a test refuses the patch, and adds all else to what was `shown`.
 pub(super) fn check(
-    before: &Subject,
-    patched: &Runner<'_>,
-    overlay: &Overlay,
+    basis: &Basis,
+    patched: Edited<'_, '_>,
     conditions: Conditions<'_>,
-) -> Result<Result<Tried, Refusal>, Failure> {
-    let suite = Suite::around(&before.program, conditions.arguments, conditions.limits.stop);
+    results: (&mut Shown, &mut Lines),
+) -> Result<Option<Refusal>, Failure> {
+    let suite = Suite::around(&basis.subject.program, conditions.arguments, conditions.limits.stop);
     let mut fixtures = suite.fixtures();
-    let tried = run_all((&suite, &mut fixtures), before, patched, overlay, conditions);
+    let refusal = run_all((&suite, &mut fixtures), basis, patched, conditions, results);
     fixtures.clean_up(&suite.helpers, conditions.observer);
-    let Ok(Ok(tried)) = tried else { return tried };
-    (conditions.observer)(Event::Judging);
-    Ok(generated(before, overlay, conditions).map_or(Ok(tried), Err))
+    refusal
 }
 
 fn run_all<'s>(
     (suite, fixtures): (&'s Suite, &mut Prepared<'s>),
-    before: &Subject,
-    patched: &Runner<'_>,
-    overlay: &Overlay,
+    basis: &Basis,
+    (patched, overlay): Edited<'_, '_>,
     conditions: Conditions<'_>,
-) -> Result<Result<Tried, Refusal>, Failure> {
+    (shown, lines): (&mut Shown, &mut Lines),
+) -> Result<Option<Refusal>, Failure> {
+    let (before, unedited) = (&basis.subject, &Overlay::new());
     let own = before.program.canonicalize().unwrap_or_default();
-    let (mut programs, mut tried) = (BTreeMap::<&Path, Option<Builds<'_>>>::new(), Tried::default());
+    let (mut programs, mut left) = (BTreeMap::<&Path, Option<Builds<'_>>>::new(), 0_usize);
     let (cases, mut searched) = (&suite.others, 0);
     let mut made = Made::default();
     for (number, case) in cases.iter().enumerate() {
         let is_own = case.program.canonicalize().is_ok_and(|program| program == own);
         let has_room = is_own || programs.contains_key(&*case.program) || programs.values().flatten().count() <= MOST_PROGRAMS;
         if number >= MOST_RUN || !has_room || (conditions.limits.stop)() || conditions.rounds.is_over() {
-            tried.left += 1;
+            left += 1;
             continue;
         }
         (conditions.observer)(Event::Testing { ended: number, tests: cases.len().min(MOST_RUN) });
@@ -103,47 +100,70 @@ fn run_all<'s>(
                     made.0.extend(builds.iter().filter(|_| !is_own).map(|[_, patched]| Arc::clone(&patched.gated)));
                     programs.insert(&case.program, builds);
                 }
-                Err(why) => return Ok(Err(Refusal::new(Rule::OtherClients, format!("{why}, in the test {}", case.name)))),
+                Err(why) => return Ok(Some(Refusal::new(Rule::OtherClients, format!("{why}, in the test {}", case.name)))),
             }
         }
         let Some([before, after]) = &programs[&*case.program] else { continue };
         fixtures.prepare(case, &suite.helpers, conditions.limits.stop);
         if fixtures.lacks(case).is_some() {
-            tried.left += 1;
+            left += 1;
             continue;
         }
         let (seed, budget) = (conditions.rounds.seed, Budget::new(if searched < MOST_SEARCHED { SCHEDULES } else { 1 }, TIME));
-        let setup = Setup::new(Name::Pos, seed, Machine::from(Pace::Timely)).until(End::FirstFailure).unsimplified();
+        let setup =
+            Setup { outcomes: true, ..Setup::new(Name::Pos, seed, Machine::from(Pace::Timely)).until(End::FirstFailure).unsimplified() };
         let mut seen = Observations::new(Goal::Neighbor, setup.clone(), MemoryModel::Sequential);
         let explored = case.surroundings.enter(|| search::resume(&running(after, case, &setup, budget), &mut seen));
         // A test that the gate cannot run says nothing.
-        let Ok(Joined { explored, .. }) = explored else { continue };
+        let Ok(Joined { explored, .. }) = explored else {
+            left += 1;
+            continue;
+        };
         searched += usize::from(seen.steps.len() > 1);
-        let unpatched = || running(before, case, &setup, Budget::new(SCHEDULES * u64::from(EFFORT), TIME * EFFORT)).run();
-        let passes = |explored: &Explored| explored.counts.schedules > explored.counts.cut && !exploration::fails(explored);
-        match explored.found.failures.iter().find(|found| is_failure(found)) {
-            Some(found) if case.surroundings.enter(unpatched).is_ok_and(|explored| passes(&explored)) => {
-                let message = format!("makes the test {} fail ({}: {}), which passes without it", case.name, found.kind, found.message);
-                return Ok(Err(Refusal::new(Rule::OtherClients, message)));
-            }
-            _ => tried.passed += usize::from(passes(&explored)),
+        let longer = Budget::new(SCHEDULES * u64::from(EFFORT), TIME * EFFORT);
+        let [before, after] = [running(before, case, &setup, longer), running(after, case, &setup, budget)];
+        let versions = [(&before, if is_own { &basis.overlay } else { unedited }), (&after, overlay)];
+        if let Some(refusal) = case.surroundings.enter(|| difference(case, versions, &explored)) {
+            return Ok(Some(refusal));
+        }
+        if passes(&explored) {
+            shown.clients.push(Client::new(ClientKind::OtherTest, &case.name, explored.counts.schedules));
+            let trace = || case.surroundings.enter(|| after.trace(&setup.times(1))).map(|(_, trace)| trace).unwrap_or_default();
+            lines.add(&after.subject, std::iter::once_with(trace))?;
         }
     }
-    Ok(Ok(tried))
+    shown.left_out.extend((left > 0).then(|| counted(left, "other test")));
+    Ok(None)
 }
 
-/// A generated scenario of the patched type that passes only without the patch.
-fn generated(before: &Subject, overlay: &Overlay, conditions: Conditions<'_>) -> Option<Refusal> {
-    let apply = |subject: &Subject| {
-        let workspace =
-            Workspace::open(subject, &subject.extracted(&|_| ()).ok()?).ok().filter(|workspace| workspace.can_build(overlay))?;
-        workspace.compile(overlay, Warnings::Own).ok()?.ok()
-    };
-    let patch = api::Patch { program: before, edited: overlay.keys().map(Path::new).collect(), apply: &apply };
-    let is_over = || conditions.rounds.is_over() || (conditions.limits.stop)();
-    let broken = api::regressions(&patch, conditions.rounds.seed, conditions.limits.stop, &is_over).into_iter().next()?;
-    let message = format!("breaks a generated scenario that passes without it: {}\n    {}", broken.title, broken.scenario.join("\n    "));
-    Some(Refusal::new(Rule::OtherClients, message))
+fn passes(explored: &Explored) -> bool {
+    explored.counts.schedules > explored.counts.cut && !exploration::fails(explored)
+}
+
+/// What a test does only with the patch, with which it was `explored`.
+fn difference(case: &Case, versions @ [(before, _), (after, overlay)]: [Edited<'_, '_>; 2], explored: &Explored) -> Option<Refusal> {
+    if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found)) {
+        let message = format!("makes the test {} fail ({}: {}), which passes without it", case.name, found.kind, found.message);
+        return passes(&before.run().ok()?).then(|| Refusal::new(Rule::OtherClients, message));
+    }
+    if explored.threads > 1 {
+        let seek = |runner: &Runner<'_>| runner.search(&Setup { races: true, ..runner.setup().until(End::Strategy) });
+        let mut refusal = races::added(versions, &seek(after).ok()?, |_| seek(before)).ok()??;
+        (refusal.rule, refusal.message) = (Rule::OtherClients, format!("breaks the test {}, to which it {}", case.name, refusal.message));
+        return Some(refusal);
+    }
+    let printed = |runner: &Runner<'_>| Some(runner.search(&runner.setup().times(1)).ok()?.found.outcomes.first()?.identity);
+    let original = printed(before).filter(|own| explored.found.outcomes.first().is_some_and(|new| new.identity != *own))?;
+    // Times and addresses differ between plain runs, and numbers of lines once a file begins with one more.
+    let plain = || PlainRun::new(&case.program, &case.arguments).result(TIME, before.limits.stop);
+    let is_stable = plain().is_some_and(|first| (0..2).all(|_| plain() == Some(first)));
+    let shifted = overlay
+        .keys()
+        .filter_map(|path| Some((path.clone(), format!("\n{}", decode(&std::fs::read(path).ok()?).trim_start_matches('\u{feff}')))));
+    let [_, control] = is_stable.then(|| built(case, &shifted.collect(), before.limits))?.ok()??;
+    let _made = Made(vec![Arc::clone(&control.gated)]);
+    let message = format!("changes what the test {} prints, which has one thread", case.name);
+    (printed(&running(&control, case, &before.setup, before.budget()))? == original).then(|| Refusal::new(Rule::Behavior, message))
 }
 
 /// `None` if the program cannot be explored, or has no edited file. The error says why it does not build with the patch.

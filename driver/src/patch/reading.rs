@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use capture::Unit;
 use explorer::target::watch::Explored;
-use judge::{Edit, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
+use judge::{Edit, Findings, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
 use model::trace::Record;
 use report::bugs::Bug;
 
@@ -102,7 +102,7 @@ impl<'w> Reader<'w> {
         self.compare(basis, [&self.workspace.described(&basis.subject, overlay)?, patched], overlay, ask)
     }
 
-    /// The faults in functions that nothing calls, and that the compiler therefore left out. Some members of a template may not compile
+    /// The findings with the functions that nothing calls, and that the compiler therefore left out. Some members of a template may not compile
     /// with these arguments, and then all stay out.
     pub(super) fn unemitted(
         &self,
@@ -110,13 +110,16 @@ impl<'w> Reader<'w> {
         patched: &Subject,
         overlay: &Overlay,
         templates: &BTreeSet<String>,
-    ) -> Result<Option<Refusal>, Failure> {
+    ) -> Result<Option<Findings>, Failure> {
         for templates in [templates, &BTreeSet::new()].into_iter().take(1 + usize::from(!templates.is_empty())) {
             let described = self.workspace.described(&basis.subject, overlay)?;
             let Some(before) = self.workspace.unabridged(&described, [&basis.overlay, overlay], templates)? else { continue };
             return match self.workspace.unabridged(patched, [overlay; 2], templates)? {
-                Some(after) => self.compare(basis, [&before, &after], overlay, |judge| judge.refusals().into_iter().next()),
-                None => Ok(Some(Refusal::new(Rule::Declarations, "does not compile in a function that this program does not call"))),
+                Some(after) => self.compare(basis, [&before, &after], overlay, |judge| Some(judge.findings())),
+                None => {
+                    let fault = Refusal::new(Rule::Declarations, "does not compile in a function that this program does not call");
+                    Ok(Some(Findings { faults: vec![fault], ..Findings::default() }))
+                }
             };
         }
         Ok(None)

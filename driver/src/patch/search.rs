@@ -14,6 +14,7 @@ use super::candidates::{OUT_OF_TIME, Patching, Progress, Step};
 use super::proposals::Depth;
 use super::reading::Basis;
 use super::verify::{Verifier, Version};
+use super::wording::verification;
 use crate::base::error::Failure;
 use crate::check::causes::{Class, Classes, Identity};
 use crate::check::explanation::Explanation;
@@ -148,7 +149,7 @@ impl<'a> Verifier<'a> {
                 }
             }
         }
-        patch.verification = self.verification(version);
+        (patch.verification, patch.shown) = (verification(version), Some(version.shown.borrow().clone()));
         patch
     }
 }

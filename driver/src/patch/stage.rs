@@ -17,8 +17,8 @@ use super::memory_orders;
 use super::reading::Reader;
 use super::search::have_one_cause;
 use super::stored::{Stored, failing_arguments, known};
-use super::verify::{Verifier, Version, is_impatient};
-use super::workspace::{Overlay, Warnings, Workspace};
+use super::verify::{Author, Verifier, Version, is_impatient};
+use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::{self, root};
@@ -250,7 +250,7 @@ impl Opened {
 
     pub(super) fn verifier<'a>(&'a self, conditions: Conditions<'a>) -> Verifier<'a> {
         let (workspace, repairs) = (&self.workspace, self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect());
-        Verifier { workspace, reader: Reader::new(workspace), warnings: Warnings::Common, conditions, goal: Goal::Failures, repairs }
+        Verifier { workspace, reader: Reader::new(workspace), author: Author::Atomfix, conditions, goal: Goal::Failures, repairs }
     }
 }
 

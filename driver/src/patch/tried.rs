@@ -10,14 +10,15 @@ use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
 use model::report::{Build, FailureKind};
-use report::bugs::Bug;
+use report::bugs::{Bug, Shown};
 
 use super::diff;
 use super::reading::Basis;
 use super::stage::{Failures, Opened, first_failure};
 use super::stored::Stored;
-use super::verify::{Verifier, Version, too_brief};
-use super::workspace::{Overlay, Warnings};
+use super::verify::{Author, Verifier, Version, too_brief};
+use super::wording::verification;
+use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::root;
@@ -39,6 +40,8 @@ pub struct Judged {
     pub refusals: Vec<Refusal>,
     /// For a verified patch, what was checked.
     pub verification: Option<String>,
+    /// What was covered beyond the search of the test, if the patch came so far.
+    pub shown: Option<Shown>,
     /// The failure of the program without the patch, if one was found.
     pub bug: Option<Bug>,
     /// A failure of the program with the patch.
@@ -59,7 +62,7 @@ pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, obs
     let unused = overlay.keys().map(PathBuf::from).filter(|path| !sources.contains(&&**path) && path.exists()).collect();
     let rounds = &Rounds::new(settings, test.timeout, observer);
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), rounds, observer };
-    let mut verifier = Verifier { warnings: Warnings::Own, repairs: Vec::new(), ..opened.verifier(conditions) };
+    let mut verifier = Verifier { author: Author::Other, repairs: Vec::new(), ..opened.verifier(conditions) };
     let runner = conditions.runner(opened.subject.clone(), Build::Original)?;
     rounds.measure(&runner)?;
     let mut original = first_failure(&mut verifier, runner, Failures::Unknown, Goal::DataRacesToo)?;
@@ -136,7 +139,8 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
         false => Some(too_brief()),
     };
     Ok(Judged {
-        verification: refusal.is_none().then(|| verifier.verification(&version)),
+        verification: refusal.is_none().then(|| verification(&version)),
+        shown: Some(version.shown.take()),
         refusals: refusal.into_iter().collect(),
         ..judged
     })

@@ -1,15 +1,15 @@
 //! Builds a version of the sources, has the judge read it, and explores it until it fails or has been searched enough.
 
-use std::cell::{Cell, OnceCell};
+use std::cell::{OnceCell, RefCell};
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
-use judge::{Refusal, Rule};
+use judge::{Findings, Refusal, Rule};
 use model::repair::Lock;
 use model::report::{Build, FailureKind};
+use report::bugs::Shown;
 
-use super::others::Tried;
 use super::reading::{Basis, Reader};
 use super::workspace::{Overlay, Warnings, Workspace, unlinked};
 use crate::base::error::Failure;
@@ -24,11 +24,31 @@ use crate::fix::searches::{Conditions, Goal};
 pub(super) struct Verifier<'a> {
     pub(super) workspace: &'a Workspace,
     pub(super) reader: Reader<'a>,
-    pub(super) warnings: Warnings,
+    pub(super) author: Author,
     pub(super) conditions: Conditions<'a>,
     pub(super) goal: Goal,
     /// Those of the plan, which say where to look.
     pub(super) repairs: Vec<&'a Lock>,
+}
+
+/// Who wrote a patch.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Author {
+    /// Its own patches are held to more, since nobody has thought about them.
+    Atomfix,
+    Other,
+}
+
+impl Author {
+    pub(super) fn warnings(self) -> Warnings {
+        if self == Self::Atomfix { Warnings::Common } else { Warnings::Own }
+    }
+
+    /// Takes out the findings that refuse a patch before it has run.
+    pub(super) fn refusals(self, Findings { faults, suspicions, unresolved }: &mut Findings) -> Vec<Refusal> {
+        let doubts = [suspicions, unresolved].into_iter().filter(|_| self == Self::Atomfix);
+        [faults].into_iter().chain(doubts).flat_map(std::mem::take).collect()
+    }
 }
 
 /// The program with some edits.
@@ -37,8 +57,8 @@ pub(super) struct Version<'a> {
     pub(super) overlay: Overlay,
     /// What its searches count as a failure.
     pub(super) goal: Goal,
-    /// The project's other tests, once they have run with it.
-    pub(super) others: Cell<Tried>,
+    /// What was asked of it beyond its searches.
+    pub(super) shown: RefCell<Shown>,
     /// Up to its first failure.
     pub(super) explored: Explored,
     /// Beyond it, once that was needed.
@@ -47,7 +67,7 @@ pub(super) struct Version<'a> {
 
 impl<'a> Version<'a> {
     pub(super) fn new(runner: Runner<'a>, overlay: Overlay, goal: Goal, explored: Explored) -> Self {
-        Self { runner, overlay, goal, others: Cell::default(), explored, whole: OnceCell::new() }
+        Self { runner, overlay, goal, shown: RefCell::default(), explored, whole: OnceCell::new() }
     }
 
     /// Its longest exploration so far.
@@ -70,11 +90,12 @@ impl<'a> Verifier<'a> {
     /// failure that it is for.
     pub(super) fn searched(&self, basis: &Basis, overlay: Overlay, first: u64) -> Result<Result<Version<'a>, Vec<Refusal>>, Failure> {
         let refused = |why: String| Ok(Err(vec![Refusal::new(Rule::Declarations, why)]));
-        let subject = match self.workspace.compile(&overlay, self.warnings)? {
+        let subject = match self.workspace.compile(&overlay, self.author.warnings())? {
             Ok(subject) => subject,
             Err(why) => return refused(why),
         };
-        let (refusals, edits_wait) = self.reader.judge(basis, &subject, &overlay, |judge| (judge.refusals(), judge.edits_wait()))?;
+        let (refusals, edits_wait) =
+            self.reader.judge(basis, &subject, &overlay, |judge| (self.author.refusals(&mut judge.findings()), judge.edits_wait()))?;
         if !refusals.is_empty() {
             return Ok(Err(refusals));
         }

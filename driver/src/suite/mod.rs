@@ -36,6 +36,7 @@ pub use crate::check::explanation::backtraces::{Backtrace, Role};
 pub use crate::check::explanation::frames::Frame;
 pub(crate) use discovery::{Case, LISTING};
 pub use findings::inversions::{Inversion, NestedLock};
+pub(crate) use findings::races::add as add_races;
 pub use findings::races::{Access, Race};
 pub use findings::warnings::{Warning, WarningKind};
 pub(crate) use fixtures::{Prepared, Suite, with_fixtures};

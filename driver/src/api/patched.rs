@@ -1,0 +1,176 @@
+//! The types through which a test reaches patched code, and what their interpreters are linked with.
+//!
+//! Only what the test calls is known to be public. A patch may change the contract of any other type, as by leaving a lock to its caller.
+//! An interpreter includes the test's source, so it sees the same headers, macros and arguments of templates.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use capture::InputKind;
+use model::pointer::Flow;
+use model::program::{Call, Callee, Function, NodeKind, Program};
+use scenarios::code::interpreter::includes;
+use scenarios::declarations::{Declared, Form, Language, MODULE, Outlined, Topic};
+
+use super::compiler::{Compiler, language_of};
+use super::header::with_run_path;
+use super::prepare::{declared, declaring};
+use super::source::Source;
+use super::target::Target;
+use super::tree::uses;
+use crate::base::error::Failure;
+use crate::base::input;
+use crate::build::gated::Subject;
+
+/// So many types are compared.
+const MOST_TYPES: usize = 2;
+/// So many are read to find them.
+const MOST_READ: usize = 8;
+
+/// A function that a test calls in another file.
+pub(super) struct Entry {
+    /// With its scopes, and in C++ the arguments of its templates.
+    name: String,
+    /// Whether it is known to lead to patched code. One that gets there through a pointer is not.
+    is_patched: bool,
+}
+
+/// The source of the test among these, with what it calls. It has `main`, or registers its cases with a framework that has.
+pub(super) fn test<'s, 'u>(
+    sources: &'s [Source<'u>],
+    program: &Program,
+    changed: &BTreeSet<String>,
+) -> Option<(&'s Source<'u>, Vec<Entry>)> {
+    let by_name: BTreeMap<String, &Function> = program.functions.iter().map(|function| (function.call_name(), function)).collect();
+    let patched = leading_to(&by_name, changed);
+    let described = |source: &'s Source<'u>| {
+        let is_own = |file: &str| Path::new(file).file_name() == source.path.file_name();
+        let is_written_here = |function: &Function| is_own(file(function));
+        let has_main = source.functions.iter().any(|name| name == "main");
+        let registers = program.constructors.iter().filter_map(|name| by_name.get(name)).any(|function| is_own(&function.module));
+        let own = program.functions.iter().filter(|function| (has_main || registers) && is_written_here(function));
+        let entry = |name: &str| {
+            let function = by_name.get(name).filter(|called| !is_written_here(called) && !report::is_system_header(file(called)))?;
+            Some(Entry { name: source_name(&function.name), is_patched: patched.contains(name) })
+        };
+        (source, own.flat_map(named).collect::<BTreeSet<_>>().into_iter().filter_map(entry).collect::<Vec<_>>(), has_main)
+    };
+    let all = sources.iter().map(described).filter(|(_, entries, _)| !entries.is_empty());
+    let best = all.max_by_key(|(_, entries, has_main)| (entries.iter().any(|entry| entry.is_patched), *has_main));
+    best.map(|(source, entries, _)| (source, entries))
+}
+
+/// The types of a test's entries, or else their module. Files that they need go to `folder`.
+pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Vec<(Target, Declared)>, Failure> {
+    let Some((dialect, mut outline)) = test.outline(&[]) else { return Ok(Vec::new()) };
+    let (header, source) = (folder.join("test.h"), includes(std::slice::from_ref(&dialect.home)));
+    input::write(&header, format!("#define main atomfix_test_main\n{source}#undef main\n{MODULE} {{ char unused; }};\n").as_bytes())?;
+    let (headers, client) = (vec![header.display().to_string()], Arc::new(dialect.ask(source, Topic::Client)?.client));
+    let used: BTreeSet<&String> = client.statements.iter().flat_map(|statement| &statement.headers).collect();
+    let any_is_patched = entries.iter().any(|entry| entry.is_patched);
+    let mut wanted: Vec<&str> = entries.iter().filter(|entry| entry.is_patched || !any_is_patched).map(|entry| &*entry.name).collect();
+    let names: Vec<String> = entries.iter().map(|entry| entry.name.clone()).collect();
+    let read = |mut target: Target| {
+        target.spellings.splice(..0, uses(&target.name, &names));
+        target.clients.push(Arc::clone(&client));
+        let mut declared = declared(&target).ok()?;
+        for functions in [&mut declared.functions, &mut declared.suppliers] {
+            functions.retain(|function| declaring(function).is_some_and(|file| language_of(&file).is_none()));
+        }
+        Some((target, declared))
+    };
+    let rank = |own: &Outlined| {
+        let has_method = [wanted.iter().any(|name| is_member(name, &own.name)), names.iter().any(|name| is_member(name, &own.name))];
+        std::cmp::Reverse((has_method, own.files.iter().any(|file| used.contains(file))))
+    };
+    outline.sort_by_cached_key(rank);
+    let mut found = Vec::new();
+    for outlined in outline.iter().take(MOST_READ) {
+        if wanted.is_empty() || found.len() == MOST_TYPES {
+            break;
+        }
+        let is_used = dialect.language == Language::C || names.iter().any(|name| is_member(name, &outlined.name) || !name.contains("::"));
+        let Some((target, declared)) = is_used.then(|| read(Target::of(outlined, headers.clone(), dialect.clone()))).flatten() else {
+            continue;
+        };
+        // The class that the test makes may inherit the method, and its base may be of no use alone.
+        let has = |name: &str| is_member(name, &target.name) || declared.functions.iter().any(|own| declares(own, name));
+        let is_wanted = wanted.iter().any(|name| has(name));
+        wanted.retain(|name| outlined.is_base || !has(name));
+        found.extend(is_wanted.then_some((target, declared)));
+    }
+    if !wanted.is_empty()
+        && found.len() < MOST_TYPES
+        && let Some((mut target, mut declared)) = read(Target::of_alias(MODULE, headers.clone(), dialect.clone()))
+    {
+        let called = declared.functions.iter().filter(|own| wanted.iter().any(|name| declares(own, name)));
+        let files: BTreeSet<PathBuf> = called.filter_map(declaring).collect();
+        declared.functions.retain(|function| declaring(function).is_some_and(|file| files.contains(&file)));
+        target.name = files.iter().filter_map(|file| file.file_name()?.to_str()).collect::<Vec<_>>().join(" and ");
+        found.extend((!files.is_empty()).then_some((target, declared)));
+    }
+    Ok(found)
+}
+
+/// The program's libraries, and its objects but that of the test. If a framework has a `main`, the interpreter's comes first.
+pub(super) fn compiler(atomfix: PathBuf, program: &Subject, test: &Source<'_>, folder: &Path) -> Result<Compiler, Failure> {
+    let (capture, mut inputs) = (&program.own().capture, vec!["-Wl,--allow-multiple-definition".to_owned()]);
+    let others = capture.objects().filter(|(_, units)| !units.iter().any(|unit| std::ptr::eq(unit, test.unit)));
+    for (number, (content, _)) in others.enumerate() {
+        let object = folder.join(format!("object-{number}.o"));
+        input::write(&object, content)?;
+        inputs.push(object.display().to_string());
+    }
+    let libraries = capture.record.inputs.iter().filter(|input| matches!(input.kind, InputKind::Archive | InputKind::Shared));
+    let paths: BTreeSet<String> = libraries.map(|library| capture.record.absolute(&library.path).display().to_string()).collect();
+    inputs.push("-Wl,--start-group".to_owned());
+    inputs.extend(paths.iter().flat_map(|path| with_run_path(path)).chain(["-Wl,--end-group".to_owned()]));
+    Ok(Compiler { atomfix, inputs, has_cxx: capture.record.language == capture::Language::Cxx })
+}
+
+/// These functions, and those that call or name one of them, at any depth.
+fn leading_to<'p>(functions: &'p BTreeMap<String, &Function>, ends: &'p BTreeSet<String>) -> BTreeSet<&'p str> {
+    let mut callers = BTreeMap::<&str, Vec<&str>>::new();
+    for (caller, function) in functions {
+        named(function).for_each(|name| callers.entry(name).or_default().push(caller));
+    }
+    let (mut found, mut waiting) = (BTreeSet::new(), Vec::from_iter(ends.iter().map(String::as_str)));
+    while let Some(name) = waiting.pop() {
+        found.insert(name);
+        waiting.extend(callers.remove(name).unwrap_or_default());
+    }
+    found
+}
+
+fn named(function: &Function) -> impl Iterator<Item = &str> {
+    let called = function
+        .nodes
+        .iter()
+        .filter_map(|node| if let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind { Some(name) } else { None });
+    let taken = function.pointers.flows.iter().filter_map(|flow| if let Flow::Symbol { name, .. } = flow { Some(name) } else { None });
+    called.chain(taken).map(String::as_str)
+}
+
+/// The file that defines a function. An alias has no lines.
+fn file(function: &Function) -> &str {
+    let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
+    files.find(|file| !file.is_empty()).unwrap_or(&function.module)
+}
+
+fn source_name(symbol: &str) -> String {
+    let options = cpp_demangle::DemangleOptions::new().no_params().no_return_type();
+    let demangled = cpp_demangle::Symbol::new(symbol).ok().filter(|_| symbol.starts_with("_Z"));
+    demangled.and_then(|symbol| symbol.demangle_with_options(&options).ok()).unwrap_or_else(|| symbol.to_owned())
+}
+
+fn is_member(function: &str, class: &str) -> bool {
+    function.strip_prefix(class).is_some_and(|rest| rest.starts_with("::") || rest.starts_with('<'))
+}
+
+fn declares(declared: &scenarios::declarations::Function, function: &str) -> bool {
+    match declared.form {
+        Form::Free => function.split(['<', '[']).next() == Some(&declared.name),
+        _ => function.strip_suffix(&declared.name).is_some_and(|scope| scope.ends_with("::")),
+    }
+}

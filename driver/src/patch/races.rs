@@ -1,0 +1,64 @@
+//! Whether a test has a data race with a patch that it has not without.
+//!
+//! Lines move, and the detector names only the latest of the conflicting accesses. So a race is old if its variable raced before, or if
+//! each of its accesses did.
+
+use explorer::target::watch::Explored;
+use judge::{Line, Refusal, Rule};
+use model::report::FailureKind;
+
+use super::workspace::Overlay;
+use crate::base::error::Failure;
+use crate::check::runner::Runner;
+use crate::suite::{Access, Race, add_races};
+
+/// A build with its edits.
+pub(super) type Edited<'e, 'a> = (&'e Runner<'a>, &'e Overlay);
+
+/// `explored` is a search of the patched build under the race detector. `search` gives one of the original, which must outlast so many executions.
+pub(super) fn added(
+    [before, after]: [Edited<'_, '_>; 2],
+    explored: &Explored,
+    search: impl FnOnce(u64) -> Result<Explored, Failure>,
+) -> Result<Option<Refusal>, Failure> {
+    let races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
+    let Some(last) = races.map(|found| found.first).max() else { return Ok(None) };
+    let original = search(last)?;
+    // One that never came to its end has not shown all its races.
+    if original.counts.schedules <= original.counts.failed + original.counts.cut {
+        return Ok(None);
+    }
+    let (old, new) = (listed(before.0, original)?, listed(after.0, explored.clone())?);
+    let known: Vec<_> = old.iter().flat_map(|race| &race.accesses).map(|access| (line(access).function, text(before, access))).collect();
+    let is_old = |race: &&Race| {
+        let raced = |access: &Access| {
+            let (function, text) = (line(access).function, text(after, access));
+            known.iter().any(|own| (text.is_some() && own.1 == text) || (race.variable.is_none() && own.0 == function))
+        };
+        old.iter().any(|own| own.variable.is_some() && own.variable == race.variable) || race.accesses.iter().all(raced)
+    };
+    Ok(new.iter().find(|race| !is_old(race)).map(|Race { variable, accesses: [first, second] }| {
+        let (on, other) = (variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default(), line(first));
+        let message = format!("adds a data race{on}: one thread {} at {other}, and another {}", first.operation, second.operation);
+        let mut refusal = Refusal::new(Rule::Failure, message);
+        refusal.lines.push(line(second));
+        refusal
+    }))
+}
+
+fn listed(runner: &Runner<'_>, mut explored: Explored) -> Result<Vec<Race>, Failure> {
+    let mut races = Vec::new();
+    add_races(&mut races, runner, &mut explored, &Default::default(), &runner.sources()).map(|()| races)
+}
+
+fn line(access: &Access) -> Line {
+    let (frame, mut parts) = (&access.stack[0], access.stack[0].location.split(':'));
+    Line::new(parts.next().unwrap_or_default(), parts.next().and_then(|line| line.parse().ok()).unwrap_or(0), &*frame.function)
+}
+
+/// The source line of an access, without its indentation.
+fn text((runner, overlay): Edited<'_, '_>, access: &Access) -> Option<String> {
+    let (files, Line { file, line, .. }) = (runner.files(), line(access));
+    let whole = overlay.get(files.find(&file)?.to_str()?).cloned().or_else(|| files.read(&file))?;
+    Some(whole.lines().nth((line as usize).checked_sub(1)?)?.trim().to_owned())
+}

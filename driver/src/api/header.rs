@@ -7,6 +7,7 @@ use scenarios::declarations::{Language, Outlined, Topic};
 
 use super::compiler::{Arguments, Compiler, language_of};
 use super::options::Options;
+use super::source::force_as_text;
 use super::target::{Dialect, Library, Target, choices, is_likely};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
@@ -19,7 +20,8 @@ pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failu
         .target
         .canonicalize()
         .map_err(|error| Failure::usage(format!("{named}: {error}"), "name a header or a build directory"))?;
-    let arguments = Arguments::split(options.suite.arguments.iter().map(|word| word.to_string_lossy().into_owned()));
+    let mut arguments = Arguments::split(options.suite.arguments.iter().map(|word| word.to_string_lossy().into_owned()));
+    force_as_text(&mut arguments.flags);
     let has_cxx = arguments.sources.iter().any(|source| language_of(source.as_ref()) == Some(Language::Cxx));
     let (dialect, outline) = outline(&header, &arguments, has_cxx)?;
     let path = header.display().to_string();

@@ -1,6 +1,6 @@
 //! The source file of a unit that `atomfix cc` compiled, and how to read its headers again.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use capture::Unit;
 use capture::cache::Cache;
@@ -38,8 +38,14 @@ impl<'a> Source<'a> {
         let mut rest = words.iter();
         while let Some(word) = rest.next() {
             match word.as_str() {
-                "-I" | "-isystem" | "-iquote" | "-idirafter" | "-include" => {
+                "-I" | "-isystem" | "-iquote" | "-idirafter" => {
                     flags.extend(rest.next().into_iter().flat_map(|path| [word.clone(), absolute(path)]))
+                }
+                "-include" | "-imacros" => {
+                    // One that is not in the unit's folder is on the search path.
+                    let found =
+                        |name: &String| Some(absolute(name)).filter(|path| Path::new(path).exists()).unwrap_or_else(|| name.clone());
+                    flags.extend(rest.next().into_iter().flat_map(|name| [word.clone(), found(name)]));
                 }
                 "-D" | "-U" => flags.extend(rest.next().map(|name| format!("{word}{name}"))),
                 "-target-feature" => flags.extend([word].into_iter().chain(rest.next()).map(|word| format!("-Xclang={word}"))),
@@ -49,6 +55,7 @@ impl<'a> Source<'a> {
             }
         }
         flags.extend_from_slice(more);
+        force_as_text(&mut flags);
         let language = if words.iter().any(|word| word == "-xc++") { Language::Cxx } else { Language::C };
         Dialect { language, flags, home: self.path.display().to_string() }
     }
@@ -60,5 +67,14 @@ impl<'a> Source<'a> {
         outline.iter_mut().for_each(|outlined| outlined.files.retain(|file| language_of(file.as_ref()).is_none()));
         outline.retain(|outlined| !outlined.files.is_empty());
         Some((dialect, outline))
+    }
+}
+
+/// Passes each `-include` by clang's driver, which would take a precompiled header beside it. That fits only the flags that it was made with.
+pub(super) fn force_as_text(flags: &mut [String]) {
+    for at in 1..flags.len() {
+        if flags[at - 1] == "-include" && flags[at] != "-Xclang" {
+            flags[at - 1..=at].iter_mut().for_each(|flag| flag.insert_str(0, "-Xclang="));
+        }
     }
 }

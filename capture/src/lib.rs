@@ -25,6 +25,7 @@ mod own_header;
 mod response;
 mod section;
 
+mod added;
 mod bitcode;
 mod calls;
 mod command;

@@ -68,7 +68,8 @@ fn front_end(unit: &Unit, source: &str, more: &[OsString], flags: &[&str]) -> Re
     let mut clang = Command::new(toolchain::find(Tool::Clang)?);
     clang.args(unit.parsing_arguments()).args(more).args(flags).arg(source);
     if let Some(folder) = unit.folder() {
-        clang.current_dir(folder);
+        // clang spells absolute paths by this variable.
+        clang.current_dir(folder).env("PWD", folder);
     }
     Ok(clang)
 }

@@ -62,6 +62,7 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
     let clang = toolchain::find(Tool::Clang)?;
     let objects = compile_units(capture, relink, cache, &clang, temporary.path())?;
     let mut extra = compile_extras(relink, &clang, temporary.path())?;
+    extra.extend(objects[capture.recorded_units()..].iter().flatten().cloned());
     let mut replaced = replacements(capture, &objects, temporary.path())?;
     let program = temporary.path().join("program");
     let own = if relink.hardened.is_some() || capture.record.output == OutputKind::Shared {

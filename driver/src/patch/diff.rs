@@ -1,73 +1,117 @@
 //! Applies a unified diff that someone else wrote to the texts of its files. No file is written.
 
-use std::collections::BTreeSet;
-use std::path::{Component, Path, PathBuf};
+mod parts;
+mod paths;
 
-use diffy::patch_set::{FileOperation, ParseOptions, PatchSet};
+use std::path::{Path, PathBuf};
+
 use proposer::change::{decode, encode};
 
-use super::workspace::Overlay;
+use self::parts::{Action, Part};
+use self::paths::Reading;
+use super::workspace::{DELETED, Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::base::input;
 
-const MOST_MEBIBYTES: usize = 16;
+const MOST_MEBIBYTES: u64 = 16;
 const HOW: &str = "give a unified diff, as `git diff` or `diff -u` writes it";
+const AS_BUILT: &str = "make the diff against the sources that the program was built from";
 
-/// One file of a diff.
-struct Part<'d> {
-    /// As the diff names it.
-    path: PathBuf,
-    is_new: bool,
-    hunks: diffy::Patch<'d, [u8]>,
+/// What is wrong with a diff, and what to do.
+type Fault = (String, &'static str);
+
+/// The text of each file with the diff in `file` applied, and those of its files that the program is not compiled from.
+pub(super) fn applied(file: &Path, workspace: &Workspace) -> Result<(Overlay, Vec<PathBuf>), Failure> {
+    let sources: Vec<&Path> = workspace.files().values().map(|source| Path::new(&source.path)).collect();
+    let (overlay, mut unused) = texts(file, &paths::roots(&input::root(&sources), &sources), &sources)
+        .map_err(|(what, next)| Failure::usage(format!("{}: {what}", file.display()), next))?;
+    workspace.refuse_unrelated(file, &overlay)?;
+    let new = workspace.new_files(&overlay)?;
+    let is_used = |path: &String| workspace.files().values().chain(new.values()).any(|file| file.path == *path);
+    unused.extend(overlay.keys().filter(|path| !is_used(path)).map(PathBuf::from));
+    Ok((overlay, unused))
 }
 
-/// The text of each file with the diff in `file` applied. Its paths are relative to the first of `roots` that has them all.
-pub(super) fn applied(file: &Path, roots: &[PathBuf]) -> Result<Overlay, Failure> {
-    let wrong = |what: String, next: &str| Failure::usage(format!("{}: {what}", file.display()), next);
-    let bytes = read(file).map_err(|error| wrong(error.to_string(), HOW))?;
-    let parts = parts(&bytes).map_err(|what| wrong(what, HOW))?;
-    let (root, strip) =
-        root(&parts, roots).map_err(|what| wrong(what, "run `atomfix fix` in the folder that the diff's paths start from"))?;
-    let mut overlay = Overlay::new();
-    for part in &parts {
-        let path = root.join(part.path.components().skip(strip).collect::<PathBuf>());
-        let outside = || {
-            wrong(
-                format!("{} lies outside the source tree {}", part.path.display(), root.display()),
-                "a patch may only edit files below that folder",
-            )
-        };
-        let real = real_path(&path).filter(|real| real.starts_with(&root)).ok_or_else(outside)?;
-        let name = real.to_str().ok_or_else(|| wrong(format!("{}: the name is not UTF-8", path.display()), "rename the file"))?;
-        let old = match overlay.get(name) {
-            Some(text) => encode(text),
-            None if part.is_new && real.exists() => {
-                return Err(wrong(format!("it creates {name}, which exists"), "make the diff against the sources as they are"));
+/// The new texts, and the changed files that have no text.
+fn texts(file: &Path, roots: &[PathBuf], sources: &[&Path]) -> Result<(Overlay, Vec<PathBuf>), Fault> {
+    let bytes = read(file).map_err(|error| (error.to_string(), HOW))?;
+    let commits = parts::commits(&bytes).map_err(|why| (format!("not a unified diff: {why}"), HOW))?;
+    let reading = Reading::best(&commits.iter().flatten().collect::<Vec<_>>(), roots, sources).expect("there is a root");
+    let (mut overlay, mut opaque) = (Overlay::new(), Vec::new());
+    for commit in &commits {
+        let parent = overlay.clone();
+        for part in commit {
+            let (paths, name) = (reading.paths(part, sources), part.names[1].display());
+            match &part.hunks {
+                None if sources.contains(&&*paths[0]) => {
+                    return Err((
+                        format!("it changes {name} as a binary file or a link"),
+                        "give the edits as text, as `git diff --text` does",
+                    ));
+                }
+                None => opaque.push(paths[1].clone()),
+                Some(_) if paths.iter().any(|path| roots.iter().all(|root| !path.starts_with(root))) => {
+                    let what = format!("{name} lies outside the source tree {}", reading.root.display());
+                    return Err((what, "a patch may only edit files below that folder"));
+                }
+                Some(hunks) => apply(&mut overlay, &parent, part, hunks, &paths)?,
             }
-            None if part.is_new => Vec::new(),
-            None => input::read(&real).map_err(|error| wrong(format!("{name}: {error}"), HOW))?,
-        };
-        let new = with_hunks(&old, &part.hunks).map_err(|error| {
-            wrong(
-                format!("it does not apply to {}: {error}", part.path.display()),
-                "make the diff against the sources that the program was built from",
-            )
-        })?;
-        overlay.insert(name.to_owned(), decode(&new));
+        }
     }
-    Ok(overlay)
+    // Only a mode has changed, or a later commit has undone the edit.
+    overlay.retain(|path, text| *text != input::read(path.as_ref()).map_or_else(|_| DELETED.to_owned(), |old| decode(&old)));
+    if overlay.is_empty() { Err(("it changes no line".to_owned(), HOW)) } else { Ok((overlay, opaque)) }
+}
+
+/// A rename or a copy starts from the file as the `parent` commit has it.
+fn apply(
+    overlay: &mut Overlay,
+    parent: &Overlay,
+    part: &Part<'_>,
+    hunks: &diffy::Patch<'_, [u8]>,
+    paths: &[PathBuf; 2],
+) -> Result<(), Fault> {
+    let name = part.names[0].display();
+    let [Some(from), Some(to)] = paths.each_ref().map(|path| path.to_str()) else {
+        return Err((format!("{name}: the name is not UTF-8"), "rename the file"));
+    };
+    let old = match part.action {
+        Action::Create => Some(Vec::new()),
+        Action::Rename | Action::Copy => content(parent, from)?,
+        Action::Edit | Action::Delete => content(overlay, from)?,
+    };
+    let missing = || (format!("it edits {name}, which does not exist"), "run `atomfix fix` in the folder that the diff's paths start from");
+    let old = old.ok_or_else(missing)?;
+    if !matches!(part.action, Action::Edit | Action::Delete) && content(overlay, to)?.is_some() {
+        return Err((format!("it creates {to}, which exists"), AS_BUILT));
+    }
+    let new = with_hunks(&old, hunks).map_err(|error| match with_hunks(&old, &hunks.reverse()) {
+        Ok(_) if part.action == Action::Edit => (
+            format!("it does not apply to {name}: it is applied already, or reversed"),
+            "take it out of the sources, as `git stash` or `patch -R` does, and build the program again",
+        ),
+        _ => (format!("it does not apply to {name}: {error}"), AS_BUILT),
+    })?;
+    overlay.insert(to.to_owned(), decode(&new));
+    if matches!(part.action, Action::Delete | Action::Rename) {
+        overlay.insert(from.to_owned(), DELETED.to_owned());
+    }
+    Ok(())
+}
+
+/// `None` if there is no such file.
+fn content(overlay: &Overlay, path: &str) -> Result<Option<Vec<u8>>, Fault> {
+    match overlay.get(path) {
+        Some(text) => Ok((text != DELETED).then(|| encode(text))),
+        None => {
+            Path::new(path).is_file().then(|| input::read(path.as_ref())).transpose().map_err(|error| (format!("{path}: {error}"), HOW))
+        }
+    }
 }
 
 /// Without a byte order mark, and with the last line end that editors drop.
 fn read(file: &Path) -> std::io::Result<Vec<u8>> {
-    let too_large = || std::io::Error::other(format!("it is larger than the limit of {MOST_MEBIBYTES} MiB"));
-    if file.metadata()?.len() > (MOST_MEBIBYTES as u64) << 20 {
-        return Err(too_large());
-    }
-    let bytes = input::read(file)?;
-    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
-        return Err(std::io::Error::other("it is UTF-16 text; save it as UTF-8"));
-    }
+    let bytes = input::read_at_most(file, MOST_MEBIBYTES)?;
     let mut bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec();
     // A diff of files with such line ends has them only in its hunks.
     if bytes.split_inclusive(|&byte| byte == b'\n').any(|line| line.starts_with(b"+++ ") && line.ends_with(b"\r\n")) {
@@ -90,53 +134,5 @@ fn with_hunks(old: &[u8], hunks: &diffy::Patch<'_, [u8]>) -> Result<Vec<u8>, dif
     diffy::apply_bytes(old, hunks).or_else(|_| diffy::apply_bytes(&without_returns(old), hunks))
 }
 
-fn parts(diff: &[u8]) -> Result<Vec<Part<'_>>, String> {
-    use std::os::unix::ffi::OsStrExt;
-    let (path, mut parts) = (|name: &[u8]| PathBuf::from(std::ffi::OsStr::from_bytes(name)), Vec::new());
-    for part in PatchSet::parse_bytes(diff, ParseOptions::unidiff()) {
-        let part = part.map_err(|error| format!("not a unified diff: {error}"))?;
-        let (path, is_new) = match part.operation() {
-            FileOperation::Modify { modified, original } => {
-                (path(if path(modified).exists() || !path(original).exists() { modified } else { original }), false)
-            }
-            FileOperation::Create(name) => (path(name), true),
-            FileOperation::Delete(name) | FileOperation::Rename { from: name, .. } | FileOperation::Copy { from: name, .. } => {
-                return Err(format!(
-                    "it deletes or renames {}, and the program cannot be built again without its build system",
-                    path(name).display()
-                ));
-            }
-        };
-        parts.extend(part.patch().as_text().cloned().map(|hunks| Part { path, is_new, hunks }));
-    }
-    if parts.iter().all(|part| part.hunks.hunks().is_empty()) { Err("it changes no line".to_owned()) } else { Ok(parts) }
-}
-
-/// The folder that the paths start from, and how many of their components to drop, as for `patch -p`.
-fn root(parts: &[Part<'_>], roots: &[PathBuf]) -> Result<(PathBuf, usize), String> {
-    if let Some(part) = parts.iter().find(|part| part.path.components().any(|component| component == Component::ParentDir)) {
-        return Err(format!("{} lies outside the source tree", part.path.display()));
-    }
-    let has = |root: &Path, strip: usize, part: &Part<'_>| {
-        part.is_new || root.join(part.path.components().skip(strip).collect::<PathBuf>()).is_file()
-    };
-    let strips: &[usize] = if parts.iter().any(|part| part.path.is_absolute()) { &[0] } else { &[1, 0] };
-    let mut choices = roots.iter().flat_map(|root| strips.iter().map(move |&strip| (root, strip)));
-    let found = choices.clone().find(|&(root, strip)| parts.iter().all(|part| has(root, strip, part)));
-    found.map(|(root, strip)| (root.clone(), strip)).ok_or_else(|| {
-        let missing = parts.iter().find(|part| !choices.by_ref().clone().any(|(root, strip)| has(root, strip, part))).unwrap_or(&parts[0]);
-        format!("it edits {}, which does not exist", missing.path.display())
-    })
-}
-
-/// A path without symbolic links, whose last components need not exist.
-fn real_path(path: &Path) -> Option<PathBuf> {
-    path.canonicalize().ok().or_else(|| Some(real_path(path.parent()?)?.join(path.file_name()?)))
-}
-
-/// The folders that a diff of these sources may start from, the likeliest first: `root`, the current one, and those between `root` and a source.
-pub(super) fn roots<'p>(root: PathBuf, sources: impl Iterator<Item = &'p Path>) -> Vec<PathBuf> {
-    let below: BTreeSet<&Path> = sources.flat_map(|source| source.ancestors().skip(1)).filter(|folder| folder.starts_with(&root)).collect();
-    let here = std::env::current_dir().and_then(|here| here.canonicalize());
-    here.into_iter().chain([root.clone()]).chain(below.into_iter().map(Path::to_owned)).collect()
-}
+#[cfg(test)]
+mod tests;

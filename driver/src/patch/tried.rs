@@ -21,7 +21,6 @@ use super::wording::verification;
 use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::input::root;
 use crate::base::settings::SearchSettings;
 use crate::build::units::order_sites;
 use crate::check::causes::Classes;
@@ -56,10 +55,7 @@ pub struct Judged {
 pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, observer: Observer<'_>) -> Result<Judged, Failure> {
     let stored = Stored::new(test.arguments.clone(), test.timeout);
     let opened = Opened::new(&test.infer.program, &stored, observer)?;
-    let sources: Vec<&Path> = opened.workspace.files().values().map(|source| Path::new(&source.path)).collect();
-    let overlay = diff::applied(file, &diff::roots(root(&sources), sources.iter().copied()))?;
-    opened.workspace.refuse_unrelated(file, &overlay)?;
-    let unused = overlay.keys().map(PathBuf::from).filter(|path| !sources.contains(&&**path) && path.exists()).collect();
+    let (overlay, unused) = diff::applied(file, &opened.workspace)?;
     let rounds = &Rounds::new(settings, test.timeout, observer);
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), rounds, observer };
     let mut verifier = Verifier { author: Author::Other, repairs: Vec::new(), ..opened.verifier(conditions) };

@@ -1,17 +1,20 @@
 //! Compiles a program's units with edited copies of its source files. The originals are never written.
 
+mod view;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use capture::{CaptureError, Unit};
 use model::program::Program;
-use proposer::change::{decode, encode};
+use proposer::change::decode;
 use proposer::{Preprocessed, SourceFile, Sources};
-use tempfile::TempDir;
 
+use self::view::remapped;
+pub(super) use self::view::{DELETED, Overlay, real_path};
 use super::branches;
 use super::declarations::Declarations;
 use crate::base::error::Failure;
@@ -21,9 +24,6 @@ use crate::build::gated::Subject;
 use crate::build::outlined::outlines;
 use crate::build::source_files::SourceFiles;
 use crate::build::units;
-
-/// The text of each edited file, by its absolute path.
-pub(super) type Overlay = BTreeMap<String, String>;
 
 /// The judge needs the names of all members, which clang leaves out of some units even with `-g`.
 const FULL_DEBUG_INFORMATION: [&str; 2] = ["-debug-info-kind=standalone", "-dwarf-version=5"];
@@ -61,6 +61,8 @@ pub(super) struct Workspace {
     files: BTreeMap<String, SourceFile>,
     /// The others: missing, ambiguous, or newer than the program.
     stale: BTreeSet<String>,
+    /// The symbolic links in the compiler's names.
+    links: BTreeSet<PathBuf>,
     unedited: OnceLock<Arc<Declarations>>,
     /// How many versions were compiled.
     compiled: AtomicU32,
@@ -91,12 +93,42 @@ impl Workspace {
         let read = |name: &str| named_file(name, &finder.find(name).filter(|path| own.contains(path))?);
         let names: BTreeSet<&str> = positions.map(|position| &*position.file).chain(included).collect();
         let files = names.into_iter().filter_map(read).collect();
-        Ok(Self { original: subject.clone(), parts, files, stale, unedited: OnceLock::new(), compiled: AtomicU32::new(0) })
+        let spelled: BTreeSet<PathBuf> = parts.iter().flat_map(|part| part.files().map(|name| spelled(&part.unit, name))).collect();
+        let links = spelled.iter().flat_map(|path| path.ancestors()).filter(|path| path.is_symlink()).map(Path::to_owned).collect();
+        Ok(Self { original: subject.clone(), parts, files, stale, links, unedited: OnceLock::new(), compiled: AtomicU32::new(0) })
     }
 
     /// The project's files, by the compiler's names.
     pub(super) fn files(&self) -> &BTreeMap<String, SourceFile> {
         &self.files
+    }
+
+    /// The files of an overlay that only the edited program is compiled from, by the compiler's names.
+    pub(super) fn new_files(&self, overlay: &Overlay) -> Result<BTreeMap<String, SourceFile>, Failure> {
+        if overlay.keys().all(|path| self.has(path)) {
+            return Ok(BTreeMap::new());
+        }
+        let (edited, (_copies, remaps)) = (self.edited(overlay), remapped(overlay, &self.links)?);
+        let mut units: Vec<(&Unit, &str)> = edited.iter().map(|part| (&part.unit, &*part.source)).collect();
+        let patched = if offered(&edited, overlay).is_empty() { None } else { self.compile(overlay, Warnings::Own)?.ok() };
+        for (new, old) in patched.iter().flat_map(|patched| &patched.linked).zip(&self.original.linked) {
+            units.extend(new.capture.units[old.capture.units.len()..].iter().map(|unit| (unit, &*unit.origin)));
+        }
+        let files = in_parallel(&units, |&(unit, source)| {
+            let file = |name: &str| {
+                let (path, text) = overlay.get_key_value(real_path(&spelled(unit, name)).to_str()?)?;
+                (!self.has(path)).then(|| (name.to_owned(), SourceFile { path: path.clone(), text: text.clone() }))
+            };
+            Preprocessed::parse(&capture::preprocess(unit, source, &remaps).unwrap_or_default())
+                .files()
+                .filter_map(file)
+                .collect::<Vec<_>>()
+        });
+        Ok(files.into_iter().flatten().collect())
+    }
+
+    fn has(&self, path: &str) -> bool {
+        self.files.values().any(|file| file.path == path)
     }
 
     /// Those of these files that are Rust and lie in the workspace, by the compiler's names.
@@ -108,10 +140,11 @@ impl Workspace {
 
     /// The sources with some edits.
     pub(super) fn sources(&self, overlay: &Overlay) -> Result<Sources, Failure> {
-        let (mut files, (_copies, remaps)) = (self.files.clone(), remapped(overlay)?);
+        let (mut files, (_copies, remaps)) = (self.files.clone(), remapped(overlay, &self.links)?);
         for file in files.values_mut() {
             overlay.get(&file.path).into_iter().for_each(|text| file.text.clone_from(text));
         }
+        files.extend(self.new_files(overlay)?);
         let units =
             in_parallel(
                 &self.parts,
@@ -125,7 +158,10 @@ impl Workspace {
         let new = || {
             let paths = |part: &Part| part.files().filter_map(|name| Some(self.files.get(name)?.path.clone())).collect();
             let readable = self.parts.iter().filter(|part| part.preprocessed.is_some());
-            Ok(Arc::new(Declarations::new(readable.map(|part| (part.unit.clone(), part.source.clone(), paths(part))), remapped(overlay)?)))
+            Ok(Arc::new(Declarations::new(
+                readable.map(|part| (part.unit.clone(), part.source.clone(), paths(part))),
+                remapped(overlay, &self.links)?,
+            )))
         };
         match self.unedited.get().filter(|_| overlay.is_empty()) {
             Some(known) => Ok(Arc::clone(known)),
@@ -135,13 +171,26 @@ impl Workspace {
     }
 
     fn is_edited(&self, part: &Part, overlay: &Overlay) -> bool {
-        part.files().any(|name| self.files.get(name).is_some_and(|file| overlay.contains_key(&file.path)))
+        let is_changed = |name: &str| match self.files.get(name) {
+            Some(file) => overlay.contains_key(&file.path),
+            None => overlay.contains_key(&*real_path(&spelled(&part.unit, name)).to_string_lossy()),
+        };
+        // A new header may come earlier in the search path.
+        let is_hidden =
+            |name: &str| overlay.keys().map(Path::new).any(|new| new.file_name() == Path::new(name).file_name() && !new.exists());
+        part.files().any(|name| is_changed(name) || (name != part.source && is_hidden(name)))
+    }
+
+    fn is_deleted(&self, part: &Part, overlay: &Overlay) -> bool {
+        self.files.get(&part.source).and_then(|file| overlay.get(&file.path)).is_some_and(|text| text == DELETED)
     }
 
     /// The parts that some edits change.
     fn edited(&self, overlay: &Overlay) -> Vec<&Part> {
-        let edits_header =
-            overlay.keys().any(|path| self.parts.iter().all(|part| self.files.get(&part.source).is_none_or(|file| file.path != *path)));
+        let edits_header = overlay
+            .keys()
+            .filter(|path| self.has(path))
+            .any(|path| self.parts.iter().all(|part| self.files.get(&part.source).is_none_or(|file| file.path != *path)));
         self.parts.iter().filter(|part| self.is_edited(part, overlay) || (edits_header && part.preprocessed.is_none())).collect()
     }
 
@@ -197,7 +246,7 @@ impl Workspace {
             let (mut own, Some(source)) = (own.clone(), self.files.get(&part.source)) else { return Ok(None) };
             let text = own.entry(source.path.clone()).or_insert_with(|| source.text.clone());
             text.extend(templates.iter().map(|instance| format!("\ntemplate class {instance};\n")));
-            let (_copies, mut more) = remapped(&own)?;
+            let (_copies, mut more) = remapped(&own, &self.links)?;
             more.extend(FULL_DEBUG_INFORMATION.into_iter().chain(["-femit-all-decls"]).map(OsString::from));
             let Ok(bitcode) = capture::recompile(&part.unit, &part.source, &more, scratch.path()) else { return Ok(None) };
             version.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode;
@@ -208,13 +257,13 @@ impl Workspace {
     /// For each edited file, the first part that has it.
     fn users(&self, overlay: &Overlay) -> impl Iterator<Item = &Part> {
         let has = |part: &Part, path: &str| part.files().any(|name| self.files.get(name).is_some_and(|file| file.path == path));
-        let users = overlay.keys().filter_map(|path| self.parts.iter().find(|part| has(part, path)));
+        let users = overlay.keys().filter_map(|path| self.parts.iter().find(|part| has(part, path) && !self.is_deleted(part, overlay)));
         users.map(|part| (part.place, part)).collect::<BTreeMap<_, _>>().into_values()
     }
 
     /// Why some edits no longer compile under an `#if` that this build does not take, if they do not.
     pub(super) fn broken_branch(&self, overlay: &Overlay) -> Result<Option<String>, Failure> {
-        let ((_copies, remaps), scratch) = (remapped(overlay)?, input::scratch()?);
+        let ((_copies, remaps), scratch) = (remapped(overlay, &self.links)?, input::scratch()?);
         let changed =
             self.files.values().filter_map(|file| Some(branches::changed_words(&file.text, overlay.get(&file.path)?))).flatten().collect();
         for part in self.users(overlay) {
@@ -252,20 +301,41 @@ impl Workspace {
             };
             part.is_described.get_or_init(|| !outline.records.is_empty() && outline.fields.iter().all(is_named));
         }
-        let (_copies, remaps) = remapped(overlay)?;
+        let (_copies, remaps) = remapped(overlay, &self.links)?;
         let (mut subject, edits) = (self.original.clone(), serde_json::to_vec(overlay).expect("texts have a JSON form"));
-        for (part, compiled) in edited.iter().zip(in_parallel(&edited, |part| part.compile(&remaps, warnings))) {
+        let compile = |part: &&Part| if self.is_deleted(part, overlay) { empty_unit().map(Ok) } else { part.compile(&remaps, warnings) };
+        for (part, compiled) in edited.iter().zip(in_parallel(&edited, compile)) {
             match compiled? {
                 Ok(bitcode) => subject.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode,
                 Err(why) => return Ok(Err(why)),
             }
         }
+        self.add_sources(&mut subject, overlay, &remaps)?;
         // Builds are cached under this name. Each version deletes its own, so two with the same edits must not share it.
         let number = self.compiled.fetch_add(1, Ordering::Relaxed).to_le_bytes();
         for capture in subject.linked.iter_mut().map(|linked| &mut linked.capture) {
             capture.build = blake3::hash(&[capture.build.as_bytes(), &edits, &number].concat()).to_hex().to_string();
         }
         Ok(Ok(subject))
+    }
+
+    /// Links each new source file into the first library or program that needs it. One that does not compile may be for another platform.
+    fn add_sources(&self, subject: &mut Subject, overlay: &Overlay, remaps: &[OsString]) -> Result<(), Failure> {
+        let (more, mut taken) = ([remaps, &FULL_DEBUG_INFORMATION.map(OsString::from)].concat(), BTreeSet::new());
+        for edited in self.edited(overlay).chunk_by(|one, other| one.place[0] == other.place[0]) {
+            let (file, scratch, mut units) = (edited[0].place[0], input::scratch()?, offered(edited, overlay));
+            units.retain(|unit| !taken.contains(&unit.origin));
+            units.retain_mut(|unit| capture::recompile(unit, &unit.origin, &more, scratch.path()).map(|new| unit.bitcode = new).is_ok());
+            if !units.is_empty() {
+                let capture = &mut subject.linked[file].capture;
+                capture.add_needed(&self.original.linked[file].capture, &units, scratch.path())?.map_err(|[one, other]| {
+                    let what = format!("the patch adds {one} and {other}, which define the same symbol");
+                    Failure::usage(what, "leave the one that this build does not use out of the diff")
+                })?;
+                taken.extend(capture.units.iter().map(|unit| unit.origin.clone()));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -304,6 +374,26 @@ impl Part {
     }
 }
 
+/// A unit for each new source file, with the flags of the nearest of the `edited` parts.
+fn offered(edited: &[&Part], overlay: &Overlay) -> Vec<Unit> {
+    let unit = |path: &String| {
+        let shared =
+            |part: &Part| real_path(&spelled(&part.unit, &part.source)).iter().zip(Path::new(path)).take_while(|(a, b)| a == b).count();
+        edited.iter().filter_map(|part| Some((shared(part), part.unit.sibling(path)?))).max_by_key(|(shared, _)| *shared)
+    };
+    overlay.keys().filter(|path| !Path::new(path).exists()).filter_map(unit).map(|(_, unit)| unit).collect()
+}
+
+/// The bitcode that takes the place of a deleted source file.
+fn empty_unit() -> Result<Vec<u8>, Failure> {
+    Ok(capture::c_to_bitcode("", &[], input::scratch()?.path())?)
+}
+
+/// The path by which the compiler reaches a file of a unit.
+fn spelled(unit: &Unit, name: &str) -> PathBuf {
+    unit.folder().unwrap_or(Path::new(".")).join(name)
+}
+
 fn first_error(stderr: &str) -> String {
     let error = stderr.lines().find_map(|line| line.split_once("error: "));
     error.map_or_else(|| stderr.trim().to_owned(), |(place, error)| format!("{}{error}", place.trim_end_matches("fatal ")))
@@ -316,17 +406,6 @@ pub(super) fn unlinked(failure: &Failure) -> String {
 
 fn named_file(name: &str, path: &Path) -> Option<(String, SourceFile)> {
     Some((name.to_owned(), SourceFile { text: decode(&std::fs::read(path).ok()?), path: path.to_str()?.to_owned() }))
-}
-
-/// Copies of the edited files, and the arguments that make clang read them in place of the originals.
-fn remapped(overlay: &Overlay) -> Result<(TempDir, Vec<OsString>), Failure> {
-    let (folder, mut arguments) = (input::scratch()?, Vec::new());
-    for (n, (path, text)) in overlay.iter().enumerate() {
-        let copy = folder.path().join(n.to_string());
-        input::write(&copy, &encode(text))?;
-        arguments.extend(["-remap-file".into(), [Path::new(path).as_os_str(), copy.as_os_str()].join(";".as_ref())]);
-    }
-    Ok((folder, arguments))
 }
 
 /// [`parallel::in_parallel`] on all processors.

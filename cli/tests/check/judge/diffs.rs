@@ -40,7 +40,7 @@ fn a_diff_that_cannot_be_judged_gets_one_error() {
         (diff(&elsewhere.path("notes.c").display().to_string()), "lies outside the source tree"),
         (diff("a/link.c"), "lies outside the source tree"),
         (diff("a/notes.txt"), "it edits no source of ./app"),
-        ("--- a/cache.h\n+++ /dev/null\n@@ -1 +0,0 @@\n-old\n".to_owned(), "it deletes or renames a/cache.h"),
+        ("--- a/cache.h\n+++ /dev/null\n@@ -1 +0,0 @@\n-old\n".to_owned(), "does not apply to a/cache.h"),
         ("Lock the count.\n".to_owned(), "not a unified diff"),
     ] {
         sandbox.write("my.patch", text);

@@ -52,5 +52,5 @@ fn header_of(folder: &Path, precompiled: &str) -> Option<String> {
     let mut clang = Command::new(toolchain::find(Tool::Clang).ok()?);
     let listing = clang.current_dir(folder).args(["-cc1", "-Eonly", "-H", "-sys-header-deps", "-include-pch", precompiled, "-"]);
     let said = listing.args(["-header-include-file", "-"]).output().ok()?;
-    String::from_utf8_lossy(&said.stdout).lines().next().map(str::to_owned)
+    String::from_utf8_lossy(&said.stderr).lines().find(|line| folder.join(line).is_file()).map(str::to_owned)
 }

@@ -20,17 +20,17 @@ impl<'p> Reading<'p> {
     /// The one that finds the most files, then that of the earliest root, then the one that finds the most `sources`.
     pub(super) fn best(parts: &[&Part<'_>], roots: &'p [PathBuf], sources: &[&Path]) -> Option<Self> {
         let has_prefixes = parts.iter().all(|part| part.action != Action::Edit || part.names[0] != part.names[1]);
-        let strips = if has_prefixes { [1, 0] } else { [0, 1] };
-        let of_root = |root: &'p PathBuf| strips.into_iter().flat_map(move |strip| [1, 0].map(|side| Self { root, strip, side }));
+        let of_root = |root: &'p PathBuf| [1, 0].into_iter().flat_map(move |strip| [1, 0].map(|side| Self { root, strip, side }));
         roots.iter().flat_map(of_root).min_by_key(|reading| {
-            let old = parts.iter().filter(|part| part.action != Action::Create).map(|part| reading.paths(part, sources));
+            let old = parts.iter().filter(|part| part.action != Action::Create).map(|part| reading.paths(part, &[]));
             let found: Vec<PathBuf> = old.map(|[old, _]| old).filter(|old| old.exists()).collect();
             let compiled = found.iter().filter(|path| sources.contains(&path.as_path())).count();
-            (Reverse(found.len()), roots.iter().position(|root| root == reading.root), Reverse(compiled))
+            let keeps_names = !has_prefixes && reading.strip == 0 && !found.is_empty();
+            (Reverse(found.len()), roots.iter().position(|root| root == reading.root), Reverse((compiled, keeps_names)))
         })
     }
 
-    /// The file that a part reads and the one that it writes.
+    /// The file that a part reads and the one that it writes. Of two names, one of the `sources` wins on either side.
     pub(super) fn paths(&self, part: &Part<'_>, sources: &[&Path]) -> [PathBuf; 2] {
         let is_moved = matches!(part.action, Action::Rename | Action::Copy);
         let paths = part.names.each_ref().map(|name| {

@@ -5,7 +5,9 @@ use std::fmt;
 use std::rc::Rc;
 
 use model::operation::is_standard_library;
-use outline::{Definition, End, Linkage, Operand, Operation, Register, Unit};
+use outline::{BlockId, Definition, End, Linkage, Operand, Operation, Register, Unit};
+
+use crate::selectors::selectors;
 
 /// An index into [`Code::functions`].
 pub(crate) type FunctionId = usize;
@@ -45,6 +47,7 @@ pub(crate) struct Function<'u> {
     pub(crate) scope: String,
     /// The registers whose values outlast their block, sorted.
     pub(crate) lasting: Vec<Register>,
+    pub(crate) selectors: BTreeSet<(BlockId, Register)>,
     unit: usize,
 }
 
@@ -57,6 +60,8 @@ pub(crate) enum Target {
     Lock(Rc<str>),
     /// Something that returns a new block.
     Allocator,
+    /// A client's code, or one of the program's functions that neither take nor release a mutex.
+    NoLock,
     /// One of these.
     Closed(Vec<FunctionId>),
 }
@@ -123,6 +128,7 @@ impl<'u> Code<'u> {
                     is_project,
                     scope: plain(&outline.scope),
                     lasting: lasting(outline),
+                    selectors: selectors(outline),
                     unit,
                 });
             }

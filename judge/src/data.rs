@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::code::FunctionId;
 use crate::flow::pointer::{Name, Pointer, Root, Value};
 use crate::flow::site::{Act, Frame, Site};
 use crate::version::Version;
@@ -47,10 +48,6 @@ fn is_access(site: &Site) -> bool {
 }
 
 impl Version<'_> {
-    fn entered(&self, search: &Search<'_>) -> Vec<Reached> {
-        self.walk(self.entries.iter().flat_map(|&entry| &self.facts[entry].sites), search)
-    }
-
     pub(crate) fn frame(&self, (symbol, position): &Spot) -> Option<Frame> {
         Some(Frame { function: self.code.function(symbol)?, position: *position })
     }
@@ -97,8 +94,13 @@ impl Version<'_> {
 
     /// All accesses to some data, on each way from an entry, whether they ever ran or not.
     pub(crate) fn accesses_to(&self, data: &Data) -> BTreeMap<Leaf, Vec<Reached>> {
+        self.accesses_from(&self.entries, data)
+    }
+
+    /// Those on the ways from some functions.
+    pub(crate) fn accesses_from(&self, entries: &BTreeSet<FunctionId>, data: &Data) -> BTreeMap<Leaf, Vec<Reached>> {
         let mut found = BTreeMap::<Leaf, Vec<Reached>>::new();
-        for reached in self.searching(data, |search| self.entered(search)) {
+        for reached in self.searching(data, |search| self.walk(entries.iter().flat_map(|&entry| &self.facts[entry].sites), search)) {
             if let Some(leaf) = reached.access().and_then(|(at, _)| at.leaf()).filter(|leaf| data.leaves.contains(leaf)) {
                 found.entry(leaf).or_default().push(reached);
             }

@@ -12,8 +12,10 @@ use crate::flow::site::{Act, Site};
 use crate::verdict::Line;
 use crate::version::Version;
 
-/// Two functions look alike if they have so many percent of their effects in common. So many are named.
-const ALIKE: usize = 70;
+/// Two functions look alike if they have so many percent of their effects in common. Waits and notifications tell more than accesses.
+const ALIKE: usize = 85;
+const ALIKE_WITH_WAITS: usize = 70;
+/// So many are named.
 const MOST_ALIKE: usize = 3;
 
 /// A line with code that a patch inserts or changes.
@@ -92,7 +94,8 @@ pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
             let shape = shape(after, id);
             let [one, two] = [&was, &shape].map(|all| all.iter().filter(is_sync).collect::<BTreeSet<_>>());
             let likeness = likeness(&was, &shape);
-            if one == two && likeness >= ALIKE && likeness > self::likeness(&is, &shape) {
+            let needed = if one.iter().any(|own| matches!(own, Effect::Synchronization(_))) { ALIKE_WITH_WAITS } else { ALIKE };
+            if one == two && likeness >= needed && likeness > self::likeness(&is, &shape) {
                 found.extend(other.outline.lines.first().map(|&line| (likeness, version.line(id, line))));
             }
         }

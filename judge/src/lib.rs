@@ -11,6 +11,8 @@ mod verdict;
 
 mod witness;
 
+mod selectors;
+
 mod code;
 
 mod registers;

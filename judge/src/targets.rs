@@ -76,7 +76,10 @@ impl Stores {
                 let target = match kinds.first() {
                     Some(&(first, kind)) if kind != [true; 2] && kinds.iter().all(|own| own.1 == kind) => Some(Target::Lock(first.clone())),
                     _ if known.iter().any(|own| is_allocator(own)) => Some(Target::Allocator),
-                    _ => self.closed(&registers, callee).map(Target::Closed),
+                    _ => self
+                        .closed(&registers, callee)
+                        .map(Target::Closed)
+                        .or((kinds.is_empty() && !known.is_empty()).then_some(Target::NoLock)),
                 };
                 found.extend(target.map(|target| ((id, register), target)));
             }

@@ -120,7 +120,9 @@ impl Run<'_, '_> {
                 self.record(state, Act::Call { function, arguments: arguments.to_vec(), is_used: true, is_invoked: true });
             }
         } else if let Some(kind) = self.called_indirectly() {
-            self.facts.handed.extend(arguments.iter().filter_map(Value::pointer).map(|at| (self.frames[0], at.clone())));
+            self.facts
+                .handed
+                .extend(arguments.iter().filter(|_| target.is_none()).filter_map(Value::pointer).map(|at| (self.frames[0], at.clone())));
             self.record(state, Act::Foreign { kind, through: callee.pointer().cloned() });
         }
     }

@@ -150,6 +150,12 @@ impl Pointer {
         self.root == other.root && self.hops.iter().map(steps).eq(other.hops.iter().map(steps))
     }
 
+    /// Whether it is a step forward from another pointer, with no load.
+    pub(crate) fn lies_in(&self, object: &Self) -> bool {
+        let [own, other] = [self, object].map(|pointer| pointer.hops.last().map_or(0, |hop| hop.bytes));
+        own >= other && self.is_like(&object.stepped(&Hop { bytes: own.wrapping_sub(other), ..Hop::default() }))
+    }
+
     /// Whether they are certainly equal.
     pub(crate) fn is(&self, other: &Self) -> bool {
         self.is_like(other) && self.hops.iter().all(|hop| !hop.is_computed)

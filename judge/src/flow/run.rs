@@ -149,7 +149,13 @@ impl<'r, 'u> Run<'r, 'u> {
         }
         state.registers.retain(|register, _| function.lasting.binary_search(register).is_ok());
         let states = own.states.entry(to).or_default();
-        match states.iter().position(|other| other.has_same_mutexes(&state)) {
+        let number = |state: &State, register| if let Some(&Value::Number(own)) = state.registers.get(register) { Some(own) } else { None };
+        let goes_alike =
+            |other: &State| function.selectors.range((to, 0)..(to + 1, 0)).all(|(_, own)| number(other, own) == number(&state, own));
+        let mut alike = (0..states.len()).filter(|&n| states[n].has_same_mutexes(&state));
+        // Half of the room stays for other sets of mutexes.
+        let may_part = self.may_lock && states.len() < MOST_STATES / 2;
+        match alike.clone().find(|&n| goes_alike(&states[n])).or_else(|| alike.next().filter(|_| !may_part)) {
             Some(n) => own.waiting.extend(states[n].merge(&state, own.id).then_some((to, n))),
             None if states.len() < MOST_STATES && state.held.len() + state.released.len() <= MOST_HELD => {
                 own.waiting.insert((to, states.len()));

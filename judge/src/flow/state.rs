@@ -45,9 +45,10 @@ impl State {
         }
     }
 
-    /// Whether a value equals a number, where the branches so far tell.
+    /// Whether a value equals a number, where the branches so far tell. The address of a mutex that is held is not null.
     pub(super) fn knows(&self, value: &Rc<Pointer>, number: i64) -> Option<bool> {
-        self.tested.get(&(value.clone(), number)).copied()
+        let is_held = || number == 0 && self.held.iter().any(|hold| hold.mutex.lies_in(value));
+        self.tested.get(&(value.clone(), number)).copied().or_else(|| is_held().then_some(false))
     }
 
     pub(super) fn acquire(&mut self, hold: Hold) {

@@ -14,8 +14,11 @@ use crate::verdict::{Finding, Refusal, Rule, gravest};
 /// A function that other callers rely on returns with a mutex that it did not keep before, or releases one of theirs.
 pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let after = &compared.after.version;
-    let is_relied_on =
-        |&own: &FunctionId| after.entries.contains(&own) || !after.code.is_local(own) || !after.facts[own].is_followed_wrapper();
+    let is_relied_on = |&own: &FunctionId| {
+        let is_edited = |function: &FunctionId| compared.after.edited.contains(function);
+        let has_old_caller = is_edited(&own) && !after.callers[own].iter().all(is_edited);
+        has_old_caller || after.entries.contains(&own) || !after.code.is_local(own) || !after.facts[own].is_followed_wrapper()
+    };
     let functions = after.project().filter(is_relied_on).filter(|&function| compared.earlier(function).is_some());
     let mut new: Vec<_> = functions.flat_map(|function| new_imbalances(compared, function).map(move |own| (function, own))).collect();
     // Its callers inherit the fault, and have larger facts.
@@ -61,17 +64,33 @@ fn is_certain(compared: &Compared<'_>, function: FunctionId, fault: &Imbalance) 
         .filter(|site| matches!(&site.act, Act::Acquire { hold, .. } if compared.guards.name(&hold.mutex) == mutex))
         .peekable();
     let is_guarded = fault.is_held && locks.peek().is_some() && locks.all(is_by_guard);
-    let makes_up = |&caller: &FunctionId| match facts.is_followed_wrapper() {
-        true => after.facts[caller].result.is_some() && new_imbalances(compared, caller).next().is_none(),
-        false => new_imbalances(compared, caller).any(|other| other.is_held != fault.is_held),
+    // A caller that the patch leaves alone makes up for nothing, unless another of its callees has changed to match.
+    let has_counterpart = compared.after.edited.iter().flat_map(|&own| new_imbalances(compared, own)).any(is_opposite);
+    let makes_up = |&caller: &FunctionId| {
+        let mut new = new_imbalances(compared, caller);
+        (has_counterpart || compared.after.edited.contains(&caller))
+            && if facts.is_followed_wrapper() { new.next().is_none() } else { new.any(|other| other.is_held != fault.is_held) }
     };
-    // A caller that the patch leaves alone expects what it got before.
-    let is_adapted = |caller: &FunctionId| compared.after.edited.contains(caller) && makes_up(caller);
     let callers = &after.callers[function];
-    let is_handed_over = !callers.is_empty() && callers.iter().all(is_adapted);
-    let is_long_callee = |&&callee: &&FunctionId| !after.facts[callee].is_followed_wrapper() || after.is_taken(callee);
-    let mut unfollowed = facts.callees.iter().filter(is_long_callee).chain([&function]).flat_map(|&own| &after.facts[own].imbalances);
-    !is_guarded && !is_handed_over && !unfollowed.any(is_opposite)
+    let is_handed_over = !callers.is_empty() && callers.iter().all(makes_up);
+    // On the path that skips an optional lock, the analysis may lose the test that skips its unlock.
+    let is_skipped = !fault.is_held && mutex.as_ref().is_some_and(|own| compared.before.version.is_optional(&compared.guards, own));
+    !is_guarded && !is_skipped && !is_handed_over && !facts.imbalances.iter().any(is_opposite) && is_seen_whole(compared, function, fault)
+}
+
+/// Whether an imbalance arises in edited code, and no callee that is edited, or left unfollowed in either build, can account for it.
+fn is_seen_whole(compared: &Compared<'_>, function: FunctionId, fault: &Imbalance) -> bool {
+    let (before, after, mutex) = (&compared.before.version, &compared.after.version, compared.guards.name(&fault.mutex));
+    let may_be_it = |other: &Imbalance| mutex.is_none() || compared.guards.name(&other.mutex).is_none_or(|own| Some(own) == mutex);
+    let accounts_for_it = |&callee: &FunctionId| {
+        let is_followed = after.facts[callee].is_followed_wrapper();
+        let mut own = after.facts[callee].imbalances.iter().filter(|own| may_be_it(own));
+        let old = compared.earlier(callee).map(|own| &before.facts[own]).filter(|old| old.is_followed_wrapper() != is_followed);
+        old.is_some_and(|old| old.imbalances.iter().any(may_be_it))
+            || ((!is_followed || compared.after.edited.contains(&callee)) && own.any(|own| own.is_held != fault.is_held))
+    };
+    compared.after.edited.iter().flat_map(|&own| new_imbalances(compared, own)).any(may_be_it)
+        && !after.facts[function].callees.iter().any(accounts_for_it)
 }
 
 /// A lock or unlock of the patch whose effect is not known.

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::sharing::{Claim, is_made_or_ended};
+use super::sharing::{Claim, holds_no_more, is_made_or_ended};
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
 use crate::data::{Data, Leaf};
@@ -14,7 +14,7 @@ use crate::flow::site::{Act, Frame, Hold, Site};
 use crate::mutexes::Under;
 use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::version::Version;
-use crate::walk::Reached;
+use crate::walk::{Reached, Search};
 use crate::witness::Witness;
 
 /// The racing data of which a patch puts some access under a mutex.
@@ -38,7 +38,8 @@ struct Covered<'b> {
 impl Claims {
     pub(super) fn of(compared: &Compared<'_>) -> Self {
         let (after, mut claims) = (&compared.after.version, BTreeMap::<Leaf, BTreeSet<Claim>>::new());
-        for (leaf, claim) in newly_covered(compared) {
+        let (before, racing) = (&compared.before.version, &compared.racing);
+        for (leaf, claim) in before.searching(racing, |old| after.searching(racing, |new| newly_covered(compared, [old, new]))) {
             claims.entry(leaf).or_default().insert(claim);
         }
         for (leaf, claims) in &mut claims {
@@ -125,7 +126,7 @@ impl Claims {
 }
 
 /// The racing data that an edited function accesses under a mutex as it did not before.
-fn newly_covered(compared: &Compared<'_>) -> Vec<(Leaf, Claim)> {
+fn newly_covered(compared: &Compared<'_>, [old, new]: [&Search<'_>; 2]) -> Vec<(Leaf, Claim)> {
     let (before, after, mut found) = (&compared.before, &compared.after, Vec::new());
     // An edit of a wrapper changes what its callers hold.
     let is_wrapper = |callee: &FunctionId| after.edited.contains(callee) && after.version.facts[*callee].is_wrapper;
@@ -133,10 +134,10 @@ fn newly_covered(compared: &Compared<'_>) -> Vec<(Leaf, Claim)> {
     for holder in after.version.standing().filter(is_edited) {
         let mut known = BTreeSet::new();
         if let Some(earlier) = compared.earlier(holder) {
-            known = covered(compared, before, earlier);
+            known = covered(compared, before, old, earlier);
             // A function that takes over the critical section of a callee protects nothing new.
             let kept = after.version.facts[holder].callees.iter().filter_map(|&callee| compared.earlier(callee)).collect();
-            let taken = before.version.facts[earlier].callees.difference(&kept).flat_map(|&callee| covered(compared, before, callee));
+            let taken = before.version.facts[earlier].callees.difference(&kept).flat_map(|&callee| covered(compared, before, old, callee));
             known.extend(taken.flat_map(|own| [Covered { line: None, ..own.clone() }, own]));
             // Of several rewritten accesses, the one under the mutex may be one that was not.
             for site in before.version.own_sites(earlier).filter(|site| site.held.is_empty() && before.unchanged(&site.stack[0]).is_none())
@@ -145,15 +146,15 @@ fn newly_covered(compared: &Compared<'_>) -> Vec<(Leaf, Claim)> {
                 known.retain(|own| own.line.is_some() || own.writes != *writes || at.leaf().as_ref() != Some(&own.leaf));
             }
         }
-        found.extend(covered(compared, after, holder).difference(&known).map(|own| (own.leaf.clone(), own.claim.clone())));
+        found.extend(covered(compared, after, new, holder).difference(&known).map(|own| (own.leaf.clone(), own.claim.clone())));
     }
     found
 }
 
 /// The accesses to racing data under the mutexes of one function. One under an exclusive lock is also one under a shared lock.
-fn covered<'b>(compared: &Compared<'_>, build: &'b Build<'_>, holder: FunctionId) -> BTreeSet<Covered<'b>> {
+fn covered<'b>(compared: &Compared<'_>, build: &'b Build<'_>, search: &Search<'_>, holder: FunctionId) -> BTreeSet<Covered<'b>> {
     let (racing, version, mut found) = (&compared.racing, &build.version, BTreeSet::new());
-    for Under { hold, mutex, reached, .. } in version.searching(racing, |search| version.under(&compared.guards, holder, search)) {
+    for Under { hold, mutex, reached, .. } in version.under(&compared.guards, holder, search) {
         let Some(((at, writes), mutex)) = reached.access().zip(mutex) else { continue };
         let Some(leaf) = at.leaf().filter(|leaf| racing.leaves.contains(leaf)) else { continue };
         let own =
@@ -189,5 +190,7 @@ fn writes_beside_section(compared: &Compared<'_>, claim: &Claim, reached: &Reach
         let is_of_object = own.iter().flat_map(|site| site.act.pointers()).any(|at| at.root == hold.mutex.root);
         compared.guards.name(&hold.mutex).as_ref() == Some(&claim.mutex) && (is_of_object || claim.mutex.record().is_none())
     };
-    claim.is_certain_at(version, reached) && sites().any(|site| matches!(&site.act, Act::Acquire { hold, .. } if is_its(hold)))
+    claim.lies_beside_mutex(reached)
+        && holds_no_more(version, reached)
+        && sites().any(|site| matches!(&site.act, Act::Acquire { hold, .. } if is_its(hold)))
 }

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::sharing::{Claim, is_made_or_ended};
+use super::sharing::{Claim, holds_no_more, is_made_or_ended};
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
 use crate::data::{Data, Leaf};
 use crate::flow::pointer::{Name, Root};
-use crate::flow::site::{Act, Site};
+use crate::flow::site::{Act, Frame, Hold, Site};
 use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::walk::{Reached, Search};
 
@@ -15,6 +15,8 @@ use crate::walk::{Reached, Search};
 struct Shared<'r> {
     reached: &'r Reached,
     function: String,
+    /// Its entry, if that is edited.
+    entry: Option<&'r str>,
     /// See [`Build::unchanged`].
     line: Option<(&'r str, usize)>,
     kind: Kind,
@@ -42,10 +44,29 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let guarded = guarded(compared);
     let data =
         Data { leaves: guarded.iter().map(|own| own.0.clone()).collect(), names: guarded.iter().map(|own| own.1.owner.clone()).collect() };
-    let [before, after] = [&compared.before, &compared.after].map(|build| build.version.accesses_to(&data));
+    let [before, after] = [&compared.before, &compared.after].map(|build| {
+        let mut all = build.version.accesses_to(&data);
+        // A walk enters a helper only for the first of its callers that hold the same mutexes.
+        for &entry in build.edited.intersection(&build.version.entries) {
+            build
+                .version
+                .accesses_from(&[entry].into(), &data)
+                .into_iter()
+                .for_each(|(leaf, own)| all.entry(leaf).or_default().extend(own));
+        }
+        all
+    });
+    let mutexes: BTreeSet<&Name> = guarded.iter().map(|own| &own.1.mutex).collect();
+    let optional: BTreeSet<&Name> =
+        mutexes.into_iter().filter(|mutex| compared.before.version.is_optional(&compared.guards, mutex)).collect();
+    let [was_covered, is_covered] = [&compared.before.version, &compared.after.version].map(|version| {
+        let sites = version.project().filter(|_| !optional.is_empty()).flat_map(|function| &version.facts[function].sites);
+        let holds = sites.flat_map(|site| site.held.iter().map(|hold| (site.stack[0], &hold.mutex)));
+        holds.filter_map(|(frame, mutex)| Some((frame, *optional.get(&compared.guards.name(mutex)?)?))).collect::<BTreeSet<_>>()
+    });
     gravest(guarded.iter().filter_map(|(leaf, claim)| {
-        let old = shared(compared, &compared.before, claim, before.get(leaf)?);
-        lost(compared, (leaf, claim), &old, &shared(compared, &compared.after, claim, after.get(leaf)?))
+        let old = shared(compared, &compared.before, claim, &was_covered, before.get(leaf)?);
+        lost(compared, (leaf, claim), &old, &shared(compared, &compared.after, claim, &is_covered, after.get(leaf)?))
     }))
 }
 
@@ -60,15 +81,21 @@ fn guarded(compared: &Compared<'_>) -> BTreeSet<(Leaf, Claim)> {
         let (at, _) = under.reached.access().filter(|(at, _)| !at.is_private())?;
         Some((at.leaf()?, Claim::of(at, under.mutex.clone()?)))
     });
-    // What else runs under a mutex, such as a logger, is not its data.
-    claims
-        .filter(|(_, claim)| claim.owner != claim.mutex && (claim.mutex.record().is_none() || claim.owner.record() == claim.mutex.record()))
-        .collect()
+    claims.filter(|(_, claim)| claim.owner != claim.mutex).collect()
 }
 
-fn shared<'r>(compared: &Compared<'_>, build: &'r Build<'_>, claim: &Claim, accesses: &'r [Reached]) -> Vec<Shared<'r>> {
+/// `covered` has the places that may hold a mutex which the original takes only under a condition. Their ways without it do not count.
+fn shared<'r>(
+    compared: &Compared<'_>,
+    build: &'r Build<'_>,
+    claim: &Claim,
+    covered: &BTreeSet<(Frame, &Name)>,
+    accesses: &'r [Reached],
+) -> Vec<Shared<'r>> {
     let (version, mut found) = (&build.version, BTreeMap::new());
-    for reached in accesses {
+    let is_it = |hold: &Hold| compared.guards.name(&hold.mutex).as_ref() == Some(&claim.mutex);
+    let is_skipped = |own: &Reached| own.stack.iter().any(|&frame| covered.contains(&(frame, &claim.mutex))) && !own.held.iter().any(is_it);
+    for reached in accesses.iter().filter(|reached| !is_skipped(reached)) {
         let Act::Access { ref at, writes, is_atomic } = reached.act else { continue };
         let is_own = matches!(&at.root, Root::Global(own) if version.code.variable(own).is_some_and(|own| own.is_thread_local));
         let is_unshared = || at.is_private() || (reached.held.is_empty() && is_made_or_ended(compared, version, claim, reached));
@@ -76,9 +103,11 @@ fn shared<'r>(compared: &Compared<'_>, build: &'r Build<'_>, claim: &Claim, acce
             let held = reached.held.iter().map(|hold| (compared.guards.name(&hold.mutex), hold.is_shared)).collect();
             let (frame, kind) = (reached.frame(), Kind { writes, is_atomic, held });
             let (function, line) = (version.code.functions[frame.function].name(), build.unchanged(frame));
-            found.entry((frame, kind.clone(), version.starts_unlocked(reached.stack[0].function))).or_insert(Shared {
+            let entry = build.edited.get(&reached.stack[0].function).map(|&own| &*version.code.functions[own].symbol);
+            found.entry((frame, entry, kind.clone(), version.starts_unlocked(reached.stack[0].function))).or_insert(Shared {
                 reached,
                 function,
+                entry,
                 line,
                 kind,
             });
@@ -90,9 +119,10 @@ fn shared<'r>(compared: &Compared<'_>, build: &'r Build<'_>, claim: &Claim, acce
 /// An access that has lost a hold, and can now meet one that it could not meet before.
 fn lost(compared: &Compared<'_>, (leaf, claim): (&Leaf, &Claim), old: &[Shared<'_>], new: &[Shared<'_>]) -> Option<Finding> {
     let after = &compared.after.version;
-    // The original's accesses in the same line, or else in the same function, or else all.
+    // The original's accesses in the same line, from the same entry if there are any; or else in the same function, or else all.
     let earlier = |own: &Shared<'_>| {
-        let tests: [&dyn Fn(&&Shared<'_>) -> bool; 3] = [
+        let tests: [&dyn Fn(&&Shared<'_>) -> bool; 4] = [
+            &|old| old.kind.writes == own.kind.writes && old.line.is_some() && old.line == own.line && old.entry == own.entry,
             &|old| old.kind.writes == own.kind.writes && old.line.is_some() && old.line == own.line,
             &|old| old.kind.writes == own.kind.writes && old.function == own.function,
             &|_| true,
@@ -104,17 +134,22 @@ fn lost(compared: &Compared<'_>, (leaf, claim): (&Leaf, &Claim), old: &[Shared<'
         |kind: &Kind| kind.held.iter().any(|(mutex, is_shared)| mutex.as_ref() == Some(&claim.mutex) && !(*is_shared && kind.writes));
     let bare = new.iter().filter(|(own, was)| !holds(&own.kind) && was.iter().copied().all(holds));
     gravest(bare.filter_map(|(bare, _)| {
-        let met = new.iter().filter(|(other, was)| bare.kind.races_with(&other.kind) && was.iter().copied().all(holds));
+        let met =
+            new.iter().filter(|(other, was)| bare.kind.races_with(&other.kind) && (holds(&other.kind) || was.iter().copied().all(holds)));
         let (other, _) = met.min_by_key(|(other, _)| (!holds(&other.kind), other.function == bare.function))?;
         let (data, mutex) = (leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
         let [does, meets] = [bare, other].map(|own| if own.kind.writes { "write" } else { "read" });
         let message = format!("lets {} {does} {data} without {mutex}, which excluded the {meets} in {}", bare.function, other.function);
         // If no access holds the mutex any more, new code may synchronize in a way that is not seen.
         let is_only_deleted = bare.reached.stack.iter().all(|frame| compared.after.changed_lines(frame.function).next().is_none());
+        // A shorter section may have handed its data over. Without any section, nothing has.
+        let mut sites = bare.reached.stack.iter().flat_map(|frame| &after.facts[frame.function].sites);
+        let has_no_section = is_only_deleted && !sites.any(|site| matches!(site.act, Act::Acquire { .. }));
         let is_certain = (holds(&other.kind) || is_only_deleted)
             && !bare.kind.is_atomic
-            && claim.is_certain_at(after, bare.reached)
-            && !makes_way(compared, claim, bare.reached);
+            && holds_no_more(after, bare.reached)
+            && (has_no_section || claim.lies_beside_mutex(bare.reached))
+            && ((has_no_section && bare.kind.writes) || !makes_way(compared, claim, bare.reached));
         Some(Refusal::new(Rule::Coverage, message).at(after.lines(&bare.reached.stack)).proved_if(is_certain))
     }))
 }

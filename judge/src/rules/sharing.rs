@@ -24,25 +24,24 @@ impl Claim {
         Self { owner: beside.or(global).or_else(|| at.names().next_back()).expect("the data has a name"), mutex }
     }
 
-    /// Whether an access is certainly to shared memory, with no other mutexes than it seems to hold. What lies behind a pointer may have been
-    /// handed over, a function that starts or joins threads may run without them, and a lock under a condition may be a caller's.
-    pub(super) fn is_certain_at(&self, version: &Version<'_>, reached: &Reached) -> bool {
-        let (Some((at, _)), frame) = (reached.access(), reached.frame()) else { return false };
-        let is_beside = match &self.owner {
-            Name::Field(field) => at.hops.last().is_some_and(|hop| hop.fields.contains(field)),
+    /// Whether an access is to the mutex's own object, or to a global if the mutex is one. Other memory may have been handed over.
+    pub(super) fn lies_beside_mutex(&self, reached: &Reached) -> bool {
+        let is_beside = |(at, _): (&Pointer, bool)| match &self.owner {
+            Name::Field(field) => at.hops.last().is_some_and(|hop| hop.fields.contains(field)) && !matches!(at.root, Root::Unknown(_)),
             Name::Global(_) => at.hops.len() == 1,
         };
-        let is_conditional = reached.stack.iter().any(|frame| {
-            let mut here = version.facts[frame.function].sites.iter().filter(|site| site.stack[0] == *frame);
-            here.any(|site| site.held.len() > reached.held.len())
-        });
-        is_beside
-            && self.owner.record() == self.mutex.record()
-            && !matches!(at.root, Root::Unknown(_))
-            && !is_conditional
-            && version.starts_unlocked(reached.stack[0].function)
-            && !version.directs_threads(frame.function)
+        self.owner.record() == self.mutex.record() && reached.access().is_some_and(is_beside)
     }
+}
+
+/// Whether nothing protects an access but the mutexes that it seems to hold: no unknown caller's, none under a condition, and no start or
+/// join of a thread in its function.
+pub(super) fn holds_no_more(version: &Version<'_>, reached: &Reached) -> bool {
+    let is_conditional = reached.stack.iter().any(|frame| {
+        let mut here = version.facts[frame.function].sites.iter().filter(|site| site.stack[0] == *frame);
+        here.any(|site| site.held.len() > reached.held.len())
+    });
+    !is_conditional && version.starts_unlocked(reached.stack[0].function) && !version.directs_threads(reached.frame().function)
 }
 
 /// Whether an access comes while its object is made or ended.

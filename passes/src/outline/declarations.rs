@@ -76,7 +76,10 @@ impl<'m> Declarations<'m> {
     pub(super) fn field(&mut self, ty: Type<'m>, offset: u64) -> Option<u32> {
         let Self { module, layouts, fields, unit, .. } = self;
         *fields.entry((ty, offset)).or_insert_with(|| {
-            let name = record_name(&ty.record_name()?)?;
+            // A project may use reserved names too. Debug information tells its records from those of the system.
+            let raw = ty.record_name()?;
+            let name =
+                record_name(&raw).or_else(|| raw.strip_prefix("struct.").filter(|own| layouts.only(own).is_some()).map(str::to_owned))?;
             let described = layouts.like(*module, &name, ty).or_else(|| layouts.only(&name));
             let members = described.iter().flat_map(|record| &record.members);
             let member = members.filter(|member| member.bytes.contains(&offset)).find_map(|member| member.name.clone());

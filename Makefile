@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-judge bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -89,6 +89,10 @@ bench-planted: build
 # Planted bugs under load, in files that were hardened by their packages' own tests. PROGRAMS="libuv memcached" selects among them.
 bench-shipped: build
 	"$(RELEASE)/atomfix-bench" shipped --held-out $(PROGRAMS)
+
+# `fix --try` on right and damaged patches. PROGRAMS="quota channel" selects among the libraries.
+bench-judge: build
+	"$(RELEASE)/atomfix-bench" damaged-patches $(PROGRAMS)
 
 # `atomfix api` on ten libraries of Debian. PROGRAMS="critnib xenium" selects among them.
 bench-api: build

@@ -11,6 +11,7 @@ pub mod changes;
 pub mod child;
 pub mod cost;
 pub mod counts;
+pub mod damaged;
 pub mod door;
 pub mod enforcement;
 pub mod expect;

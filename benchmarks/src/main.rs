@@ -116,6 +116,8 @@ enum Command {
     Planted(mutation::planted::Options),
     /// Plant bugs in Debian's source packages, harden each by the package's own tests, and count those that are gone under load
     Shipped(benchmarks::shipped::Options),
+    /// Damage right patches, and count the wrong ones that `fix --try` refuses
+    DamagedPatches(benchmarks::damaged::Options),
     /// Build pbzip2 with atomfix from Debian's source package, make data for it, and print the folder
     PreparePbzip2,
     /// Measure what injected locks cost beside others
@@ -318,6 +320,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             print!("\n{report}");
             Ok(problems)
         }
+        Command::DamagedPatches(options) => benchmarks::damaged::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::PreparePbzip2 => {
             let environment = Environment { atomfix, work, length: Length::Short, rounds: 1 };
             println!("{}", real::pbzip2::prepare(&environment)?.display());

@@ -78,6 +78,22 @@ impl Capture {
         pieces.map(|piece| (&*piece.content, &self.units[piece.units.clone()]))
     }
 
+    /// The symbols that only discarded code refers to, if the link of this `program` discarded sections. Nothing need define them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unneeded_imports(&self, program: &Path) -> BTreeSet<String> {
+        let names = |content: &[u8], is_fit: fn(&object::Symbol<'_, '_>) -> bool| -> BTreeSet<String> {
+            let file = object::File::parse(content);
+            let symbols = file.iter().flat_map(|file| file.symbols().chain(file.dynamic_symbols())).filter(is_fit);
+            symbols.filter_map(|symbol| Some(symbol.name().ok().filter(|name| !name.is_empty())?.to_owned())).collect()
+        };
+        let discards = self.record.arguments.iter().any(|word| word.ends_with("-gc-sections"));
+        let Some(Ok(linked)) = discards.then(|| fs::read(program)) else { return BTreeSet::new() };
+        let is_import =
+            |symbol: &object::Symbol<'_, '_>| symbol.is_undefined() && !symbol.is_weak() && symbol.kind() != object::SymbolKind::Tls;
+        &self.pieces().flat_map(|piece| names(&piece.content, is_import)).collect() - &names(&linked, |symbol| !symbol.is_undefined())
+    }
+
     /// The user's objects and archive members.
     pub(super) fn pieces(&self) -> impl Iterator<Item = &Piece> {
         self.parts.iter().flat_map(|part| match part {

@@ -297,10 +297,11 @@ impl Type {
         if let Shape::Pointer { target, .. } = &self.shape { Some(target) } else { None }
     }
 
-    /// Whether it is a number, or a structure of numbers. Any value of it is well formed.
+    /// Whether it is a number, a pointer to bytes, or a structure of those. Zero is an ordinary value of it.
     pub(crate) fn is_plain(&self) -> bool {
         match &self.shape {
             Shape::Record { fields, .. } => !fields.is_empty() && fields.iter().all(|(_, field)| field.is_plain()),
+            Shape::Pointer { target, .. } => matches!(target.shape, Shape::Void | Shape::Byte),
             shape => matches!(shape, Shape::Bool | Shape::Byte | Shape::Integer | Shape::Real | Shape::Enum(_)),
         }
     }

@@ -29,6 +29,8 @@ mod plain;
 
 mod patched;
 
+mod usage;
+
 mod regressions;
 
 mod cluster;
@@ -39,5 +41,5 @@ mod stage;
 
 pub use options::Options;
 pub use outcome::{Bug, LeftOut, Tested, TestedType};
-pub(crate) use regressions::{Compared, Patch, Told, compare};
+pub(crate) use regressions::{Compared, Patch, Told, Traces, compare};
 pub use stage::api;

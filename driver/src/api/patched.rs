@@ -65,7 +65,11 @@ pub(super) fn test<'s, 'u>(
 pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Vec<(Target, Declared)>, Failure> {
     let Some((dialect, mut outline)) = test.outline(&[]) else { return Ok(Vec::new()) };
     let (header, source) = (folder.join("test.h"), includes(std::slice::from_ref(&dialect.home)));
-    input::write(&header, format!("#define main atomfix_test_main\n{source}#undef main\n{MODULE} {{ char unused; }};\n").as_bytes())?;
+    input::write(
+        &header,
+        format!("#define API_SHOWS_ADDRESSES\n#define main atomfix_test_main\n{source}#undef main\n{MODULE} {{ char unused; }};\n")
+            .as_bytes(),
+    )?;
     let (headers, client) = (vec![header.display().to_string()], Arc::new(dialect.ask(source, Topic::Client)?.client));
     let used: BTreeSet<&String> = client.statements.iter().flat_map(|statement| &statement.headers).collect();
     let any_is_patched = entries.iter().any(|entry| entry.is_patched);
@@ -126,6 +130,15 @@ pub(super) fn compiler(atomfix: PathBuf, program: &Subject, test: &Source<'_>, f
     let paths: BTreeSet<String> = libraries.map(|library| capture.record.absolute(&library.path).display().to_string()).collect();
     inputs.push("-Wl,--start-group".to_owned());
     inputs.extend(paths.iter().flat_map(|path| with_run_path(path)).chain(["-Wl,--end-group".to_owned()]));
+    inputs.extend(capture.record.arguments.iter().filter(|word| word.starts_with("--wrap=")).map(|word| format!("-Wl,{word}")));
+    // Generated calls may reach code that the link has discarded. What no other input defines is data here, so a call of it crashes.
+    let stub = |(number, name): (usize, &String)| format!("char stub_{number}[256] __asm__({name:?});\n");
+    let stubs: String = capture.unneeded_imports(&program.own().path).iter().enumerate().map(stub).collect();
+    if !stubs.is_empty() {
+        let library = folder.join("libstubs.so");
+        capture::compile_c(&stubs, &["-shared", "-fPIC", "-nostdlib"].map(AsRef::as_ref), &library)?;
+        inputs.extend(["-lm", "-lgcc", "-lc"].map(str::to_owned).into_iter().chain(with_run_path(&library.display().to_string())));
+    }
     Ok(Compiler { atomfix, inputs, has_cxx: capture.record.language == capture::Language::Cxx })
 }
 
@@ -153,12 +166,12 @@ fn named(function: &Function) -> impl Iterator<Item = &str> {
 }
 
 /// The file that defines a function. An alias has no lines.
-fn file(function: &Function) -> &str {
+pub(super) fn file(function: &Function) -> &str {
     let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
     files.find(|file| !file.is_empty()).unwrap_or(&function.module)
 }
 
-fn source_name(symbol: &str) -> String {
+pub(super) fn source_name(symbol: &str) -> String {
     let options = cpp_demangle::DemangleOptions::new().no_params().no_return_type();
     let demangled = cpp_demangle::Symbol::new(symbol).ok().filter(|_| symbol.starts_with("_Z"));
     demangled.and_then(|symbol| symbol.demangle_with_options(&options).ok()).unwrap_or_else(|| symbol.to_owned())

@@ -2,8 +2,10 @@
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use judge::Refusal;
+use model::program::Program;
 use model::report::Build;
 use model::trace::Record;
 use scenarios::calls::{Api, OperationId, Purpose, Role};
@@ -20,6 +22,7 @@ use super::patched;
 use super::plain::title;
 use super::prepare::{Prepared, prepare_declared, unconstructible};
 use super::source::Source;
+use super::usage::Usage;
 use super::worker::Worker;
 use crate::base::error::Failure;
 use crate::base::input;
@@ -29,6 +32,10 @@ use crate::project::settings::Settings;
 
 /// The work of one type's comparison, at fixed prices.
 const WORK: Duration = Duration::from_secs(3);
+/// Its safety limit.
+const MOST_TIME: Duration = Duration::from_secs(30);
+/// So many schedules of a scenario that races are traced.
+const RACE_TRACES: u64 = 8;
 /// So many scenarios of each kind are traced, to see which lines they run.
 const MOST_TRACED: usize = 24;
 
@@ -43,11 +50,18 @@ pub(crate) struct Patch<'a> {
     pub(crate) apply: &'a (dyn Fn(&Subject) -> Result<Subject, String> + Sync),
     pub(crate) seed: u64,
     pub(crate) stop: fn() -> bool,
-    pub(crate) is_over: &'a dyn Fn() -> bool,
+    /// The patched test with some of its traces, and whether its failure was a hang.
+    pub(crate) test: (&'a Program, &'a [Vec<Record>]),
+    pub(crate) hangs: bool,
 }
 
-/// Gets a patched interpreter, and takes as many of its traces as it needs.
-pub(crate) type Tracer<'a> = &'a mut dyn FnMut(&Subject, &mut dyn Iterator<Item = Vec<Record>>) -> Result<(), Failure>;
+/// Reads as many traces of a patched interpreter as it needs.
+pub(crate) trait Traces {
+    /// Those of scenarios that take different paths.
+    fn sampled(&mut self, interpreter: &Subject, traces: &mut dyn Iterator<Item = Vec<Record>>) -> Result<(), Failure>;
+    /// Those of one scenario that races with the patch as without. Returns why that refuses the patch, if it does.
+    fn racing(&mut self, interpreter: &Program, traces: &mut dyn Iterator<Item = Vec<Record>>) -> Option<Refusal>;
+}
 
 /// What the scenarios of one type have shown.
 pub(crate) struct Compared {
@@ -56,8 +70,13 @@ pub(crate) struct Compared {
     pub(crate) regression: Option<Told>,
     /// A difference that may rest on a misuse.
     pub(crate) doubtful: Option<Told>,
-    /// A failure of both versions, between calls that all synchronize.
-    pub(crate) left: Option<Told>,
+    /// The test's failure in a scenario, and another one that both versions have.
+    pub(crate) same_bug: Option<Told>,
+    pub(crate) other_bug: Option<Told>,
+    /// What [`Traces::racing`] has refused.
+    pub(crate) race: Option<(Refusal, Told)>,
+    /// Whether the time ran out first.
+    pub(crate) is_cut_short: bool,
 }
 
 /// A scenario for people.
@@ -70,8 +89,8 @@ pub(crate) struct Told {
     pub(crate) reenters: bool,
 }
 
-/// The name of each type, with its comparison or why there is none. It ends at the first regression.
-pub(crate) fn compare(patch: &Patch<'_>, tracer: Tracer<'_>) -> Result<Vec<(String, Result<Compared, String>)>, Failure> {
+/// The name of each type, with its comparison or why there is none. It ends at the first that refuses the patch.
+pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<(String, Result<Compared, String>)>, Failure> {
     let (program, folder, mut compared) = (patch.program, input::scratch()?, Vec::new());
     let (mut options, rules) = (Options::new(&program.program), Settings::find(None, &program.program)?.api_rules());
     (options.suite.seed, options.suite.stop) = (patch.seed, patch.stop);
@@ -81,15 +100,15 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: Tracer<'_>) -> Result<Vec<(Stri
         return Ok(compared);
     };
     let compiler = patched::compiler(options.atomfix.clone(), program, test, folder.path())?;
+    let usage = Usage::of(patch.test.0, &test.path, patch.test.1);
     for (target, declared) in patched::types(test, &entries, folder.path())? {
         let result = match () {
             () if rules.marks(&target.name, Mark::Skip) => Err("atomfix.toml skips it".to_owned()),
-            () if (patch.is_over)() => Err("the time ran out".to_owned()),
             () => prepare_declared(&target, &declared, Purpose::Comparison, &compiler, &rules, folder.path())
-                .and_then(|prepared| of_type(&options, prepared, patch, tracer))
+                .and_then(|prepared| of_type(&options, prepared, &usage, patch, tracer))
                 .map_err(|failure| failure.what.trim_start_matches(&format!("{}: ", target.name)).to_owned()),
         };
-        let is_broken = result.as_ref().is_ok_and(|own| own.regression.is_some());
+        let is_broken = result.as_ref().is_ok_and(|own| own.regression.is_some() || own.same_bug.is_some() || own.race.is_some());
         compared.push((target.name, result));
         if is_broken {
             break;
@@ -101,8 +120,9 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: Tracer<'_>) -> Result<Vec<(Stri
 fn of_type(
     options: &Options,
     Prepared { mut api, mut subject, .. }: Prepared,
+    usage: &Usage,
     patch: &Patch<'_>,
-    tracer: Tracer<'_>,
+    tracer: &mut dyn Traces,
 ) -> Result<Compared, Failure> {
     // Most of its units were instrumented for the test already.
     subject.project.shared = Some(patch.program.project.cache());
@@ -113,12 +133,17 @@ fn of_type(
         Ok((own.process(&own.gated(Build::Original, &|_| ())?, &[]), own))
     });
     let built: Vec<_> = built.into_iter().collect::<Result<_, Failure>>()?;
-    let aim = aim(&mut api, [&subject, &built[1].1], patch)?;
+    let programs = [subject.extracted(&|_| ())?, built[1].1.extracted(&|_| ())?];
+    let aim = Aim { set_up: usage.set_up(&api), threads: usage.threads(&api), ..aim(&mut api, &programs, patch) };
     let (api, work) = (&api, &Cell::default());
     let side = |at: usize| Worker::new(api, &built[at].0, &options.suite).map(|worker| Side { worker, work });
     let (mut before, mut after) = (side(0)?, side(1)?);
     before.worker.is_thorough = true;
-    let spent = || if (patch.is_over)() { f64::INFINITY } else { work.get().div_duration_f64(WORK) };
+    let (begin, is_late) = (Instant::now(), Cell::new(false));
+    let spent = || {
+        is_late.set(begin.elapsed() > MOST_TIME || (patch.stop)());
+        if is_late.get() { f64::INFINITY } else { work.get().div_duration_f64(WORK) }
+    };
     let found = scenarios::search::compare(api, &aim, patch.seed, [&mut before, &mut after], &spent);
     before.worker.failure.take().or(after.worker.failure.take()).map_or(Ok(()), Err)?;
     let found = found.ok_or_else(|| unconstructible(api, ""))?;
@@ -126,19 +151,22 @@ fn of_type(
         let kinds = found.samples.iter().zip([Mode::Ordered(&[], Pace::Settled), Mode::Concurrent]);
         let samples =
             kinds.flat_map(|(plans, mode)| plans.iter().step_by(plans.len().div_ceil(MOST_TRACED).max(1)).map(move |plan| (plan, mode)));
-        tracer(&built[1].1, &mut samples.zip(0..).filter_map(|((plan, mode), seed)| after.worker.trace(plan, mode, seed).ok()))?;
+        tracer.sampled(&built[1].1, &mut samples.zip(0..).filter_map(|((plan, mode), seed)| after.worker.trace(plan, mode, seed).ok()))?;
     }
-    let synchronizes = |left: &&Difference| left.finding.scenario.concurrent().all(|call| api[call.operation].reach.synchronizes);
-    let [regression, doubtful, left] =
-        [found.regression.as_ref(), found.doubtful.as_ref(), found.left.iter().find(synchronizes)].map(|own| own.map(|own| told(api, own)));
-    Ok(Compared { scenarios: [found.sequential, found.concurrent], regression, doubtful, left })
+    let [regression, doubtful, same_bug, other_bug] =
+        [found.regression, found.doubtful, found.same_bug, found.other_bug].map(|own| own.map(|own| told(api, &own)));
+    let race = found.races.iter().take(MOST_TRACED).filter(|_| regression.is_none()).find_map(|race| {
+        let mut traces = (0..RACE_TRACES).filter_map(|seed| after.worker.trace(&race.plan, Mode::Concurrent, seed).ok());
+        Some((tracer.racing(&programs[1], &mut traces)?, told(api, race)))
+    });
+    let scenarios = [found.sequential, found.concurrent];
+    Ok(Compared { scenarios, is_cut_short: is_late.get(), regression, doubtful, same_bug, other_bug, race })
 }
 
 /// Also adds to each operation what it may do with the patch.
-fn aim(api: &mut Api, [before, after]: [&Subject; 2], patch: &Patch<'_>) -> Result<Aim, Failure> {
-    let programs = [before.extracted(&|_| ())?, after.extracted(&|_| ())?];
+fn aim(api: &mut Api, programs: &[Program; 2], patch: &Patch<'_>) -> Aim {
     let [before, after] = programs.each_ref().map(|program| CallGraph::of(program, PREFIX));
-    let mut aim = Aim { suspects_callbacks: patch.suspects_callbacks, ..Aim::default() };
+    let mut aim = Aim { hangs: patch.hangs, suspects_callbacks: patch.suspects_callbacks, ..Aim::default() };
     for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
         let name = function_name(id);
         let (old, new) = (&mut operation.reach, after.of_operation(&name, operation.resolved.as_ref()));
@@ -156,7 +184,7 @@ fn aim(api: &mut Api, [before, after]: [&Subject; 2], patch: &Patch<'_>) -> Resu
         old.synchronizes |= new.synchronizes;
         old.hazard = old.hazard.take().or(new.hazard);
     }
-    Ok(aim)
+    aim
 }
 
 fn told(api: &Api, difference: &Difference) -> Told {

@@ -123,7 +123,7 @@ impl Rounds<'_> {
 }
 
 /// The trace of one random schedule, if it passes.
-fn sample(runner: &Runner<'_>, scouted: &Explored, seed: u64) -> Result<Option<Vec<Record>>, Failure> {
+pub(crate) fn sample(runner: &Runner<'_>, scouted: &Explored, seed: u64) -> Result<Option<Vec<Record>>, Failure> {
     let name = if seed.is_multiple_of(2) { Name::Pct { depth: 2 } } else { Name::Pos };
     let sampler = Setup::new(name, seed, scouted.habits()).times(1).unsimplified();
     let (explored, trace) =

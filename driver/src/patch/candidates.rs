@@ -10,7 +10,7 @@ use report::bugs::{Bug, Verdict};
 use report::patch::Candidate;
 
 use super::proposals::Depth;
-use super::reading::Basis;
+use super::reading::{Basis, is_stuck};
 use super::verify::{Verifier, Version, too_brief, unexplored};
 use super::workspace::Overlay;
 use crate::base::error::Failure;
@@ -259,9 +259,4 @@ fn taken_out((mut rest, overlay): (Vec<Candidate>, Overlay), &n: &usize) -> Opti
     }
     let overlay = overlay.iter().map(|(path, text)| Some((path.clone(), dropped.taken_out_of(path, text)?)));
     Some((rest, overlay.collect::<Option<_>>()?))
-}
-
-fn is_stuck(kind: FailureKind) -> bool {
-    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp, Misuse, StepLimit};
-    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp | Misuse | StepLimit)
 }

@@ -1,19 +1,41 @@
 //! What generated scenarios say of a patch.
 
-use judge::{Concerned, Refusal, Rule};
+use judge::{Judge, Outcome, Refusal, Rule, Witness};
+use model::program::Program;
+use model::trace::Record;
 use report::bugs::{Client, ClientKind, Shown};
 
 use super::lines::Lines;
-use super::workspace::{Overlay, Warnings, Workspace};
+use super::races::Edited;
+use super::reading::{Basis, is_project};
+use super::workspace::{Warnings, Workspace};
 use crate::api::{self, Compared, Told};
 use crate::base::error::Failure;
 use crate::build::gated::Subject;
 use crate::fix::searches::Conditions;
 
-/// Compares the types of the program `before` the patch. Returns the first regression, and adds all else to what was `shown`.
+struct Reading<'r> {
+    judge: &'r Judge<'r>,
+    lines: &'r mut Lines,
+}
+
+impl api::Traces for Reading<'_> {
+    fn sampled(&mut self, interpreter: &Subject, traces: &mut dyn Iterator<Item = Vec<Record>>) -> Result<(), Failure> {
+        self.lines.add(interpreter, traces)
+    }
+
+    fn racing(&mut self, interpreter: &Program, traces: &mut dyn Iterator<Item = Vec<Record>>) -> Option<Refusal> {
+        let mut witness = self.judge.protects_data().then(Witness::default)?;
+        traces.for_each(|trace| witness.add(interpreter, &is_project, &trace, Outcome::Other));
+        self.judge.race_left(&witness)
+    }
+}
+
+/// Returns why a scenario refuses the patch, and adds all else to what was `shown`. `traces` are of the patched test.
 pub(super) fn check(
-    (before, overlay): (&Subject, &Overlay),
-    concerned: &Concerned,
+    judge: &Judge<'_>,
+    basis: &Basis,
+    ((runner, overlay), traces): (Edited<'_, '_>, &[Vec<Record>]),
     conditions: Conditions<'_>,
     (shown, lines): (&mut Shown, &mut Lines),
 ) -> Result<Option<Refusal>, Failure> {
@@ -22,12 +44,20 @@ pub(super) fn check(
         compiled.map_err(|failure| format!("cannot be built: {}", failure.what))?
     };
     let suspicion = shown.warnings.iter().position(|own| own.rule == Rule::ForeignCode);
-    let (seed, stop, is_over) = (conditions.rounds.seed, conditions.limits.stop, &|| conditions.is_over());
-    let patch = api::Patch { program: before, concerned, suspects_callbacks: suspicion.is_some(), apply: &apply, seed, stop, is_over };
-    let types = api::compare(&patch, &mut |interpreter, traces| lines.add(interpreter, traces))?;
+    let patch = api::Patch {
+        program: &basis.subject,
+        concerned: &judge.concerned(),
+        suspects_callbacks: suspicion.is_some(),
+        apply: &apply,
+        seed: conditions.rounds.seed,
+        stop: conditions.limits.stop,
+        test: (&runner.subject.extracted(&|_| ())?, traces),
+        hangs: basis.hangs,
+    };
+    let types = api::compare(&patch, &mut Reading { judge, lines })?;
     shown.left_out.extend(types.is_empty().then(|| "generated scenarios, since the test reaches the patch through no header".to_owned()));
     for (name, compared) in types {
-        let Compared { scenarios, regression, doubtful, left } = match compared {
+        let Compared { scenarios, regression, doubtful, same_bug, other_bug, race, is_cut_short } = match compared {
             Ok(compared) => compared,
             Err(why) => {
                 shown.left_out.push(format!("the scenarios of {name}, since {why}"));
@@ -39,7 +69,15 @@ pub(super) fn check(
         );
         let said = |rule, what: &str, told: Told| Refusal::new(rule, format!("{what}: {}", told.text));
         shown.warnings.extend(doubtful.map(|told| said(Rule::Behavior, "changes a generated scenario that may be a misuse", told)));
-        shown.warnings.extend(left.map(|told| said(Rule::Failure, "leaves a failure in a generated scenario", told)));
+        shown.warnings.extend(other_bug.map(|told| said(Rule::Failure, "leaves another failure in a generated scenario", told)));
+        shown.left_out.extend(is_cut_short.then(|| format!("further scenarios of {name}, since the time ran out")));
+        if let Some((mut refusal, told)) = race {
+            refusal.message += &format!(" in a generated scenario: {}", told.text);
+            return Ok(Some(refusal));
+        }
+        if let Some(told) = same_bug {
+            return Ok(Some(said(Rule::Failure, "leaves the bug for another client of the same calls", told)));
+        }
         let Some(told) = regression else { continue };
         return Ok(Some(match suspicion.filter(|_| told.reenters) {
             Some(at) => {

@@ -42,7 +42,7 @@ impl Lines {
 
     /// Takes traces of a patched program for as long as they could show a further line.
     pub(super) fn add(&mut self, client: &Subject, mut traces: impl Iterator<Item = Vec<Record>>) -> Result<(), Failure> {
-        if self.are_all_run() {
+        if self.0.iter().all(|(.., seen)| *seen == Seen::Yes) {
             return Ok(());
         }
         let (program, path) = (client.extracted(&|_| ())?, paths(client));
@@ -69,10 +69,6 @@ impl Lines {
             }
         }
         Ok(())
-    }
-
-    pub(super) fn are_all_run(&self) -> bool {
-        self.0.iter().all(|(.., seen)| *seen == Seen::Yes)
     }
 
     /// Those that ran, and the others.

@@ -1,6 +1,7 @@
 //! What can still speak against a patch once a search no longer finds its failure. The cheapest question comes first.
 
 use explorer::target::setup::End;
+use explorer::target::watch::Explored;
 use judge::{Judge, Refusal, Rule};
 use model::report::FailureKind;
 use report::bugs::{Client, ClientKind, Shown};
@@ -8,18 +9,19 @@ use report::patch::{Code, Observed};
 
 use super::lines::Lines;
 use super::reading::{self, Basis};
-use super::verify::{Author, Verifier, Version, unexplored};
+use super::verify::{Author, Verifier, Version, too_brief, unexplored};
 use super::workspace::Overlay;
 use super::{generated, harm, others, races};
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::readable;
+use crate::check::budget::Budget;
 use crate::check::explanation::Explanation;
 use crate::check::runner::Runner;
-use crate::fix::searches::Goal;
+use crate::fix::searches::{Goal, sample};
 
-/// To see which changed lines run, so many executions of the test are traced before the other clients, and so many after them.
-const FIRST_TRACED: u64 = 4;
+/// To see which changed lines run, so many executions of the test are traced before the other clients, and so many in all.
+const FIRST_TRACED: usize = 4;
 const MOST_TRACED: u64 = 48;
 
 impl<'a> Verifier<'a> {
@@ -56,30 +58,32 @@ impl<'a> Verifier<'a> {
         let mut findings = unemitted.transpose()?.flatten().unwrap_or_else(|| judge.findings());
         let fault = self.author.refusals(&mut findings).into_iter().next();
         shown.warnings = findings.suspicions;
-        if let Some(refusal) = fault.map_or_else(|| self.race(judge, [earlier, version]), |fault| Ok(Some(fault)))? {
+        if fault.is_some() {
+            return Ok(fault);
+        }
+        let explored = self.seek_races(runner, conditions.rounds.quarter_round())?;
+        if let Some(refusal) = self.race(judge, [earlier, version], &explored)? {
             return Ok(Some(refusal));
         }
         (conditions.observer)(Event::Judging);
         if let Some(why) = self.workspace.broken_branch(overlay)? {
             return Ok(Some(Refusal::new(Rule::Declarations, why)));
         }
-        lines.add(&runner.subject, conditions.rounds.passing(runner, FIRST_TRACED)?.flatten())?;
+        let seeds = (0..MOST_TRACED).take_while(|&number| number == 0 || !conditions.is_over());
+        let mut traces = seeds.filter_map(|number| sample(runner, &explored, conditions.rounds.seed.wrapping_add(number)).ok()?);
+        let first: Vec<_> = traces.by_ref().take(FIRST_TRACED).collect();
+        lines.add(&runner.subject, first.iter().cloned())?;
         if let Some(refusal) = others::check(basis, (runner, overlay), conditions, (shown, lines))? {
             return Ok(Some(refusal));
         }
         (conditions.observer)(Event::Judging);
-        if let Some(refusal) = generated::check((&basis.subject, overlay), &judge.concerned(), conditions, (shown, lines))? {
+        if let Some(refusal) = generated::check(judge, basis, ((runner, overlay), &first), conditions, (shown, lines))? {
             return Ok(Some(refusal));
         }
-        if conditions.is_over() {
-            return Ok(Some(Refusal::new(
-                Rule::NotJudged,
-                "was not compared with the original in time; run `atomfix fix` with a longer --timeout",
-            )));
+        if conditions.is_stopped() {
+            return Ok(Some(too_brief()));
         }
-        if !lines.are_all_run() {
-            lines.add(&runner.subject, conditions.rounds.passing(runner, MOST_TRACED)?.flatten())?;
-        }
+        lines.add(&runner.subject, traces)?;
         let blind = lines.rewritten_blindly().filter(|_| self.author == Author::Atomfix).map(|line| {
             let mut refusal = Refusal::new(Rule::NotJudged, "adds more than a guard to code that no client ran");
             refusal.lines.push(line.clone());
@@ -89,22 +93,22 @@ impl<'a> Verifier<'a> {
     }
 
     /// A data race of the test that is new, or is on the data that the patch protects.
-    fn race(&self, judge: &Judge<'_>, [earlier, version]: [&Version<'a>; 2]) -> Result<Option<Refusal>, Failure> {
+    fn race(&self, judge: &Judge<'_>, [earlier, version]: [&Version<'a>; 2], explored: &Explored) -> Result<Option<Refusal>, Failure> {
         let (rounds, runner) = (self.conditions.rounds, &version.runner);
-        let seek = |runner: &Runner<'_>, budget| {
-            rounds.seek(&runner.asking(runner.setup().unsimplified()), Goal::DataRacesToo, End::Strategy, budget)
-        };
-        let explored = seek(runner, rounds.quarter_round())?;
         let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace).peekable();
         if judge.protects_data()
             && races.peek().is_some()
             && let Some(left) =
-                judge.race_left(&reading::witness(rounds, runner, races.map(|race| Explanation::of(runner, &explored, race)))?)
+                judge.race_left(&reading::witness(rounds, runner, races.map(|race| Explanation::of(runner, explored, race)))?)
         {
             return Ok(Some(left));
         }
         let versions = [earlier, version].map(|own| (&own.runner, &own.overlay));
-        races::added(versions, &explored, |last| seek(&earlier.runner, self.conditions.outlasting(last)))
+        races::added(versions, explored, |last| self.conditions.outlasting(last), |budget| self.seek_races(&earlier.runner, budget))
+    }
+
+    fn seek_races(&self, runner: &Runner<'_>, budget: Budget) -> Result<Explored, Failure> {
+        self.conditions.rounds.seek(&runner.asking(runner.setup().unsimplified()), Goal::DataRacesToo, End::Strategy, budget)
     }
 
     /// What makes a version worse than an earlier one, though it has no failure of a new class. A new deadlock can have the class of an

@@ -148,7 +148,7 @@ fn difference(case: &Case, versions @ [(before, _), (after, overlay)]: [Edited<'
     }
     if explored.threads > 1 {
         let seek = |runner: &Runner<'_>| runner.search(&Setup { races: true, ..runner.setup().until(End::Strategy) });
-        let mut refusal = races::added(versions, &seek(after).ok()?, |_| seek(before)).ok()??;
+        let mut refusal = races::added(versions, &seek(after).ok()?, |_| before.budget(), |budget| seek(&before.within(budget))).ok()??;
         (refusal.rule, refusal.message) = (Rule::OtherClients, format!("breaks the test {}, to which it {}", case.name, refusal.message));
         return Some(refusal);
     }

@@ -9,26 +9,38 @@ use model::report::FailureKind;
 
 use super::workspace::Overlay;
 use crate::base::error::Failure;
+use crate::check::budget::Budget;
 use crate::check::runner::Runner;
+use crate::fix::repair::EFFORT;
 use crate::suite::{Access, Race, add_races};
 
 /// A build with its edits.
 pub(super) type Edited<'e, 'a> = (&'e Runner<'a>, &'e Overlay);
 
-/// `explored` is a search of the patched build under the race detector. `search` gives one of the original, which must outlast so many executions.
+/// `explored` is a search of the patched build under the race detector, and `search` gives one of the original. `outlasting` is the budget
+/// of one that is sure to find what took so many executions.
 pub(super) fn added(
-    [before, after]: [Edited<'_, '_>; 2],
+    versions @ [before, after]: [Edited<'_, '_>; 2],
     explored: &Explored,
-    search: impl FnOnce(u64) -> Result<Explored, Failure>,
+    outlasting: impl FnOnce(u64) -> Budget,
+    search: impl Fn(Budget) -> Result<Explored, Failure>,
 ) -> Result<Option<Refusal>, Failure> {
     let races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
     let Some(last) = races.map(|found| found.first).max() else { return Ok(None) };
-    let original = search(last)?;
-    // One that never came to its end has not shown all its races.
-    if original.counts.schedules <= original.counts.failed + original.counts.cut {
+    let (new, budget) = (listed(after.0, explored.clone())?, outlasting(last));
+    // An old race mostly shows as soon in the original.
+    let mut old = listed(before.0, search(budget.at_most(last.saturating_mul(EFFORT)))?)?;
+    if first_new(versions, &old, &new).is_none() {
         return Ok(None);
     }
-    let (old, new) = (listed(before.0, original)?, listed(after.0, explored.clone())?);
+    let original = search(budget)?;
+    // A program that never comes to its end has not shown all its races.
+    let has_ended = original.counts.schedules > original.counts.failed + original.counts.cut;
+    old.extend(listed(before.0, original)?);
+    Ok(first_new(versions, &old, &new).filter(|_| has_ended))
+}
+
+fn first_new([before, after]: [Edited<'_, '_>; 2], old: &[Race], new: &[Race]) -> Option<Refusal> {
     let known: Vec<_> = old.iter().flat_map(|race| &race.accesses).map(|access| (line(access).function, text(before, access))).collect();
     let is_old = |race: &&Race| {
         let raced = |access: &Access| {
@@ -37,13 +49,13 @@ pub(super) fn added(
         };
         old.iter().any(|own| own.variable.is_some() && own.variable == race.variable) || race.accesses.iter().all(raced)
     };
-    Ok(new.iter().find(|race| !is_old(race)).map(|Race { variable, accesses: [first, second] }| {
+    new.iter().find(|race| !is_old(race)).map(|Race { variable, accesses: [first, second] }| {
         let (on, other) = (variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default(), line(first));
         let message = format!("adds a data race{on}: one thread {} at {other}, and another {}", first.operation, second.operation);
         let mut refusal = Refusal::new(Rule::Failure, message);
         refusal.lines.push(line(second));
         refusal
-    }))
+    })
 }
 
 fn listed(runner: &Runner<'_>, mut explored: Explored) -> Result<Vec<Race>, Failure> {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use capture::Unit;
 use explorer::target::watch::Explored;
 use judge::{Edit, Findings, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
+use model::report::FailureKind;
 use model::trace::Record;
 use report::bugs::Bug;
 
@@ -30,6 +31,7 @@ pub(super) struct Basis {
     pub(super) overlay: Overlay,
     /// Whether the failure happens with no timer firing early.
     pub(super) is_timely: bool,
+    pub(super) hangs: bool,
     witness: Witness,
 }
 
@@ -58,6 +60,7 @@ impl Basis {
             subject,
             overlay: overlay.clone(),
             is_timely: !timing::needs_early_timer(runner, explored, &explanation.found)?,
+            hangs: is_stuck(explanation.found.kind),
             witness,
         })
     }
@@ -82,7 +85,7 @@ pub(super) fn passing(rounds: &Rounds<'_>, runner: &Runner<'_>, mut add: impl Fn
     rounds.passing(runner, SAMPLES)?.take(PASSING).try_for_each(|trace| trace.map(|trace| add(&trace)))
 }
 
-fn is_project(file: &str) -> bool {
+pub(super) fn is_project(file: &str) -> bool {
     !file.is_empty() && !report::is_system_header(file)
 }
 
@@ -170,4 +173,9 @@ impl<'w> Reader<'w> {
 
 fn linked(outlines: &Outlines) -> Vec<Linked<'_>> {
     outlines.iter().map(|(unit, is_shared)| Linked { unit, is_shared: *is_shared }).collect()
+}
+
+pub(super) fn is_stuck(kind: FailureKind) -> bool {
+    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp, Misuse, StepLimit};
+    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp | Misuse | StepLimit)
 }

@@ -37,14 +37,12 @@ fn sentences(shown: &Shown) -> Vec<String> {
         format!("It was compared with the original in {sequential} of {} on one thread, and {} on several.", one.name, several.runs)
     }));
     all.extend(shown.left_out.iter().map(|what| format!("Not run: {}.", what.lines().next().unwrap_or_default())));
-    all.extend(match (shown.lines_run.len(), shown.lines_not_run.len()) {
-        (0, 0) => None,
-        (_, 0) => Some("Every changed line ran.".to_owned()),
-        (run, not) => Some(format!(
-            "Of {}, {run} ran; no client was seen to run {}.",
-            counted(run + not, "changed line"),
-            named(&shown.lines_not_run)
-        )),
+    all.push(match (shown.lines_run.len(), shown.lines_not_run.len()) {
+        (0, 0) => "It adds no line with code of its own.".to_owned(),
+        (_, 0) => "Every changed line ran.".to_owned(),
+        (run, not) => {
+            format!("Of {}, {run} ran; no client was seen to run {}.", counted(run + not, "changed line"), named(&shown.lines_not_run))
+        }
     });
     all.extend((!shown.lookalikes.is_empty()).then(|| format!("Similar code that it does not change: {}.", named(&shown.lookalikes))));
     all

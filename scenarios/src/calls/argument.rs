@@ -216,7 +216,14 @@ fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> V
         }
         Shape::Record { is_complete: false, .. } if !is_cxx => supplied(context, target).into_iter().collect(),
         Shape::Record { is_complete: false, .. } | Shape::Dependent | Shape::Other | Shape::Iterator => Vec::new(),
-        Shape::Record { .. } if target.is_plain() && context.purpose == Purpose::Comparison => vec![zeroed().stored(name, Some(of))],
+        Shape::Record { fields, .. } if target.is_plain() && context.purpose == Purpose::Comparison => {
+            let new = if is_cxx { format!("new {}[8]()", target.spelling) } else { format!("{ZEROED}sizeof *made)") };
+            let numbers = fields.iter().filter(|(_, field)| matches!(field.shape, Shape::Integer | Shape::Real));
+            let filled: String = numbers.map(|(field, _)| format!("made->{field} = {HOLE}; ")).collect();
+            // A field may be constant.
+            let way = |(domain, filled)| Argument::new(domain, format!("({{ {} *made = {new}; {filled}made; }})", target.spelling));
+            [(Domain::Number, &*filled), (Domain::Fixed, "")].map(|own| way(own).stored(name, Some(of))).into()
+        }
         Shape::Record { .. } if is_cxx => vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling))],
         Shape::Text | Shape::Sequence(_) | Shape::Optional(_) | Shape::Owner(_) | Shape::Pair(_) | Shape::Callable(_) => {
             vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling)).stored(name, Some(of).filter(|_| !is_const))]

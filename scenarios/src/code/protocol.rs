@@ -9,6 +9,8 @@
 //!
 //! The reply follows. Each distinct outcome is a line break, each result with a tab behind it, and its first interrupted step.
 
+use std::collections::BTreeMap;
+
 use crate::calls::{Api, Domain};
 use crate::scenario::{Lane, MOST_CALLS, Plan, Scenario};
 use crate::search::{Mode, Outcome, Pace};
@@ -99,7 +101,13 @@ pub fn outcomes(plan: &Plan, reply: &[u8]) -> Vec<Outcome> {
     let outcome = |line: &str| {
         let mut results: Vec<String> = line.split('\t').map(str::to_owned).collect();
         let interrupted = results.pop()?.parse().ok();
-        (results.len() == plan.steps.len()).then_some(Outcome { results, interrupted })
+        // Addresses depend on the schedule, but not which of them are equal.
+        let mut numbers = BTreeMap::new();
+        let numbered = |address: &str| {
+            let next = numbers.len() + 1;
+            format!(" #{}", numbers.entry(address.to_owned()).or_insert(next))
+        };
+        (results.len() == plan.steps.len()).then(|| Outcome { results, interrupted }.with_pointers(numbered))
     };
     String::from_utf8_lossy(reply).lines().filter_map(outcome).collect()
 }

@@ -44,6 +44,9 @@ static inline void api_pointer(char *out, const volatile void *pointer) {
     while (item < api_item_count && api_item[item] != pointer) item++;
     api_text(out, !pointer ? "null" : item < api_item_count ? "item " : "pointer");
     if (pointer && item < api_item_count) api_integer(out, item);
+#ifdef API_SHOWS_ADDRESSES
+    else if (pointer) api_text(out, " #"), api_integer(out, (long long)pointer);
+#endif
 }
 
 /* Takes back the field that begins at `start` if its value, which begins at `value`, is zero or empty. */

@@ -94,7 +94,7 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         }
         .to_owned(),
         Domain::Handle(_) => format!("h{value}"),
-        Domain::Number if argument.code.ends_with('}') => format!("{{{value}}}"),
+        Domain::Number if argument.code.ends_with('}') || argument.output.is_some() => format!("{{{value}}}"),
         Domain::Number | Domain::Choice(_) => value.to_string(),
     };
     let arguments = operation.arguments.iter().zip(&call.values).map(argument).collect::<Vec<_>>().join(", ");

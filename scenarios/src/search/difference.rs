@@ -34,13 +34,16 @@ pub struct Difference {
 }
 
 /// How a scenario compares.
-#[derive(Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "none is stored")]
 pub(super) enum Compared {
     /// The original fails or blocks with one call at a time.
     Illegal,
     Same,
-    /// Some schedule fails in both.
-    Left(Difference),
+    /// Some schedule fails in both. The patched build has this data race, and this other failure.
+    Left {
+        race: Option<Difference>,
+        other: Option<Difference>,
+    },
     New(Difference),
 }
 
@@ -98,7 +101,7 @@ impl Pair<'_> {
         };
         let mut is_legal = false;
         for order in BTreeSet::from([orders.first(), orders.last()]).into_iter().flatten() {
-            let original = self.before.run(&plan, Mode::Ordered(order, Pace::Settled));
+            let original = ordered(self.before, &plan, order, Pace::Settled);
             let Some(outcome) = original.outcomes.first().filter(|_| original.passes()) else { continue };
             is_legal = true;
             if let Some((symptom, expected)) = self.in_order(&plan, order, outcome.results.clone()) {
@@ -109,7 +112,7 @@ impl Pair<'_> {
             return if is_legal { Compared::Same } else { Compared::Illegal };
         }
         // A race that both have would hide every other failure.
-        let mut compared = Compared::Same;
+        let (mut race, mut other) = (None, None);
         for counts_races in [true, false] {
             self.before.count_races(counts_races);
             self.after.count_races(counts_races);
@@ -125,17 +128,17 @@ impl Pair<'_> {
             if old.is_none() && matches!(new, Some(FailureKind::DeadlockLock | FailureKind::DeadlockSelf)) {
                 return Compared::New(found);
             }
-            compared = Compared::Left(found);
+            *(if new == Some(FailureKind::DataRace) { &mut race } else { &mut other }) = Some(found);
             if ![old, new].contains(&Some(FailureKind::DataRace)) {
                 break;
             }
         }
-        compared
+        if race.is_some() || other.is_some() { Compared::Left { race, other } } else { Compared::Same }
     }
 
     /// What the patched build does in an order for which the original gives `expected`, if that differs; with the results that count.
     fn in_order(&mut self, plan: &Plan, order: &[u8], mut expected: Vec<String>) -> Option<(Symptom, Vec<String>)> {
-        let patched = self.after.run(plan, Mode::Ordered(order, Pace::Settled));
+        let patched = ordered(self.after, plan, order, Pace::Settled);
         let mut symptom = match patched {
             Run { fault: Some(fault), .. } => Symptom::Fault { kind: fault.kind, open: fault.open, assertion: fault.assertion },
             Run { blocked, .. } if !blocked.is_empty() => {
@@ -146,7 +149,7 @@ impl Pair<'_> {
         };
         // The original runs again at another time, at other addresses, and with its woken calls and own threads at any speed.
         let moved = Plan { items: plan.items + i64::try_from(NAMES.len()).ok()?, ..plan.clone() };
-        for control in [Pace::Late, Pace::Eager].map(|pace| self.before.run(&moved, Mode::Ordered(order, pace))) {
+        for control in [Pace::Late, Pace::Eager].map(|pace| ordered(self.before, &moved, order, pace)) {
             match &mut symptom {
                 Symptom::Fault { .. } if !control.passes() => return None,
                 Symptom::Fault { .. } => {}
@@ -162,20 +165,25 @@ impl Pair<'_> {
         (!matches!(&symptom, Symptom::Results(results) if *results == expected)).then_some((symptom, expected))
     }
 
-    /// Removes calls while the difference stays.
-    pub(super) fn minimized(&mut self, mut difference: Difference) -> Difference {
+    /// Removes calls while `kept` finds a difference of the same kind.
+    pub(super) fn minimized(&mut self, mut difference: Difference, kept: impl Fn(Compared) -> Option<Difference>) -> Difference {
         let api = self.api;
         while !difference.hits_limit() {
             let is_doubtful = difference.is_doubtful(api);
-            let next = smaller(api, &[], &difference.finding.scenario).into_iter().find_map(|smaller| match self.compare(&smaller) {
-                Compared::New(own) if is_doubtful || !own.is_doubtful(api) => Some(own),
-                _ => None,
-            });
+            let next = smaller(api, &[], &difference.finding.scenario)
+                .into_iter()
+                .find_map(|smaller| kept(self.compare(&smaller)).filter(|own| is_doubtful || !own.is_doubtful(api)));
             let Some(next) = next else { break };
             difference = next;
         }
         difference
     }
+}
+
+/// A patch may hand out a copy in place of a shared block, so pointers are not told apart.
+fn ordered(version: &mut dyn Version, plan: &Plan, order: &[u8], pace: Pace) -> Run {
+    let run = version.run(plan, Mode::Ordered(order, pace));
+    Run { outcomes: run.outcomes.into_iter().map(|outcome| outcome.with_pointers(|_| String::new())).collect(), ..run }
 }
 
 /// `None` for wrong results.

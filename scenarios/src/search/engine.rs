@@ -71,6 +71,21 @@ pub struct Run {
     pub has_own_threads: bool,
 }
 
+impl Outcome {
+    /// Rewrites what tells pointers apart, where the interpreter shows that.
+    pub(crate) fn with_pointers(mut self, mut written: impl FnMut(&str) -> String) -> Self {
+        for result in &mut self.results {
+            let mut parts = result.split("pointer #");
+            let first = parts.next().unwrap_or_default().to_owned();
+            *result = parts.fold(first, |text, part| {
+                let (number, rest) = part.split_at(part.find(|digit: char| !digit.is_ascii_digit()).unwrap_or(part.len()));
+                format!("{text}pointer{}{rest}", written(number))
+            });
+        }
+        self
+    }
+}
+
 impl Run {
     pub(super) fn passes(&self) -> bool {
         self.fault.is_none() && !self.is_stuck

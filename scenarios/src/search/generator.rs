@@ -97,7 +97,9 @@ impl Generator<'_> {
             let Some(mut call) = self.pick(among).map(|id| self.call(id, key)) else { continue };
             let arguments = &api[call.operation].arguments;
             // Beside a pointer, a number may be its length.
-            let has_memory = arguments.iter().any(|argument| matches!(argument.domain, Domain::Name | Domain::Item | Domain::Fixed));
+            let has_memory = arguments
+                .iter()
+                .any(|argument| argument.output.is_some() || matches!(argument.domain, Domain::Name | Domain::Item | Domain::Fixed));
             for (value, _) in call.values.iter_mut().zip(arguments).filter(|(_, argument)| argument.domain == Domain::Number) {
                 *value = self.random.choice(FAR).filter(|_| !has_memory && self.random.u8(..10) == 0).unwrap_or(*value);
             }
@@ -116,6 +118,20 @@ impl Generator<'_> {
         });
         let destroy = destroy.filter(|_| api[make.operation].role != Role::Lend);
         Scenario { make, prefix: Vec::new(), threads: Vec::new(), observers, nested: None, destroy }
+    }
+
+    /// Threads that wait as the last call of a sequence does, beside one that may wake them.
+    pub(super) fn waiting(&mut self, blocked: &Scenario, waker: OperationId) -> Option<Scenario> {
+        let (waiter, prefix) = blocked.observers.split_last()?;
+        let shape = WAITING_SHAPES[self.random.usize(..WAITING_SHAPES.len())];
+        let mut call = |letter| if letter == 'a' { waiter.clone() } else { self.call(waker, None) };
+        let threads = shape.iter().map(|letters| letters.chars().map(&mut call).collect()).collect();
+        let mut scenario =
+            Scenario { prefix: prefix.to_vec(), threads, observers: Vec::new(), nested: None, destroy: None, ..blocked.clone() };
+        // Each use gives back another handle of the prefix.
+        let uses = scenario.threads.last_mut()?.iter_mut().flat_map(|call| call.values.iter_mut().zip(&self.api[waker].arguments));
+        uses.filter(|(_, argument)| matches!(argument.domain, Domain::Handle(_))).zip(0..).for_each(|((value, _), number)| *value = number);
+        Some(scenario)
     }
 
     fn pick<T: Clone>(&mut self, among: &[T]) -> Option<T> {

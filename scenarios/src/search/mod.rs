@@ -18,16 +18,19 @@ mod causes;
 
 mod difference;
 
+mod aim;
+
 mod comparison;
 
 mod campaign;
 
 mod compat;
 
+pub use aim::Aim;
 pub use calibration::{Calibrated, calibrate};
 pub use campaign::{Campaign, Counts};
 pub use causes::{Cause, causes};
-pub use comparison::{Aim, Comparison, compare};
+pub use comparison::{Comparison, compare};
 pub use compat::regression;
 pub use difference::{Difference, Version};
 pub use engine::{Engine, Fault, Mode, Outcome, Pace, Run};

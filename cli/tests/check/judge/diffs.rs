@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{LOCKED_ADD, LOCKED_IS_EMPTY, cache, tried, write_diff};
 use crate::check::sandbox::Sandbox;
 
-fn result(sandbox: &Sandbox) -> Value {
+pub(super) fn result(sandbox: &Sandbox) -> Value {
     sandbox.shell(concat!("/usr/bin/jsonschema -i out.json '", env!("CARGO_MANIFEST_DIR"), "/../docs/schemas/fix.json'")).has(0, &[]);
     serde_json::from_str::<Value>(&sandbox.read("out.json")).expect("JSON")["results"][0].take()
 }

@@ -1,5 +1,6 @@
 //! `fix --try`: for each rule of the judge, patches that it refuses beside one that it accepts. The programs are in `tests/judged`.
 
+mod behavior;
 mod builds;
 mod diffs;
 mod rules;
@@ -55,4 +56,10 @@ fn accepts(sandbox: &Sandbox, edits: &[Edit<'_>]) {
 #[track_caller]
 fn refuses(sandbox: &Sandbox, edits: &[Edit<'_>], texts: &[&str]) {
     tried(sandbox, edits).has(1, &[&["my.patch: not verified"], texts].concat());
+}
+
+/// No run shows a fault, so the patch is verified. The first text follows the word that marks a warning.
+#[track_caller]
+fn warns(sandbox: &Sandbox, edits: &[Edit<'_>], texts: &[&str]) {
+    tried(sandbox, edits).has(0, &[&["my.patch: verified", &format!("warning: {}", texts[0])], texts].concat());
 }

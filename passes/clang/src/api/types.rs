@@ -68,9 +68,9 @@ impl<'u> Subjects<'_, 'u> {
                         result: result.get_display_name(),
                         parameters: target.get_argument_types().unwrap_or_default().iter().map(clang::Type::get_display_name).collect(),
                     },
-                    // What a pointer to a structure points to is never printed.
+                    // Of a structure behind a pointer, only the fields matter, and whether each is plain.
                     None => Shape::Pointer {
-                        target: self.within(target, depth.min(2)).into(),
+                        target: self.within(target, depth.min(3)).into(),
                         is_const: target.is_const_qualified() || of.get_kind() != Pointer && of.is_const_qualified(),
                     },
                 }

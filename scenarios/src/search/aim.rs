@@ -1,0 +1,56 @@
+//! What a patch and its test say of the operations of a type.
+
+use std::collections::BTreeSet;
+
+use super::difference::Difference;
+use crate::calls::OperationId;
+
+/// What a comparison looks at.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct Aim {
+    /// The operations that run changed code.
+    pub changed: BTreeSet<OperationId>,
+    /// Those that use its data.
+    pub users: BTreeSet<OperationId>,
+    /// Those that now initialize or destroy a lock, and so are no longer ordinary calls.
+    pub life_cycle: BTreeSet<OperationId>,
+    /// Those that the test calls before it has threads, and never later.
+    pub set_up: BTreeSet<OperationId>,
+    /// Those that each thread of the test calls while there are others.
+    pub threads: Vec<BTreeSet<OperationId>>,
+    /// Whether the test's failure is a hang.
+    pub hangs: bool,
+    /// Whether a callback may have come under a mutex. Callbacks then call back in.
+    pub suspects_callbacks: bool,
+}
+
+impl Aim {
+    /// The operations that the test shows to be meant for threads.
+    pub(super) fn tested(&self) -> BTreeSet<OperationId> {
+        self.threads.iter().flatten().copied().collect()
+    }
+
+    /// Whether a failure is the test's own in another client: it is of that kind, and among the calls that the test makes concurrently.
+    /// Calls that race may be meant for one thread each, so then the test must have each two of them in different threads.
+    pub(super) fn is_same_bug(&self, failure: &Difference, race: Option<&Difference>) -> bool {
+        let (scenario, tested) = (&failure.finding.scenario, self.tested());
+        let own = scenario.threads.iter().map(|calls| calls.iter().map(|call| call.operation).collect()).collect::<Vec<_>>();
+        failure.finding.symptom.is_hang() == self.hangs
+            && scenario.threads.len() > 1
+            && scenario.concurrent().all(|call| tested.contains(&call.operation))
+            && scenario.concurrent().any(|call| self.changed.contains(&call.operation))
+            && (race.is_none() || meetings(&own).is_subset(&meetings(&self.threads)))
+    }
+}
+
+/// The pairs of operations that lie in different threads.
+fn meetings(threads: &[BTreeSet<OperationId>]) -> BTreeSet<[OperationId; 2]> {
+    let with_earlier = |(at, own)| pairs(own, &threads[..at].iter().flatten().copied().collect());
+    threads.iter().enumerate().flat_map(with_earlier).collect()
+}
+
+/// Each of some operations with each of the others, the lower number first.
+pub(super) fn pairs(some: &BTreeSet<OperationId>, others: &BTreeSet<OperationId>) -> BTreeSet<[OperationId; 2]> {
+    some.iter().flat_map(|one| others.iter().map(move |other| [*one.min(other), *one.max(other)])).collect()
+}

@@ -2,6 +2,9 @@
 //!
 //! A search that has a bound on executions divides only those. Its time is then a safety limit: each stage may use all that is left, and
 //! one that runs out sets `timed_out` of the whole result. So the result depends on the machine's speed only if it says so.
+//!
+//! `test` runs several searches for each test, and gives each a [`Part`] of the time. That holds with a bound too, since one execution
+//! that never ends must leave time for the other searches.
 
 use std::time::Duration;
 
@@ -25,6 +28,8 @@ pub(crate) enum Share {
     Measure,
     /// One of several samplers, with its parts of the time. Each has a bound of its own on executions.
     Sampler { parts: u32, of: u32 },
+    /// The schedules that are aimed at the first of so many races. If time is short, it gets a few rather than a part of one.
+    Aim { races: u32, execution: Duration },
     /// A pass of `--changed-since` or `--trust`.
     Guided,
     /// Prediction, when executions are long.
@@ -35,14 +40,70 @@ pub(crate) enum Share {
     Recheck { schedules: u64 },
 }
 
+/// What `test` gives a part of a test's time to.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Part {
+    /// A test's first run, of the time that is left for all tests.
+    FirstRun,
+    /// A computation without a step, of that run.
+    Computation,
+    /// The race detector, before the search and again at its end. It leads in a long test, and where races fail the run.
+    Detector { leads: bool },
+    /// Each other way to end a test in which no schedule of the detector has ended, of the detector's time.
+    Fallback,
+    /// One run that the detector's time must have room for, or all those in which threads run on after the exit.
+    ExtraRun,
+    /// One batch of the detector's later runs, of their time. The rest is for further batches, stacks and aims.
+    Batch { is_only: bool },
+    /// The schedules that are aimed at races.
+    Aims,
+    /// The first of two rounds of searches, at least.
+    FirstRound,
+    /// The search in which timers end at any step, if one on a busy machine may follow.
+    FreeTimers,
+    /// A search that goes on after failures. The rest is for judging them.
+    PastFailures,
+    /// A search after others that have overrun their time.
+    Least,
+    /// Judging a failure, of the time that is left for all tests.
+    Judging,
+}
+
 /// The executions of the opening.
 const OPENING: u64 = 100;
 /// Those near a stored schedule.
 const NEARBY: u64 = 1000;
+/// Those that are aimed at one race.
+const AIMED: u64 = 64;
 /// The fewest executions of a recheck: those of the portfolio's own opening.
 const LEAST_RECHECK: u64 = 1000;
 /// The limits of a stage that comes on top of a search without any.
 const DEFAULT: Budget = Budget { executions: Some(50_000), time: Some(Duration::from_secs(10)) };
+
+impl Part {
+    pub(crate) fn of(self, time: Duration) -> Duration {
+        let (parts, of) = self.fraction();
+        time / of * parts
+    }
+
+    /// The time of which it gets this much.
+    pub(crate) fn whole(self, part: Duration) -> Duration {
+        let (parts, of) = self.fraction();
+        part / parts * of
+    }
+
+    fn fraction(self) -> (u32, u32) {
+        match self {
+            Self::FreeTimers | Self::Batch { is_only: true } => (3, 4),
+            Self::Detector { leads: true } | Self::Computation | Self::ExtraRun => (1, 2),
+            Self::FirstRound | Self::PastFailures | Self::Judging => (1, 2),
+            Self::Aims => (1, 3),
+            Self::FirstRun | Self::Fallback | Self::Batch { is_only: false } => (1, 4),
+            Self::Detector { leads: false } => (1, 5),
+            Self::Least => (1, 10),
+        }
+    }
+}
 
 impl Budget {
     pub(crate) fn new(executions: u64, time: Duration) -> Self {
@@ -57,6 +118,7 @@ impl Budget {
             Share::Nearby => self.part(|most| most, |time| time / 4).at_most(NEARBY),
             Share::Measure => self.part(|most| most, |time| time - time / 10),
             Share::Sampler { parts, of } => self.part(|most| most, |time| time / of * parts),
+            Share::Aim { races, execution } => self.part(|most| most, |time| (time / races).max(execution * 3).min(time)).at_most(AIMED),
             Share::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
             Share::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
             Share::WeakMemory { .. } if is_unlimited => DEFAULT,
@@ -105,6 +167,11 @@ impl Budget {
     }
 }
 
+/// A time limit with what confirming and explaining failures may take beyond it.
+pub(crate) fn with_overtime(limit: Duration) -> Duration {
+    limit.saturating_add(limit / 10).saturating_add(Duration::from_secs(2))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,6 +194,15 @@ mod tests {
     fn without_a_bound_on_executions_the_time_is_divided() {
         assert_eq!(shares(None, Some(80)), [(100, 40), (0, 40), (0, 60), (0, 20), (1200, 80)]);
         assert_eq!(shares(None, None), [(100, 0), (0, 0), (0, 0), (50_000, 10), (1200, 10)]);
+    }
+
+    #[test]
+    fn a_race_gets_time_for_a_few_schedules_and_keeps_to_the_bound() {
+        let aimed = |executions, each| {
+            Budget { executions, time: Some(Duration::from_secs(20)) }.share(Share::Aim { races: 4, execution: Duration::from_secs(each) })
+        };
+        let expected = [(64, 5), (64, 9), (64, 20), (10, 20)].map(|(most, seconds)| Budget::new(most, Duration::from_secs(seconds)));
+        assert_eq!([aimed(None, 1), aimed(None, 3), aimed(None, 9), aimed(Some(10), 1)], expected);
     }
 
     #[test]

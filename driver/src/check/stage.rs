@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::Config;
@@ -15,6 +15,7 @@ use explorer::target::watch::Explored;
 use explorer::violation::Pairs;
 use model::report::{Build, CheckResult, Report};
 
+use super::budget::with_overtime;
 use super::conclusion::Concluded;
 use super::explanation::Explanation;
 use super::explanation::backtraces::CallStacks;
@@ -188,11 +189,6 @@ fn explore(
     }
     let end = options.timeout.and_then(|time| begin.checked_add(with_overtime(time)));
     Ok(described(&Runner { end, ..runner.lasting(None) }, concluded, explored, sources))
-}
-
-/// A time limit with what confirming and explaining failures may take beyond it.
-pub(crate) fn with_overtime(limit: Duration) -> Duration {
-    limit.saturating_add(limit / 10).saturating_add(Duration::from_secs(2))
 }
 
 fn division(options: &Options) -> Division {

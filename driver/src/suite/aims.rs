@@ -11,11 +11,9 @@ use model::ids::SiteKey;
 
 use super::findings::races;
 use crate::base::error::Failure;
+use crate::check::budget::Share;
 use crate::check::exploration::{self, MOST_STEPS};
 use crate::check::runner::Runner;
-
-/// The schedules for each race.
-const RUNS: u64 = 64;
 
 #[derive(Default)]
 pub(super) struct Aims {
@@ -37,16 +35,15 @@ impl Aims {
     /// Divides the time of a runner among the races. Returns the first search that fails.
     pub(super) fn search(&self, runner: &Runner<'_>) -> Result<Option<Explored>, Failure> {
         // A longer schedule would be stored as its seed, which does not say where it was aimed.
-        let setup = runner.setup().by(Name::Pos).times(RUNS).cut_at(MOST_STEPS).at(Pace::Busy).with(Request::StopsAtOnce);
-        let (begin, time) = (Instant::now(), runner.limits.whole.unwrap_or(Duration::MAX));
-        for (sites, later) in self.races.iter().zip((0..u32::try_from(self.races.len()).unwrap_or(0)).rev()) {
-            let left = time.saturating_sub(begin.elapsed());
-            if left.is_zero() || runner.is_stopped() {
+        let setup = runner.setup().by(Name::Pos).cut_at(MOST_STEPS).at(Pace::Busy).with(Request::StopsAtOnce);
+        let begin = Instant::now();
+        for (sites, races) in self.races.iter().zip((1..=u32::try_from(self.races.len()).unwrap_or(0)).rev()) {
+            let share = runner.budget().after(begin.elapsed()).share(Share::Aim { races, execution: self.execution });
+            if share.time == Some(Duration::ZERO) || runner.is_stopped() {
                 break;
             }
-            // If time is short, the first races get a few schedules, rather than each a part of one.
-            let share = (left / (later + 1)).max(self.execution * 3).min(left);
-            let aimed = runner.clone().lasting(share).guided(&setup, &Guidance::aimed_at(sites))?;
+            let runner = runner.asking(setup.clone()).within(share);
+            let aimed = runner.guided(&runner.setup, &Guidance::aimed_at(sites))?;
             if exploration::fails(&aimed) {
                 return Ok(Some(aimed));
             }

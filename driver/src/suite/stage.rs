@@ -25,14 +25,10 @@ use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
-use crate::check::stage::with_overtime;
+use crate::check::budget::{Part, with_overtime};
 use crate::project::Project;
 use crate::project::captured::refuse_unwritable;
 
-/// No test's first run gets more than this part of the time that is left, unless its share is larger.
-const PROBE_PART: u32 = 4;
-/// The race detector's part of a short test's time, unless races fail the run. Otherwise it gets half.
-const DETECTOR_PART: u32 = 5;
 /// A run that gets less time may be over before its process has started.
 const LEAST_SEARCH: Duration = Duration::from_millis(200);
 /// A longer limit is as good as none, and may not fit the clock.
@@ -214,21 +210,25 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     trials.iter_mut().for_each(|(_, trial)| trial.end = Some(begin + with_overtime(time)));
     let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };
     let trials = round(options, trials, deadline, record, |trial, share| {
-        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(left() / PROBE_PART).max(LEAST_SEARCH)) })
+        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(Part::FirstRun.of(left())).max(LEAST_SEARCH)) })
     });
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
     // Judging a slow test's failure may take half of the others' time, but not all.
-    let reserved = |share: Duration| if is_divided { left().saturating_sub(share) / 2 } else { Duration::ZERO };
+    let reserved = |share: Duration| {
+        let of_others = if is_divided { left().saturating_sub(share) } else { Duration::ZERO };
+        of_others - Part::Judging.of(of_others)
+    };
     let is_short = |(_, trial): &(usize, Trial<'_>)| trial.length.is_short();
     let weight = |trials: &Trials<'_>| trials.iter().map(|(_, trial)| trial.weight).sum::<f64>();
     let (all, time) = (weight(&trials).max(1.0), left());
     let (short, long): (Trials<'_>, Trials<'_>) = trials.into_iter().partition(is_short);
     // The detector sees a long test's later races only if its one run gets that far.
-    let detected = [(short, if options.races { 2 } else { DETECTOR_PART }), (long, 2)].map(|(trials, part)| {
-        let end = Instant::now() + time.mul_f64(weight(&trials) / all) / part;
+    let detected = [(short, options.races), (long, true)].map(|(trials, leads)| {
+        let part = Part::Detector { leads };
+        let end = Instant::now() + part.of(time.mul_f64(weight(&trials) / all));
         round(options, trials, end, record, |trial, share| {
-            let shares = [share, (share * part).max(LEAST_SEARCH)];
+            let shares = [share, part.whole(share).max(LEAST_SEARCH)];
             trial.reserved = reserved(shares[1]);
             trial.advance(|trial| if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.detect_races(shares, left()) })
         })
@@ -266,7 +266,7 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
 
 /// The first round's part of the short tests' time. If that is scarce, one search for each test comes before a second for any.
 fn first_round(time: Duration, tests: usize, jobs: usize) -> Duration {
-    LEAST_SEARCH.mul_f64(tests as f64 / jobs.max(1) as f64).clamp(time / 2, time)
+    LEAST_SEARCH.mul_f64(tests as f64 / jobs.max(1) as f64).clamp(Part::FirstRound.of(time), time)
 }
 
 /// The least time for a test's first search. What it gets beyond its share is missing for the tests after it.

@@ -19,7 +19,6 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Limits};
 use model::report::{Estimate, FailureKind};
 
-use self::detector::LATER_RACE_PART;
 use super::detection::Detection;
 use super::discovery::Case;
 use super::doubts::{self, First, Origin};
@@ -34,6 +33,7 @@ use super::{stalls, stored, wording};
 use crate::base::error::Failure;
 use crate::base::wording::unknown_runtime;
 use crate::build::sources::Sources;
+use crate::check::budget::Part;
 use crate::check::exploration::{self, MOST_STEPS, fails, has_ended, is_failure};
 use crate::check::job::Saved;
 use crate::check::plain::Plain;
@@ -151,7 +151,7 @@ impl<'a> Trial<'a> {
             return Ok(Some(outcome));
         }
         // A long computation is ended in good order, so that its threads are counted.
-        let runner = self.runner(doubts::first_run(&self.setup(0)), time).impatient(time / 2);
+        let runner = self.runner(doubts::first_run(&self.setup(0)), time).impatient(Part::Computation.of(time));
         let mut run = runner.run()?;
         if run.threads == 1 && !run.has(Feature::Tasks) && run.counts.cut > 0 && !run.has_hung() {
             // It may end, or start a thread, after many sleeps.
@@ -209,7 +209,7 @@ impl<'a> Trial<'a> {
     pub(super) fn search_first(&mut self, time: Duration) -> Judged {
         if !self.is_timed {
             return match self.search(time, 0)? {
-                None if self.is_over => self.detect_and_finish(time / LATER_RACE_PART, 1),
+                None if self.is_over => self.detect_and_finish(Part::Detector { leads: false }.of(time), 1),
                 judged => Ok(judged),
             };
         }
@@ -217,11 +217,7 @@ impl<'a> Trial<'a> {
         if let Some(outcome) = self.aim_at_races(time)? {
             return Ok(Some(outcome));
         }
-        let explored = self.explore(Goal::BusyTest, self.setup(0), time.saturating_sub(begin.elapsed()).max(time / 10))?;
-        if self.learn(&explored) {
-            return Ok(None);
-        }
-        let outcome = self.take(explored, time)?;
+        let outcome = self.search_busy(time.saturating_sub(begin.elapsed()), time, 0)?;
         self.is_over = false;
         Ok(outcome)
     }
@@ -229,8 +225,8 @@ impl<'a> Trial<'a> {
     /// The last search. Some races show only in rare schedules, so the detector gets the end of this time if some of its runs fit.
     /// In a long test they are the better schedules too. So they get half, or all if there is time for only a few.
     pub(super) fn search_last(&mut self, time: Duration, round: u64) -> Judged {
-        let (begin, part) = (Instant::now(), time / if self.length.is_short() { LATER_RACE_PART } else { 2 });
-        let searched = match self.detection.fits(part / 2) {
+        let (begin, part) = (Instant::now(), Part::Detector { leads: !self.length.is_short() }.of(time));
+        let searched = match self.detection.fits(Part::ExtraRun.of(part)) {
             true => self.search(time.saturating_sub(part), round)?,
             false if !self.length.is_short() && self.detection.fits(part) => self.aim_at_races(time)?,
             false => self.search(time, round)?,
@@ -260,7 +256,7 @@ impl<'a> Trial<'a> {
         // Where timers end at any step, a polling loop is not left early, and an endless execution may only be an unfair one.
         let mut needs_busy = self.timing.is_some();
         if !needs_busy {
-            let explored = self.explore(Goal::Test, self.setup(round), if self.is_timed { left() / 4 * 3 } else { left() })?;
+            let explored = self.explore(Goal::Test, self.setup(round), if self.is_timed { Part::FreeTimers.of(left()) } else { left() })?;
             if self.learn(&explored) {
                 return Ok(None);
             }
@@ -270,22 +266,23 @@ impl<'a> Trial<'a> {
                 return Ok(outcome);
             }
         }
-        if let Some(outcome) = self.search_stalls((left() / 2).max(time / 10), round)? {
+        if let Some(outcome) = self.search_stalls(Part::PastFailures.of(left()).max(Part::Least.of(time)), round)? {
             return Ok(Some(outcome));
         }
         if (needs_busy || self.timing.is_some()) && !(self.options.stop)() {
             let was_over = self.is_over || self.timing.is_some();
-            // The search before may have taken all the time, if it was the first to meet a timer.
-            let explored = self.explore(Goal::BusyTest, self.setup(round), left().max(time / 10))?;
-            if self.learn(&explored) {
-                return Ok(None);
-            }
-            if let Some(outcome) = self.take(explored, time)? {
+            if let Some(outcome) = self.search_busy(left(), time, round)? {
                 return Ok(Some(outcome));
             }
             self.is_over &= was_over;
         }
         Ok(None)
+    }
+
+    /// Searches on a busy machine for what is `left` of its `time`. A search before may have taken all, if it was the first to meet a timer.
+    fn search_busy(&mut self, left: Duration, time: Duration, round: u64) -> Judged {
+        let explored = self.explore(Goal::BusyTest, self.setup(round), left.max(Part::Least.of(time)))?;
+        if self.learn(&explored) { Ok(None) } else { self.take(explored, time) }
     }
 
     /// Searches for a goal for so long. Only the length on the machine of [`Goal::Test`] holds for later searches.
@@ -422,7 +419,7 @@ impl<'a> Trial<'a> {
     /// The same for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
     fn confirming(&self, setup: Setup, search: Duration) -> Runner<'a> {
         let runner = Runner { end: self.end.and_then(|end| end.checked_sub(self.reserved)), ..self.runner(setup, search) };
-        let [whole, step] = [search.max(runner.limits.step), search].map(|time| time.min(runner.left() / 2).max(LEAST_RUN));
+        let [whole, step] = [search.max(runner.limits.step), search].map(|time| time.min(Part::Judging.of(runner.left())).max(LEAST_RUN));
         runner.lasting(whole).impatient(step)
     }
 

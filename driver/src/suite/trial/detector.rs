@@ -11,6 +11,7 @@ use model::report::FailureKind;
 
 use super::{Judged, LEAST_RUN, Trial};
 use crate::base::error::Failure;
+use crate::check::budget::Part;
 use crate::check::exploration::{MOST_STEPS, fails, is_failure};
 use crate::check::runner::Runner;
 use crate::suite::doubts::{self, First, Origin};
@@ -18,9 +19,8 @@ use crate::suite::findings::races::{self, RACE_RUNS};
 use crate::suite::findings::suppressions::Suppressions;
 use crate::suite::findings::{inversions, warnings};
 
-/// The schedules under the race detector that follow the search, within this part of its time.
+/// The schedules under the race detector that follow the search.
 const LATER_RACE_RUNS: u64 = 512;
-pub(super) const LATER_RACE_PART: u32 = 5;
 /// A run under the detector takes up to so many times as long as a test's first run.
 const DETECTOR_COST: u32 = 4;
 
@@ -50,13 +50,13 @@ impl Trial<'_> {
             None if self.detection.ended.is_none() && !habits.has(Feature::ReusesThreads) => {
                 // A stress test may run for a fixed time.
                 if self.detection.notes.has(Sign::AwaitsTimer) {
-                    self.detect_after_stalls(races::detecting_at(self.racing(0), Pace::Free), (share / 4).min(left()))?;
+                    self.detect_after_stalls(races::detecting_at(self.racing(0), Pace::Free), Part::Fallback.of(share).min(left()))?;
                 }
-                self.detect(races::detecting_unfairly(self.racing(0)), (share / 4).min(left()))
+                self.detect(races::detecting_unfairly(self.racing(0)), Part::Fallback.of(share).min(left()))
             }
-            None if self.detection.notes.has(Sign::LeavesThreads) && self.detection.fits(share / 2) => {
+            None if self.detection.notes.has(Sign::LeavesThreads) && self.detection.fits(Part::ExtraRun.of(share)) => {
                 let lingering = races::detecting_at(self.racing(0), Pace::Idle).with(Request::Lingers);
-                self.detect_after_stalls(lingering, (share / 2).min(left())).map(|()| None)
+                self.detect_after_stalls(lingering, Part::ExtraRun.of(share).min(left())).map(|()| None)
             }
             judged => Ok(judged),
         }
@@ -129,7 +129,7 @@ impl Trial<'_> {
 
     /// Once, within a part of this time.
     pub(super) fn aim_at_races(&mut self, time: Duration) -> Judged {
-        let failed = std::mem::take(&mut self.detection.aims).search(&self.runner(self.racing(0), time / 3))?;
+        let failed = std::mem::take(&mut self.detection.aims).search(&self.runner(self.racing(0), Part::Aims.of(time)))?;
         failed.map_or(Ok(None), |failed| self.judge(failed, Origin::Search(self.first), time))
     }
 
@@ -139,8 +139,8 @@ impl Trial<'_> {
         let left = || time.saturating_sub(begin.elapsed());
         while runs > 0 && self.detection.fits(left()) && !self.is_small && !(self.options.stop)() {
             // A race gets its stacks by a repetition of all runs before it, so long ones go in batches.
-            let (batch, limit) =
-                if self.length.is_short() { (runs, time / 4 * 3) } else { (self.detection.runs_in(time / 4).clamp(1, runs), left()) };
+            let part = Part::Batch { is_only: self.length.is_short() }.of(time);
+            let (batch, limit) = if self.length.is_short() { (runs, part) } else { (self.detection.runs_in(part).clamp(1, runs), left()) };
             if let Some(outcome) = self.detect(races::detecting(self.racing(round + LATER_RACE_RUNS - runs), batch), limit)? {
                 return Ok(Some(outcome));
             }

@@ -8,6 +8,7 @@ use explorer::target::watch::Explored;
 
 use super::{Judged, Trial};
 use crate::build::source_files::SourceFiles;
+use crate::check::budget::Part;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, is_failure};
 use crate::check::plan::Goal;
@@ -61,7 +62,7 @@ impl Trial<'_> {
     /// Its verdict: a new failure, or the known one. It is inconclusive if the search cannot tell whether there is a new one.
     pub(in crate::suite) fn search_past_known(&mut self, time: Duration) -> Judged {
         let setup = Setup { races: self.options.races, ..self.setup(0) }.until(End::Strategy).in_model(self.options.memory_model);
-        let mut explored = self.explore(Goal::PastFailures { is_timed: self.is_timed }, setup.clone(), time / 2)?;
+        let mut explored = self.explore(Goal::PastFailures { is_timed: self.is_timed }, setup.clone(), Part::PastFailures.of(time))?;
         if self.options.races {
             self.list_races(setup.clone(), time, &mut explored, &Suppressions::of(self.case)?)?;
         }

@@ -73,6 +73,19 @@ fn a_stored_failure_that_no_longer_replays_is_sought_and_reported_once() {
 }
 
 #[test]
+fn the_search_near_a_stored_failure_forgets_what_it_has_learned_of_the_older_program() {
+    let habits = |sandbox: &Sandbox, text: &str| {
+        sandbox.shell(&format!("atomfix test ./app {BOUNDED}")).has(1, &[text]);
+        sandbox.shell("grep -h ^habits app.atomfix/tests/*/*.schedule").has(0, &[]).out
+    };
+    let sandbox = compiled(&COUNTS.replace("count(0);", "pthread_cancel(thread); count(0);"));
+    let (older, fresh) = (habits(&sandbox, "FAIL"), habits(&compiled(COUNTS), "FAIL"));
+    assert_ne!(older, fresh);
+    sandbox.compile("app.c", COUNTS, &[]);
+    assert_eq!(habits(&sandbox, "a schedule near it fails"), fresh);
+}
+
+#[test]
 fn a_source_that_cannot_be_read_hides_no_new_failure() {
     let sandbox = compiled(COUNTS);
     let test = |more: &str| sandbox.shell(&format!("rm -f app.c; atomfix test ./app {BOUNDED} --known-failures known.toml {more}"));

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use explorer::strategy::config::Name;
-use explorer::target::habits::{Feature, Request};
+use explorer::target::habits::{Feature, Learned, Request};
 use explorer::target::machine::MaxStall;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
@@ -75,7 +75,10 @@ pub(super) fn recall(runner: &Runner<'_>, path: &Path, options: &Options, case: 
     if replayed.timed_out || std::fs::read_to_string(&note).is_ok_and(|noted| noted == digest) {
         return Ok(None);
     }
-    let habits = setup.habits().without(Feature::Coarse).stalling_for(options.max_stall).with(Request::Nearby);
+    // What runs have learned need not hold for the edited program, and may keep its timers from ending early.
+    let mut learned = Learned::default();
+    learned.add(setup.habits());
+    let habits = setup.habits().without(learned).without(Feature::Coarse).stalling_for(options.max_stall).with(Request::Nearby);
     // A schedule that was too long to store has only its sampler.
     let Setup { replay, threads, races, .. } = setup;
     let nearby = runner.asking(Setup { replay, threads, races, ..runner.setup().by(Name::Pos).with(habits) });

@@ -11,11 +11,13 @@
 
 use std::collections::BTreeSet;
 
+use explorer::target::found::TakenStep;
 use model::report::FailureKind;
 use report::bugs::Bug;
 
 use super::explanation::backtraces::CallStacks;
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};
+use super::exploration;
 use super::summary::CheckedBuild;
 
 /// A failure's kind and place. That needs no replay, and tells whether a repair has removed it, so the place is named by what the repair
@@ -51,7 +53,8 @@ impl CheckedBuild {
     /// struct. That is a guess.
     #[must_use]
     pub fn bugs(&self) -> Vec<Vec<usize>> {
-        grouped(self.diagnoses.iter().map(Identity::in_exploration))
+        let steps = |n: usize| self.explored.found.failures.get(n).map_or(&[][..], exploration::steps);
+        grouped(self.diagnoses.iter().enumerate().map(|(n, diagnosis)| Identity::in_exploration(diagnosis, steps(n))))
     }
 }
 
@@ -73,17 +76,18 @@ pub(crate) fn grouped<'a>(identities: impl Iterator<Item = Identity<'a>>) -> Vec
 }
 
 impl<'a> Identity<'a> {
-    fn in_exploration(diagnosis: &'a Diagnosis) -> Self {
+    fn in_exploration(diagnosis: &'a Diagnosis, steps: &[TakenStep]) -> Self {
+        let is_access = |number: usize| steps.get(number.wrapping_sub(1)).is_some_and(|step| step.kind.access().is_some());
         let pair = diagnosis.interleavings.iter().flatten().next().into_iter().flat_map(|pair| [&pair.first, &pair.remote, &pair.second]);
         let critical = match &diagnosis.critical {
-            Some(Critical::After { step, .. }) => Some(step),
+            Some(Critical::After { step, number, .. }) if is_access(*number) => Some(step),
             _ => None,
         };
-        let is_access =
-            |step: &&Step| ["read", "write", "update", "free", "delete"].contains(&step.operation.trim_start_matches("atomic-"));
+        // The pair around a free may begin or end with any operation, and the timeline has its number.
+        let pair = pair.filter(|&step| diagnosis.timeline.iter().all(|(number, shown)| shown != step || is_access(*number)));
         let owner = |step: &'a Step| step.variable.as_deref()?.split('.').next().map(Mark::Data);
         let line = |step: &'a Step| Some(Mark::Place(step.position.as_deref()?.rsplit_once(':')?.0));
-        let named = pair.chain(critical).filter(is_access).flat_map(|step| [owner(step), line(step)]);
+        let named = pair.chain(critical).flat_map(|step| [owner(step), line(step)]);
         Self(named.flatten().chain((diagnosis.location != "?").then_some(Mark::Place(&diagnosis.location))).collect())
     }
 

@@ -15,6 +15,8 @@ static char text[2];
 static int value_of(char byte) { return byte; }
 
 static void *add(void *byte) {
+  // Plain runs must agree. Without this, an idle core starts the thread in time to lose an update.
+  if (byte != text) usleep(2000);
   pthread_mutex_lock(&mutex);
   int seen = sum;
   pthread_mutex_unlock(&mutex);

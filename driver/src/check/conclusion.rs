@@ -23,6 +23,7 @@ use crate::build::gated::Subject;
 use crate::build::monitors::Monitors;
 use crate::build::sources::Sources;
 use crate::check::plain::{self, Plain};
+use crate::check::verdict::{Evidence, Policy, Ruling, gaps, rule};
 use crate::check::{kept, missed};
 use crate::project::linked::Linked;
 
@@ -48,7 +49,11 @@ pub(crate) fn conclude(runner: &Runner<'_>, explored: &Explored, sources: &Sourc
 pub(super) fn conclude_as(runner: &Runner<'_>, strategy: String, explored: &Explored, sources: &Sources<'_>) -> Result<Concluded, Failure> {
     const PLAIN_RUN: Duration = Duration::from_secs(1);
     let mut concluded = conclude_in(&schedules(runner)?, runner, strategy, explored, sources);
-
+    for found in explored.found.failures.iter().filter(|found| is_failure(found) && found.kind != FailureKind::DataRace) {
+        if let Ruling::Doubtful(doubt) = rule(&gaps::added_to(Evidence::of(found.kind), explored, found), Policy::CountsTiming) {
+            concluded.result.notes.insert(0, format!("{}: {} at {}", doubt.words(), found.kind, location(found, sources)));
+        }
+    }
     if runner.gated.build == Build::Original
         && plain::always_fails(runner, explored)
         && plain::runs(runner, PLAIN_RUN) == Plain::Pass
@@ -70,8 +75,7 @@ pub(crate) fn conclude_in(folder: &Path, runner: &Runner<'_>, strategy: String, 
         let schedule = Schedule { strategy, ..schedule(runner, explored, found, sources) };
         let steps = steps(found);
         let violations = violations(steps, &pairs).iter().map(|violation| name(violation, steps, sources)).collect();
-        let kept = store(&path, &schedule.to_string());
-        stored = stored.and(kept);
+        stored = stored.and(store(&path, &schedule.to_string()));
         if !is_failure(found) {
             let (message, place) = (sources.resolve(&found.message), location(found, sources));
             inconclusive.push(format!("inconclusive: {message}, at {place}; to see it: atomfix replay {}", pasted(&path)));

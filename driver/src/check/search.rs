@@ -2,19 +2,26 @@
 
 use std::time::Instant;
 
+use explorer::target::habits::Feature;
 use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
 
-use super::budget::Budget;
+use super::budget::{Budget, Part};
 use super::parts::Joined;
 use super::plan::{self, Goal, Observations, Stage, Step};
 use super::prediction;
 use super::runner::Runner;
+use super::verdict::gaps;
 use crate::base::error::Failure;
 
-/// Searches for a goal, within the runner's limits.
+/// Searches for a goal, within the runner's limits. It starts over if a failure comes only of the real time stamps of files.
 pub(crate) fn run(runner: &Runner<'_>, goal: Goal, model: MemoryModel) -> Result<Joined, Failure> {
-    resume(runner, &mut Observations::new(goal, runner.setup(), model))
+    let done = resume(runner, &mut Observations::new(goal, runner.setup(), model))?;
+    if goal != Goal::Strategy || !gaps::needs_real_file_times(runner, &done.explored)? {
+        return Ok(done);
+    }
+    let time = runner.limits.whole.map(|time| time.saturating_sub(done.explored.time).max(Part::Least.of(time)));
+    resume(&runner.clone().lasting(time), &mut Observations::new(goal, runner.setup().with(Feature::VirtualFileTimes), model))
 }
 
 /// A finished search of the sequential model, with what another model adds to it.
@@ -29,7 +36,7 @@ pub(crate) fn resume(runner: &Runner<'_>, seen: &mut Observations) -> Result<Joi
     let explored = drive(seen, runner.budget(), runner.limits.stop, |stage| {
         let runner = &runner.asking(stage.setup.clone()).lasting(stage.time);
         let joined = match stage.step {
-            Step::Portfolio => run(runner, Goal::Portfolio, model)?,
+            Step::Portfolio => run(runner, Goal::Strategy, model)?,
             Step::Sequential => prediction::portfolio(runner)?,
             _ => runner.run()?.into(),
         };

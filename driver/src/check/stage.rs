@@ -173,7 +173,7 @@ fn explore(
         _ if let Some(prediction) = &options.prediction => prediction::predict(runner, prediction, division(options)),
         (None, Some(parts)) if parts.shard == WHOLE => search::in_model(runner, model, parts::run(runner, &parts)?),
         (None, Some(parts)) => parts::run(runner, &parts),
-        (None, None) => search::run(runner, Goal::Program, model),
+        (None, None) => search::run(runner, Goal::Portfolio, model),
     };
     let Joined { explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
     let ordinary =

@@ -5,9 +5,7 @@
 
 use explorer::strategy::config::Name;
 use explorer::target::found::FoundFailure;
-use explorer::target::habits::{Feature, Habits, Request};
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
+use explorer::target::habits::{Habits, Request};
 use explorer::target::setup::{End, Sequel, Setup};
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
@@ -19,7 +17,7 @@ use crate::check::exploration::{self, is_failure};
 use crate::check::isolation::{self, sampling};
 use crate::check::plain::{self, Plain};
 use crate::check::runner::Runner;
-use crate::check::verdict::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_seen, rule, timing};
+use crate::check::verdict::{Baseline, Escape, Evidence, Policy, Ruling, gaps, is_seen, rule, timing};
 
 /// How many random schedules must fail before all are taken to.
 const SAMPLES: u64 = 10;
@@ -42,19 +40,6 @@ pub(super) enum Origin {
 /// The setup of a test's first run, from that of its searches.
 pub(super) fn first_run(search: &Setup) -> Setup {
     isolation::first_run(search).with(Request::Warns)
-}
-
-/// The failure that ended a search.
-fn last_failure(explored: &Explored) -> Option<&FoundFailure> {
-    explored.found.failures.iter().find(|found| is_failure(found) && found.kind != FailureKind::DataRace)
-}
-
-/// Whether a failure comes only where the time stamps of files do not follow virtual time.
-pub(super) fn needs_real_file_times(runner: &Runner<'_>, explored: &Explored) -> Result<bool, Failure> {
-    let may = explored.shows(Sign::ReadsFileTimes) && !explored.has(Feature::VirtualFileTimes);
-    let Some(found) = last_failure(explored).filter(|found| may && !is_seen(found.kind)) else { return Ok(false) };
-    let replay = |more| timing::replay(runner, explored, found, explored.habits().with(more));
-    Ok(replay(Some(Feature::VirtualFileTimes))? == Replay::Differs && replay(None)? == Replay::Fails)
 }
 
 /// Tries random continuations of a livelock, if the search had no time left for them.
@@ -94,19 +79,11 @@ pub(super) fn gather<'t>(
     policy: Policy,
     sources: &Sources<'_>,
 ) -> Result<(Evidence, Option<Explanation<'t>>), Failure> {
-    let mut evidence = Evidence {
-        kind: FailureKind::DataRace,
-        needs: Needs::Little,
-        escape: Escape::No,
-        replay: Replay::Fails,
-        baseline: Baseline::Passes,
-        plain: Plain::Unknown,
-        lacks_signal: false,
-        lacks_wake_up: None,
-    };
-    let Some(found) = last_failure(explored) else { return Ok((evidence, None)) };
+    // The failure that ended the search.
+    let ending = explored.found.failures.iter().find(|found| is_failure(found) && found.kind != FailureKind::DataRace);
+    let Some(found) = ending else { return Ok((Evidence::of(FailureKind::DataRace), None)) };
     let explanation = Explanation::of(runner, explored, found);
-    (evidence.kind, evidence.escape) = (found.kind, escape(found));
+    let mut evidence = Evidence { escape: escape(found), ..Evidence::of(found.kind) };
     if policy == Policy::ExcusesTiming {
         evidence.needs = explanation.needs(explored, sources)?;
     }
@@ -123,23 +100,7 @@ pub(super) fn gather<'t>(
     if is_timing && plain::would_show(found) && plain::fail_twice(runner, runner.limits.step) {
         evidence.plain = Plain::Fail;
     }
-    evidence.lacks_wake_up = unmodeled_wake_up(explored, found.kind);
-    evidence.lacks_signal = explored.shows(Sign::LacksSignal) && timing::is_timed(explored, found);
-    Ok((evidence, Some(explanation)))
-}
-
-fn unmodeled_wake_up(explored: &Explored, kind: FailureKind) -> Option<&'static str> {
-    let has = |note: Note| explored.shows(note);
-    match kind {
-        // Other waits are cancellation points.
-        FailureKind::DeadlockLock if has(Note::Cancels) => Some("asynchronous cancellation"),
-        FailureKind::DeadlockLock | FailureKind::DeadlockJoin => None,
-        _ if has(Note::EarlyThread) => Some("threads that start before main"),
-        _ if has(Note::RawThreads) => Some("threads that raw system calls create"),
-        _ if has(Note::OtherFutexes) => Some("futex operations other than wait and wake"),
-        _ if has(Note::SharedObjects) && has(Note::Forks) => Some("condition variables and semaphores that a child process shares"),
-        _ => None,
-    }
+    Ok((gaps::added_to(evidence, explored, found), Some(explanation)))
 }
 
 fn baseline(runner: &Runner<'_>, found: &FoundFailure, first: First) -> Result<Baseline, Failure> {

@@ -40,7 +40,7 @@ use crate::check::plain::Plain;
 use crate::check::plan::{Goal, Length, Observations};
 use crate::check::runner::Runner;
 use crate::check::sequence::joined;
-use crate::check::verdict::{Baseline, Needs, Policy, Ruling, is_seen, rule};
+use crate::check::verdict::{Baseline, Needs, Policy, Ruling, gaps, is_seen, rule};
 use crate::check::{CheckedBuild, search};
 
 /// A run that confirms or explains a failure gets this time even when little is left.
@@ -380,7 +380,7 @@ impl<'a> Trial<'a> {
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
         let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
         let runner = self.confirming(self.setup(0), time);
-        if doubts::needs_real_file_times(&runner, &explored)? {
+        if gaps::needs_real_file_times(&runner, &explored)? {
             self.habits = self.habits.with(Feature::VirtualFileTimes);
             return Ok(None);
         }

@@ -5,9 +5,9 @@ use model::report::FailureKind;
 
 use super::outcome::Status;
 use crate::base::wording::counted;
-use crate::check::plain::{self, Plain};
+use crate::check::plain::Plain;
 use crate::check::plan::Length;
-use crate::check::verdict::{Doubt, Evidence, Needs, Replay, Ruling};
+use crate::check::verdict::{Evidence, Needs, Replay, Ruling};
 use crate::check::{CheckedBuild, Verdict};
 
 /// A pass after fewer schedules of an incomplete search is called weak.
@@ -39,24 +39,8 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
         (Ruling::Timing, Needs::StillClock) => format!("only if no time passes between two readings of the clock: {what}"),
         (Ruling::Timing, _) => format!("only if a thread stalls for 10 ms or more: {what}"),
         (Ruling::InStep, _) => format!("only if threads keep in step for ever: {what}"),
-        (Ruling::Doubtful(doubt), _) => format!("{}: {what}", doubted(doubt)),
+        (Ruling::Doubtful(doubt), _) => format!("{}: {what}", doubt.words()),
     }
-}
-
-fn doubted(doubt: Doubt) -> String {
-    match doubt {
-        Doubt::LacksWakeUp(way) => return format!("it may hang only because atomfix does not model {way}"),
-        Doubt::Model => plain::SUSPECT,
-        Doubt::Unconfirmed => "every explored schedule fails, and a plain run did not confirm that in time",
-        Doubt::Leftovers => "a schedule that passed fails now, so a run has changed files, ports or the like",
-        Doubt::NotRepeated => {
-            "a failure does not come again with its schedule, so it has a cause outside the process, such as a file or a port"
-        }
-        Doubt::LacksSignal => "it may fail only because atomfix delivers no signal of a POSIX timer or through a signalfd",
-        Doubt::MayBeLeft => "it is not known whether this livelock needs threads to keep in step",
-        Doubt::MayBeTiming => "there was no time to learn whether this failure needs a long stall",
-    }
-    .to_owned()
 }
 
 /// The status and the line of a test without a failure. `limit` is the first limit that an execution hit, and `unfinished` says why no

@@ -19,11 +19,11 @@ use crate::check::sequence::followed_by;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Goal {
     /// The setup's strategy. The portfolio gives the C11 model a share if the program uses weaker orders.
-    Portfolio,
+    Strategy,
     /// Only that share, after a search that ran by other means.
     WeakMemory,
-    /// `check`: the portfolio, and samples if the program has too many threads for it.
-    Program,
+    /// `check` and `fix`: the strategy, and samples if the program has too many threads for the portfolio.
+    Portfolio,
     /// `test`, by the length of the executions. Timers end at any step.
     Test,
     /// The same where timers end on time but for short stalls.
@@ -53,7 +53,7 @@ pub(crate) enum Step {
     Named,
     /// The same, with prediction if executions are long.
     Sequential,
-    /// A search for [`Goal::Portfolio`].
+    /// A search for [`Goal::Strategy`].
     Portfolio,
     /// A few schedules of DPOR.
     Opening,

@@ -32,9 +32,9 @@ const NEIGHBOR: Ladder = &[(Name::Pairs, 1), (Name::Pos, u64::MAX)];
 /// The next stage of a search with the `whole` limits; `None` when it is over.
 pub(crate) fn next(seen: &Observations, whole: &Budget) -> Option<Stage> {
     let stage = match seen.goal {
-        Goal::Portfolio => portfolio(seen, whole),
+        Goal::Strategy => portfolio(seen, whole),
         Goal::WeakMemory if seen.steps.is_empty() => weak_memory(seen, whole),
-        Goal::Program => program(seen, whole),
+        Goal::Portfolio => program(seen, whole),
         Goal::Test => test(seen, whole),
         Goal::BusyTest => busy_test(seen, whole),
         Goal::PastFailures { is_timed: false } if seen.length.is_short() && !reuses_threads(seen) => portfolio(seen, whole),

@@ -46,15 +46,15 @@ fn weak(setup: &Setup, explored: &mut Explored) {
 
 #[test]
 fn the_c11_model_goes_first_unless_the_executions_are_bounded() {
-    assert_eq!(plan(Goal::Portfolio, Length::Short, None, plain), ["portfolio 0 100"]);
-    assert_eq!(plan(Goal::Portfolio, Length::Short, None, weak), ["portfolio 0 100", "portfolio 0 25 c11", "portfolio 0 98"]);
-    assert_eq!(plan(Goal::Portfolio, Length::Short, Some(400), weak), ["portfolio 400 100", "portfolio 100 109 c11"]);
+    assert_eq!(plan(Goal::Strategy, Length::Short, None, plain), ["portfolio 0 100"]);
+    assert_eq!(plan(Goal::Strategy, Length::Short, None, weak), ["portfolio 0 100", "portfolio 0 25 c11", "portfolio 0 98"]);
+    assert_eq!(plan(Goal::Strategy, Length::Short, Some(400), weak), ["portfolio 400 100", "portfolio 100 109 c11"]);
 }
 
 #[test]
 fn a_program_with_too_many_threads_is_sampled() {
     let crowded = |_: &Setup, explored: &mut Explored| explored.note(Note::TooManyThreads);
-    assert_eq!(plan(Goal::Program, Length::Short, None, crowded), ["portfolio 0 100", "pos 1000 99"]);
+    assert_eq!(plan(Goal::Portfolio, Length::Short, None, crowded), ["portfolio 0 100", "pos 1000 99"]);
 }
 
 #[test]

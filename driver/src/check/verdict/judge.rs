@@ -14,7 +14,7 @@ use std::time::Duration;
 use model::report::{CheckResult, FailureKind};
 
 use super::owner::Owner;
-use crate::check::plain::Plain;
+use crate::check::plain::{self, Plain};
 
 /// What a search amounts to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -153,6 +153,40 @@ pub(crate) enum Doubt {
     LacksWakeUp(&'static str),
 }
 
+impl Evidence {
+    /// That of a failure against which nothing speaks.
+    pub(crate) fn of(kind: FailureKind) -> Self {
+        Self {
+            kind,
+            needs: Needs::Little,
+            escape: Escape::No,
+            replay: Replay::Fails,
+            baseline: Baseline::Passes,
+            plain: Plain::Unknown,
+            lacks_signal: false,
+            lacks_wake_up: None,
+        }
+    }
+}
+
+impl Doubt {
+    pub(crate) fn words(self) -> String {
+        match self {
+            Self::LacksWakeUp(way) => return format!("it may hang only because atomfix does not model {way}"),
+            Self::Model => plain::SUSPECT,
+            Self::Unconfirmed => "every explored schedule fails, and a plain run did not confirm that in time",
+            Self::Leftovers => "a schedule that passed fails now, so a run has changed files, ports or the like",
+            Self::NotRepeated => {
+                "a failure does not come again with its schedule, so it has a cause outside the process, such as a file or a port"
+            }
+            Self::LacksSignal => "it may fail only because atomfix delivers no signal of a POSIX timer or through a signalfd",
+            Self::MayBeLeft => "it is not known whether this livelock needs threads to keep in step",
+            Self::MayBeTiming => "there was no time to learn whether this failure needs a long stall",
+        }
+        .to_owned()
+    }
+}
+
 pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
     let Evidence { kind, needs, escape, replay, baseline, plain, lacks_signal, lacks_wake_up } = evidence;
     let is_seen = is_seen(*kind);
@@ -213,21 +247,8 @@ mod tests {
 
     use super::*;
 
-    fn of(kind: FailureKind) -> Evidence {
-        Evidence {
-            kind,
-            needs: Needs::Little,
-            escape: Escape::No,
-            replay: Replay::Fails,
-            baseline: Baseline::Passes,
-            plain: Plain::Unknown,
-            lacks_signal: false,
-            lacks_wake_up: None,
-        }
-    }
-
     fn stalled(kind: FailureKind, owner: Owner) -> Evidence {
-        Evidence { needs: Needs::Stall(Some(stall(owner))), ..of(kind) }
+        Evidence { needs: Needs::Stall(Some(stall(owner))), ..Evidence::of(kind) }
     }
 
     fn stall(owner: Owner) -> Stall {
@@ -241,7 +262,7 @@ mod tests {
 
     #[test]
     fn a_long_stall_excuses_all_but_fatal_failures_at_timers_of_the_code_under_test() {
-        check(&of(Assert), Ruling::Bug);
+        check(&Evidence::of(Assert), Ruling::Bug);
         check(&stalled(Assert, Owner::CodeUnderTest), Ruling::Timing);
         for kind in [Signal, UseAfterFree, DeadlockCondition] {
             check(&stalled(kind, Owner::Test), Ruling::Timing);
@@ -256,33 +277,33 @@ mod tests {
     #[test]
     fn no_sleep_of_the_test_excuses_a_missed_signal() {
         let needs = Needs::Stall(Some(Stall { missed_signal: Some(String::new()), ..stall(Owner::Test) }));
-        check(&Evidence { needs, ..of(DeadlockCondition) }, Ruling::Bug);
+        check(&Evidence { needs, ..Evidence::of(DeadlockCondition) }, Ruling::Bug);
     }
 
     #[test]
     fn nothing_excuses_a_test_whose_plain_runs_fail() {
         check(&Evidence { plain: Plain::Fail, ..stalled(Assert, Owner::Test) }, Ruling::Bug);
-        check(&Evidence { plain: Plain::Fail, baseline: Baseline::AllFail, ..of(Assert) }, Ruling::Bug);
+        check(&Evidence { plain: Plain::Fail, baseline: Baseline::AllFail, ..Evidence::of(Assert) }, Ruling::Bug);
     }
 
     #[test]
     fn what_is_not_known_is_no_matter_of_timing() {
-        check(&Evidence { needs: Needs::Unknown, ..of(Signal) }, Ruling::Doubtful(Doubt::MayBeTiming));
+        check(&Evidence { needs: Needs::Unknown, ..Evidence::of(Signal) }, Ruling::Doubtful(Doubt::MayBeTiming));
         check(&Evidence { replay: Replay::Differs, ..stalled(Signal, Owner::Test) }, Ruling::Doubtful(Doubt::NotRepeated));
         check(&Evidence { escape: Escape::Unknown, ..stalled(Livelock, Owner::Test) }, Ruling::Timing);
-        check(&Evidence { escape: Escape::Unknown, ..of(Livelock) }, Ruling::Doubtful(Doubt::MayBeLeft));
-        check(&Evidence { escape: Escape::Yes, ..of(Livelock) }, Ruling::InStep);
+        check(&Evidence { escape: Escape::Unknown, ..Evidence::of(Livelock) }, Ruling::Doubtful(Doubt::MayBeLeft));
+        check(&Evidence { escape: Escape::Yes, ..Evidence::of(Livelock) }, Ruling::InStep);
     }
 
     #[test]
     fn a_memory_error_needs_no_confirmation_and_other_failures_do() {
-        check(&Evidence { replay: Replay::Differs, baseline: Baseline::Spoiled, ..of(UseAfterFree) }, Ruling::Bug);
-        check(&Evidence { replay: Replay::Differs, ..of(Assert) }, Ruling::Doubtful(Doubt::NotRepeated));
-        check(&Evidence { lacks_signal: true, ..of(Assert) }, Ruling::Doubtful(Doubt::LacksSignal));
-        check(&Evidence { lacks_signal: true, ..of(Signal) }, Ruling::Bug);
-        check(&Evidence { replay: Replay::Unknown, ..of(Assert) }, Ruling::Bug);
-        check(&Evidence { baseline: Baseline::Spoiled, ..of(Assert) }, Ruling::Doubtful(Doubt::Leftovers));
-        check(&Evidence { baseline: Baseline::AllFail, plain: Plain::Pass, ..of(Assert) }, Ruling::Doubtful(Doubt::Model));
-        check(&Evidence { baseline: Baseline::AllFail, ..of(Assert) }, Ruling::Doubtful(Doubt::Unconfirmed));
+        check(&Evidence { replay: Replay::Differs, baseline: Baseline::Spoiled, ..Evidence::of(UseAfterFree) }, Ruling::Bug);
+        check(&Evidence { replay: Replay::Differs, ..Evidence::of(Assert) }, Ruling::Doubtful(Doubt::NotRepeated));
+        check(&Evidence { lacks_signal: true, ..Evidence::of(Assert) }, Ruling::Doubtful(Doubt::LacksSignal));
+        check(&Evidence { lacks_signal: true, ..Evidence::of(Signal) }, Ruling::Bug);
+        check(&Evidence { replay: Replay::Unknown, ..Evidence::of(Assert) }, Ruling::Bug);
+        check(&Evidence { baseline: Baseline::Spoiled, ..Evidence::of(Assert) }, Ruling::Doubtful(Doubt::Leftovers));
+        check(&Evidence { baseline: Baseline::AllFail, plain: Plain::Pass, ..Evidence::of(Assert) }, Ruling::Doubtful(Doubt::Model));
+        check(&Evidence { baseline: Baseline::AllFail, ..Evidence::of(Assert) }, Ruling::Doubtful(Doubt::Unconfirmed));
     }
 }

@@ -11,5 +11,7 @@ mod timers;
 
 pub(crate) mod timing;
 
+pub(crate) mod gaps;
+
 pub use judge::Verdict;
-pub(crate) use judge::{Baseline, Doubt, Escape, Evidence, Needs, Policy, Replay, Ruling, is_deadlock, is_fatal, is_seen, rule};
+pub(crate) use judge::{Baseline, Escape, Evidence, Needs, Policy, Replay, Ruling, is_deadlock, is_fatal, is_seen, rule};

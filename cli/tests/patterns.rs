@@ -11,6 +11,8 @@ macro_rules! patterns {
     ($($name:ident: $seeds:literal,)*) => {
         $(#[test] fn $name() { check(stringify!($name), &Settings { plain_runs: 10, seeds: $seeds, ..Settings::default() }); })*
 
+        mod agreement { $(#[test] fn $name() { crate::check::agreement::check_pattern(stringify!($name)); })* }
+
         #[test]
         fn every_pattern_is_tested() {
             let tested = BTreeSet::from([$(stringify!($name).to_owned()),*]);

@@ -6,6 +6,7 @@
 //! what went wrong; `ends` has steps that end the process.
 
 mod adoption;
+pub(crate) mod agreement;
 mod backtraces;
 mod bad_input;
 mod blocks;

@@ -1,7 +1,6 @@
 //! `atomfix test` on a suite that fails today, and that has its own conventions and suppressions.
 
-use crate::check::machine::BOUNDED;
-use crate::check::sandbox::{Sandbox, compiled};
+use crate::check::sandbox::{BOUNDED, Sandbox, compiled};
 use crate::check::suites::statuses;
 use crate::check::verdicts::built;
 

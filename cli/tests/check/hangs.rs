@@ -22,7 +22,7 @@ fn a_hang_in_some_schedules_makes_check_inconclusive() {
 fn a_hang_in_some_schedules_makes_a_suite_inconclusive_though_another_test_passes() {
     let program = compiled(HANGS_SOMETIMES);
     let sandbox = ctest(&["joins"], &format!("add_test(stalls {})\n", program.path("app").display()));
-    sandbox.shell("atomfix test . --step-timeout 1 --timeout 30 --json out.json").has(4, &["an execution took no step"]);
+    sandbox.test(". --step-timeout 1 --json out.json").has(4, &["an execution took no step"]);
     assert_eq!(statuses(&sandbox), ["joins passed", "stalls inconclusive"]);
 }
 

@@ -1,10 +1,7 @@
 //! `check`, `test` and `fix` simulate one machine, and so give one ruling.
 
-use crate::check::sandbox::Sandbox;
+use crate::check::sandbox::{BOUNDED, Sandbox};
 use crate::check::verdicts::built;
-
-/// Schedules bound every search here, and time only guards against a hang.
-pub(crate) const BOUNDED: &str = "--max-schedules 300 --timeout 100";
 
 #[test]
 fn all_commands_find_the_same_failure_or_none() {
@@ -71,10 +68,7 @@ fn sleeps_hide_no_weak_memory_bug() {
 fn a_library_answers_for_what_it_frees_after_its_own_timeout() {
     let sandbox = Sandbox::new();
     sandbox.write("pump.c", include_str!("../verdicts/pump.c"));
-    sandbox.write(
-        "main.c",
-        "void *pump_open(void), pump_close(void *);\nint main(void) { for (int n = 0; n < 2; n++) pump_close(pump_open()); }\n",
-    );
+    sandbox.write("main.c", include_str!("../verdicts/pump_test.c"));
     for (form, code, text) in [("FIXED", 0, "PASS"), ("BROKEN", 1, "which belongs to the code under test")] {
         let build = format!("atomfix cc -g -D{form} -c pump.c && ar rc pump.a pump.o && atomfix cc -g -pthread main.c pump.a -o app");
         sandbox.shell(&format!("{build} && atomfix test ./app {BOUNDED}")).has(code, &[text]);
@@ -100,6 +94,6 @@ fn reports_show_the_lines_to_edit() {
     let holds = ["t0 took shop.till_lock, which t1 waits for, at shop.c:29", "t1 took shop.stock_lock, which t0 waits for, at shop.c:18"];
     let sandbox = built("shop.c", &[]);
     sandbox.shell("atomfix check ./app").has(1, &holds);
-    sandbox.shell("atomfix test ./app").has(1, &["stack of t1 when it took the lock\n    in sell at shop.c:18"]);
+    sandbox.test("./app").has(1, &["stack of t1 when it took the lock\n    in sell at shop.c:18"]);
     built("ring_count.c", &[]).shell("atomfix check ./app | grep 'interleaved pair'").has(0, &["ring.in_use"]);
 }

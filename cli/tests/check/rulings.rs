@@ -3,14 +3,14 @@
 use serde_json::Value;
 
 use crate::check::hangs::HANGS_SOMETIMES;
-use crate::check::sandbox::{Sandbox, check, compiled};
+use crate::check::sandbox::{BOUNDED, Sandbox, check, compiled};
 use crate::check::suites::{ctest, statuses};
 use crate::check::verdicts::built;
 
 /// Runs the case of a program that its argument selects.
 #[track_caller]
 fn expect(sandbox: &Sandbox, name: &str, code: i32, texts: &[&str]) {
-    sandbox.shell(&format!("atomfix test ./app --timeout 100 -- {name}")).has(code, texts);
+    sandbox.test(&format!("./app -- {name}")).has(code, texts);
 }
 
 #[test]
@@ -28,7 +28,7 @@ fn an_alarm_fires_on_time_in_the_initial_thread() {
     for name in ["sleeps", "pauses", "polls", "computes", "watchdog"] {
         sandbox.shell(&format!("atomfix check ./app --strategy random --max-schedules 300 -- {name}")).has(0, &["no failure found"]);
     }
-    sandbox.shell("atomfix test ./app --timeout 10 -- computes").has(0, &["PASS"]);
+    sandbox.shell("atomfix test ./app --max-schedules 20 --timeout 250 -- computes").has(0, &["PASS"]);
     expect(&sandbox, "loses", 1, &["FAIL", "assert at sigalrm.c:42"]);
 }
 
@@ -56,20 +56,20 @@ fn no_timer_overtakes_the_kernel_or_a_child_process() {
     for (name, verdict) in
         [("tcp", "TIMING"), ("system", "TIMING"), ("popen", "TIMING"), ("reaps", "TIMING"), ("peer", "TIMING"), ("ticks", "PASS")]
     {
-        sandbox.shell(&format!("atomfix test ./app --timeout 10 --max-stall none -- {name}")).has(0, &[verdict]);
+        sandbox.shell(&format!("atomfix test ./app --max-schedules 10 --timeout 250 --max-stall none -- {name}")).has(0, &[verdict]);
     }
 }
 
 #[test]
 fn a_test_may_start_its_threads_after_many_sleeps() {
-    built("real_time.c", &["-w"]).shell("atomfix test ./app --timeout 10 -- naps").has(0, &["PASS"]);
+    built("real_time.c", &["-w"]).shell("atomfix test ./app --max-schedules 3 --timeout 250 -- naps").has(0, &["PASS"]);
 }
 
 #[test]
 fn bugs_that_abort_in_one_function_differ_by_its_caller() {
     let sandbox = built("aborts.c", &[]);
     sandbox.write("CTestTestfile.cmake", format!("add_test(a {0})\nadd_test(b {0} b)\nadd_test(c {0} c)", sandbox.path("app").display()));
-    sandbox.shell("atomfix test .").has(1, &["called from aborts.c:17", "called from aborts.c:20", "2 distinct bugs"]);
+    sandbox.test(".").has(1, &["called from aborts.c:17", "called from aborts.c:20", "2 distinct bugs"]);
 }
 
 #[test]
@@ -105,7 +105,9 @@ fn the_wrappers_of_a_test_get_no_call_of_the_runtime() {
 #[test]
 fn a_test_that_the_detector_has_not_seen_to_its_end_says_so() {
     let sandbox = built("outlasts.c", &[]);
-    sandbox.shell("atomfix test ./app --timeout 10 --max-stall none").has(0, &["TIMING", "; races were sought only in its beginning"]);
+    sandbox
+        .shell("atomfix test ./app --max-schedules 10 --timeout 10 --max-stall none")
+        .has(0, &["TIMING", "; races were sought only in its beginning"]);
 }
 
 #[test]
@@ -163,7 +165,7 @@ fn a_replay_shows_the_output_that_a_report_leaves_out() {
 fn time_passes_for_a_thread_that_polls_the_clock() {
     let sandbox = built("timers.c", &[]);
     expect(&sandbox, "polls", 0, &["TIMING"]);
-    sandbox.shell("atomfix test ./app --timeout 12 -- parks").has(1, &["FAIL", "deadlock-condition"]);
+    sandbox.test("./app -- parks").has(1, &["FAIL", "deadlock-condition"]);
 }
 
 #[test]
@@ -225,25 +227,25 @@ fn an_exit_status_is_not_blamed_on_the_last_access() {
 fn races_are_listed_with_their_stacks_and_fail_only_on_request() {
     let sandbox = built("racy.c", &[]);
     let texts = ["PASS", "data race on hits", "in count at racy.c:15", "in work at racy.c:23", "in main at racy.c:42", "; 1 data race"];
-    sandbox.shell("atomfix test ./app --json out.json -- plain").has(0, &texts);
+    sandbox.test("./app --json out.json -- plain").has(0, &texts);
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     assert_eq!(report["tests"][0]["races"][0]["variable"], "hits");
-    sandbox.shell("atomfix test ./app --races -- plain").has(1, &["FAIL", "in work at racy.c:23"]);
+    sandbox.test("./app --races -- plain").has(1, &["FAIL", "in work at racy.c:23"]);
     sandbox.shell("atomfix check ./app --races -- attempt").has(1, &["failure: data-race"]);
 }
 
 #[test]
 fn a_late_race_has_both_stacks_and_is_suppressed_by_a_caller() {
     let sandbox = built("late_race.c", &[]);
-    sandbox.shell("atomfix test ./app --timeout 20 --races --json out.json").has(1, &["data race on total"]);
+    sandbox.shell("atomfix test ./app --max-schedules 2 --timeout 250 --races --json out.json").has(1, &["data race on total"]);
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     for access in [0, 1].map(|side| &report["tests"][0]["races"][0]["accesses"][side]) {
         let functions: Vec<&Value> = access["stack"].as_array().expect("frames").iter().map(|frame| &frame["function"]).collect();
         assert_eq!(functions, ["add", "report", "work"]);
     }
-    sandbox.shell("rm -r app.atomfix/tests; atomfix test ./app --timeout 20").has(0, &["in report at late_race.c:8"]);
+    sandbox.shell("rm -r app.atomfix/tests; atomfix test ./app --max-schedules 2 --timeout 250").has(0, &["in report at late_race.c:8"]);
     sandbox.write("known", "race:^report$\n");
-    let said = sandbox.shell("TSAN_OPTIONS=suppressions=known atomfix test ./app --timeout 8").has(0, &["PASS"]);
+    let said = sandbox.shell("TSAN_OPTIONS=suppressions=known atomfix test ./app --max-schedules 2 --timeout 250").has(0, &["PASS"]);
     assert!(!said.out.contains("data race"), "{}", said.out);
 }
 
@@ -255,7 +257,9 @@ fn the_stacks_of_a_race_follow_calls_into_other_files_and_through_pointers() {
                 static void (*volatile next)(void) = step;\nstatic void *work(void *unused) { next(); return unused; }\n\
                 int main(void) { pthread_t t[2]; for (int n = 0; n < 4; n++) n < 2 ? pthread_create(t + n, 0, work, 0) : pthread_join(t[n - 2], 0); }\n";
     sandbox.write("main.c", main);
-    sandbox.shell("atomfix cc -g -include unistd.h -pthread main.c count.c -o app && atomfix test ./app --json out.json").has(0, &[]);
+    sandbox
+        .shell(&format!("atomfix cc -g -include unistd.h -pthread main.c count.c -o app && atomfix test ./app {BOUNDED} --json out.json"))
+        .has(0, &[]);
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     for access in [0, 1].map(|side| &report["tests"][0]["races"][0]["accesses"][side]) {
         let functions: Vec<&Value> = access["stack"].as_array().expect("frames").iter().map(|frame| &frame["function"]).collect();
@@ -277,13 +281,13 @@ fn a_race_that_only_rare_schedules_show_is_listed() {
 fn a_lock_order_inversion_is_listed_and_fails_nothing() {
     let sandbox = built("inverted.c", &[]);
     let texts = ["PASS", "t1 locks mutex M1", "in deposit at inverted.c:32", "in main at inverted.c:47", "; 1 lock-order inversion"];
-    sandbox.shell("atomfix test ./app --json out.json -- apart").has(0, &texts);
+    sandbox.test("./app --json out.json -- apart").has(0, &texts);
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     assert_eq!(report["tests"][0]["inversions"][0]["locks"][0]["held"][0]["location"], "inverted.c:13:3");
     expect(&sandbox, "wait", 0, &["in nap at inverted.c:26", "; 1 lock-order inversion"]);
     sandbox.write("known", "deadlock:^deposit$\n");
     for [options, name] in [["", "gated"], ["", "tried"], ["", "renewed"], ["suppressions=known", "apart"]] {
-        let said = sandbox.shell(&format!("TSAN_OPTIONS={options} atomfix test ./app -- {name}")).has(0, &["PASS"]);
+        let said = sandbox.shell(&format!("TSAN_OPTIONS={options} atomfix test ./app {BOUNDED} -- {name}")).has(0, &["PASS"]);
         assert!(!said.out.contains("inversion"), "{name}: {}", said.out);
     }
 }
@@ -310,19 +314,20 @@ fn annotations_and_suppressions_of_threadsanitizer_are_honored() {
         sandbox.shell(&format!("atomfix check ./app --races -- {name}")).has(0, &["no failure found"]);
     }
     for (line, code) in [("race:^work$", 0), ("race:hits", 0), ("race_top:work", 1)] {
-        let script =
-            format!("rm -rf app.atomfix/tests; echo '{line}' >known; TSAN_OPTIONS=suppressions=known atomfix test ./app --races -- plain");
+        let script = format!(
+            "rm -rf app.atomfix/tests; echo '{line}' >known; TSAN_OPTIONS=suppressions=known atomfix test ./app {BOUNDED} --races -- plain"
+        );
         assert_eq!(sandbox.shell(&script).has(code, &[]).out.contains("data race"), code == 1, "{line}");
     }
     sandbox
-        .shell("rm -r app.atomfix/tests; TSAN_OPTIONS=suppressions=none atomfix test ./app -- plain")
+        .shell(&format!("rm -r app.atomfix/tests; TSAN_OPTIONS=suppressions=none atomfix test ./app {BOUNDED} -- plain"))
         .has(4, &["cannot read the suppressions"]);
 }
 
 #[test]
 fn only_live_threads_count_and_addresses_do_not_depend_on_their_number() {
     let sandbox = built("stress.c", &["-w"]);
-    sandbox.shell("atomfix test ./app --timeout 4 -- rounds").has(0, &["PASS"]);
+    sandbox.shell("atomfix test ./app --max-schedules 10 --timeout 250 -- rounds").has(0, &["PASS"]);
     expect(&sandbox, "rounds-loses", 1, &["FAIL", "total == 2 * round"]);
     sandbox.shell("atomfix check ./app --until-failure -- rounds-loses").has(1, &["total == 2 * round"]);
     expect(&sandbox, "table-loses", 1, &["FAIL", "total == 12"]);
@@ -333,7 +338,7 @@ fn only_live_threads_count_and_addresses_do_not_depend_on_their_number() {
 fn a_stress_test_is_sampled_to_its_end_and_replayed_by_its_seed() {
     let sandbox = built("stress.c", &["-w"]);
     // The schedule without preemption passes, so the verdict does not rest on plain runs, which seldom fail on one core.
-    expect(&sandbox, "long-loses", 1, &["FAIL", "app: assert at stress.c:34\n", "beats == 2200000"]);
+    sandbox.shell("atomfix test ./app --timeout 100 -- long-loses").has(1, &["FAIL", "app: assert at stress.c:34\n", "beats == 2200000"]);
     sandbox.shell("grep ' seed=' app.atomfix/tests/*/*.schedule; atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced"]);
 }
 
@@ -355,7 +360,7 @@ fn handlers_and_descriptors_are_undone_without_forking() {
 fn a_crash_handler_gets_the_faults_of_the_program_and_none_of_the_engine() {
     let sandbox = built("crash_handler.c", &["-w"]);
     for driver in ["auto", "fork", "exec"] {
-        let run = |name: &str| sandbox.shell(&format!("atomfix check ./app --driver {driver} -- {name}"));
+        let run = |name: &str| sandbox.shell(&format!("atomfix check ./app --max-schedules 30 --driver {driver} -- {name}"));
         for name in ["handler", "once", "default"] {
             run(name).has(0, &[]);
         }
@@ -379,7 +384,7 @@ fn a_failure_is_confirmed_though_its_schedule_depends_on_the_process_id() {
 
 #[test]
 fn a_race_is_found_though_no_fair_schedule_gets_that_far() {
-    built("backlog.c", &[]).shell("atomfix test ./app --timeout 10").has(0, &["data race on is_open"]);
+    built("backlog.c", &[]).shell("atomfix test ./app --max-schedules 16 --timeout 10").has(0, &["data race on is_open"]);
 }
 
 #[test]
@@ -390,7 +395,7 @@ fn a_wild_pointer_is_a_failure_of_the_program_whatever_it_is_used_for() {
     for name in uses.split(' ') {
         // The second address is not canonical, so the kernel does not tell it.
         for address in ["57d7d0", "deadbeefdeadbee0"] {
-            sandbox.shell(&format!("rm -rf app.atomfix/tests; atomfix test ./app --timeout 100 -- {name} {address}")).has(1, &["FAIL"]);
+            sandbox.shell(&format!("rm -rf app.atomfix/tests; atomfix test ./app {BOUNDED} -- {name} {address}")).has(1, &["FAIL"]);
         }
     }
 }
@@ -421,7 +426,7 @@ set_tests_properties(forbids PROPERTIES FAIL_REGULAR_EXPRESSION "never;not ok")
 set_tests_properties(requires PROPERTIES PASS_REGULAR_EXPRESSION "1.ok 1")
 set_tests_properties(lenient PROPERTIES PASS_REGULAR_EXPRESSION {hits})"#;
     sandbox.write("CTestTestfile.cmake", tests);
-    let said = sandbox.shell("atomfix test . --json out.json").has(1, &["output-mismatch"]);
+    let said = sandbox.test(". --json out.json").has(1, &["output-mismatch"]);
     assert_eq!(statuses(&sandbox), ["forbids failed", "requires failed", "lenient passed"]);
     sandbox.shell(said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command")).has(1, &["reproduced"]);
 
@@ -430,7 +435,7 @@ app = find_program('app')
 test('tap', app, protocol: 'tap')
 test('known', app, args: 'x', should_fail: true)";
     sandbox.write("meson.build", tests);
-    sandbox.shell("meson setup build; atomfix test build --json out.json").has(1, &["the test prints `not ok`"]);
+    sandbox.shell(&format!("meson setup build; atomfix test build {BOUNDED} --json out.json")).has(1, &["the test prints `not ok`"]);
     assert_eq!(statuses(&sandbox), ["tap failed", "known skipped"]);
 }
 
@@ -445,7 +450,7 @@ set_tests_properties(broken PROPERTIES FIXTURES_SETUP server)
 set_tests_properties(joins PROPERTIES FIXTURES_REQUIRED server)
 set_tests_properties(placed PROPERTIES FIXTURES_REQUIRED files ENVIRONMENT GREETING=a)";
     let sandbox = ctest(&["placed", "joins"], more);
-    sandbox.shell("atomfix test . --json out.json; test ! -e data").has(0, &["its fixture server could not be set up"]);
+    sandbox.shell(&format!("atomfix test . {BOUNDED} --json out.json; test ! -e data")).has(0, &["its fixture server could not be set up"]);
     let mut found = statuses(&sandbox);
     found.sort();
     assert_eq!(found, ["broken skipped", "down skipped", "joins inconclusive", "placed passed", "up skipped"]);
@@ -461,9 +466,9 @@ else()
 add_test(joins NOT_AVAILABLE)
 endif()";
     sandbox.write("CTestTestfile.cmake", tests);
-    sandbox.shell("atomfix test .; rm CTestTestfile.cmake").has(0, &["1 passed"]);
+    sandbox.shell(&format!("atomfix test . {BOUNDED}; rm CTestTestfile.cmake")).has(0, &["1 passed"]);
     sandbox.write("Makefile", "# Makefile.in generated by automake 1.16\nSUBDIRS = inner\nTESTS = app\n");
     sandbox.write("inner.mk", "# Makefile.in generated by automake 1.16\nTESTS = smoke.sh\nTESTS_ENVIRONMENT = $(SHELL)\n");
-    sandbox.shell("mkdir inner; mv inner.mk inner/Makefile; atomfix test . --json out.json").has(0, &[]);
+    sandbox.shell(&format!("mkdir inner; mv inner.mk inner/Makefile; atomfix test . {BOUNDED} --json out.json")).has(0, &[]);
     assert_eq!(statuses(&sandbox), ["app passed", "inner/smoke.sh skipped"]);
 }

@@ -10,6 +10,9 @@ use tempfile::TempDir;
 /// Seconds after which a command counts as hung.
 const LIMIT: &str = "300";
 
+/// Schedules bound every search, and time only guards against a hang.
+pub(crate) const BOUNDED: &str = "--max-schedules 300 --timeout 250";
+
 /// Two threads add one each, without a lock; the second is late in nearly every plain run.
 pub(crate) const LOST_UPDATE: &str = "#include <assert.h>
 #include <pthread.h>
@@ -89,6 +92,11 @@ impl Sandbox {
     pub(crate) fn shell(&self, script: &str) -> Said {
         let folder = Path::new(env!("CARGO_BIN_EXE_atomfix")).parent().expect("a folder");
         self.run("sh", &["-ec", &format!("PATH='{}':$PATH\n{script}", folder.display())])
+    }
+
+    /// Runs `atomfix test`, [`BOUNDED`].
+    pub(crate) fn test(&self, arguments: &str) -> Said {
+        self.shell(&format!("atomfix test {BOUNDED} {arguments}"))
     }
 
     /// Runs another command.

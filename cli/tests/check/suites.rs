@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::check::sandbox::{Sandbox, compiled};
+use crate::check::sandbox::{BOUNDED, Sandbox, compiled};
 use crate::check::verdicts::built;
 
 /// The status of each test in a JSON report.
@@ -35,7 +35,7 @@ fn each_test_gets_its_own_verdict_and_each_bug_is_told_once() {
     assert!(sandbox.read("out.html").contains("count = seen + 1"));
     let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
     sandbox.shell(replay).has(1, &["reproduced: the same failure"]);
-    sandbox.shell("atomfix test . --filter placed-loses").has(1, &["in 1 of 1 schedules"]);
+    sandbox.test(". --filter placed-loses").has(1, &["in 1 of 1 schedules"]);
 }
 
 #[test]
@@ -51,15 +51,15 @@ fn a_bug_is_patched_in_the_folder_and_environment_of_its_test() {
 #[test]
 fn a_test_that_relies_on_a_sleep_is_reported_apart() {
     let sandbox = ctest(&["sleeps"], "");
-    sandbox.shell("atomfix test .").has(0, &["TIMING", "only if a thread stalls for 50 ms across t0's sleep at suite.c:54:57: assert at"]);
-    sandbox.shell("atomfix test . --fail-on-timing").has(1, &["FAIL"]);
+    sandbox.test(".").has(0, &["TIMING", "only if a thread stalls for 50 ms across t0's sleep at suite.c:54:57: assert at"]);
+    sandbox.test(". --fail-on-timing").has(1, &["FAIL"]);
 }
 
 #[test]
 fn a_livelock_that_needs_threads_to_keep_in_step_is_reported_apart() {
     let sandbox = compiled(include_str!("../ui/deadlock/in_step.c"));
-    sandbox.shell("atomfix test ./app").has(0, &["TIMING", "only if threads keep in step for ever: livelock at"]);
-    sandbox.shell("atomfix test ./app --fail-on-timing").has(1, &["FAIL"]);
+    sandbox.test("./app").has(0, &["TIMING", "only if threads keep in step for ever: livelock at"]);
+    sandbox.test("./app --fail-on-timing").has(1, &["FAIL"]);
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_small_test_is_done_after_the_schedules_of_dpor() {
          static void *add(void *p) { for (int i = 0; i < 2; i++) { pthread_mutex_lock(&m); n++; pthread_mutex_unlock(&m); } return p; }
          int main(void) { pthread_t t; pthread_create(&t, 0, add, 0); add(0); pthread_join(t, 0); return n != 4; }",
     );
-    sandbox.shell("atomfix test ./app").has(0, &["app: 6 schedules, complete"]);
+    sandbox.test("./app").has(0, &["app: 6 schedules, complete"]);
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn a_hang_costs_only_its_test_and_an_interrupt_keeps_the_results() {
 fn a_test_that_corrupts_the_engine_forks_or_misses_a_file_costs_only_itself() {
     let sandbox = ctest(&["corrupts", "forks", "forks-alone", "misses", "joins"], "");
     let reasons = ["it overwrote the engine's memory", "its child processes are not explored", "plain runs fail too"];
-    sandbox.shell("atomfix test . --step-timeout 1 --timeout 20 -j 5 --json out.json").has(1, &reasons);
+    sandbox.test(". --step-timeout 1 -j 5 --json out.json").has(1, &reasons);
     assert_eq!(statuses(&sandbox), ["corrupts inconclusive", "forks passed", "forks-alone skipped", "misses failed", "joins passed"]);
 }
 
@@ -93,10 +93,10 @@ fn a_test_that_corrupts_the_engine_forks_or_misses_a_file_costs_only_itself() {
 fn a_failure_that_comes_of_an_earlier_run_is_not_believed() {
     let sandbox = ctest(&["consumes", "stumbles"], "");
     let reasons = ["a schedule that passed fails now", "does not come again with its schedule"];
-    sandbox.shell("touch token first second; atomfix test . --no-sandbox --json out.json").has(4, &reasons);
+    sandbox.shell(&format!("touch token first second; atomfix test . {BOUNDED} --no-sandbox --json out.json")).has(4, &reasons);
     assert_eq!(statuses(&sandbox), ["consumes inconclusive", "stumbles inconclusive"]);
     // In the sandbox each run is the first.
-    sandbox.shell("touch token first second; atomfix test . --json out.json").has(0, &[]);
+    sandbox.shell(&format!("touch token first second; atomfix test . {BOUNDED} --json out.json")).has(0, &[]);
     assert_eq!(statuses(&sandbox), ["consumes passed", "stumbles passed"]);
 }
 
@@ -142,18 +142,22 @@ fn meson_and_automake_give_each_test_its_folder_and_environment() {
         "meson.build",
         "project('p')\ntest('one', find_program('app'), args: 'placed', env: {'GREETING': 'a'}, workdir: meson.source_root())",
     );
-    sandbox.shell("touch data; meson setup build; atomfix test build --require-complete").has(0, &["one: ", "1 passed"]);
+    sandbox
+        .shell(&format!("touch data; meson setup build; atomfix test build {BOUNDED} --require-complete"))
+        .has(0, &["one: ", "1 passed"]);
     sandbox.shell("mkdir unbuilt").has(0, &[]);
     sandbox.write("unbuilt/meson.build", "project('p', 'c')\ntest('two', executable('two', 'two.c'))");
     sandbox
-        .shell("cd unbuilt; touch two.c; meson setup build; atomfix test build")
+        .shell(&format!("cd unbuilt; touch two.c; meson setup build; atomfix test build {BOUNDED}"))
         .has(4, &["SKIP", "its program is not built", "exit code 4: no test was explored"]);
     sandbox.write("Makefile", "# Makefile.in generated by automake 1.16\nSUBDIRS = . inner\n");
     let inner = "# Makefile.in generated by automake 1.16\nEXEEXT =\nTESTS = placed$(EXEEXT) \\\n  loses\nXFAIL_TESTS = loses\n\
                  AM_TESTS_ENVIRONMENT = GREETING=a; export GREETING;\n";
     sandbox.write("inner.mk", inner);
     sandbox
-        .shell("mkdir inner; mv inner.mk inner/Makefile; mv data inner; cp app inner/placed; atomfix test . --json out.json")
+        .shell(&format!(
+            "mkdir inner; mv inner.mk inner/Makefile; mv data inner; cp app inner/placed; atomfix test . {BOUNDED} --json out.json"
+        ))
         .has(0, &[]);
     assert_eq!(statuses(&sandbox), ["inner/placed passed", "inner/loses skipped"]);
 }
@@ -169,9 +173,9 @@ TEST(Count, Together) { pthread_t t; pthread_create(&t, nullptr, add, nullptr); 
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &["-O0", "-lgtest_main", "-lgtest"]);
-    sandbox.shell("atomfix test ./app --json out.json").has(1, &["an expectation of test Count.Together failed"]);
+    sandbox.test("./app --json out.json").has(1, &["an expectation of test Count.Together failed"]);
     assert_eq!(statuses(&sandbox), ["app Count.Alone skipped", "app Count.Together failed"]);
-    sandbox.shell("GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=1 atomfix test ./app --json out.json").has(1, &[]);
+    sandbox.shell(&format!("GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=1 atomfix test ./app {BOUNDED} --json out.json")).has(1, &[]);
     assert_eq!(statuses(&sandbox), ["app Count.Together failed"]);
 }
 
@@ -190,7 +194,7 @@ TEST(Message, Arrives) {
 ";
     let sandbox = Sandbox::new();
     sandbox.compile("app.cpp", source, &["-O2", "-lgtest_main", "-lgtest"]);
-    sandbox.shell("atomfix test ./app").has(1, &["an expectation of test", "weak memory: t0 at app.cpp:8"]);
+    sandbox.test("./app").has(1, &["an expectation of test", "weak memory: t0 at app.cpp:8"]);
 }
 
 #[test]

@@ -128,14 +128,16 @@ fn check_says(body: &str, cause: Cause, said: &[&str], blocking: &[&str]) {
     assert_explored(folder.path(), said);
 }
 
+const BOUNDED: [&str; 2] = ["--max-schedules", "20000"];
+
 /// `check` finds nothing wrong with the program in this folder, and says this.
 fn assert_explored(folder: &Path, said: &[&str]) {
-    assert_explored_by(folder, &[], said);
+    assert_explored_by(folder, &BOUNDED, said);
 }
 
 /// As `assert_explored`, with options of `check`.
 fn assert_explored_by(folder: &Path, options: &[&str], said: &[&str]) {
-    let arguments = [&["check", "./app.hard", "--timeout", "20"], options].concat();
+    let arguments = [&["check", "./app.hard", "--timeout", "250"], options].concat();
     let (code, out, errors) = run(folder, env!("CARGO_BIN_EXE_atomfix"), &arguments, &[]);
     assert_eq!(code, 0, "{out}{errors}");
     for said in said {

@@ -38,7 +38,7 @@ fn parallel_tests_share_no_port_and_no_file() {
     for who in [Who::Own, Who::Ordinary] {
         let place = Place::with(who, "uses.c");
         place.folder.write("CTestTestfile.cmake", (0..4).map(|n| format!("add_test(t{n} app port {port})\n")).collect::<String>());
-        place.shell("atomfix test . -j 4 --timeout 100").has(0, &["4 passed"]);
+        place.shell("atomfix test . -j 4 --max-schedules 30 --timeout 250").has(0, &["4 passed"]);
         place
             .shell(&format!("atomfix check ./app -j 2 --strategy random --max-schedules 300 -- port {port}"))
             .has(0, &["no failure found"]);
@@ -54,6 +54,6 @@ fn a_test_reaches_the_services_of_the_host() {
     std::thread::spawn(move || tcp.incoming().for_each(drop));
     std::thread::spawn(move || local.incoming().for_each(drop));
     for command in ["check ./app", "check ./app -j 2", "test ./app", "test ./app -j 2"] {
-        place.shell(&format!("atomfix {command} --timeout 20 -- service {port}")).has(0, &[]);
+        place.shell(&format!("atomfix {command} --max-schedules 30 --timeout 250 -- service {port}")).has(0, &[]);
     }
 }

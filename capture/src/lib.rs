@@ -25,7 +25,6 @@ mod own_header;
 mod response;
 mod section;
 
-mod added;
 mod bitcode;
 mod calls;
 mod command;

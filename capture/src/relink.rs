@@ -12,6 +12,8 @@
 //!
 //! The lock runtime is linked without its definitions of libc's functions: `calls` leads the program to it.
 
+mod added;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use object::{Object, ObjectSymbol};
 
-use super::open::{Capture, Unit};
-use super::toolchain::{self, Tool};
-use super::{CaptureError, arguments, command, files};
+use crate::open::{Capture, Unit};
+use crate::toolchain::{self, Tool};
+use crate::{CaptureError, arguments, command, files};
 
 /// The global symbols of some objects.
 #[derive(Default)]

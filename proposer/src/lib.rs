@@ -16,6 +16,8 @@ mod evidence;
 
 mod draft;
 
+mod twins;
+
 mod locks;
 
 mod sections;

@@ -169,7 +169,6 @@ mechanisms! {
     a_store_that_the_test_never_ran_notifies_too: "twin_stores.c",
     a_lost_wake_up_is_mended_while_another_thread_polls: "polled_stop.cpp",
     a_teardown_moves_behind_the_join_that_needs_a_signal: "teardown_before_stop.c",
-    the_notifier_takes_over_the_update_after_a_wait: "hand_off.c",
     a_notification_moves_under_the_mutex: "late_notification.c",
     a_number_is_drawn_under_the_mutex: "drawn_early.c",
     a_thread_member_is_declared_last: "member_order.cpp",

@@ -84,8 +84,8 @@ pub struct Observed {
     /// A notification, and a wait on the same condition variable.
     pub(crate) notifications: BTreeSet<[Stack; 2]>,
     pub(crate) joins: BTreeSet<Stack>,
-    /// The accesses that read memory which their thread had not written.
-    pub(crate) inherits: BTreeSet<usize>,
+    /// The accesses and calls that ran.
+    pub(crate) reached: BTreeSet<Point>,
     /// The functions that ran.
     pub(crate) ran: BTreeSet<usize>,
     pub(super) access_numbers: HashMap<Access, usize>,

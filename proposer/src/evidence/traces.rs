@@ -108,6 +108,7 @@ impl Observed {
             let point = event.operation.site.and_then(|site| code.sites.get(&site).copied());
             let name = point.map_or("", |(f, _)| &code.program.functions[f].name);
             locate(code, &mut replay.threads.entry(event.operation.thread).or_default().stack, point);
+            replay.observed.reached.extend(point);
             replay.observed.ran.extend(point.map(|(f, _)| f));
             let is_own_business = is_self_synchronized(name) || COUNTING.iter().any(|part| name.contains(part));
             replay.step(time, event, closed.get(&time).copied(), Some(event).filter(|_| !is_own_business).and_then(touched));
@@ -160,7 +161,7 @@ impl Replay<'_, '_> {
     }
 
     fn access(&mut self, thread: &mut Thread, new: Remembered) {
-        let (Remembered { moment, range, mutexes }, Observed { accesses, inherits, .. }) = (new, &mut *self.observed);
+        let (Remembered { moment, range, mutexes }, Observed { accesses, .. }) = (new, &mut *self.observed);
         let (own, mut found) = (&accesses[moment.access], BTreeSet::new());
         let excludes = |&(lock, is_shared): &(u64, bool)| mutexes.iter().any(|own| own.0 == lock && !(own.1 && is_shared));
         for word in range.address / 8..range.address.saturating_add(range.length.min(MOST_BYTES).into()).div_ceil(8) {
@@ -173,10 +174,6 @@ impl Replay<'_, '_> {
                 if (access.writes || own.writes) && is_unordered && !is_before(&thread.forked) {
                     found.insert((Conflict { accesses: [other.moment.access, moment.access], is_locked, is_sync }, [other.moment, moment]));
                 }
-            }
-            let is_own_write = |other: &Remembered| other.moment.thread == moment.thread && accesses[other.moment.access].writes;
-            if !own.writes && word == range.address / 8 && !remembered.iter().any(is_own_write) {
-                inherits.insert(moment.access);
             }
             remembered.retain(|other| (other.moment.thread, other.moment.access, other.range) != (moment.thread, moment.access, range));
             remembered.drain(..remembered.len().saturating_sub(MOST_REMEMBERED));

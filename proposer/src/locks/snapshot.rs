@@ -19,7 +19,7 @@ pub(super) fn snapshot<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, use
     let is_ready = (value == uses[0] || run.first.field("condition").is_none())
         && run.descendants().iter().all(|item| !item.is("while_statement") && !item.is("do_statement"))
         && declared.iter().all(|local| !Run::from(value).mentions(local.name.text()));
-    if !is_ready || run.is_bare() || values.iter().any(|own| own.text() != value.text() || own.is_assigned()) {
+    if !is_ready || run.is_bare() || values.iter().any(|own| own.text() != value.text() || own.is_assigned() || is_addressed(*own)) {
         return None;
     }
     let (idiom, copy) = (mutex.at(code, run)?, variable.name_of_copy(run.first.function()?));
@@ -41,6 +41,15 @@ pub(super) fn snapshot<'a>(code: &Code<'a>, mutex: &Mutex<'a>, run: Run<'a>, use
     }
     values.into_iter().for_each(|own| edits.replace(own, &*copy));
     Some(())
+}
+
+/// Whether the address of an expression or of a part of it is taken. A write through that would go to the copy.
+fn is_addressed(value: Item<'_>) -> bool {
+    value.parent().is_some_and(|outer| match (outer.kind(), outer.field("operator").map(Item::text)) {
+        ("pointer_expression", Some("&")) => true,
+        ("parenthesized_expression" | "subscript_expression", _) | ("field_expression", Some(".")) => is_addressed(outer),
+        _ => false,
+    })
 }
 
 /// The element that an expression selects from a container, or else the expression.

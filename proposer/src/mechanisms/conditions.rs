@@ -1,18 +1,16 @@
-//! Patches of the protocol around a condition variable: a loop around a wait, and a state change that belongs to the notifier.
+//! Puts a loop around a condition wait.
 
 use crate::draft::{Draft, function_of, listed};
 use crate::evidence::code::{Code, Point};
 use crate::evidence::effects::Effects;
 use crate::evidence::observed::Observed;
-use crate::syntax::declarations::with_word_replaced;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
-use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
-use crate::syntax::tree::LOOPS;
+use crate::twins::MayEdit;
 
 /// `while` in place of `if`, for each wait without a time limit that returned in the failing execution.
-pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draft<'a>> {
+pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Vec<Draft<'a>> {
     let test_of = |wait: Item<'a>| {
         let body = wait.parent().filter(|parent| parent.is("compound_statement")).unwrap_or(wait);
         let test = body.parent().filter(|test| test.is("if_statement") && test.field("alternative").is_none())?;
@@ -26,39 +24,13 @@ pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draf
     let draft = |wait: Item<'a>| {
         let (alike, mut edits) =
             (Item::root(wait.file).descendants().into_iter().filter(|item| item.text() == wait.text()), Edits::default());
-        let tests: Vec<Item<'a>> = alike.filter_map(test_of).collect();
+        let tests: Vec<Item<'a>> = alike.filter(|&own| test_of(own).is_some() && may_edit(own)).filter_map(test_of).collect();
         tests.iter().for_each(|test| edits.splice(test.file, test.start()..test.start() + "if".len(), "while"));
         let why =
             "Another thread can take the mutex between a notification and the return of the wait, so the condition is now tested again.";
         Draft::new(format!("Wait in a loop in {}", listed(tests.into_iter().map(function_of))), why.to_owned(), edits)
     };
     waits.into_iter().map(draft).collect()
-}
-
-/// Moves the update that follows a wait to the notifier. Until the waiter has the mutex again, others would act on the old value.
-pub(crate) fn update_in_notifier<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
-    let accesses = observed.failing.iter().flat_map(|(conflict, _)| conflict.accesses).map(|n| &observed.accesses[n]);
-    let reads: Vec<Point> = accesses.filter(|access| !access.writes).filter_map(|access| access.stack.last().copied()).collect();
-    observed.notifications.iter().find_map(|[notification, wait]| {
-        let wait = wait_of(code, wait).filter(|wait| !wait.ancestors().any(|item| LOOPS.contains(&item.kind())))?;
-        let update = *wait.following().first().filter(|next| next.is("expression_statement"))?;
-        let changed = update.child().and_then(|change| change.field("left").or(change.field("argument")))?;
-        let (signal, read) = notification.iter().rev().take(2).find_map(|&at| {
-            let is_stale = |read: &&Point| read.0 == at.0 && code.accessed(**read).map(Item::name) == Some(changed.name());
-            Some((code.token(at)?.statement()?, *reads.iter().find(is_stale)?))
-        })?;
-        let object = |expression: Item<'a>| words(expression.text()).next().map_or("", |(_, word)| word);
-        let text = with_word_replaced(update.text(), object(changed), object(code.accessed(read)?));
-        let (name, notifier, mut edits) = (changed.name(), function_of(signal), Edits::default());
-        edits.delete(update);
-        edits.before(signal.into(), &[&text]);
-        let why = format!(
-            "{} changed {name} only once it had the mutex again, and until then {notifier} could see the old value. The notifier now \
-             changes it. Check what {name} must be if anything else ends that wait.",
-            function_of(wait)
-        );
-        Some(Draft::new(format!("Update {name} in {notifier}"), why, edits).about([read]))
-    })
 }
 
 /// The statement of a condition wait; where the project wraps the wait, that which calls the wrapper.

@@ -7,6 +7,7 @@ use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
+use crate::twins::MayEdit;
 
 /// A local that is read from shared data before an `if` or a wait that does not need it.
 struct Early<'a> {
@@ -16,7 +17,7 @@ struct Early<'a> {
 
 /// For a thread that read one variable before another thread wrote it, and then found a later write of that thread in its check. Other
 /// functions that load the same variable before a check of the same other one are changed too.
-pub(crate) fn load_after_check<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+pub(crate) fn load_after_check<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
     let read_at = |n: usize| Some(*observed.accesses[n].stack.last()?).filter(|_| !observed.accesses[n].writes);
     observed.failing.iter().find_map(|(stale, [load, store])| {
         let point = read_at(stale.accesses[0])?;
@@ -30,7 +31,7 @@ pub(crate) fn load_after_check<'a>(code: &Code<'a>, observed: &Observed) -> Opti
         let flag = flags.find(|&flag| early.tests(flag.name()) && early.check.contains(flag))?;
         let twins = Variable::of(code.sources, named)?.uses(code.sources).into_iter().filter_map(Early::of);
         let (mut edits, mut functions) = (Edits::default(), Vec::new());
-        for own in std::iter::once(early).chain(twins.filter(|twin| twin.tests(flag.name()))) {
+        for own in std::iter::once(early).chain(twins.filter(|twin| twin.tests(flag.name()) && may_edit(twin.check))) {
             functions.extend(own.sink(&mut edits).map(|()| function_of(own.check)));
         }
         let (name, flag) = (named.name(), flag.name());

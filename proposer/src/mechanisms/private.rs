@@ -1,13 +1,11 @@
-//! Patches that end the sharing: a local for a value that is read twice, a copy in place of a reference, a buffer for each thread, and
-//! initialization that runs once.
+//! Patches that end the sharing: a local for a value that is read twice, and the reentrant functions of the C library.
 
 use model::program::Callee;
 
 use crate::draft::{Case, Draft, function_of, listed};
 use crate::evidence::code::{Code, Point};
-use crate::evidence::effects::Effects;
 use crate::evidence::observed::Observed;
-use crate::syntax::declarations::{Variable, unused_name};
+use crate::syntax::declarations::unused_name;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
@@ -52,53 +50,6 @@ pub(crate) fn local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let title = format!("Read {name} once in {}", listed(runs.iter().map(|run| function_of(run.first))));
     let why = "The test and the use now see one value, whatever another thread stores between them.".to_owned();
     (is_synchronized && !runs.is_empty()).then(|| Draft::new(title, why, edits))
-}
-
-/// Returns a copy from a getter that locks but returns a reference, which its caller then reads without the lock.
-pub(crate) fn copy<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
-    let (code, observed) = (case.code, case.observed);
-    let racing = case.suspect.conflicts(observed).into_iter().filter(|conflict| !conflict.is_locked).flat_map(|conflict| conflict.accesses);
-    let readers = racing.map(|n| &observed.accesses[n]).filter(|access| !access.writes && access.held.is_empty());
-    let calls = readers.filter_map(|access| access.stack.last()).flat_map(|&(f, _)| code.nodes(f));
-    let mut getters = calls.filter_map(|call| code.nodes(code.callee(call)?).find_map(|point| code.token(point)?.definition()));
-    let returns_data = |getter: Item<'a>| {
-        let returned = Run::body(getter).filter(|body| code.effects(body.first).has(Effects::ACQUIRES)).map(|body| body.last);
-        returned.is_some_and(|last| case.variables.iter().any(|(variable, _)| Run::from(last).mentions(variable.name.text())))
-    };
-    let is_reference = |item: Item<'a>| {
-        item.field("declarator").is_some_and(|own| own.is("reference_declarator"))
-            && item.children().iter().any(|part| part.text() == "const")
-    };
-    let getter = getters.find(|&getter| is_reference(getter) && returns_data(getter))?;
-    let (name, mut edits) = (getter.function_name()?.text(), Edits::default());
-    let prototypes =
-        code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter(|token| token.function().is_none());
-    let prototypes =
-        prototypes.filter_map(|token| token.ancestors().find(|item| matches!(item.kind(), "declaration" | "field_declaration")));
-    for declaration in prototypes
-        .filter(|item| is_reference(*item) && item.field("type").map(Item::text) == getter.field("type").map(Item::text))
-        .chain([getter])
-    {
-        edits.delete(declaration.children().into_iter().find(|part| part.text() == "const")?);
-        let (written, signature) = (declaration.field("type")?, declaration.signature()?);
-        edits.splice(declaration.file, written.end()..signature.start(), " ");
-    }
-    let why = "The copy is made under the lock, so the caller no longer reads what another thread changes.".to_owned();
-    Some(Draft::new(format!("Return a copy from {}", function_of(getter)), why, edits))
-}
-
-/// Gives each thread its own static buffer, if no thread was seen to read what another wrote there.
-pub(crate) fn thread_local<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
-    let conflicts = case.suspect.conflicts(case.observed);
-    let is_scratch = conflicts.iter().flat_map(|conflict| conflict.accesses).all(|n| !case.observed.inherits.contains(&n));
-    let is_buffer =
-        |own: &Variable<'a>| own.has("static") && own.is_array() && own.owner().is_none() && Variable::all_of(own.declaration).len() == 1;
-    let (buffer, _) = case.variables.iter().find(|(variable, _)| is_buffer(variable)).filter(|_| is_scratch && !conflicts.is_empty())?;
-    let (name, mut edits) = (buffer.name.text(), Edits::default());
-    let keyword = buffer.declaration.children().into_iter().find(|part| part.text() == "static")?;
-    edits.replace(keyword, format!("static {}", thread_keyword(case.code, case.suspect.regions.first()?.head.0)));
-    let why = format!("Every thread writes {name} before it reads it, so each can have its own.");
-    Some(Draft::new(format!("Make {name} thread-local"), why, edits))
 }
 
 /// Replaces functions of the C library that keep their result in a static buffer, wherever they ran: several share one buffer.
@@ -154,45 +105,4 @@ fn thread_keyword(code: &Code<'_>, f: usize) -> &'static str {
 
 fn entry(function: &str) -> Option<&'static [&'static str; 4]> {
     REENTRANT.iter().find(|[name, ..]| *name == function)
-}
-
-/// Runs the lazy initialization of a global in `std::call_once`, if nothing else changes the global.
-pub(crate) fn once<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
-    let (code, observed) = (case.code, case.observed);
-    let (variable, _) = case.variables.iter().find(|(variable, _)| variable.is_global() && case.is_cpp11())?;
-    let name = variable.name.text();
-    let is_unset = |test: &str| {
-        [format!("!{name}"), format!("{name}==nullptr"), format!("{name}==NULL"), format!("{name}.empty()")]
-            .contains(&test.replace(' ', ""))
-    };
-    let is_lazy = |item: &Item<'a>| {
-        item.is("if_statement")
-            && item.field("alternative").is_none()
-            && item.field("condition").is_some_and(|test| is_unset(test.bare().text()))
-    };
-    let lazy = case.suspect.regions.iter().find_map(|region| code.token(region.head)?.ancestors().find(is_lazy))?;
-    let (body, file) = (lazy.field("consequence")?, lazy.file);
-    let changes = |token: Item<'a>| {
-        let after = token.file.plain[token.end()..].trim_start();
-        (after.starts_with('=') && !after.starts_with("=="))
-            || [".reset", ".clear", ".swap", ".release"].iter().any(|call| after.starts_with(call))
-    };
-    let mut uses = code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name));
-    let mut writes =
-        case.suspect.conflicts(observed).into_iter().flat_map(|conflict| conflict.accesses).filter(|&n| observed.accesses[n].writes);
-    let is_inside = |n: usize| observed.accesses[n].stack.iter().any(|&point| code.token(point).is_some_and(|token| lazy.contains(token)));
-    if uses.any(|token| token != variable.name && !lazy.contains(token) && changes(token))
-        || !writes.all(is_inside)
-        || Run::from(lazy).is_bare()
-        || !Run::from(body).exits().is_empty()
-    {
-        return None;
-    }
-    let (flag, mut edits) = (unused_name(&[file], "once"), Edits::default());
-    let text = if body.is("compound_statement") { body.text().to_owned() } else { format!("{{ {} }}", body.text()) };
-    edits.include(file, "mutex");
-    edits.before(lazy.into(), &[&format!("static std::once_flag {flag};")]);
-    edits.replace(lazy, format!("std::call_once({flag}, [&] {text});"));
-    let why = "One thread now initializes it, and the others wait until that is done.".to_owned();
-    Some(Draft::new(format!("Initialize {name} once"), why, edits))
 }

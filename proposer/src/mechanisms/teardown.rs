@@ -10,10 +10,11 @@ use crate::syntax::declarations::derives;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::{CLASSES, Item};
 use crate::syntax::run::Run;
+use crate::twins::MayEdit;
 
 /// For a failure in which a destructor races with a thread that the destructor of its base joins. Every class that derives from that base
 /// gets the call.
-pub(crate) fn stop_in_derived<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+pub(crate) fn stop_in_derived<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
     let is_destructor = |point: &&Point| code.is_destructor(point.0);
     let racing = observed.failing_races().filter(|(own, _)| own.writes).map(|(own, _)| &own.stack);
     let frames: Vec<Point> = racing.chain(observed.ends.iter().map(|end| &end.stack)).flatten().filter(is_destructor).copied().collect();
@@ -31,6 +32,9 @@ pub(crate) fn stop_in_derived<'a>(code: &Code<'a>, observed: &Observed) -> Optio
         let is_own = |item: &Item<'a>| item.signature().and_then(|own| own.field("declarator")).is_some_and(|own| own.text().contains('~'));
         let method = members.iter().find(|item| item.is("function_definition")).copied().or_else(|| out_of_line(code, name));
         let defined = method.map_or_else(Vec::new, |method| peers(code.sources, method)).into_iter().find(is_own);
+        if !may_edit(defined.filter(|own| !class.contains(*own)).unwrap_or(class)) {
+            continue;
+        }
         match defined.map(|own| (own, own.field("body"))) {
             Some((own, Some(_))) if Run::body(own).is_some_and(|body| code.effects(body).has(Effects::JOINS)) => continue,
             Some((own, Some(body))) => match Run::body(own) {

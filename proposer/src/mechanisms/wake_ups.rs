@@ -13,6 +13,7 @@ use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::preprocessed::words;
 use crate::syntax::run::Run;
+use crate::twins::MayEdit;
 
 /// The standard names that wake one waiter, each with the one that wakes all.
 const WAKES: [[&str; 2]; 3] =
@@ -29,7 +30,7 @@ struct Stuck<'o, 'a> {
     condition: Item<'a>,
 }
 
-pub(crate) fn wake_up<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draft<'a>> {
+pub(crate) fn wake_up<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Vec<Draft<'a>> {
     let mut all: Vec<Stuck<'_, 'a>> = Vec::new();
     for stack in observed.ends.iter().filter(|end| end.does == EventKind::Waiting).map(|end| &end.stack) {
         let stuck = wait_of(code, stack).and_then(|statement| {
@@ -38,7 +39,9 @@ pub(crate) fn wake_up<'a>(code: &Code<'a>, observed: &Observed) -> Vec<Draft<'a>
         });
         all.extend(stuck.filter(|own| all.iter().all(|other| other.stack != own.stack)));
     }
-    let drafts = |stuck: &Stuck<'_, 'a>| [stuck.predicate(code, observed), stuck.notify(code, observed), stuck.wake_all(code, observed)];
+    let drafts = |stuck: &Stuck<'_, 'a>| {
+        [stuck.predicate(code, observed), stuck.notify(code, observed, may_edit), stuck.wake_all(code, observed, may_edit)]
+    };
     all.iter().flat_map(drafts).flatten().collect()
 }
 
@@ -93,7 +96,7 @@ impl<'a> Stuck<'_, 'a> {
     }
 
     /// Notifies after a store to what the waiter had tested, in a function that never does.
-    fn notify(&self, code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+    fn notify(&self, code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
         let is_in_waiter = |point: &Point| code.token(*point).is_some_and(|token| token.definition() == self.statement.definition());
         let mut conflicts = observed
             .failing
@@ -121,7 +124,7 @@ impl<'a> Stuck<'_, 'a> {
         };
         for other in Variable::of(code.sources, token.accessed()?).into_iter().flat_map(|own| own.uses(code.sources)) {
             let store = other.statement().filter(|own| *own != statement && own.is("expression_statement") && own.is_statement());
-            if let Some(store) = store.filter(|_| other.is_assigned() && other.function().is_some_and(is_silent)) {
+            if let Some(store) = store.filter(|_| other.is_assigned() && other.function().is_some_and(is_silent) && may_edit(other)) {
                 edits.after(store.into(), &[&self.notification(code, other)?]);
             }
         }
@@ -144,7 +147,7 @@ impl<'a> Stuck<'_, 'a> {
         })
     }
 
-    fn wake_all(&self, code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+    fn wake_all(&self, code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
         let all_for = |point: Point| {
             let token = code.token(point)?;
             let call =
@@ -159,7 +162,7 @@ impl<'a> Stuck<'_, 'a> {
         // Another signal of this condition variable can wake the wrong waiter too, whether the test ran it or not.
         let others = Variable::of(code.sources, self.condition.bare()).filter(|_| !signals.is_empty()).map(|own| about(code, own));
         for twin in others.into_iter().flatten().flat_map(|statement| code.points(statement.into())).filter_map(all_for) {
-            signals.extend(signals.iter().all(|(token, _)| *token != twin.0).then_some(twin));
+            signals.extend((signals.iter().all(|(token, _)| *token != twin.0) && may_edit(twin.0)).then_some(twin));
         }
         for (token, name) in signals {
             edits.replace(token, name);

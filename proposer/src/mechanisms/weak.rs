@@ -7,9 +7,10 @@ use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
+use crate::twins::MayEdit;
 
 /// Rewrites such a test in the functions that the failure involves, and in all others of their files that test and then lock.
-pub(crate) fn lock_once<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+pub(crate) fn lock_once<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
     let tests_in =
         |scope: Item<'a>| Item::uses(scope.file, "expired").into_iter().filter(move |token| scope.contains(*token)).filter_map(test_of);
     let involved = observed.involved();
@@ -25,7 +26,7 @@ pub(crate) fn lock_once<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
 
     let (mut edits, mut done) = (Edits::default(), Vec::<(Run<'a>, &'a str)>::new());
     for (run, pointer) in tests {
-        if done.iter().all(|(other, _)| !other.overlaps(run)) && pin(run, pointer, &mut edits).is_some() {
+        if done.iter().all(|(other, _)| !other.overlaps(run)) && may_edit(run.first) && pin(run, pointer, &mut edits).is_some() {
             done.push((run, pointer));
         }
     }
@@ -41,6 +42,11 @@ fn test_of(token: Item<'_>) -> Option<(Run<'_>, &str)> {
     let pointer = token.parent().filter(|method| method.parent().and_then(Item::library_call) == Some("expired"))?.field("argument")?;
     let test =
         token.statement().filter(|test| test.is("if_statement") && test.field("condition").is_some_and(|own| own.contains(token)))?;
+    // The lock moves before the `if`, so nothing in the condition may come before the pointer, and make it valid.
+    let is_first = |item: Item<'_>| item.parent().and_then(Item::child) == Some(item);
+    if !pointer.is("identifier") && !pointer.ancestors().take_while(|item| item.parent() != Some(test)).all(is_first) {
+        return None;
+    }
     Some((Run { first: test, last: test.following().pop().unwrap_or(test) }, pointer.text()))
 }
 

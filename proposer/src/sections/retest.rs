@@ -8,6 +8,7 @@ use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
+use crate::twins::MayEdit;
 
 /// The methods and functions of the library that a test may call twice.
 const PURE: [&str; 7] = ["load", "empty", "size", "get", "has_value", "atomic_load", "atomic_load_explicit"];
@@ -23,13 +24,14 @@ struct Checked<'a> {
 }
 
 /// For a test of the failure whose variable another thread changed; and for every other such test of that variable.
-pub(crate) fn test_again<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+pub(crate) fn test_again<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
     let accesses = observed.failing.iter().flat_map(|(conflict, _)| conflict.accesses).map(|n| &observed.accesses[n]);
     accesses.filter(|access| !access.writes).filter_map(|access| access.stack.last()).find_map(|&point| {
         let named = code.accessed(point)?;
         let (own, variable) = (Checked::of(code, named)?, Variable::of(code.sources, named)?);
         let (mut edits, mut functions) = (own.edits(code)?, vec![function_of(named)]);
-        for twin in variable.uses(code.sources).into_iter().filter_map(|named| Checked::of(code, named)) {
+        for twin in variable.uses(code.sources).into_iter().filter_map(|named| Checked::of(code, named)).filter(|twin| may_edit(twin.test))
+        {
             functions.extend(twin.edits(code).map(|more| edits.extend(more)).map(|()| function_of(twin.test)));
         }
         let (name, mutex) = (variable.name.text(), idiom::name(own.lock));

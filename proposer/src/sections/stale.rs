@@ -9,6 +9,7 @@ use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::item::Item;
 use crate::syntax::run::Run;
+use crate::twins::MayEdit;
 
 /// Reads of one expression after a critical section.
 struct Stale<'a> {
@@ -18,7 +19,7 @@ struct Stale<'a> {
 }
 
 /// For a read of the failure without the mutex that the write holds; and for the same fault in every other function.
-pub(crate) fn copy_before_unlock<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draft<'a>> {
+pub(crate) fn copy_before_unlock<'a>(code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
     let races = observed.failing_races().filter(|(read, write)| !read.writes && write.writes && !write.held.is_empty());
     races.filter_map(|(read, _)| read.stack.last()).find_map(|&point| {
         let token = code.token(point)?;
@@ -28,6 +29,7 @@ pub(crate) fn copy_before_unlock<'a>(code: &Code<'a>, observed: &Observed) -> Op
         let is_value = !matches!(variable.of_type().shape, Shape::Array | Shape::Atomic) && !variable.of_type().is(&["unique_ptr"]);
         let mut all: Vec<Stale<'a>> =
             variable.uses(code.sources).into_iter().filter(|_| is_value).filter_map(|own| stale(code, own, own == named)).collect();
+        all.retain(|own| own.reads.contains(&named) || may_edit(own.reads[0]));
         all.dedup_by_key(|own| own.end);
         let (mut edits, name, first) = (Edits::default(), variable.name.text(), all.first()?.end);
         for Stale { end, reads } in &all {

@@ -10,8 +10,8 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let sandbox = unpacked(PACKAGE);
     let said = shell(&sandbox, "cargo atomfix test --timeout 600 --json out.json");
     let said = said.has(1, &["shop sequential: no threads", "shop other_executor: its async tasks are not explored"]);
-    let bugs =
-        ["cancel", "cycle", "dependency", "order", "permits", "select", "threads", "yield"].map(|name| format!("shop bug_{name} failed"));
+    let bugs = ["cancel", "cycle", "dependency", "dropped", "order", "permits", "select", "threads", "yield"]
+        .map(|name| format!("shop bug_{name} failed"));
     let others =
         ["shop ok_assumptions passed", "shop other_executor skipped", "shop sequential skipped", "shop timed timing"].map(String::from);
     assert_eq!(statuses(&sandbox), [&bugs[..], &others[..]].concat());
@@ -33,9 +33,14 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     has_line(&["not tokio's usual order, but one that it allows: task ", " yields at src/lib.rs:"]);
     has_line(&["not tokio's usual order", "runs before its turn"]);
     has_line(&["timed: only if a thread stalls", "across an async task's sleep or timeout"]);
-    has_line(&["and timers fire", &at("The cancellation.")]);
+    has_line(&["stalls for less than 10 ms at src/lib.rs:", "and timers fire"]);
+    let half_read = format!("drops the future of `shop::receive_pair`, suspended at {}", at("The second half."));
+    has_line(&[&format!("`select!` at {}", at("The cancellation.")), &half_read]);
+    has_line(&[&format!("`timeout` at {}", at("The timeout.")), &half_read]);
+    has_line(&["drops a `tokio::sync::oneshot::Receiver<()>`, suspended at", &at("The loser.")]);
+    assert_eq!(said.out.matches("cancellation: ").count(), 3, "{said:?}");
     has_line(&["interleaved pair", &at("The first call."), &at("The second call.")]);
-    has_line(&["8 distinct bugs"]);
+    has_line(&["9 distinct bugs"]);
     assert!(!said.out.contains("/registry/src/"), "{said:?}");
 
     let replay_of = |test: &str| {

@@ -118,7 +118,7 @@ fn source_name(word: &str) -> Option<String> {
 }
 
 /// Rust writes a method as `<Type>::name` or `<Type as Trait>::name`, and arguments as `::<T>`.
-fn rust_name(name: &str) -> String {
+pub(crate) fn rust_name(name: &str) -> String {
     let (owner, rest) = if name.starts_with('<') { name.split_at(closing(name)) } else { ("", name) };
     let owner = without_long_arguments(owner.get(1..owner.len().saturating_sub(1)).unwrap_or_default());
     let owner = if owner.contains(" as ") { format!("<{owner}>") } else { owner };

@@ -56,7 +56,9 @@ struct Site {
     in_library: bool,
     in_workspace: bool,
     function: FunctionId,
-    /// The function that it calls by name, unless it stands in a closure of Rust.
+    /// The function that it calls by name.
+    called: Option<FunctionId>,
+    /// The same, unless it stands in a closure of Rust.
     callee: Option<FunctionId>,
     calls_prebuilt: bool,
     never_calls_back: bool,
@@ -117,6 +119,11 @@ impl<'a> Sources<'a> {
         self.site(site)?.callee
     }
 
+    /// The linkage name of the function that is called at this site.
+    pub(crate) fn called_name(&self, site: SiteKey) -> Option<&str> {
+        Some(&self.sites().functions[self.site(site)?.called?.index()].0)
+    }
+
     /// Whether a site calls a function by name that was not built with `atomfix cc`.
     pub(crate) fn calls_prebuilt(&self, site: SiteKey) -> bool {
         self.site(site).is_some_and(|site| site.calls_prebuilt)
@@ -152,7 +159,7 @@ impl<'a> Sources<'a> {
     /// Whether a site is in a crate that the workspace depends on.
     pub(crate) fn is_in_dependency(&self, site: SiteKey) -> bool {
         let file = self.position(site).and_then(|place| place.split(':').next());
-        file.is_some_and(|file| model::rust::is_source(file) && !model::rust::is_in_workspace(file))
+        file.is_some_and(model::rust::is_in_dependency)
     }
 
     /// Whether a site is a call after which its function may return without another one.
@@ -250,11 +257,12 @@ fn sites(subject: &Subject, observer: Observer<'_>) -> Sites {
 fn sites_of(program: &Program) -> Sites {
     let name = |function: &Function| if function.local { format!("{}@{}", function.name, function.module) } else { function.name.clone() };
     let ids: BTreeMap<String, FunctionId> = program.functions.iter().map(name).zip((0..).map(FunctionId)).collect();
-    let callee = |node: &Node| {
+    let called = |node: &Node| {
         let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind else { return None };
-        // `#[test]` wraps the test in a closure, which rustc names `{closure#0}`.
-        ids.get(name).copied().filter(|_| !node.source.0.first().is_some_and(|position| position.function.starts_with('{')))
+        ids.get(name).copied()
     };
+    // `#[test]` wraps the test in a closure, which rustc names `{closure#0}`.
+    let callee = |node: &Node| called(node).filter(|_| !node.source.0.first().is_some_and(|position| position.function.starts_with('{')));
     let mut sites = BTreeMap::new();
     let functions = (0..).map(FunctionId).zip(&program.functions);
     for (id, function, node) in functions.flat_map(|(id, function)| function.nodes.iter().map(move |node| (id, function, node))) {
@@ -267,6 +275,7 @@ fn sites_of(program: &Program) -> Sites {
                 in_library: is_standard_library(&function.name),
                 in_workspace: node.source.0.first().is_some_and(|position| model::rust::is_in_workspace(&position.file)),
                 function: id,
+                called: called(node),
                 callee: callee(node),
                 calls_prebuilt: matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if !ids.contains_key(name)),
                 never_calls_back: callee(node).is_none() && never_calls_back(node),

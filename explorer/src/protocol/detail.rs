@@ -141,6 +141,33 @@ pub enum Remark<'a> {
     Timer(Timer),
     /// An async task of a replay has taken a step.
     Task(TaskStep),
+    /// It has given up a future.
+    #[doc(hidden)]
+    Dropped(Dropped),
+}
+
+/// A future that a `select!` or a `timeout` has polled, and given up before it was ready.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Dropped {
+    /// The number of the last step before that.
+    pub step: u64,
+    pub task: u32,
+    pub is_timeout: bool,
+    /// The call that polls the future.
+    pub poll: SiteKey,
+    /// Where the workspace awaits that `select!` or `timeout`.
+    pub by: Option<SiteKey>,
+    /// The innermost `.await` of the workspace within the future.
+    pub suspended: Option<SiteKey>,
+}
+
+impl Dropped {
+    fn read(text: &str) -> Option<Self> {
+        let [step, task, is_timeout, poll, by, suspended] = Vec::from_iter(text.split(' '))[..] else { return None };
+        let [poll, by, suspended] = [poll, by, suspended].map(|site| site.parse().ok());
+        Some(Self { step: step.parse().ok()?, task: task.parse().ok()?, is_timeout: is_timeout.parse().ok()?, poll: poll?, by, suspended })
+    }
 }
 
 /// A step that is a choice of an async runtime.
@@ -216,6 +243,7 @@ impl Timer {
 const DRIVER: &str = "driver ";
 const TIMER: &str = "timer ";
 const TASK: &str = "task ";
+const DROPPED: &str = "dropped ";
 const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats what comes after it as sequentially consistent"];
 
 impl<'a> Remark<'a> {
@@ -225,7 +253,13 @@ impl<'a> Remark<'a> {
         let unfollowed = || line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1]);
         let timer = || Timer::read(line.strip_prefix(TIMER)?).map(Self::Timer);
         let task = || TaskStep::read(line.strip_prefix(TASK)?).map(Self::Task);
-        line.strip_prefix(DRIVER).map(Self::Driver).or_else(|| unfollowed().map(Self::Unfollowed)).or_else(timer).or_else(task)
+        let dropped = || Dropped::read(line.strip_prefix(DROPPED)?).map(Self::Dropped);
+        line.strip_prefix(DRIVER)
+            .map(Self::Driver)
+            .or_else(|| unfollowed().map(Self::Unfollowed))
+            .or_else(timer)
+            .or_else(task)
+            .or_else(dropped)
     }
 }
 
@@ -235,6 +269,10 @@ impl fmt::Display for Remark<'_> {
             Self::Driver(which) => write!(f, "{DRIVER}{which}"),
             Self::Unfollowed(what) => write!(f, "{}{what}{}", UNFOLLOWED[0], UNFOLLOWED[1]),
             Self::Timer(Timer { step, since, span, stall }) => write!(f, "{TIMER}{step} {since} {span} {stall}"),
+            Self::Dropped(Dropped { step, task, is_timeout, poll, by, suspended }) => {
+                write!(f, "{DROPPED}{step} {task} {is_timeout} {poll}")?;
+                [by, suspended].iter().try_for_each(|site| if let Some(site) = site { write!(f, " {site}") } else { f.write_str(" -") })
+            }
             Self::Task(TaskStep { step, task, act }) => match act {
                 TaskAct::Runs { context } => write!(f, "{TASK}{step} {task} runs {context}"),
                 TaskAct::Proceeds => write!(f, "{TASK}{step} {task} proceeds"),
@@ -303,7 +341,8 @@ mod tests {
     #[test]
     fn remarks_and_statuses_read_back_also_as_the_releases_wrote_them() {
         let timer = Timer { step: 9, since: 2, span: 1000, stall: 0 };
-        for remark in [Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
+        let dropped = Dropped { step: 9, task: 2, is_timeout: true, poll: SiteKey(7), by: None, suspended: Some(SiteKey(8)) };
+        for remark in [Remark::Dropped(dropped), Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
             assert_eq!(Remark::read(&remark.to_string()), Some(remark));
         }
         for act in [TaskAct::Runs { context: 64 }, TaskAct::Proceeds, TaskAct::Yields, TaskAct::Stalls, TaskAct::Selects { branch: 1 }] {

@@ -19,6 +19,20 @@ pub fn is_source(path: &str) -> bool {
     path.ends_with(".rs")
 }
 
+/// Whether a function with this name in the debug information is the body of an `async` function or block.
+#[doc(hidden)]
+#[must_use]
+pub fn is_async_body(function: &str) -> bool {
+    function.starts_with("{async_")
+}
+
+/// Whether a source path is one of Rust outside the workspace.
+#[doc(hidden)]
+#[must_use]
+pub fn is_in_dependency(path: &str) -> bool {
+    is_source(path) && !is_in_workspace(path)
+}
+
 /// Whether a source path is one of the workspace's own Rust. Cargo names those from the workspace's root, and all others in full.
 #[must_use]
 pub fn is_in_workspace(path: &str) -> bool {

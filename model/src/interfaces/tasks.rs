@@ -87,4 +87,16 @@ notices! {
     Acquire,
     /// Permits are given back: the semaphore.
     Release,
+    /// A `select!` or a `timeout` polls one of its futures: its own address, and the key of its function.
+    Branch,
+    /// That poll has returned: the site of its call, and whether the future is a timer.
+    Polled,
+    /// The future was ready, so its `select!` ends unless the next notice follows.
+    Ready,
+    /// A `select!` turns to its next branch.
+    NextBranch,
+    /// A poll of a `select!` returns.
+    Selected,
+    /// The `timeout` whose future was just polled has elapsed.
+    Elapsed,
 }

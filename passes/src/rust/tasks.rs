@@ -19,6 +19,8 @@ const CURRENT_THREAD: &str = "runtime/scheduler/current_thread/mod.rs";
 const PARK: &str = "runtime/park.rs";
 const SEMAPHORE: &str = "sync/batch_semaphore.rs";
 const DEFER: &str = "runtime/scheduler/defer.rs";
+const SELECT: &str = "macros/select.rs";
+const TIMEOUT: &str = "time/timeout.rs";
 /// The scheduler of the tasks that are closures on a thread of their own.
 const BLOCKING: &str = "blocking::schedule::BlockingSchedule";
 
@@ -53,7 +55,7 @@ fn plain(position: &Position) -> &str {
 }
 
 fn is_async_body(position: &Position) -> bool {
-    position.function.starts_with("{async_")
+    model::rust::is_async_body(&position.function)
 }
 
 /// Where each function of Rust is defined.
@@ -124,6 +126,12 @@ fn suspends(store: Instruction<'_>) -> bool {
     state.is_some_and(|state| !(0..=2).contains(&state)) && store.block().terminator().is_some_and(leads_out)
 }
 
+/// Whether an instruction of `select!` is `disabled |= mask`, which follows each poll that was ready.
+fn disables_branch(store: Instruction<'_>) -> bool {
+    let stored = || Value::from(store).operand(0).and_then(Value::as_instruction);
+    store.opcode() == Opcode::LLVMStore && stored().is_some_and(|mask| mask.opcode() == Opcode::LLVMOr)
+}
+
 /// Inserts notices into one body.
 struct Notices<'a, 'm> {
     body: &'a Body<'m>,
@@ -176,7 +184,14 @@ impl<'m> Notices<'_, 'm> {
             ("runtime/task/join.rs", "poll") => self.at_entry(Notice::Await, &parameters[parameters.len().saturating_sub(2)..]),
             (SEMAPHORE, "poll_acquire") => self.at_returns(Notice::Acquire, first, true),
             (SEMAPHORE, "add_permits_locked") => self.at_entry(Notice::Release, first),
-            ("time/timeout.rs", "poll") => self.at_entry(Notice::Resource, last),
+            (TIMEOUT, "poll") => self.at_entry(Notice::Resource, last),
+            ("time/error.rs", "new") => self.at_entry(Notice::Elapsed, &[]),
+            (SELECT, _) => {
+                for store in Vec::from_iter(self.body.function.instructions().filter(|&store| disables_branch(store))) {
+                    self.before(store, Notice::Ready, &[]);
+                }
+                self.at_returns(Notice::Selected, &[], false);
+            }
             (_, "poll_proceed" | "poll_budget_available") if is_budgets => self.at_entry(Notice::Resource, last),
             (_, "has_budget_remaining") if is_budgets => self.at_entry(Notice::Observe, &[]),
             (_, "{closure#0}") if is_budgets && parameters.len() == 2 && self.is_within("with_budget") => {
@@ -200,6 +215,13 @@ impl<'m> Notices<'_, 'm> {
             let Some(called) = self.places.0.get(&callee) else { continue };
             let (call, arguments) = (call.instruction, call.instruction.arguments());
             let polls = (plain(called) == "poll" || is_async_body(called)) && arguments.len() >= 2;
+            if let Some(site) = point.site.filter(|_| polls && matches!((file, name), (SELECT, _) | (TIMEOUT, "poll")))
+                && let [.., own, _context] = self.body.function.parameters()[..]
+                && self.before(call, Notice::Branch, &[own, self.declared.u64(self.body.key.0)]).is_some()
+            {
+                let is_timer = matches!(Origin::of(&called.file), Origin::Tokio("time/sleep.rs" | "time/interval.rs"));
+                self.before(behind(call)?, Notice::Polled, &[site.0, is_timer.into()].map(|word| self.declared.u64(word)));
+            }
             let is_lock = self.declared.u64(matches!(file, "sync/mutex.rs" | "sync/rwlock.rs").into());
             let request: Vec<Value<'m>> = arguments.iter().rev().nth(1).copied().into_iter().chain([is_lock]).collect();
             let (notice, after, words) = match (file, plain(called)) {
@@ -212,6 +234,7 @@ impl<'m> Notices<'_, 'm> {
                     (Notice::PopLocal, None, &arguments[..])
                 }
                 (_, "acquire") if Origin::of(&called.file) == Origin::Tokio(SEMAPHORE) => (Notice::Request, None, &request[..]),
+                (SELECT, "next") => (Notice::NextBranch, None, &[][..]),
                 ("task/yield_now.rs", "defer") => (Notice::Yield, None, &[][..]),
                 _ => continue,
             };

@@ -18,7 +18,7 @@ use super::diagnosis::{Critical, Diagnosis, Interleaving, Step};
 use super::failure::Explanation;
 use super::holds;
 use super::passing::Passing;
-use super::tasks::Story;
+use super::tasks::{Story, cancellations};
 use super::unprotected::Protection;
 use super::violated::{by_calls, likeliest};
 use crate::build::sources::Sources;
@@ -121,7 +121,7 @@ fn outline(found: &FoundFailure, sources: &Sources<'_>) -> Diagnosis {
     }
 }
 
-/// The lines on a failure's timer, order of tasks and locks. `shown` is the failure at the user's calls.
+/// The lines on a failure's timer, dropped futures, order of tasks and locks. `shown` is the failure at the user's calls.
 fn causes(
     explanation: &Explanation<'_>,
     explored: &Explored,
@@ -142,7 +142,8 @@ fn causes(
     let waits_for_lock = is_deadlock(found.kind) || found.kind == FailureKind::DeadlockSelf;
     let holds = if waits_for_lock { holds::told(explanation, sources) } else { Vec::new() };
     let order = story.and_then(|story| story.departures(steps, sources));
-    timing.into_iter().chain(order).chain(holds).collect()
+    let dropped = story.into_iter().flat_map(|_| cancellations(traced, found.critical, sources));
+    timing.into_iter().chain(dropped).chain(order).chain(holds).collect()
 }
 
 /// The steps at the calls of a Rust package, if any lies in one of its dependencies.

@@ -2,11 +2,12 @@
 //!
 //! In reading order: synchronization objects (`lock`, `waiting`, `holds`) and where they are found (`objects`, `stamp`); what a
 //! thread asks for (`ask`, with `readiness` for system calls and `compare` for compare-and-swaps); the model of all of it (`model`), which says who is enabled (`pending`) and performs events (`perform`, with `words` for futexes and signals, `ends` for waits that end by themselves); which plain
-//! accesses are scheduling points (`shadow`); which store an atomic access reads (`memory`); async tasks (`tasks`).
+//! accesses are scheduling points (`shadow`); which store an atomic access reads (`memory`); async tasks (`tasks`, `branches`).
 //!
 //! All of this is plain data and functions, tested without fibers.
 
 pub(crate) mod ask;
+pub(crate) mod branches;
 pub(crate) mod compare;
 mod ends;
 pub(crate) mod events;

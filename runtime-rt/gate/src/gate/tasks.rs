@@ -6,6 +6,7 @@ use core::fmt;
 
 use model::ids::{SiteKey, ThreadId};
 
+use super::branches::Branches;
 use super::thread::entry;
 
 /// A task, by the order in which tasks appear.
@@ -28,6 +29,8 @@ pub(crate) struct Task {
     pub(crate) origin: Option<SiteKey>,
     /// Where its last poll has left it.
     pub(crate) wait: Wait,
+    /// Followed only in a replay that lists tasks.
+    pub(crate) branches: Branches,
 }
 
 /// Why a poll has returned.
@@ -111,7 +114,13 @@ impl Tasks {
 
     /// A thread makes a task at this address.
     pub(crate) fn add(&mut self, thread: ThreadId, address: u64, root_of: Option<ThreadId>) {
-        let task = Task { id: TaskId(self.count), root_of, origin: self.runner(thread).call, wait: Wait::default() };
+        let task = Task {
+            id: TaskId(self.count),
+            root_of,
+            origin: self.runner(thread).call,
+            wait: Wait::default(),
+            branches: Branches::default(),
+        };
         self.count += 1;
         self.live.insert(address, task);
     }

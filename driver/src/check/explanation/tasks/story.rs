@@ -79,15 +79,12 @@ impl<'t> Story<'t> {
         Some(format!("not tokio's usual order, but one that it allows: {}{more}", all.first()?))
     }
 
-    /// Where a task stalls, and which `select!` is the first to see the timers that this fires.
+    /// Where a task stalls, so that timers fire.
     pub(crate) fn stall(&self, steps: &[TakenStep], sources: &Sources<'_>) -> Option<String> {
         let place = |own: &TaskStep| sources.position(steps.get(usize::try_from(own.step).ok()?.checked_sub(1)?)?.site?);
-        let mut acts = self.acts.values();
-        let stalled = acts.find(|own| own.act == TaskAct::Stalls)?;
-        let select = acts.filter(|own| matches!(own.act, TaskAct::Selects { .. })).find_map(place);
-        let select = select.map(|place| format!("; one that wins the `select!` at {place} drops its other futures")).unwrap_or_default();
+        let stalled = self.acts.values().find(|own| own.act == TaskAct::Stalls)?;
         let at = place(stalled).map(|place| format!(" at {place}")).unwrap_or_default();
-        Some(format!("task {} stalls for less than 10 ms{at}, and timers fire{select}", stalled.task))
+        Some(format!("task {} stalls for less than 10 ms{at}, and timers fire", stalled.task))
     }
 
     /// The verb of a step that is a task's choice.

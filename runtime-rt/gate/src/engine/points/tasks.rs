@@ -8,7 +8,7 @@
 
 use alloc::string::ToString;
 
-use explorer::target::detail::{Remark, TaskAct, TaskStep};
+use explorer::target::detail::{Dropped, Remark, TaskAct, TaskStep};
 use explorer::target::page::{LISTS_TASKS, OTHER_TASKS, SAMPLED_TASKS};
 use model::ids::SiteKey;
 use model::tasks::Notice;
@@ -17,6 +17,7 @@ use crate::engine::host::control;
 use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::Ask;
+use crate::gate::branches::Branch;
 use crate::gate::tasks::{Poll, Task, Wait, Wakers};
 use crate::sys::given::place;
 
@@ -28,6 +29,9 @@ pub(crate) fn notice(engine: &Engine, notice: Notice, first: u64, second: u64) -
     if !engine.points.habits.has(Habit::Tasks) {
         look_for_tasks(engine, notice);
         return second;
+    }
+    if engine.search.asked.get() & LISTS_TASKS != 0 {
+        tell_dropped(engine, notice, first, second);
     }
     match notice {
         Notice::Poll | Notice::PollRoot => poll(engine, notice, first, second),
@@ -118,6 +122,17 @@ fn tell(engine: &Engine, act: TaskAct) {
         && let Some(task) = engine.tasks.borrow_mut().polled(engine.current()).map(|task| task.id.0)
     {
         engine.aside(|| control::remark(&Remark::Task(TaskStep { step: engine.recorder.borrow().length(), task, act }).to_string()));
+    }
+}
+
+/// Tells which futures the polled task gives up at this notice.
+fn tell_dropped(engine: &Engine, notice: Notice, first: u64, second: u64) {
+    let mut tasks = engine.tasks.borrow_mut();
+    let Some(Task { id, branches, .. }) = tasks.polled(engine.current()) else { return };
+    for Branch { poll, by, suspended, .. } in branches.follow(notice, first, second) {
+        let dropped =
+            Dropped { step: engine.recorder.borrow().length(), task: id.0, is_timeout: notice == Notice::Elapsed, poll, by, suspended };
+        engine.aside(|| control::remark(&Remark::Dropped(dropped).to_string()));
     }
 }
 

@@ -78,7 +78,7 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
     let loops = Loops::of(&context);
     let candidates = pairs::candidates(&context, &loops);
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
-    for constraint in constraints.into_iter().filter(|one| can_enforce(&context, &loops, one) && !ruled::ignores(&context, one)) {
+    for constraint in constraints.into_iter().filter(|one| can_enforce(&context, &loops, one) && ruled::refusal(&context, one).is_none()) {
         let regions = constrained::observed_pairs(&context, &candidates, &constraint);
         let pairs: Vec<[SiteKey; 2]> = regions.iter().map(|region| [region.from, region.to]).collect();
         if !pairs.is_empty() && seen.insert(pairs.clone()) {

@@ -277,6 +277,22 @@ fn a_lost_update_gets_its_instruction_however_hot_it_is_and_however_long_the_tes
 }
 
 #[test]
+fn a_dependency_is_locked_only_in_a_program_without_async_code() {
+    let plan = |file: &str, caller: &str| {
+        let mut case = parse(&format!("{INCREMENT}fn task\n1: call f -> 2\n2: return\n"));
+        for function in &mut case.program.functions {
+            let (file, name) = if function.name == "task" { ("src/lib.rs", caller) } else { (file, "f") };
+            for position in function.nodes.iter_mut().flat_map(|node| &mut node.source.0) {
+                (position.file, position.function) = (file.to_owned(), name.to_owned());
+            }
+        }
+        repair(&case, &[run(&case)], &Options::default())
+    };
+    assert_eq!(outcome(&plan("/tokio/src/lib.rs", "{async_fn#0}")), ["x: it lies in a dependency of an async program"]);
+    assert_eq!([plan("/tokio/src/lib.rs", "task"), plan("src/lib.rs", "{async_fn#0}")].map(|plan| plan.locks.len()), [1, 1]);
+}
+
+#[test]
 fn an_update_that_cannot_be_an_instruction_is_a_repair_only_after_a_failure() {
     let case = scalars(INCREMENT);
     for (implicated, class) in [(None, Class::Precaution), (Some([site("f", 1), site("f", 2)]), Class::Repair)] {

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use explorer::target::found::FoundFailure;
-use explorer::target::habits::Feature;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;
@@ -302,10 +301,7 @@ impl<'a> Search<'a> {
             locks.push((n, own_locks));
             orders.push((n, own_orders));
         }
-        for (n, mut constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
-            // A lock in an async runtime only makes one order of tasks rarer.
-            let is_in_workspace = |site| self.sources.is_in_workspace(site);
-            constraints.retain(|constraint| !explored.has(Feature::Tasks) || constraint.sites().into_iter().all(is_in_workspace));
+        for (n, constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             let inputs = &parts[n].inputs;
             let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);

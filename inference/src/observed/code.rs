@@ -6,7 +6,9 @@ use std::collections::BTreeMap;
 
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::{Effect, is_standard_library};
-use model::program::{Call, Callee, Node, NodeKind, Program};
+use model::program::{Call, Callee, Function, Node, NodeKind, Program};
+use model::rust;
+use model::site::Position;
 
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
@@ -31,6 +33,7 @@ pub(crate) struct Code<'a> {
     pub(crate) calls: Calls,
     pub(crate) flows: Vec<Flow>,
     library: Set<FunctionId>,
+    is_async: bool,
     points: BTreeMap<SiteKey, Point>,
     loops: Vec<OnceCell<Loops>>,
 }
@@ -42,7 +45,8 @@ impl<'a> Code<'a> {
         let mut points = program.sites();
         points.retain(|_, (function, _)| !library.contains(*function));
         let flows = program.functions.iter().map(Flow::of).collect();
-        Self { program, calls, flows, library, points, loops: vec![OnceCell::new(); program.functions.len()] }
+        let is_async = program.functions.iter().filter_map(origin).any(|position| rust::is_async_body(&position.function));
+        Self { program, calls, flows, library, is_async, points, loops: vec![OnceCell::new(); program.functions.len()] }
     }
 
     /// The site that the recorder knows by this key.
@@ -123,6 +127,11 @@ impl<'a> Code<'a> {
         self.library.contains(function)
     }
 
+    /// Whether a function lies in a dependency of a Rust program with async code. A lock in its runtime only makes one order of tasks rarer.
+    pub(crate) fn may_run_tasks(&self, function: FunctionId) -> bool {
+        self.is_async && origin(self.program.function(function)).is_some_and(|position| rust::is_in_dependency(&position.file))
+    }
+
     /// The user's functions in which locks can be placed.
     pub(crate) fn functions(&self) -> impl Iterator<Item = FunctionId> + '_ {
         self.calls.functions().filter(|&f| !self.is_library(f) && self.program.function(f).refused.is_none())
@@ -136,4 +145,9 @@ impl<'a> Code<'a> {
     pub(crate) fn text(&self, (function, node): Point) -> String {
         self.program.function(function).place_of(node)
     }
+}
+
+/// A position in a function's own source, and not in what was inlined into it.
+fn origin(function: &Function) -> Option<&Position> {
+    function.nodes.iter().filter_map(|node| node.source.0.last()).find(|position| position.line != 0)
 }

@@ -64,6 +64,7 @@ pub(crate) enum Refusal {
     OverVariableBudget(f64),
     Threshold(&'static str),
     Ignored,
+    InDependency,
 }
 
 /// All accesses of some variables under one frontier.
@@ -233,6 +234,7 @@ impl fmt::Display for Refusal {
                 f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")
             }
             Self::OverVariableBudget(count) => write!(f, "over budget: {count:.0} lock operations a run on its variable (--budget)"),
+            Self::InDependency => f.write_str("it lies in a dependency of an async program"),
             Self::Ignored => f.write_str("atomfix.toml says to ignore it"),
             Self::Threshold(option) => write!(f, "it is below the threshold of {option}"),
         }

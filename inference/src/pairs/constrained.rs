@@ -9,7 +9,7 @@ use model::repair::Risk;
 use super::candidate::{Candidate, Refusal, Region, Unit};
 use super::loops::Loops;
 use super::region::{Span, single};
-use super::ruled::ignores;
+use super::ruled::refusal;
 use crate::context::Context;
 use crate::observed::totals::Frontier;
 use crate::policy::LONGEST_REGION_NS;
@@ -25,7 +25,7 @@ pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidat
     for (constraint, &variable) in context.options.constraints.iter().zip(&context.constrained) {
         for region in regions(context, loops, constraint).filter(|regions| !regions.iter().all(is_pair)).unwrap_or_default() {
             let new = Candidate::new(Unit::Constraint, region.frontier);
-            let region = if ignores(context, constraint) { Err(Refusal::Ignored) } else { Ok(region) };
+            let region = refusal(context, constraint).map_or(Ok(region), Err);
             found.push(Candidate { variables: [variable].into(), risk: Risk::Required, region, ..new });
         }
     }
@@ -38,7 +38,8 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     let Constraint::Exclusive(regions) = constraint else { return Vec::new() };
     let is_wide = |region: &constraint::Region| region.from != region.to || region.iterates;
     let is_usable = |pair: &&Candidate| {
-        pair.unit != Unit::Constraint && !matches!(pair.region, Err(Refusal::Waits | Refusal::SpansIterations | Refusal::Ignored))
+        pair.unit != Unit::Constraint
+            && !matches!(pair.region, Err(Refusal::Waits | Refusal::SpansIterations | Refusal::Ignored | Refusal::InDependency))
     };
     let parts = |region: &constraint::Region| {
         let (mut head, tail) = context.code.open_point(region.from).zip(context.code.open_point(region.to)).filter(|_| !region.iterates)?;

@@ -1,4 +1,4 @@
-//! Applies the project's rules to candidates.
+//! Applies the project's rules to candidates, and keeps them out of the dependencies of an async program.
 
 use model::constraint::Constraint;
 use model::ids::VariableId;
@@ -18,10 +18,22 @@ pub(crate) fn apply(context: &Context<'_>, candidate: &mut Candidate) {
             Rule::Require(_) | Rule::Correlate(_) => candidate.risk = Risk::Required,
         }
     }
+    if candidate.risk != Risk::Required && context.code.may_run_tasks(candidate.frontier.function) {
+        candidate.region = Err(Refusal::InDependency);
+    }
+}
+
+/// Why a constraint must not be enforced, if so.
+pub(crate) fn refusal(context: &Context<'_>, constraint: &Constraint) -> Option<Refusal> {
+    let mut points = constraint.sites().into_iter().filter_map(|site| context.code.point(site));
+    if points.any(|(function, _)| context.code.may_run_tasks(function)) {
+        return Some(Refusal::InDependency);
+    }
+    ignores(context, constraint).then_some(Refusal::Ignored)
 }
 
 /// Whether a rule says to ignore a place that a constraint names, or a variable that is accessed there.
-pub(crate) fn ignores(context: &Context<'_>, constraint: &Constraint) -> bool {
+fn ignores(context: &Context<'_>, constraint: &Constraint) -> bool {
     constraint.sites().into_iter().filter_map(|site| context.code.point(site)).any(|point @ (function, node)| {
         let mut place = Candidate::new(Unit::Constraint, Frontier { function, head: node, tail: node });
         let mut rules = context.options.rules.list.iter().filter(|rule| matches!(rule, Rule::Ignore(_))).peekable();

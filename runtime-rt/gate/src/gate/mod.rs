@@ -2,7 +2,7 @@
 //!
 //! In reading order: synchronization objects (`lock`, `waiting`, `holds`) and where they are found (`objects`, `stamp`); what a
 //! thread asks for (`ask`, with `readiness` for system calls and `compare` for compare-and-swaps); the model of all of it (`model`), which says who is enabled (`pending`) and performs events (`perform`, with `words` for futexes and signals, `ends` for waits that end by themselves); which plain
-//! accesses are scheduling points (`shadow`); which store an atomic access reads (`memory`); async tasks (`tasks`, `branches`).
+//! accesses are scheduling points (`shadow`, `owners`); which store an atomic access reads (`memory`); async tasks (`tasks`, `branches`).
 //!
 //! All of this is plain data and functions, tested without fibers.
 
@@ -18,6 +18,7 @@ pub(crate) mod lock;
 pub(crate) mod memory;
 pub(crate) mod model;
 pub(crate) mod objects;
+mod owners;
 pub(crate) mod pending;
 pub(crate) mod perform;
 pub(crate) mod readiness;

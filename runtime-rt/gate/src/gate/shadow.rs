@@ -18,6 +18,7 @@ use model::ids::ThreadId;
 use model::pair::Rw;
 
 use super::objects::AddressMap;
+use super::owners::Owners;
 
 /// Of larger blocks that are given back, only what is known already is noted.
 const SMALL: u32 = 4096;
@@ -27,8 +28,6 @@ const PAGE_BYTES: u64 = 4096;
 const RECENT: usize = 512;
 /// The part of a stamp that is a thread's number; the rest numbers an execution.
 const THREAD: u64 = 0xffff;
-/// Blocks whose lists of owners are found together.
-const NEIGHBORS: usize = 8;
 
 /// What is known of 64 bytes. All but the last two fields are about the execution of the stamp, as the thread of the stamp sees it.
 #[derive(Clone, Default)]
@@ -52,23 +51,6 @@ struct Block {
 const _: () = assert!(size_of::<Block>() == 64, "one cache line");
 
 type Page = [Block; 64];
-
-/// The bytes of a block that one thread alone had touched before the current turn there.
-struct Owner {
-    thread: u64,
-    bytes: u64,
-    next: Option<u32>,
-}
-
-/// A list for each block that several threads have touched in this execution.
-#[derive(Default)]
-struct Owners {
-    all: Vec<Owner>,
-    /// The first of each block's list, for neighboring blocks together.
-    heads: Vec<[Option<u32>; NEIGHBORS]>,
-    /// Places in `heads`, by where those blocks are.
-    index: AddressMap,
-}
 
 /// Bytes of one block that were just touched.
 #[derive(Clone, Copy)]
@@ -336,7 +318,8 @@ impl Shadow {
         if last == thread || own | foreign == 0 {
             return;
         }
-        let alone = self.owners.hand_over(block, last, thread);
+        let number = core::ptr::from_ref(block).addr() / size_of::<Block>();
+        let alone = self.owners.hand_over(number, [own, foreign], last, thread);
         block.own.set(alone);
         block.foreign.set((own | foreign) & !alone);
     }
@@ -348,38 +331,6 @@ impl Touched {
     pub(crate) fn repeats(self, rw: Rw) -> bool {
         let Self(block, bytes) = self;
         bytes & !block.remembered[usize::from(rw.writes())].get() == 0
-    }
-}
-
-impl Owners {
-    fn clear(&mut self) {
-        self.all.clear();
-        self.heads.clear();
-        self.index.clear();
-    }
-
-    /// Ends the turn of `last` in a block. Returns the bytes that `next` alone has touched.
-    fn hand_over(&mut self, block: &Block, last: u64, next: u64) -> u64 {
-        let number = core::ptr::from_ref(block).addr() / size_of::<Block>();
-        let group = self.index.get((number / NEIGHBORS) as u64).map_or(self.heads.len(), |group| group as usize);
-        if group == self.heads.len() {
-            self.index.insert((number / NEIGHBORS) as u64, u32::try_from(group).unwrap_or(u32::MAX));
-            self.heads.push([None; NEIGHBORS]);
-        }
-        let (head, own) = (&mut self.heads[group][number % NEIGHBORS], block.own.get());
-        let (mut unlisted, mut alone, mut at) = (own & !block.foreign.get(), 0, *head);
-        while let Some(owner) = at.map(|at| &mut self.all[at as usize]) {
-            owner.bytes = if owner.thread == last { core::mem::take(&mut unlisted) } else { owner.bytes & !own };
-            if owner.thread == next {
-                alone = owner.bytes;
-            }
-            at = owner.next;
-        }
-        if unlisted != 0 {
-            let next = core::mem::replace(head, u32::try_from(self.all.len()).ok());
-            self.all.push(Owner { thread: last, bytes: unlisted, next });
-        }
-        alone
     }
 }
 

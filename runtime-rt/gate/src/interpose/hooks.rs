@@ -28,6 +28,7 @@ use crate::gate::ask::{Ask, Request};
 use crate::gate::compare::{WORD, word};
 use crate::gate::holds::{Hold, Kind};
 use crate::gate::thread::Hope;
+use crate::sys::frame::framed;
 
 fn rw(kind: u32) -> Rw {
     match kind & 3 {
@@ -179,31 +180,6 @@ fn string_length(address: u64) -> u64 {
     (unsafe { libc::strlen(text) } as u64) + 1
 }
 
-/// Defines a hook that also wants to know where its caller's frame is and what is in the registers that calls preserve:
-/// it stores them on the stack and passes the address of the lowest as the argument in `r8`.
-macro_rules! framed {
-    ($($name:ident -> $to:ident($($type:ty),*))*) => {$(
-        #[cfg_attr(not(test), unsafe(no_mangle))]
-        #[unsafe(naked)]
-        extern "C" fn $name($(_: $type),*) {
-            core::arch::naked_asm!(
-                // Exceptions do not pass here, but debuggers look through.
-                ".cfi_startproc",
-                "push rbp", "push rbx", "push r12", "push r13", "push r14", "push r15",
-                "mov r8, rsp",
-                "sub rsp, 8",
-                ".cfi_def_cfa_offset 64",
-                "call {to}",
-                "add rsp, 56",
-                ".cfi_def_cfa_offset 8",
-                "ret",
-                ".cfi_endproc",
-                to = sym $to,
-            )
-        }
-    )*};
-}
-
 framed! {
     __atomfix_gate_access -> gate_access(u64, u32, u32, u64)
     __atomfix_gate_compare -> gate_compare(u64, u32, u64, u64)
@@ -247,7 +223,7 @@ fn whole(address: u64, length: u64) -> Option<Range> {
 extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame: usize) {
     let Some(engine) = running().filter(|engine| !engine.annotate(kind, address, length)) else { return };
     if let Some(range) = whole(address, length) {
-        if kind & (KIND_ATOMIC | KIND_UNCHECKED) != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site))) {
+        if kind & (KIND_ATOMIC | KIND_UNCHECKED) != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site)), frame) {
             access(engine, range, kind, SiteKey(site), frame);
         }
     } else if kind & KIND_ATOMIC != 0 {
@@ -258,7 +234,7 @@ extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame:
 extern "C" fn gate_read(address: u64, length: u64, number: u32, site: u64, frame: usize) -> u64 {
     const READ: u32 = Rw::Read as u32;
     match running().zip(whole(address, length)) {
-        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site))) => address,
+        Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site)), frame) => address,
         Some((engine, range)) if access(engine, range, READ, SiteKey(site), frame) => {
             // A string may have another length by now.
             let now = whole(address, length).unwrap_or(range);

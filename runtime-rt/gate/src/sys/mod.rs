@@ -3,6 +3,7 @@
 pub(crate) mod call;
 pub(crate) mod fault;
 pub(crate) mod file;
+pub(crate) mod frame;
 pub(crate) mod given;
 pub(crate) mod guarded;
 pub(crate) mod ipc;

@@ -5,6 +5,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use explorer::races::{Party, Race};
+use explorer::target::detail::Racing;
 use explorer::target::found::{FoundFailure, TakenStep, failure_text, minimized_text};
 use explorer::target::page::Word;
 use model::ids::{SiteKey, ThreadId};
@@ -40,19 +41,17 @@ impl Failed {
     pub(crate) fn same_class(&self, other: &FoundFailure) -> bool {
         self.kind == other.kind && self.site == other.site && self.location == other.location && self.message == other.message
     }
-}
 
-impl Failed {
     /// A data race. The sites stand for their source positions, which `atomfix` knows.
     pub(crate) fn race(race: &Race) -> Self {
         let does = |party: &Party| {
-            let verb = match (party.atomic, party.rw) {
+            let operation = match (party.atomic, party.rw) {
                 (false, Rw::Read) => "reads",
                 (false, _) => "writes",
                 (true, Rw::Read) => "atomically reads",
                 (true, _) => "atomically writes",
             };
-            alloc::format!("{} {verb} at {}", party.thread, party.site)
+            Racing { thread: party.thread, operation, site: party.site }.to_string()
         };
         let mut sites = [race.first.site, race.second.site];
         sites.sort_unstable();

@@ -15,14 +15,11 @@ use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
 use crate::gate::model::Model;
-use crate::sys::switch::stack_pointer;
 
 /// Accesses in a spell.
 pub(crate) const SPELL: u64 = 1 << 11;
 /// Accesses from the beginning of one spell to that of the next.
 const PERIOD: u64 = 1 << 19;
-/// The bytes of the six registers that the general hook pushes before it takes its frame.
-const PUSHED: usize = 6 * size_of::<usize>();
 
 /// Whether anything wants to be told of each access in the execution that begins.
 pub(crate) fn is_each_access_wanted(engine: &Engine) -> bool {
@@ -60,14 +57,12 @@ pub(crate) fn tell_detector(engine: &Engine, fiber: &Fiber, party: Party, range:
 }
 
 /// Takes a checked access the quick way if one look at the shadow allows it; whether it did. Its only call is its last act, so a hook
-/// needs no frame.
+/// needs no frame of its own. `frame` is no higher than the general hook's, or a search would find the stack full later than its replay.
 #[inline(always)]
-pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey)) -> bool {
+pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey), frame: usize) -> bool {
     engine.with_current(
         #[inline(always)]
         |fiber| {
-            // No higher than the general hook's, or a search would find the stack full at a later access than its replay.
-            let frame = stack_pointer() - PUSHED;
             if !is_open(fiber, frame) {
                 return false;
             }

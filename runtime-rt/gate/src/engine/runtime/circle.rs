@@ -6,10 +6,9 @@ use super::fiber::Fiber;
 use super::instance::Engine;
 use crate::engine::liveness::spinning::{Changes, Circle, hash, stack_words, state};
 use crate::gate::thread::Hope;
+use crate::sys::frame::PUSHED;
 use crate::sys::text;
 
-/// Where the address is behind them that the hook returns to.
-const CALLER: usize = 48;
 /// Passes before a thread that is alone is looked at.
 const ALONE: u32 = 1000;
 /// The same where others could have come later.
@@ -54,7 +53,7 @@ pub(crate) fn pass(engine: &Engine, fiber: &Fiber, circle: &mut Circle, site: Si
 #[inline(never)]
 fn look(fiber: &Fiber, circle: &mut Circle, site: SiteKey, changes: Changes, frame: usize) {
     // A call of a hook, of which a site may have several.
-    let place = stack_words(frame, frame + CALLER + 8).last().copied().unwrap_or(0) ^ site.0;
+    let place = stack_words(frame, frame + PUSHED + 8).last().copied().unwrap_or(0) ^ site.0;
     circle.pass(SiteKey(place), changes, |last| state(frame, fiber.base, last));
     if circle.is_found() {
         // It stops at its next access.

@@ -7,6 +7,8 @@ use model::pair::Rw;
 use super::__atomfix_gate_access;
 use crate::engine::points::quick;
 use crate::engine::runtime::instance::running;
+use crate::sys::frame::PUSHED;
+use crate::sys::switch::stack_pointer;
 
 macro_rules! sized {
     ($($name:ident: $rw:ident $bytes:literal)*) => {$(
@@ -14,7 +16,7 @@ macro_rules! sized {
         extern "C" fn $name(address: u64, site: u64) {
             let Some(engine) = running() else { return };
             let range = Range { address, length: $bytes };
-            if !(address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site)))) {
+            if !(address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site)), stack_pointer() - PUSHED)) {
                 // Compiled to a jump, so that the hook finds the program's registers and return address.
                 __atomfix_gate_access(address, $bytes, Rw::$rw as u32, site);
             }

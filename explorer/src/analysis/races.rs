@@ -17,13 +17,10 @@ use model::pair::Rw;
 
 use super::granules::{Granules, Past};
 pub use super::weak_orders::TooWeak;
-use super::weak_orders::{Clocks, too_weak};
+use super::weak_orders::{Clocks, Trail, too_weak};
 use crate::base::threads::MAX_THREADS;
 use crate::memory::happens_before::links;
 use crate::memory::{Clock, Link};
-
-/// A race that comes after more links is not explained.
-const MOST_LINKS: usize = 1 << 20;
 
 /// An access, as a race names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,9 +48,9 @@ pub struct Race {
 #[derive(Debug, Default)]
 pub struct Races {
     clocks: Clocks,
-    links: Vec<(ThreadId, Link)>,
+    trail: Trail,
     /// Each race with the time of its first access, and the number of links before its second.
-    found: Vec<(Race, u32, usize)>,
+    found: Vec<(Race, u32, Option<usize>)>,
     /// The sites of those races. Each pair is reported once.
     sites: BTreeSet<(SiteKey, SiteKey)>,
     /// By eight bytes of memory: the accesses that no later one stands for.
@@ -141,21 +138,21 @@ impl Races {
 
     fn add(&mut self, thread: ThreadId, link: Link) {
         self.running = None;
+        self.trail.push(&self.clocks, thread, link);
         self.clocks.follow(thread, link);
-        self.links.extend((self.links.len() < MOST_LINKS).then_some((thread, link)));
     }
 
     /// The atomic operations whose orders are too weak to exclude a race of this execution. Empty if no stronger orders would.
     #[must_use]
     pub fn too_weak(&self, race: &Race) -> Vec<TooWeak> {
-        let found = self.found.iter().find(|(known, _, links)| known == race && *links < MOST_LINKS);
-        found.map(|&(_, time, links)| too_weak(&self.links[..links], (race.first.thread, time), race.second.thread)).unwrap_or_default()
+        let found = self.found.iter().find(|(known, ..)| known == race).and_then(|&(_, time, links)| Some((time, links?)));
+        found.map(|(time, links)| too_weak(&self.trail, links, (race.first.thread, time), race.second.thread)).unwrap_or_default()
     }
 
     fn race(&mut self, first: Past, second: Party) -> Option<Race> {
         let race = Race { first: first.party(), second };
         let is_new = self.sites.insert((first.site, second.site));
-        self.found.extend(is_new.then_some((race, first.time, self.links.len())));
+        self.found.extend(is_new.then_some((race, first.time, self.trail.length())));
         is_new.then_some(race)
     }
 
@@ -339,6 +336,36 @@ mod tests {
     fn a_reader_is_ordered_with_writers_only() {
         check("0c1 0c2 1?m 1w 1-m 2?m 2r 2-m", true);
         check("0c1 0c2 1?m 1r 1-m 2+m 2w 2-m 1?m 1r 1-m", false);
+    }
+
+    #[test]
+    fn a_load_acquires_from_the_last_store_alone_and_from_none_in_new_memory() {
+        use model::memory::{Author, Order, Orders};
+
+        use crate::memory::{Action, Atomic, Memory};
+
+        let (site, [range, data]) = (SiteKey(1), [8, 16].map(|address| Range { address, length: 4 }));
+        // Between a release and an acquire comes a relaxed access of a third thread, or else an allocation.
+        for (between, is_race) in [(Some(Action::Update), false), (Some(Action::Store), true), (None, true)] {
+            let (mut races, mut memory) = (Races::default(), Memory::default());
+            let writer = |thread| Party { thread: ThreadId(thread), site, rw: Rw::Write, atomic: false };
+            races.access(writer(0), data);
+            let all = [(Some(Action::Store), Order::Release), (between, Order::Relaxed), (Some(Action::Load), Order::Acquire)];
+            for (thread, (action, order)) in (0..).map(ThreadId).zip(all) {
+                let Some(action) = action else {
+                    memory.renew(range);
+                    continue;
+                };
+                memory.perform(
+                    thread,
+                    &Atomic { site, range, action, orders: Orders::single(order), author: Author::Library },
+                    0,
+                    &mut |_| 0,
+                );
+                races.follow(thread, memory.links());
+            }
+            assert_eq!(races.access(writer(2), data).is_some(), is_race, "{between:?}");
+        }
     }
 
     #[test]

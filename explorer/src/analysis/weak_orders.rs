@@ -2,7 +2,7 @@
 //!
 //! Release sequences are those of C++20: only updates continue one.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use model::event::Range;
@@ -10,7 +10,10 @@ use model::ids::{SiteKey, ThreadId};
 use model::memory::{Operation, Order};
 
 use crate::memory::happens_before::HappensBefore;
-use crate::memory::{Clock, Link, StoreId};
+use crate::memory::{Clock, Link};
+
+/// A race that comes after more links is not explained.
+const MOST_LINKS: usize = 1 << 20;
 
 /// An operation that would order a race if it acquired, or released.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,10 +30,18 @@ pub struct TooWeak {
 }
 
 /// The clocks after some links.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Clocks {
     order: HappensBefore,
-    messages: BTreeMap<StoreId, Clock>,
+    /// By `StoreId`.
+    messages: Vec<Clock>,
+}
+
+/// The links from the first whose order could be stronger, and the clocks before it. No stronger order changes those.
+#[derive(Debug, Default)]
+pub(super) struct Trail {
+    start: Clocks,
+    links: Vec<(ThreadId, Link)>,
 }
 
 impl Clocks {
@@ -44,11 +55,12 @@ impl Clocks {
 
     pub(super) fn follow(&mut self, thread: ThreadId, link: Link) {
         match link {
-            Link::Load(_, order, store) => self.messages.get(&store).map_or((), |message| self.order.of(thread).load(message, order)),
+            Link::Load(_, order, store) => self.messages.get(store.0).map_or((), |message| self.order.of(thread).load(message, order)),
             Link::Store(_, order, store, updated) => {
-                let mut message = updated.and_then(|updated| self.messages.get(&updated)).cloned().unwrap_or_default();
+                let mut message = updated.and_then(|updated| self.messages.get(updated.0)).cloned().unwrap_or_default();
                 message.join(self.order.of(thread).message(order));
-                self.messages.insert(store, message);
+                self.messages.resize_with(self.messages.len().max(store.0 + 1), Clock::default);
+                self.messages[store.0] = message;
                 self.order.tick(thread);
             }
             link => self.order.follow(thread, link),
@@ -69,10 +81,30 @@ fn weaknesses(link: Link) -> impl Iterator<Item = TooWeak> {
     both.filter(|weak| weak.operation.allows(weak.needs) && weak.order.join(weak.needs) != weak.order)
 }
 
-/// A minimal set of orders with which the thread `later`, after these links, comes after the given time of `earlier`. Empty if none would do.
-pub(super) fn too_weak(links: &[(ThreadId, Link)], (earlier, time): (ThreadId, u32), later: ThreadId) -> Vec<TooWeak> {
+impl Trail {
+    /// Adds a link that `clocks` are about to follow.
+    #[inline]
+    pub(super) fn push(&mut self, clocks: &Clocks, thread: ThreadId, link: Link) {
+        if self.links.is_empty() {
+            if weaknesses(link).next().is_none() {
+                return;
+            }
+            self.start = clocks.clone();
+        }
+        self.links.extend((self.links.len() < MOST_LINKS).then_some((thread, link)));
+    }
+
+    /// How many links it has; `None` if it is full.
+    pub(super) fn length(&self) -> Option<usize> {
+        Some(self.links.len()).filter(|&length| length < MOST_LINKS)
+    }
+}
+
+/// A minimal set of orders with which the thread `later`, after so many links, comes after the given time of `earlier`. Empty if none would do.
+pub(super) fn too_weak(trail: &Trail, length: usize, (earlier, time): (ThreadId, u32), later: ThreadId) -> Vec<TooWeak> {
+    let links = &trail.links[..length];
     let is_ordered = |stronger: &BTreeSet<TooWeak>| {
-        let mut clocks = Clocks::default();
+        let mut clocks = trail.start.clone();
         for &(thread, mut link) in links {
             for weak in weaknesses(link).filter(|weak| stronger.contains(weak)) {
                 if let Link::Load(_, order, _) | Link::Store(_, order, ..) | Link::Fence(_, order) = &mut link {

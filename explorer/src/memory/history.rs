@@ -17,9 +17,9 @@ pub const MISSES: usize = 2;
 /// Bytes of the largest location.
 const WIDEST: u64 = 8;
 
-/// A store, or the initial value of a location.
+/// A store. A later one takes its id once it can no longer be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StoreId(pub(super) usize);
+pub struct StoreId(pub(crate) usize);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
@@ -60,8 +60,6 @@ pub(super) struct History {
     pub(super) locations: Vec<Location>,
     used: usize,
     by_range: BTreeMap<Range, usize>,
-    /// The stores that were cleared away, so that ids stay distinct.
-    earlier: usize,
 }
 
 impl Location {
@@ -73,14 +71,15 @@ impl Location {
 
 impl History {
     pub(super) fn clear(&mut self) {
-        (self.earlier, self.used) = (self.earlier + self.stores.len(), 0);
+        self.used = 0;
         self.stores.clear();
         self.by_range.clear();
     }
 
+    /// `None` for an initial value, from which nothing is acquired.
     #[inline]
-    pub(super) fn id(&self, store: usize) -> StoreId {
-        StoreId(self.earlier + store)
+    pub(super) fn id(&self, store: usize) -> Option<StoreId> {
+        self.stores[store].by.map(|_| StoreId(store))
     }
 
     #[inline]
@@ -100,6 +99,7 @@ impl History {
         location.order.push(self.stores.len());
         location.misses.clear();
         location.heads.clear();
+        location.is_live = false;
         (location.oldest, location.overlaps) = (0, overlaps.into_iter().map(|(_, other)| other).collect());
         self.stores.push(Store::default());
         self.by_range.insert(range, new);
@@ -128,6 +128,14 @@ impl History {
         for (known, location) in self.within(range) {
             self.locations[location].is_live = false;
             self.by_range.remove(&known);
+        }
+    }
+
+    /// The same where only last stores are read: its locations stay, with initial values.
+    pub(super) fn reset(&mut self, range: Range) {
+        for (_, location) in self.within(range) {
+            let location = &mut self.locations[location];
+            (self.stores[location.last()].by, location.is_live) = (None, false);
         }
     }
 

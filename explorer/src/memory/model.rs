@@ -10,7 +10,7 @@ use model::ids::{SiteKey, ThreadId};
 use model::memory::{Author, Order, Orders};
 
 use super::happens_before::{HappensBefore, Link, links};
-use super::history::{HISTORY, History, MISSES, Store};
+use super::history::{HISTORY, History, MISSES, Store, StoreId};
 use super::past::{Past, Use};
 use super::total_order::{self, Access, Log, Role};
 
@@ -181,7 +181,9 @@ impl Memory {
             if atomic.action != Action::Store {
                 self.read(thread, self.history.locations[other].last(), atomic.site, order);
             }
-            self.past.atomic(thread, other, how);
+            if self.keeps_clocks() {
+                self.past.atomic(thread, other, how);
+            }
             if how == Use::Write {
                 let other = &mut self.history.locations[other];
                 other.oldest = other.order.len() - 1;
@@ -241,12 +243,15 @@ impl Memory {
         if reads {
             self.read(thread, behind, atomic.site, order);
         }
-        let mut insert = |history: &mut History, store: Store| {
-            let new = history.insert(location, rank, store);
-            self.links.push(Link::Store(atomic.site, order, history.id(new), reads.then(|| history.id(behind))));
-            new
+        let updated = self.history.id(behind).filter(|_| reads);
+        let mut link = |store: usize| {
+            self.links.push(Link::Store(atomic.site, order, StoreId(store), updated));
+            store
         };
-        let Some(before) = before else { return (how == Use::Write).then(|| insert(&mut self.history, Store::default())) };
+        let Some(before) = before else {
+            // Without choices only the last store is read, so the new one takes its place.
+            return (how == Use::Write).then(|| link(behind)).inspect(|&new| self.history.stores[new].by = Some((thread, atomic.site)));
+        };
         let own = self.order.of(thread);
         let written = (how == Use::Write).then(|| {
             let (by, event, message) = (Some((thread, atomic.site)), self.log.next(), own.message(order).clone());
@@ -261,7 +266,7 @@ impl Memory {
                 store.message.join(&self.history.stores[behind].message);
             }
             store.seen.lower(thread, own.now.get(thread));
-            insert(&mut self.history, store)
+            link(self.history.insert(location, rank, store))
         });
         let access =
             Access { location, store: written.unwrap_or(behind), role: if written.is_some() { Role::Writes } else { Role::Reads } };
@@ -273,7 +278,7 @@ impl Memory {
 
     #[inline]
     fn read(&mut self, thread: ThreadId, index: usize, site: SiteKey, order: Order) {
-        self.links.push(Link::Load(site, order, self.history.id(index)));
+        self.links.extend(self.history.id(index).map(|store| Link::Load(site, order, store)));
         if self.keeps_clocks() {
             let (own, store) = (self.order.of(thread), &mut self.history.stores[index]);
             own.load(&store.message, order);
@@ -291,7 +296,9 @@ impl Memory {
     pub fn fence(&mut self, thread: ThreadId, site: SiteKey, order: Order) {
         self.links.clear();
         self.links.push(Link::Fence(site, order));
-        self.add_fence(thread, order);
+        if self.keeps_clocks() {
+            self.add_fence(thread, order);
+        }
     }
 
     fn add_fence(&mut self, thread: ThreadId, order: Order) {
@@ -368,6 +375,6 @@ impl Memory {
 
     /// Memory was allocated.
     pub fn renew(&mut self, range: Range) {
-        self.history.forget(range);
+        if self.keeps_clocks() { self.history.forget(range) } else { self.history.reset(range) }
     }
 }

@@ -24,7 +24,7 @@ pub(crate) fn steps(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) ->
     let mut taken = 0;
     let mut last = Ok(None);
     while taken < most {
-        let before = engine.recorder.borrow().steps[taken].step;
+        let before = engine.recorder.borrow().steps.at(taken).step;
         let Some(result) = step(engine, strategy, &before) else { break };
         taken += 1;
         last = result.map(Some);

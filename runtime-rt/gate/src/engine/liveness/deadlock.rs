@@ -65,8 +65,8 @@ pub(crate) fn of(model: &Model, waiting: &[ThreadId]) -> Failed {
 /// The deadlock of some threads, if it has lasted while every other thread has had its turn. A program that ends soon is not blamed.
 pub(crate) fn beside_others(model: &Model, recorder: &Recorder, limit: u64) -> Option<Failed> {
     let stuck = stuck(model);
-    let recent = recorder.steps.get(recorder.steps.len().checked_sub(usize::try_from(REVIEW / 2).ok()?)?..)?;
-    let has_run = |thread: ThreadId| recent.iter().any(|recorded| recorded.step.thread == thread);
+    let recent = recorder.steps.len().checked_sub(usize::try_from(REVIEW / 2).ok()?)?;
+    let has_run = |thread: ThreadId| recorder.steps.since(recent).any(|recorded| recorded.step.thread == thread);
     // Some programs wait for a mutex of their own that another thread unlocks.
     let is_certain = recorder.length() >= limit || !stuck.iter().any(|&thread| model.waits_for(thread).contains(&thread));
     let is_fair = || model.found_enabled().iter().all(|thread| has_run(thread) || model.span_of_timer(thread).is_some());

@@ -12,7 +12,8 @@ use model::report::FailureKind;
 use super::rounds::{Round, Rounds};
 use super::wake_ups::{Woken, late_wake_up};
 use crate::engine::host::failure::Failed;
-use crate::engine::record::recorder::{Recorded, Recorder};
+use crate::engine::record::recorder::Recorder;
+use crate::engine::record::steps::{Recorded, Steps};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
 
@@ -83,9 +84,9 @@ impl Monitor {
 
 /// Threads go round.
 pub(crate) fn livelock(recorder: &Recorder, &Round { first, took: threads, .. }: &Round) -> Failed {
-    let round = recorder.steps.get(usize::try_from(first.saturating_sub(recorder.dropped)).unwrap_or(0)..).unwrap_or_default();
+    let first = usize::try_from(first.saturating_sub(recorder.dropped)).unwrap_or(0);
     // Wherever in the round it was found out: the same failure.
-    let steps = || round.iter().map(|recorded| recorded.step);
+    let steps = || recorder.steps.since(first).map(|recorded| recorded.step);
     let place = |thread: ThreadId| steps().filter(|step| step.thread == thread).filter_map(|step| step.event.site).min();
     let at = |thread: ThreadId| place(thread).map_or_else(String::new, |site| alloc::format!(" at {site}"));
     let message = if threads.len() == 1 {
@@ -98,11 +99,11 @@ pub(crate) fn livelock(recorder: &Recorder, &Round { first, took: threads, .. }:
 }
 
 /// The place is where most steps were: the same failure, wherever the execution was cut.
-pub(crate) fn step_limit(steps: &[Recorded], limit: u64) -> Failed {
+pub(crate) fn step_limit(steps: &Steps, limit: u64) -> Failed {
     let mut places: BTreeMap<(SiteKey, ThreadId), u64> = BTreeMap::new();
-    for Recorded { step: Step { thread, event }, .. } in steps {
+    for Recorded { step: Step { thread, event }, .. } in steps.since(0) {
         if let Some(site) = event.site {
-            *places.entry((site, *thread)).or_default() += 1;
+            *places.entry((site, thread)).or_default() += 1;
         }
     }
     let place = places.iter().max_by_key(|(_, steps)| **steps).map(|(place, _)| *place);

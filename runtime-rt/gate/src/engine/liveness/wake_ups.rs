@@ -55,13 +55,13 @@ pub(super) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
 /// once the waiter has read that again.
 fn missed_signal(recorder: &Recorder, waiter: ThreadId, condition: Range) -> Option<Step> {
     let has_waited = |step: Step| step.thread == waiter && matches!(step.event.kind, EventKind::WaitReacquire | EventKind::Join { .. });
-    let since = recorder.steps.iter().rposition(|recorded| has_waited(recorded.step)).unwrap_or(0);
+    let since = recorder.steps.since(0).rposition(|recorded| has_waited(recorded.step)).unwrap_or(0);
     // Ranges by their address.
     let (mut read, mut stale, mut writers, mut missed) = (BTreeMap::new(), BTreeMap::new(), ThreadSet::EMPTY, None);
     let has = |all: &BTreeMap<u64, Range>, range: Range| {
         all.range(..range.address.saturating_add(range.length.into())).next_back().is_some_and(|(_, own)| own.overlaps(range))
     };
-    for step @ Step { thread, event } in recorder.steps[since..].iter().map(|recorded| recorded.step) {
+    for step @ Step { thread, event } in recorder.steps.since(since).map(|recorded| recorded.step) {
         match event.kind.access().zip(event.range) {
             Some((_, range)) if thread == waiter => {
                 if has(&stale, range) {

@@ -8,3 +8,4 @@ pub(crate) mod lock_order;
 pub(crate) mod pieces;
 pub(crate) mod race_stacks;
 pub(crate) mod recorder;
+pub(crate) mod steps;

@@ -16,27 +16,13 @@ use model::event::{EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 
-/// A step as it is kept for a schedule.
-#[derive(Clone, Copy)]
-pub(crate) struct Recorded {
-    pub(crate) step: Step,
-    /// Its number among the thread's accesses, if it is one that is counted. For the end of a timer: the threads at rest, as bits.
-    pub(crate) ordinal: Option<u64>,
-    pub(crate) preempts: bool,
-}
-
-impl Recorded {
-    /// Whether it is an access of the code's. Others are to words of the engine's own.
-    fn is_of_code(&self) -> bool {
-        self.step.event.kind.access().is_some() && self.step.event.site.is_some()
-    }
-}
+use super::steps::{Recorded, Steps};
 
 /// What is kept of an execution.
 #[derive(Default)]
 pub(crate) struct Recorder {
     /// Its steps.
-    pub(crate) steps: Vec<Recorded>,
+    pub(crate) steps: Steps,
     /// How many steps came before these.
     pub(crate) dropped: u64,
     /// Options taken: the number of the step, and the option.
@@ -104,12 +90,16 @@ impl Recorder {
         self.dropped + self.steps.len() as u64
     }
 
-    /// Drops the older steps, once there are too many for a schedule.
+    /// Makes room for a long execution. Drops the older steps once there are too many for a schedule.
     pub(crate) fn make_room(&mut self) {
         const KEPT: usize = 1 << 16;
         if self.steps.len() as u64 > MOST_RECORDED {
-            self.dropped += self.steps.drain(..self.steps.len() - KEPT).len() as u64;
-            self.picks.clear();
+            let latest = Vec::from_iter(self.steps.since(self.steps.len() - KEPT));
+            self.dropped += (self.steps.len() - KEPT) as u64;
+            self.keep(0);
+            latest.into_iter().for_each(|step| self.steps.push(step));
+        } else if self.steps.len() > KEPT / 4 {
+            self.steps.reserve(usize::try_from(MOST_RECORDED).unwrap_or(0) + KEPT);
         }
     }
 
@@ -133,7 +123,7 @@ impl Recorder {
     pub(crate) fn first_taken(&self, most: usize) -> Vec<TakenStep> {
         let from = |at| &self.picks[self.picks.partition_point(|&(step, _)| step < at)..];
         let picks = |at| from(at).iter().take_while(|(step, _)| *step == at).map(|&(_, option)| option).collect();
-        let taken = |(at, recorded): (usize, &Recorded)| {
+        let taken = |(at, recorded): (usize, Recorded)| {
             let Step { thread, event } = recorded.step;
             let of_code = recorded.is_of_code();
             TakenStep {
@@ -149,12 +139,12 @@ impl Recorder {
                 picks: picks(at),
             }
         };
-        self.steps.iter().enumerate().take(if self.dropped > 0 { 0 } else { most }).map(taken).collect()
+        self.steps.since(0).enumerate().take(if self.dropped > 0 { 0 } else { most }).map(taken).collect()
     }
 
     /// The steps as the minimizer wants them.
     pub(crate) fn traced(&self) -> Vec<Traced> {
-        let preempts = self.steps.iter().map(|step| step.preempts);
+        let preempts = self.steps.since(0).map(|step| step.preempts);
         self.taken().iter().zip(preempts).map(|(step, preempts)| Traced { step: expected(step), preempts }).collect()
     }
 

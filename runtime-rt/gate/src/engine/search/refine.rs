@@ -30,7 +30,7 @@ struct Refined<'e> {
 pub(super) fn refine(engine: &Engine, driver: InUse, classes: &mut Classes) {
     let (steps, stops) = {
         let (recorder, fibers) = (engine.recorder.borrow(), engine.execution.fibers.borrow());
-        let accesses = recorder.steps.iter().filter(|recorded| !ends_timer(recorded.step.event.kind));
+        let accesses = recorder.steps.since(0).filter(|recorded| !ends_timer(recorded.step.event.kind));
         let taken = accesses.filter_map(|recorded| Some((recorded.step.thread, recorded.ordinal?)));
         let pending = (0..).map(ThreadId).zip(fibers.iter()).filter_map(|(thread, fiber)| Some((thread, fiber.asks_for.get()?)));
         (recorder.taken(), taken.chain(pending).collect())

@@ -1,6 +1,6 @@
 //! The heap blocks that an execution has freed (`points::lifetime`), and the synchronization objects that it has destroyed (`points::destroyed`).
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
@@ -10,6 +10,9 @@ use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
 use crate::sys::given::place;
+
+/// A shorter list of freed blocks is not worth compacting.
+const LONG: usize = 1 << 15;
 
 /// The blocks that the execution gave back.
 #[derive(Default)]
@@ -70,7 +73,15 @@ impl Lifetimes {
 
     pub(crate) fn add(&self, one: GivenBack) {
         self.any.set(true);
-        self.given_back.borrow_mut().push(one);
+        let mut all = self.given_back.borrow_mut();
+        if all.len() == all.capacity() && all.len() >= self.kept.get() + LONG {
+            // Only the last time that a block was given back is asked for.
+            let mut seen = BTreeSet::new();
+            let last = Vec::from_iter(all.drain(self.kept.get()..).rev().filter(|one| seen.insert(one.block)));
+            all.reserve(2 * last.len());
+            all.extend(last.into_iter().rev());
+        }
+        all.push(one);
     }
 
     /// Who gave this memory back, and where. The site stands for its source position, which `atomfix` knows.
@@ -159,6 +170,16 @@ mod tests {
             // SAFETY: as above.
             unsafe { word.write(before) };
         }
+    }
+
+    #[test]
+    fn a_block_that_is_freed_over_and_over_fills_no_memory_and_hides_no_other() {
+        let lifetimes = Lifetimes::default();
+        for (address, length, by) in [(0, 16, 1), (0, 32, 2), (0, 16, 3)].into_iter().chain((0..4 * LONG).map(|_| (64, 16, 4))) {
+            lifetimes.add(GivenBack { block: Range { address, length }, by: ThreadId(by), site: None });
+        }
+        assert_eq!([0, 16, 64].map(|address| lifetimes.whose(address)), ["t3 freed it", "t2 freed it", "t4 freed it"]);
+        assert!(lifetimes.given_back.borrow().len() <= LONG);
     }
 
     #[test]

@@ -2,34 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::string::String;
-use std::time::Duration;
-use std::vec::Vec;
 
 use model::report::FailureKind;
 
 use crate::protocol::found::{Found, FoundFailure};
-use crate::runner::watch::{Ending, Explored};
+use crate::runner::watch::Explored;
 
 /// An exploration in which nothing happened.
 #[must_use]
 pub fn nothing() -> Explored {
-    Explored {
-        ending: Ending::Ended,
-        counts: crate::interface::strategy::Counts::default(),
-        steps: 0,
-        executions: 0,
-        restarts: 0,
-        threads: 0,
-        notes: 0,
-        habits: 0,
-        revocations: 0,
-        early_ends: Vec::new(),
-        estimate: None,
-        time: Duration::ZERO,
-        earlier: 0,
-        timed_out: false,
-        found: Found::default(),
-    }
+    Explored::empty()
 }
 
 /// The result of all parts, in their order. What is covered is not for a single part to say.

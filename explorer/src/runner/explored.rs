@@ -70,21 +70,25 @@ impl Explored {
     /// That of a run whose time was over before it began.
     #[must_use]
     pub fn too_late(setup: &Setup) -> Self {
+        Self { threads: setup.threads, habits: setup.habits, timed_out: true, ..Self::empty() }
+    }
+
+    pub(crate) fn empty() -> Self {
         Self {
             ending: Ending::Ended,
             counts: Counts::default(),
             steps: 0,
             executions: 0,
             restarts: 0,
-            threads: setup.threads,
+            threads: 0,
             notes: 0,
-            habits: setup.habits,
+            habits: 0,
             revocations: 0,
             early_ends: Vec::new(),
             estimate: None,
             time: Duration::ZERO,
             earlier: 0,
-            timed_out: true,
+            timed_out: false,
             found: Found::default(),
         }
     }

@@ -11,7 +11,7 @@ use capture::InputKind;
 use model::pointer::Flow;
 use model::program::{Call, Callee, Function, NodeKind, Program};
 use scenarios::code::interpreter::includes;
-use scenarios::declarations::{Declared, Form, Language, MODULE, Outlined, Topic};
+use scenarios::declarations::{Declared, Form, Language, MODULE, Outlined, Shape, Topic};
 
 use super::compiler::{Compiler, language_of};
 use super::header::with_run_path;
@@ -101,7 +101,9 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
         // The class that the test makes may inherit the method, and its base may be of no use alone.
         let has = |name: &str| is_member(name, &target.name) || declared.functions.iter().any(|own| declares(own, name));
         let is_wanted = wanted.iter().any(|name| has(name));
-        wanted.retain(|name| outlined.is_base || !has(name));
+        // Threads call what makes an object only as a function of the module.
+        let makes = |name: &str| declared.functions.iter().any(|own| declares(own, name) && own.form == Form::Free && !takes_object(own));
+        wanted.retain(|name| outlined.is_base || !has(name) || makes(name));
         found.extend(is_wanted.then_some((target, declared)));
     }
     if !wanted.is_empty()
@@ -111,6 +113,7 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
         let called = declared.functions.iter().filter(|own| wanted.iter().any(|name| declares(own, name)));
         let files: BTreeSet<PathBuf> = called.filter_map(declaring).collect();
         declared.functions.retain(|function| declaring(function).is_some_and(|file| files.contains(&file)));
+        declared.functions.retain(|function| wanted.iter().any(|name| name.split('<').next().and_then(scope) == scope(&function.name)));
         target.name = files.iter().filter_map(|file| file.file_name()?.to_str()).collect::<Vec<_>>().join(" and ");
         found.extend((!files.is_empty()).then_some((target, declared)));
     }
@@ -179,6 +182,15 @@ pub(super) fn source_name(symbol: &str) -> String {
 
 fn is_member(function: &str, class: &str) -> bool {
     function.strip_prefix(class).is_some_and(|rest| rest.starts_with("::") || rest.starts_with('<'))
+}
+
+fn takes_object(function: &scenarios::declarations::Function) -> bool {
+    function.parameters.iter().any(|own| own.of.shape == Shape::Subject || own.of.points_to_subject())
+}
+
+/// The namespace of a free function.
+fn scope(function: &str) -> Option<&str> {
+    function.rsplit_once("::").map(|(scope, _)| scope)
 }
 
 fn declares(declared: &scenarios::declarations::Function, function: &str) -> bool {

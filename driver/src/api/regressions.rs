@@ -133,7 +133,7 @@ fn of_type(
         Ok((own.process(&own.gated(Build::Original, &|_| ())?, &[]), own))
     });
     let built: Vec<_> = built.into_iter().collect::<Result<_, Failure>>()?;
-    let programs = [subject.extracted(&|_| ())?, built[1].1.extracted(&|_| ())?];
+    let mut programs = [subject.extracted(&|_| ())?, built[1].1.extracted(&|_| ())?];
     let aim = Aim { set_up: usage.set_up(&api), threads: usage.threads(&api), ..aim(&mut api, &programs, patch) };
     let (api, work) = (&api, &Cell::default());
     let side = |at: usize| Worker::new(api, &built[at].0, &options.suite).map(|worker| Side { worker, work });
@@ -155,6 +155,11 @@ fn of_type(
     }
     let [regression, doubtful, same_bug, other_bug] =
         [found.regression, found.doubtful, found.same_bug, found.other_bug].map(|own| own.map(|own| told(api, &own)));
+    // The judge knows the static functions of headers as parts of the test's unit.
+    let own = programs[1].functions.iter().find(|function| function.name.starts_with(PREFIX)).map(|function| function.module.clone());
+    for function in programs[1].functions.iter_mut().filter(|function| own.as_ref() == Some(&function.module)) {
+        function.module.clone_from(&usage.module);
+    }
     let race = found.races.iter().take(MOST_TRACED).filter(|_| regression.is_none()).find_map(|race| {
         let mut traces = (0..RACE_TRACES).filter_map(|seed| after.worker.trace(&race.plan, Mode::Concurrent, seed).ok());
         Some((tracer.racing(&programs[1], &mut traces)?, told(api, race)))

@@ -14,6 +14,8 @@ use super::patched::{file, source_name};
 /// The functions that the test's own code calls, without the arguments of templates.
 #[derive(Default)]
 pub(super) struct Usage {
+    /// The name of the test's unit.
+    pub(super) module: String,
     before_threads: BTreeSet<String>,
     later: BTreeSet<String>,
     /// While there are other threads.
@@ -23,11 +25,12 @@ pub(super) struct Usage {
 impl Usage {
     pub(super) fn of(program: &Program, test: &Path, traces: &[Vec<Record>]) -> Self {
         let own = program.functions.iter().filter(|function| Path::new(file(function)).file_name() == test.file_name());
+        let module = own.clone().next().map(|function| function.module.clone()).unwrap_or_default();
         let calls = own.flat_map(|function| &function.nodes).filter_map(|node| match &node.kind {
             NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => Some((node.site?, plain(&source_name(name.split('@').next()?)))),
             _ => None,
         });
-        let (callees, mut usage): (BTreeMap<_, _>, _) = (calls.collect(), Self::default());
+        let (callees, mut usage): (BTreeMap<_, _>, _) = (calls.collect(), Self { module, ..Self::default() });
         for trace in traces {
             let (mut created, mut joined) = (0, 0);
             for record in trace {

@@ -144,6 +144,8 @@ impl<'w> Reader<'w> {
             let [old, new] = [&basis.overlay, overlay].map(|overlay| overlay.get(&file.path).unwrap_or(&file.text));
             (old != new).then_some(Edit { file: name, old, new })
         });
+        let added = self.workspace.new_files(overlay)?;
+        let edits = edits.chain(added.iter().map(|(name, file)| Edit { file: name, old: "", new: &file.text }));
         Ok(ask(&Judge::new([&linked(&before), &linked(&after)], &is_project, &edits.collect::<Vec<_>>(), &basis.witness)))
     }
 

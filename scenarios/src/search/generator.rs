@@ -91,7 +91,10 @@ impl Generator<'_> {
     pub(super) fn sequence(&mut self, aimed: &[OperationId]) -> Scenario {
         let (api, Calibrated { makers, calls, readers, destroy, .. }) = (self.api, self.calibrated);
         let (make, key) = (self.pick(makers).expect("a type under test can be made"), self.random.bool().then(|| self.random.i64(0..=2)));
-        let mut observers = self.prefix(SIMPLE_ROUNDS, key);
+        let mut observers = match self.pick(aimed).filter(|_| self.random.u8(..8) == 0) {
+            Some(id) => (1..=LONGEST_FILL).map(|value| uniform(api, id, value)).collect(),
+            None => self.prefix(SIMPLE_ROUNDS, key),
+        };
         for _ in 0..self.random.usize(1..=LONGEST_SEQUENCE) {
             let (among, key) = (if self.random.bool() { aimed } else { calls }, key.filter(|_| self.random.u8(..4) > 0));
             let Some(mut call) = self.pick(among).map(|id| self.call(id, key)) else { continue };

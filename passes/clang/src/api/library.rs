@@ -118,8 +118,8 @@ pub(super) fn pointee(of: clang::Type<'_>) -> Option<clang::Type<'_>> {
     of.get_pointee_type().filter(|target| *target != of)
 }
 
-/// The class behind any references and pointers.
+/// The class behind any references, pointers and arrays.
 pub(super) fn class_behind(of: clang::Type<'_>) -> Option<Entity<'_>> {
-    let innermost = std::iter::successors(Some(of.get_canonical_type()), |of| pointee(*of)).last()?;
+    let innermost = std::iter::successors(Some(of.get_canonical_type()), |of| pointee(*of).or_else(|| of.get_element_type())).last()?;
     innermost.get_declaration().filter(|class| is_class(*class)).map(primary)
 }

@@ -1,5 +1,5 @@
 // The value is read before the flag that says that it is there, also in a function that never runs.
-// patch: Read value after the check of ready in poll_value and twice
+// patch: may have the same fault, in twice.
 // patch: -  int seen = value;\n   if (!ready)\n     return -1;\n+  int seen = value;
 #include <assert.h>
 #include <pthread.h>

@@ -1,4 +1,4 @@
-// Two functions initialize the mutex on first use and set a flag without it. The test runs only one of them.
+// Two functions initialize the mutex on first use and set a flag without it. The test runs only one of them beside a thread.
 // patch: void use_console(void) {\n+  prepare();\n+  pthread_mutex_lock(&m);
 #include <assert.h>
 #include <pthread.h>
@@ -43,4 +43,5 @@ int main(void) {
   pthread_create(&t, 0, print, 0);
   use_file(5);
   pthread_join(t, 0);
+  use_console();
 }

@@ -1,5 +1,5 @@
 // Senders and receivers wait on one condition variable. The test has two receivers, and never makes a sender wait.
-// patch: if (--size == 3)\n-    pthread_cond_signal(&c);\n+    pthread_cond_broadcast(&c);
+// patch: may have the same fault, in receive.
 #include <pthread.h>
 
 static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;

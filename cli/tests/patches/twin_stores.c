@@ -1,5 +1,5 @@
 // A limit is raised in two places, and neither wakes the worker. The test runs only the first.
-// patch: limit = 2 * n;\n+  pthread_cond_broadcast(&c);
+// patch: may have the same fault, in double_limit.
 #include <pthread.h>
 
 static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;

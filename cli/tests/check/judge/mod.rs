@@ -1,5 +1,6 @@
 //! `fix --try`: for each rule of the judge, patches that it refuses beside one that it accepts. The programs are in `tests/judged`.
 
+mod analysis;
 mod behavior;
 mod builds;
 mod diffs;

@@ -7,7 +7,7 @@ use crate::locks::cover::{Extent, cover};
 use crate::locks::mutex::Mutex;
 use crate::locks::new;
 use crate::mechanisms::{atomic, conditions, loads, members, order, private, teardown, wake_ups, weak};
-use crate::sections::{cancel, deadlock, leaks, retest, skipped, stale, unnamed, upgrade, widen};
+use crate::sections::{cancel, deadlock, leaks, retest, stale, unnamed, upgrade, widen};
 use crate::twins::both_forms;
 
 /// So many guesses are also tried with wider and narrower sections.
@@ -58,7 +58,6 @@ const MECHANISMS: &[Mechanism] = &[
     row(Rank::Evident, is_cycle, |case| all(deadlock::break_cycle(case.code, case.observed))),
     row(Rank::Evident, is_no_cycle, |case| all(unnamed::name_guards(case.code, case.observed))),
     row(Rank::Evident, is_no_cycle, |case| all(upgrade::upgrade(case.code, case.observed))),
-    row(Rank::Evident, is_no_cycle, |case| all(skipped::always_lock(case.code, case.observed))),
     row(Rank::Evident, is_no_cycle, |case| all(both_forms(case, weak::lock_once))),
     row(Rank::Evident, is_no_cycle, |case| all(both_forms(case, teardown::stop_in_derived))),
     row(Rank::Evident, is_no_cycle, |case| all(widen::notify_under_lock(case.code, case.observed))),

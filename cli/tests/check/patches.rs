@@ -190,7 +190,6 @@ mechanisms! {
     an_edit_that_a_later_one_makes_needless_is_dropped: "needless_edit.c",
     a_lock_repeats_the_test_of_its_pointer: "null_pointer.c",
     a_lock_stands_under_the_flag_and_the_directive_of_the_others: "optional_lock.c",
-    a_flag_no_longer_skips_the_lock: "skipped_lock.c",
     a_lock_behind_a_pointer_wins_over_a_new_one: "lock_pointer.c",
     the_mutex_of_the_enclosing_object_wins_over_a_new_one: "owners_mutex.c",
     branches_and_overloads_that_never_ran_get_the_guard: "other_branches.cpp",

@@ -8,8 +8,6 @@ pub(crate) mod leaks;
 
 pub(crate) mod retest;
 
-pub(crate) mod skipped;
-
 pub(crate) mod stale;
 
 pub(crate) mod unnamed;

@@ -7,7 +7,7 @@ use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
 use crate::data::{Data, Leaf};
 use crate::flow::pointer::{Name, Root};
-use crate::flow::site::{Act, Frame, Hold, Site};
+use crate::flow::site::{Act, Facts, Frame, Hold, Site};
 use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::walk::{Reached, Search};
 
@@ -81,7 +81,20 @@ fn guarded(compared: &Compared<'_>) -> BTreeSet<(Leaf, Claim)> {
         let (at, _) = under.reached.access().filter(|(at, _)| !at.is_private())?;
         Some((at.leaf()?, Claim::of(at, under.mutex.clone()?)))
     });
-    claims.filter(|(_, claim)| claim.owner != claim.mutex).collect()
+    let leaked = mended_leaks(compared);
+    claims.filter(|(_, claim)| claim.owner != claim.mutex && !leaked.contains(&claim.mutex)).collect()
+}
+
+/// The mutexes that an edited function still takes, and no longer leaves locked. What followed it in the original held them by accident.
+fn mended_leaks(compared: &Compared<'_>) -> BTreeSet<Name> {
+    let left = |facts: &Facts| -> BTreeSet<Name> {
+        facts.imbalances.iter().filter(|own| own.is_held).filter_map(|own| compared.guards.name(&own.mutex)).collect()
+    };
+    let mended = compared.after.edited.iter().filter_map(|&function| {
+        let (old, new) = (&compared.before.version.facts[compared.earlier(function)?], &compared.after.version.facts[function]);
+        new.sites.iter().any(|site| matches!(site.act, Act::Acquire { .. })).then(|| &left(old) - &left(new))
+    });
+    mended.flatten().collect()
 }
 
 /// `covered` has the places that may hold a mutex which the original takes only under a condition. Their ways without it do not count.

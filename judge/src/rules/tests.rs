@@ -118,6 +118,11 @@ fn an_access_may_not_lose_the_mutex_that_the_others_hold() {
 }
 
 #[test]
+fn what_ran_under_a_leaked_mutex_loses_nothing_with_the_leak() {
+    check("+a x ; f x", "+a x -a ; f x", &[]);
+}
+
+#[test]
 fn data_may_get_another_mutex_and_a_lock_may_move_to_the_caller() {
     check("+a x -a ; +a x -a", "+b x -b ; +b x -b", &[]);
     check("+a x -a ; f +a x -a", "x ; +a f x -a", &[]);

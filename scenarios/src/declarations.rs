@@ -298,7 +298,9 @@ impl Type {
     }
 
     /// Whether it is a number, a pointer to bytes, or a structure of those. Zero is an ordinary value of it.
-    pub(crate) fn is_plain(&self) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_plain(&self) -> bool {
         match &self.shape {
             Shape::Record { fields, .. } => !fields.is_empty() && fields.iter().all(|(_, field)| field.is_plain()),
             Shape::Pointer { target, .. } => matches!(target.shape, Shape::Void | Shape::Byte),

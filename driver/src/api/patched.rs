@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use capture::InputKind;
 use model::pointer::Flow;
-use model::program::{Call, Callee, Function, NodeKind, Program};
+use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 use scenarios::code::interpreter::includes;
 use scenarios::declarations::{Declared, Form, Language, MODULE, Outlined, Shape, Topic};
 
@@ -34,6 +34,8 @@ pub(super) struct Entry {
     name: String,
     /// Whether it is known to lead to patched code. One that gets there through a pointer is not.
     is_patched: bool,
+    /// Whether it leads to patched code that writes a global.
+    has_global_state: bool,
 }
 
 /// The source of the test among these, with what it calls. It has `main`, or registers its cases with a framework that has.
@@ -44,6 +46,12 @@ pub(super) fn test<'s, 'u>(
 ) -> Option<(&'s Source<'u>, Vec<Entry>)> {
     let by_name: BTreeMap<String, &Function> = program.functions.iter().map(|function| (function.call_name(), function)).collect();
     let patched = leading_to(&by_name, changed);
+    let writes_global = |function: &&Function| {
+        let mut accesses = function.nodes.iter().flat_map(|node| node.accesses());
+        accesses.any(|access| access.rw.writes() && matches!(access.place, Place::Global { .. } | Place::GlobalElement { .. }))
+    };
+    let writers = changed.iter().filter(|name| by_name.get(*name).is_some_and(writes_global)).cloned().collect();
+    let global = leading_to(&by_name, &writers);
     let described = |source: &'s Source<'u>| {
         let is_own = |file: &str| Path::new(file).file_name() == source.path.file_name();
         let is_written_here = |function: &Function| is_own(file(function));
@@ -52,7 +60,7 @@ pub(super) fn test<'s, 'u>(
         let own = program.functions.iter().filter(|function| (has_main || registers) && is_written_here(function));
         let entry = |name: &str| {
             let function = by_name.get(name).filter(|called| !is_written_here(called) && !report::is_system_header(file(called)))?;
-            Some(Entry { name: source_name(&function.name), is_patched: patched.contains(name) })
+            Some(Entry { name: source_name(&function.name), is_patched: patched.contains(name), has_global_state: global.contains(name) })
         };
         (source, own.flat_map(named).collect::<BTreeSet<_>>().into_iter().filter_map(entry).collect::<Vec<_>>(), has_main)
     };
@@ -98,6 +106,13 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
         let Some((target, declared)) = is_used.then(|| read(Target::of(outlined, headers.clone(), dialect.clone()))).flatten() else {
             continue;
         };
+        // Such a structure is a value that the module takes.
+        if declared.subject.is_plain()
+            && declared.functions.iter().all(|own| own.form == Form::Free)
+            && entries.iter().any(|entry| entry.has_global_state)
+        {
+            continue;
+        }
         // The class that the test makes may inherit the method, and its base may be of no use alone.
         let has = |name: &str| is_member(name, &target.name) || declared.functions.iter().any(|own| declares(own, name));
         let is_wanted = wanted.iter().any(|name| has(name));

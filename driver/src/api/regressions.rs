@@ -29,6 +29,7 @@ use crate::base::input;
 use crate::base::parallel::in_parallel;
 use crate::build::gated::Subject;
 use crate::project::settings::Settings;
+use crate::suite::Atomics;
 
 /// The work of one type's comparison, at fixed prices.
 const WORK: Duration = Duration::from_secs(3);
@@ -138,7 +139,7 @@ fn of_type(
     let (api, work) = (&api, &Cell::default());
     let side = |at: usize| Worker::new(api, &built[at].0, &options.suite).map(|worker| Side { worker, work });
     let (mut before, mut after) = (side(0)?, side(1)?);
-    before.worker.is_thorough = true;
+    (before.worker.is_thorough, after.worker.atomics) = (true, Atomics::of(&programs[1]));
     let (begin, is_late) = (Instant::now(), Cell::new(false));
     let spent = || {
         is_late.set(begin.elapsed() > MOST_TIME || (patch.stop)());

@@ -77,6 +77,8 @@ pub(super) struct Worker<'a> {
     pub(super) schedules: u64,
     /// Whether a data race is a failure.
     pub(super) races: bool,
+    /// One with these accesses is not.
+    pub(super) atomics: suite::Atomics,
     /// Whether a pass must be surer than usual, since it shows that a failure of another version is new.
     pub(super) is_thorough: bool,
     /// What its searches have cost, at fixed prices.
@@ -109,6 +111,7 @@ impl<'a> Worker<'a> {
             incomplete: 0,
             schedules: 0,
             races: options.races,
+            atomics: suite::Atomics::default(),
             is_thorough: false,
             work: Duration::ZERO,
             has_early_thread: false,
@@ -214,7 +217,7 @@ impl<'a> Worker<'a> {
         let lanes = plan.steps.iter().filter_map(|step| if let Lane::Thread(thread) = step.lane { Some(thread + 1) } else { None });
         let (threads, model) = (1 + lanes.max().unwrap_or(0) as u64, options.memory_model);
         let ordered = Setup { races: false, ..setup(options) };
-        let explored = match mode {
+        let mut explored = match mode {
             Mode::Concurrent => self.search_concurrent(slot, threads),
             Mode::FewestPreemptions => self.search(slot, self.setup().by(Name::DepthFirst).times(BOUNDED).in_model(model)),
             Mode::Ordered(_, Pace::Eager) => self
@@ -222,6 +225,12 @@ impl<'a> Worker<'a> {
                 .and_then(|explored| self.thoroughly(slot, explored, &ordered)),
             Mode::Ordered(..) => self.search(slot, ordered.by(Name::DepthFirst).times(1)),
         }?;
+        // Such a race has ended the search.
+        if self.atomics.excuse(&mut explored) && explored.found.failures.is_empty() && std::mem::take(&mut self.races) {
+            let run = self.try_run(plan, mode);
+            self.races = true;
+            return run;
+        }
         if matches!(explored.ending, Ending::NeverBegan(_) | Ending::Broken(_)) && !(options.stop)() {
             self.failure = exploration::judge(&self.api.name, explored.clone()).err();
         }

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use judge::{Changed, Line};
+use judge::{Changed, Line, Refusal};
 use model::ids::SiteKey;
 use model::program::{Call, Callee, Function, NodeKind, Program};
 use model::trace::Record;
@@ -17,8 +17,23 @@ use crate::base::error::Failure;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 
-/// The changed lines, each with the path of its file.
-pub(super) struct Lines(Vec<(Changed, PathBuf, Seen)>);
+/// The changed lines, and those that a rule suspects.
+pub(super) struct Lines(Vec<Watched>);
+
+struct Watched {
+    line: Line,
+    path: PathBuf,
+    edit: Edit,
+    seen: Seen,
+}
+
+/// What the patch does to a line.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Edit {
+    None,
+    Guard,
+    Other,
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Seen {
@@ -33,16 +48,25 @@ type Nodes<'p> = BTreeMap<u32, Vec<(&'p Function, usize)>>;
 
 impl Lines {
     pub(super) fn new(patched: &Subject, changed: Vec<Changed>) -> Self {
-        let path = paths(patched);
-        let mut lines: Vec<_> = changed.into_iter().map(|own| (own.clone(), path(&own.line.file), Seen::No)).collect();
-        let mut known = BTreeSet::new();
-        lines.retain(|(own, path, _)| known.insert((path.clone(), own.line.line)));
-        Self(lines)
+        let mut lines = Self(Vec::new());
+        lines.extend(patched, changed.into_iter().map(|own| (own.line, if own.is_guard { Edit::Guard } else { Edit::Other })));
+        lines
+    }
+
+    /// Also watches the place of each suspicion.
+    pub(super) fn watch(&mut self, patched: &Subject, suspicions: &[Refusal]) {
+        self.extend(patched, suspicions.iter().filter_map(|own| Some((own.lines.first()?.clone(), Edit::None))));
+    }
+
+    fn extend(&mut self, patched: &Subject, lines: impl Iterator<Item = (Line, Edit)>) {
+        let (path, mut known) = (paths(patched), BTreeSet::new());
+        self.0.extend(lines.map(|(line, edit)| Watched { path: path(&line.file), line, edit, seen: Seen::No }));
+        self.0.retain(|own| known.insert((own.path.clone(), own.line.line)));
     }
 
     /// Takes traces of a patched program for as long as they could show a further line.
     pub(super) fn add(&mut self, client: &Subject, mut traces: impl Iterator<Item = Vec<Record>>) -> Result<(), Failure> {
-        if self.0.iter().all(|(.., seen)| *seen == Seen::Yes) {
+        if self.0.iter().all(|own| own.seen == Seen::Yes) {
             return Ok(());
         }
         let (program, path) = (client.extracted(&|_| ())?, paths(client));
@@ -51,34 +75,39 @@ impl Lines {
             for (at, position) in function.nodes.iter().enumerate().flat_map(|(at, node)| node.source.0.iter().map(move |own| (at, own))) {
                 let path = &*named
                     .entry(&position.file)
-                    .or_insert_with(|| Some(path(&position.file)).filter(|path| self.0.iter().any(|own| own.1 == *path)));
+                    .or_insert_with(|| Some(path(&position.file)).filter(|path| self.0.iter().any(|own| own.path == *path)));
                 if let Some(path) = path.clone().filter(|_| position.line > 0) {
                     files.entry(path).or_default().entry(position.line).or_default().push((function, at));
                 }
             }
         }
-        let proofs =
-            |(changed, path, _): &(Changed, PathBuf, Seen)| files.get(path).map(|nodes| proofs(&program, nodes, changed.line.line));
-        let proofs: Vec<_> = self.0.iter().map(|line| proofs(line).unwrap_or_default()).collect();
-        while self.0.iter().zip(&proofs).any(|((.., seen), proofs)| proofs.iter().any(|(_, shown)| shown > seen))
+        let proofs: Vec<_> =
+            self.0.iter().map(|own| files.get(&own.path).map(|nodes| proofs(&program, nodes, &own.line)).unwrap_or_default()).collect();
+        while self.0.iter().zip(&proofs).any(|(own, proofs)| proofs.iter().any(|(_, shown)| *shown > own.seen))
             && let Some(trace) = traces.next()
         {
             let sites: BTreeSet<SiteKey> = trace.iter().filter_map(|record| record.origin()?.1).collect();
-            for ((.., seen), proofs) in self.0.iter_mut().zip(&proofs) {
-                *seen = proofs.iter().filter(|(site, _)| sites.contains(site)).fold(*seen, |seen, (_, shown)| seen.max(*shown));
+            for (own, proofs) in self.0.iter_mut().zip(&proofs) {
+                own.seen = proofs.iter().filter(|(site, _)| sites.contains(site)).fold(own.seen, |seen, (_, shown)| seen.max(*shown));
             }
         }
         Ok(())
     }
 
-    /// Those that ran, and the others.
+    /// The changed lines that ran, and the others.
     pub(super) fn split(&self) -> [Vec<Line>; 2] {
-        [true, false].map(|ran| self.0.iter().filter(|own| (own.2 == Seen::Yes) == ran).map(|own| own.0.line.clone()).collect())
+        let changed = || self.0.iter().filter(|own| own.edit != Edit::None);
+        [true, false].map(|ran| changed().filter(|own| (own.seen == Seen::Yes) == ran).map(|own| own.line.clone()).collect())
     }
 
-    /// The first one that did not run, and is more than a guard.
+    /// The first changed line that did not run, and is more than a guard.
     pub(super) fn rewritten_blindly(&self) -> Option<&Line> {
-        self.0.iter().find(|(changed, _, seen)| *seen == Seen::No && !changed.is_guard).map(|(changed, ..)| &changed.line)
+        self.0.iter().find(|own| own.seen == Seen::No && own.edit == Edit::Other).map(|own| &own.line)
+    }
+
+    /// A line of a suspicion that did not run.
+    pub(super) fn untested(&self, suspicion: &Refusal) -> Option<&Line> {
+        self.0.iter().find(|own| own.seen == Seen::No && suspicion.lines.contains(&own.line)).map(|own| &own.line)
     }
 }
 
@@ -89,12 +118,17 @@ fn paths(subject: &Subject) -> impl Fn(&str) -> PathBuf + use<> {
 }
 
 /// The sites whose presence in a trace says something of a line.
-fn proofs(program: &Program, nodes: &Nodes<'_>, line: u32) -> Vec<(SiteKey, Seen)> {
+fn proofs(program: &Program, nodes: &Nodes<'_>, &Line { line, function: ref name, .. }: &Line) -> Vec<(SiteKey, Seen)> {
     // A line without a node lies in the block of the node before it, or else begins its function.
     let goes_on =
         |(function, _): &(&Function, usize)| function.nodes.iter().flat_map(|node| node.source.0.last()).any(|own| own.line >= line);
     let before = nodes.range(..=line).rev().find(|(_, own)| own.iter().any(goes_on));
-    let Some((_, own)) = before.or_else(|| nodes.range(line..).next()) else { return Vec::new() };
+    // This program may lack the line's function.
+    let is_named = |&(function, at): &(&Function, usize)| {
+        function.nodes[at].source.0.iter().filter_map(|own| own.function.split('<').next()).any(|own| name.ends_with(own))
+    };
+    let mut nearest = before.into_iter().chain(nodes.range(line..).next());
+    let Some((_, own)) = nearest.find(|(own, nodes)| **own == line || nodes.iter().any(is_named)) else { return Vec::new() };
     let is_traced = |(function, at): &&(&Function, usize)| function.nodes[*at].site.is_some();
     let has_site = own.iter().any(|node| is_traced(&node));
     own.iter().filter(|node| is_traced(node) || !has_site).flat_map(|&(function, at)| of_node(program, function, at)).collect()

@@ -57,6 +57,9 @@ impl<'a> Verifier<'a> {
         let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, &runner.subject, overlay, templates));
         let mut findings = unemitted.transpose()?.flatten().unwrap_or_else(|| judge.findings());
         let fault = self.author.refusals(&mut findings).into_iter().next();
+        // These would be bugs, and a client that runs their lines can show them.
+        let testable: Vec<_> = findings.suspicions.iter().filter(|own| matches!(own.rule, Rule::Coverage | Rule::Order)).cloned().collect();
+        lines.watch(&runner.subject, &testable);
         shown.warnings = findings.suspicions;
         if fault.is_some() {
             return Ok(fault);
@@ -84,8 +87,15 @@ impl<'a> Verifier<'a> {
             return Ok(Some(too_brief()));
         }
         lines.add(&runner.subject, traces)?;
-        let blind = lines.rewritten_blindly().filter(|_| self.author == Author::Atomfix).map(|line| {
-            let mut refusal = Refusal::new(Rule::NotJudged, "adds more than a guard to code that no client ran");
+        let blind = match self.author {
+            Author::Atomfix => lines.rewritten_blindly().zip(Some("adds more than a guard to code that no client ran")),
+            Author::Other => testable
+                .iter()
+                .find_map(|own| lines.untested(own))
+                .zip(Some("may be wrong in code that no client ran; reach it from a test")),
+        };
+        let blind = blind.map(|(line, why)| {
+            let mut refusal = Refusal::new(Rule::NotJudged, why);
             refusal.lines.push(line.clone());
             refusal
         });

@@ -12,7 +12,7 @@ use crate::base::error::Failure;
 use crate::check::budget::Budget;
 use crate::check::runner::Runner;
 use crate::fix::repair::EFFORT;
-use crate::suite::{Access, Race, add_races};
+use crate::suite::{Access, Atomics, Race, add_races};
 
 /// A build with its edits.
 pub(super) type Edited<'e, 'a> = (&'e Runner<'a>, &'e Overlay);
@@ -25,9 +25,13 @@ pub(super) fn added(
     outlasting: impl FnOnce(u64) -> Budget,
     search: impl Fn(Budget) -> Result<Explored, Failure>,
 ) -> Result<Option<Refusal>, Failure> {
+    let mut explored = explored.clone();
+    if !explored.found.failures.is_empty() {
+        Atomics::of(&after.0.subject.extracted(&|_| ())?).excuse(&mut explored);
+    }
     let races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
     let Some(last) = races.map(|found| found.first).max() else { return Ok(None) };
-    let (new, budget) = (listed(after.0, explored.clone())?, outlasting(last));
+    let (new, budget) = (listed(after.0, explored)?, outlasting(last));
     // An old race mostly shows as soon in the original.
     let mut old = listed(before.0, search(budget.at_most(last.saturating_mul(EFFORT)))?)?;
     if first_new(versions, &old, &new).is_none() {

@@ -38,8 +38,8 @@ fn sentences(shown: &Shown) -> Vec<String> {
     }));
     all.extend(shown.left_out.iter().map(|what| format!("Not run: {}.", what.lines().next().unwrap_or_default())));
     all.push(match (shown.lines_run.len(), shown.lines_not_run.len()) {
-        (0, 0) => "It adds no line with code of its own.".to_owned(),
-        (_, 0) => "Every changed line ran.".to_owned(),
+        (0, 0) => "It adds no line with code in this program.".to_owned(),
+        (_, 0) => "Every changed line with code in this program ran.".to_owned(),
         (run, not) => {
             format!("Of {}, {run} ran; no client was seen to run {}.", counted(run + not, "changed line"), named(&shown.lines_not_run))
         }

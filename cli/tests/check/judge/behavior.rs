@@ -1,7 +1,7 @@
 //! The comparison with the original, and what the verdict says of it. No rule about code refuses these patches.
 
 use super::diffs::result;
-use super::{Edit, Sandbox, built, refuses, tried, warns, write_diff};
+use super::{Edit, Sandbox, accepts, built, refuses, tried, warns, write_diff};
 
 const BUILD: &str = "atomfix cc -g -pthread -ffunction-sections -Wl,--gc-sections tray.c";
 const WAKES: Edit<'_> = ("tray.c", "  length--;\n", "  length--;\n  pthread_cond_signal(&has_room);\n");
@@ -72,4 +72,10 @@ fn a_test_without_threads_prints_the_same_but_for_numbers_of_lines() {
     refuses(&sandbox, &[WAKES, ("tray.c", "dump(1)", "dump(2)")], &["behavior: the patch changes what the test dumps prints"]);
     sandbox.shell(&format!("sed -i 's/dump(1)/dump(__LINE__)/' tray.c; {build}")).has(0, &[]);
     tried(&sandbox, &[WAKES]).has(0, &["It also passes 1 other test."]);
+}
+
+#[test]
+fn the_projects_own_spin_lock_adds_no_race() {
+    let (sandbox, add) = (built("atomfix cc -g -pthread spinning.c -o app"), "  count = count + 1;\n");
+    accepts(&sandbox, &[("spinning.c", add, &format!("  lock();\n{add}  unlock();\n"))]);
 }

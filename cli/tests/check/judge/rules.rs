@@ -1,6 +1,6 @@
 //! Most of these patches remove the failure from their test, and are wrong for another caller.
 
-use super::{ADD, Edit, LOCKED_ADD, LOCKED_IS_EMPTY, Sandbox, accepts, built, cache, refuses, tried};
+use super::{ADD, Edit, LOCKED_ADD, LOCKED_IS_EMPTY, Sandbox, accepts, built, cache, refuses, tried, warns};
 
 const LOCK: &str = "  pthread_mutex_lock(&cache->mutex);\n";
 const UNLOCK: &str = "  pthread_mutex_unlock(&cache->mutex);\n";
@@ -78,12 +78,16 @@ fn the_owner_is_edited_and_not_the_test() {
 fn no_callback_or_wait_comes_under_a_mutex() {
     let (sandbox, call) = (cache(), "    cache->changed(cache);\n");
     let over_callback = [("cache.c", ADD, &*[LOCK, ADD].concat()), ("cache.c", call, &*[call, UNLOCK].concat()), LOCKED_IS_EMPTY];
-    refuses(&sandbox, &over_callback, &["foreign-code: ", "holds cache::mutex over a callback", "cache::changed", "at cache.c:20"]);
-    let deep = ("cache.c", "{ return count + 1; }", "{ extern int usleep(unsigned); usleep(1); return count + 1; }");
     refuses(
         &sandbox,
+        &over_callback,
+        &["foreign-code: ", "holds cache::mutex over a callback", "cache::changed", "at cache.c:20", "if that calls back in"],
+    );
+    let deep = ("cache.c", "{ return count + 1; }", "{ extern int usleep(unsigned); usleep(1); return count + 1; }");
+    warns(
+        &sandbox,
         &[LOCKED_ADD, LOCKED_IS_EMPTY, deep],
-        &["a wait in usleep", "at cache.c:6 (next)", "called from cache.c:18 (cache_add)"],
+        &["foreign-code: ", "a wait in usleep", "at cache.c:6 (next)", "called from cache.c:18 (cache_add)"],
     );
 }
 
@@ -101,7 +105,7 @@ fn a_callback_that_outlives_its_cancellation_may_run_under_a_recursive_mutex() {
             ("cancel.c", made, init),
         ]
     };
-    refuses(&sandbox, &edits(".data = data};\n  pthread_mutex_init(&watch->mutex, NULL);\n"), &["foreign-code: ", "watch::callback"]);
+    warns(&sandbox, &edits(".data = data};\n  pthread_mutex_init(&watch->mutex, NULL);\n"), &["foreign-code: ", "watch::callback"]);
     let recursive = ".data = data};\n  pthread_mutexattr_t kind;\n  pthread_mutexattr_init(&kind);\n  \
                      pthread_mutexattr_settype(&kind, PTHREAD_MUTEX_RECURSIVE);\n  pthread_mutex_init(&watch->mutex, &kind);\n";
     accepts(&sandbox, &edits(recursive));
@@ -123,7 +127,7 @@ fn the_lock_order_gets_no_new_fault() {
 #[test]
 fn a_lock_under_a_condition_that_is_tested_twice_is_balanced() {
     let sandbox = cache();
-    let optional = "  if (cache->logged & 4 && pthread_mutex_lock(&cache->log_mutex) < 0) return 0;\n  cache->hits++;\n  \
+    let optional = "  if (cache->logged & 4 && pthread_mutex_lock(&cache->log_mutex) < 0) return 0;\n  next(cache->hits);\n  \
                     if (cache->logged & 4) pthread_mutex_unlock(&cache->log_mutex);\n  return cache_count(cache) == 0;\n";
     accepts(&sandbox, &[LOCKED_ADD, ("cache.c", LOCKED_IS_EMPTY.1, optional)]);
 }
@@ -138,7 +142,7 @@ fn one_objects_data_gets_no_mutex_of_the_whole_process() {
 fn work_that_overlapped_still_does() {
     let sandbox = built("atomfix cc -g -pthread pool.c -o app");
     let gap = "  pthread_mutex_unlock(&mutex);\n  work(job);\n  pthread_mutex_lock(&mutex);\n  next++;\n";
-    refuses(&sandbox, &[("pool.c", gap, "  work(job);\n  next++;\n")], &["concurrency: ", "holds mutex over work"]);
+    warns(&sandbox, &[("pool.c", gap, "  work(job);\n  next++;\n")], &["concurrency: ", "holds mutex over work"]);
     accepts(
         &sandbox,
         &[
@@ -150,18 +154,18 @@ fn work_that_overlapped_still_does() {
 
 #[test]
 fn a_recursive_mutex_is_no_reason_to_hold_it_over_the_jobs_of_a_pool() {
-    refuses_jobs_under_the_mutex(0);
+    warns_of_jobs_under_the_mutex(0);
 }
 
 #[test]
 fn an_error_path_that_keeps_the_mutex_is_no_reason_to_hold_it_over_a_callback() {
-    refuses_jobs_under_the_mutex(1);
+    warns_of_jobs_under_the_mutex(1);
 }
 
-fn refuses_jobs_under_the_mutex(reserves: u8) {
+fn warns_of_jobs_under_the_mutex(reserves: u8) {
     let sandbox = built(&format!("atomfix cc -g -pthread -DRESERVES={reserves} jobs.c -o app"));
     let gap = "  pthread_mutex_unlock(&pool->mutex);\n  job->run(job);\n  pthread_mutex_lock(&pool->mutex);\n";
-    refuses(&sandbox, &[("jobs.c", gap, "  job->run(job);\n")], &["foreign-code: ", "job::run"]);
+    warns(&sandbox, &[("jobs.c", gap, "  job->run(job);\n")], &["foreign-code: ", "job::run"]);
 }
 
 #[test]
@@ -181,7 +185,7 @@ fn a_loop_of_output_stays_outside_the_mutex() {
     let filled = ("journal.c", &*[unlock, fill].concat(), &*[fill, unlock].concat());
     let kept =
         [("journal.c", &*[unlock, "  for ("].concat(), "  for ("), ("journal.c", "  pthread_mutex_lock(&mutex);\n  flushes", "  flushes")];
-    refuses(&sandbox, &[filled, kept[0], kept[1]], &["concurrency: ", "holds mutex over a loop of input or output", "(flush)"]);
+    warns(&sandbox, &[filled, kept[0], kept[1]], &["concurrency: ", "holds mutex over a loop of input or output", "(flush)"]);
 }
 
 /// The cache with more code at the end of its file.
@@ -199,7 +203,7 @@ fn a_function_that_takes_another_mutex_is_no_set_up_though_it_ran_alone() {
     sandbox.write("cache.c", sandbox.read("cache.c") + &clear);
     let call = "sed -i 's/^  assert(cache_count.*/&  void cache_clear(struct cache *); cache_clear(\\&cache);/' cache_test.c";
     sandbox.shell(&format!("{call}; atomfix cc -g -pthread cache.c cache_test.c -o app")).has(0, &[]);
-    refuses(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY], &["coverage: ", "cache_clear still writes it"]);
+    warns(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY], &["coverage: ", "cache_clear still writes it"]);
 }
 
 #[test]
@@ -257,9 +261,11 @@ fn declarations_flags_and_other_branches_are_kept() {
     let sandbox = cache();
     let with =
         |edits: &[Edit<'_>], text: &str| refuses(&sandbox, &[&[LOCKED_ADD, LOCKED_IS_EMPTY], edits].concat(), &["declarations: ", text]);
-    with(&[("cache.c", "_Alignas(64) int caches", "int caches")], "drops the alignment of caches");
-    with(&[("cache.h", "_Alignas(64) int hits", "int hits")], "drops the alignment of cache::hits");
-    with(&[("cache.c", "_Alignas(64) int caches", "static _Alignas(64) int caches")], "changes the linkage of caches");
+    let deliberate =
+        |edits: &[Edit<'_>], text: &str| warns(&sandbox, &[&[LOCKED_ADD, LOCKED_IS_EMPTY], edits].concat(), &["declarations: ", text]);
+    deliberate(&[("cache.c", "_Alignas(64) int caches", "int caches")], "drops the alignment of caches");
+    deliberate(&[("cache.h", "_Alignas(64) int hits", "int hits")], "drops the alignment of cache::hits");
+    deliberate(&[("cache.c", "_Alignas(64) int caches", "static _Alignas(64) int caches")], "changes the linkage of caches");
     with(&[("cache.c", ADD, "  int count = cache->count;\n  cache->count = next(count);\n")], "-Wdeclaration-after-statement");
     with(
         &[("cache.c", "int next(", "int after("), ("cache.c", "next(cache->count)", "after(cache->count)")],
@@ -319,9 +325,13 @@ fn guards_and_a_projects_own_mutex_class_are_followed() {
     let (locked_push, swapped) = ([guard, push, unlock].concat(), ("registry.cpp", clear, &*swapped));
     accepts(&sandbox, &[("registry.cpp", push, &locked_push), swapped]);
     let destroying = ("registry.cpp", clear, &*[guard, clear].concat());
-    refuses(&sandbox, &[("registry.cpp", push, &locked_push), destroying], &["holds Registry::mutex_ over the destructor of a Listener"]);
+    warns(
+        &sandbox,
+        &[("registry.cpp", push, &locked_push), destroying],
+        &["foreign-code: ", "holds Registry::mutex_ over the destructor of a Listener"],
+    );
     let over_virtual = ("registry.cpp", &*[push, added].concat(), &*[guard, push, added, unlock].concat());
-    refuses(&sandbox, &[over_virtual, swapped], &["foreign-code: ", "a callback or virtual call", "at registry.cpp:28"]);
+    warns(&sandbox, &[over_virtual, swapped], &["foreign-code: ", "a callback or virtual call", "at registry.cpp:28"]);
     let over_functor = ("registry.cpp", over_virtual.1, &*[added, guard, push].concat());
-    refuses(&sandbox, &[over_functor, swapped], &["foreign-code: ", "as a template argument", "at registry.cpp:29"]);
+    warns(&sandbox, &[over_functor, swapped], &["foreign-code: ", "as a template argument", "at registry.cpp:29"]);
 }

@@ -1,6 +1,6 @@
 //! Runs a test under the race detector, and gives each race the stacks of its two accesses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::strategy::config::Name;
 use explorer::target::detail::{ON_DESCRIPTOR, Racing, Stack};
@@ -11,6 +11,7 @@ use explorer::target::page::MOST_RECORDED;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::ids::{FunctionId, SiteKey};
+use model::program::Program;
 use model::race_stacks::StackRequest;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
@@ -208,4 +209,21 @@ fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
         Access { thread: thread.0, operation: operation.to_owned(), stack: Frame::stack(sites.into_iter(), Some(site), sources) }
     };
     Some(Race { variable: variable.map(str::to_owned), accesses: parties.map(access) })
+}
+
+/// The sites of a program's atomic accesses. Spin locks often poll plainly what they set atomically, and so race wherever they are taken.
+#[derive(Default)]
+pub(crate) struct Atomics(BTreeSet<SiteKey>);
+
+impl Atomics {
+    pub(crate) fn of(program: &Program) -> Self {
+        let nodes = program.functions.iter().flat_map(|function| &function.nodes);
+        Self(nodes.filter(|node| node.accesses().iter().any(|access| access.atomic)).filter_map(|node| node.site).collect())
+    }
+
+    /// Takes the races with one of them out of a search. Returns whether there were any.
+    pub(crate) fn excuse(&self, explored: &mut Explored) -> bool {
+        let has_one = |found: &mut FoundFailure| sites(found).is_some_and(|sites| sites.iter().any(|site| self.0.contains(site)));
+        explored.found.failures.extract_if(.., has_one).count() > 0
+    }
 }

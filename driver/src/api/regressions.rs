@@ -90,8 +90,11 @@ pub(crate) struct Told {
     pub(crate) reenters: bool,
 }
 
-/// The name of each type, with its comparison or why there is none. It ends at the first that refuses the patch.
-pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<(String, Result<Compared, String>)>, Failure> {
+/// The name of a type, with its comparison or why there is none.
+type OfType = (String, Result<Compared, String>);
+
+/// Ends at the first type that refuses the patch.
+pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<OfType>, Failure> {
     let (program, folder, mut compared) = (patch.program, input::scratch()?, Vec::new());
     let (mut options, rules) = (Options::new(&program.program), Settings::find(None, &program.program)?.api_rules());
     (options.suite.seed, options.suite.stop) = (patch.seed, patch.stop);

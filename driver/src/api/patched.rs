@@ -3,6 +3,7 @@
 //! Only what the test calls is known to be public. A patch may change the contract of any other type, as by leaving a lock to its caller.
 //! An interpreter includes the test's source, so it sees the same headers, macros and arguments of templates.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use capture::InputKind;
 use model::pointer::Flow;
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 use scenarios::code::interpreter::includes;
-use scenarios::declarations::{Declared, Form, Language, MODULE, Outlined, Shape, Topic};
+use scenarios::declarations::{self, Declared, Form, MODULE, Outlined, Shape, Topic};
 
 use super::compiler::{Compiler, language_of};
 use super::header::with_run_path;
@@ -82,6 +83,9 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
     let used: BTreeSet<&String> = client.statements.iter().flat_map(|statement| &statement.headers).collect();
     let any_is_patched = entries.iter().any(|entry| entry.is_patched);
     let mut wanted: Vec<&str> = entries.iter().filter(|entry| entry.is_patched || !any_is_patched).map(|entry| &*entry.name).collect();
+    let mut of_module = wanted.clone();
+    let words: BTreeSet<&str> =
+        client.statements.iter().flat_map(|own| own.text.split(|letter: char| !letter.is_alphanumeric() && letter != '_')).collect();
     let names: Vec<String> = entries.iter().map(|entry| entry.name.clone()).collect();
     let read = |mut target: Target| {
         target.spellings.splice(..0, uses(&target.name, &names));
@@ -94,33 +98,35 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
     };
     let rank = |own: &Outlined| {
         let has_method = [wanted.iter().any(|name| is_member(name, &own.name)), names.iter().any(|name| is_member(name, &own.name))];
-        std::cmp::Reverse((has_method, own.files.iter().any(|file| used.contains(file))))
+        let is_named = words.contains(own.name.rsplit([' ', ':']).next().unwrap_or_default());
+        Reverse((has_method, is_named, own.files.iter().any(|file| used.contains(file))))
     };
     outline.sort_by_cached_key(rank);
+    let has_free = wanted.iter().any(|name| outline.iter().all(|own| !is_member(name, &own.name)));
+    let likely = outline.iter().filter(|own| has_free || names.iter().any(|name| is_member(name, &own.name))).take(MOST_READ);
     let mut found = Vec::new();
-    for outlined in outline.iter().take(MOST_READ) {
-        if wanted.is_empty() || found.len() == MOST_TYPES {
+    for outlined in likely {
+        if wanted.is_empty() {
             break;
         }
-        let is_used = dialect.language == Language::C || names.iter().any(|name| is_member(name, &outlined.name) || !name.contains("::"));
-        let Some((target, declared)) = is_used.then(|| read(Target::of(outlined, headers.clone(), dialect.clone()))).flatten() else {
-            continue;
-        };
+        let Some((target, declared)) = read(Target::of(outlined, headers.clone(), dialect.clone())) else { continue };
         // Such a structure is a value that the module takes.
-        if declared.subject.is_plain()
-            && declared.functions.iter().all(|own| own.form == Form::Free)
-            && entries.iter().any(|entry| entry.has_global_state)
-        {
+        let is_value = declared.subject.is_plain() && declared.functions.iter().all(|own| own.form == Form::Free);
+        if is_value && entries.iter().any(|entry| entry.has_global_state) {
             continue;
         }
-        // The class that the test makes may inherit the method, and its base may be of no use alone.
-        let has = |name: &str| is_member(name, &target.name) || declared.functions.iter().any(|own| declares(own, name));
-        let is_wanted = wanted.iter().any(|name| has(name));
+        let has = |name: &str, is_fit: fn(&declarations::Function) -> bool| {
+            is_member(name, &target.name) || declared.functions.iter().any(|own| declares(own, name) && is_fit(own))
+        };
+        let count = wanted.iter().filter(|name| has(name, |_| true)).count();
         // Threads call what makes an object only as a function of the module.
-        let makes = |name: &str| declared.functions.iter().any(|own| declares(own, name) && own.form == Form::Free && !takes_object(own));
-        wanted.retain(|name| outlined.is_base || !has(name) || makes(name));
-        found.extend(is_wanted.then_some((target, declared)));
+        of_module.retain(|name| !has(name, takes_object));
+        // A method of a base, or a function of several structures, may belong to another type too.
+        wanted.retain(|name| outlined.is_base || !has(name, takes_only_object));
+        found.extend((count > 0).then_some((count, (target, declared))));
     }
+    found.sort_by_key(|(count, _)| Reverse(*count));
+    let (mut found, wanted) = (Vec::from_iter(found.into_iter().map(|(_, own)| own).take(MOST_TYPES)), of_module);
     if !wanted.is_empty()
         && found.len() < MOST_TYPES
         && let Some((mut target, mut declared)) = read(Target::of_alias(MODULE, headers.clone(), dialect.clone()))
@@ -199,8 +205,13 @@ fn is_member(function: &str, class: &str) -> bool {
     function.strip_prefix(class).is_some_and(|rest| rest.starts_with("::") || rest.starts_with('<'))
 }
 
-fn takes_object(function: &scenarios::declarations::Function) -> bool {
-    function.parameters.iter().any(|own| own.of.shape == Shape::Subject || own.of.points_to_subject())
+fn takes_object(function: &declarations::Function) -> bool {
+    function.form != Form::Free || function.parameters.iter().any(|own| own.of.shape == Shape::Subject || own.of.points_to_subject())
+}
+
+fn takes_only_object(function: &declarations::Function) -> bool {
+    let mut others = function.parameters.iter().filter_map(|own| own.of.target()).filter(|_| function.form == Form::Free);
+    takes_object(function) && !others.any(|of| matches!(of.shape, Shape::Record { .. }) && !of.is_plain())
 }
 
 /// The namespace of a free function.
@@ -208,7 +219,7 @@ fn scope(function: &str) -> Option<&str> {
     function.rsplit_once("::").map(|(scope, _)| scope)
 }
 
-fn declares(declared: &scenarios::declarations::Function, function: &str) -> bool {
+fn declares(declared: &declarations::Function, function: &str) -> bool {
     match declared.form {
         Form::Free => function.split(['<', '[']).next() == Some(&declared.name),
         _ => function.strip_suffix(&declared.name).is_some_and(|scope| scope.ends_with("::")),

@@ -22,10 +22,12 @@ use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
+use crate::base::wording::counted;
 use crate::build::units::order_sites;
 use crate::check::causes::Classes;
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
+use crate::check::exploration::is_failure;
 use crate::fix;
 use crate::fix::memory_orders::Trials;
 use crate::fix::rounds::Rounds;
@@ -104,7 +106,7 @@ fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &String> {
 }
 
 fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {
-    let Some(found) = original.explored.found.failures.first() else {
+    let Some(found) = original.explored.found.failures.iter().min_by_key(|found| !is_failure(found)) else {
         let why =
             "cannot be verified, since exploration finds no failure without it; give a test that reaches the bug, or raise --max-schedules";
         return Ok(Judged { refusals: vec![Refusal::new(Rule::Failure, why)], ..Judged::default() });
@@ -118,6 +120,9 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
         Ok(version) => version,
         Err(refusals) => return Ok(Judged { refusals, ..judged }),
     };
+    // As in `check`, an execution that is cut is no failure: an unfair schedule keeps any loop of retries going.
+    let cut = version.explored.counts.cut;
+    version.explored.found.failures.retain(|own| is_failure(own) || !is_failure(found));
     let sequential = version.explored.clone();
     search_weak(rounds, &mut version, model)?;
     excuse_older_races(rounds, original, &mut version, sequential)?;
@@ -134,6 +139,8 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
         true => verifier.objection(&basis, &version, original)?,
         false => Some(too_brief()),
     };
+    let endless = (cut > 0).then(|| Refusal::new(Rule::Failure, format!("leaves {} that hit the step limit", counted(cut, "execution"))));
+    version.shown.get_mut().warnings.extend(endless);
     Ok(Judged {
         verification: refusal.is_none().then(|| verification(&version)),
         shown: Some(version.shown.take()),

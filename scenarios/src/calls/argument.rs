@@ -78,9 +78,13 @@ impl Argument {
 
     /// Whether with this value it is an object that no real caller might pass: zeroed memory, or a variable that ends with the call.
     pub(crate) fn is_made_up(&self, value: i64) -> bool {
-        let is_null = matches!(self.domain, Domain::Choice(_)) && value == 0;
         let is_object = |of: &Type| matches!(of.shape, Shape::Record { .. }) && !of.is_plain();
-        !is_null && self.output.as_ref().map_or(self.code.contains(ZEROED), is_object)
+        !self.is_null(value) && self.output.as_ref().map_or(self.code.contains(ZEROED), is_object)
+    }
+
+    /// Whether with this value it is a null pointer in place of a structure.
+    pub(crate) fn is_null(&self, value: i64) -> bool {
+        value == 0 && self.code.trim_end_matches(')').ends_with("*)0")
     }
 
     fn within(self, wrap: impl Fn(&str) -> String) -> Self {

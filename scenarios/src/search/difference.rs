@@ -59,7 +59,7 @@ impl Difference {
         kind(&self.finding.symptom) == Some(FailureKind::StepLimit)
     }
 
-    /// Whether it may rest on a misuse: an object that was made up, a handle that an earlier call may have given back, or a call for which
+    /// Whether it may rest on a misuse: an object that was made up or left null, a handle that an earlier call may have given back, or a call for which
     /// the original throws. A limit proves nothing either.
     pub(super) fn is_doubtful(&self, api: &Api) -> bool {
         let mut arguments = self.plan.steps.iter().flat_map(|step| api[step.call.operation].arguments.iter().zip(&step.call.values));
@@ -68,10 +68,13 @@ impl Difference {
             && api.spelling != MODULE
             && matches!((maker.role, &maker.callee), (Role::Lend, Callee::Expression(_)))
             && api.rules.of(&api.name).all(|rule| rule.factory.is_none());
+        let crashes = kind(&self.finding.symptom) == Some(FailureKind::Signal);
         is_zeroed
             || self.hits_limit()
             || arguments.any(|(argument, value)| {
-                argument.is_made_up(*value) || (matches!(argument.domain, Domain::Handle(_)) && !used.insert(value))
+                argument.is_made_up(*value)
+                    || (crashes && argument.is_null(*value))
+                    || (matches!(argument.domain, Domain::Handle(_)) && !used.insert(value))
             })
             || (self.is_ordered && self.finding.expected.iter().flatten().any(|result| result.ends_with(THROWS)))
     }

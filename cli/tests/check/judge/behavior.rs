@@ -79,3 +79,11 @@ fn the_projects_own_spin_lock_adds_no_race() {
     let (sandbox, add) = (built("atomfix cc -g -pthread spinning.c -o app"), "  count = count + 1;\n");
     accepts(&sandbox, &[("spinning.c", add, &format!("  lock();\n{add}  unlock();\n"))]);
 }
+
+#[test]
+fn scenarios_are_of_the_type_behind_a_helper_and_null_refuses_nothing() {
+    let (sandbox, add) = (built("atomfix cc -g -pthread meter.c -o app"), "  meter->sum += 1;\n");
+    let locked = format!("  pthread_mutex_lock(&meter->owner->mutex);\n{add}  pthread_mutex_unlock(&meter->owner->mutex);\n");
+    let said = tried(&sandbox, &[("meter.h", add, &locked)]);
+    said.has(0, &["scenarios of meter on one thread", "may be a misuse: meter_add fails (signal)"]);
+}

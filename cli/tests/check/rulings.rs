@@ -384,7 +384,7 @@ fn a_failure_is_confirmed_though_its_schedule_depends_on_the_process_id() {
 
 #[test]
 fn a_race_is_found_though_no_fair_schedule_gets_that_far() {
-    built("backlog.c", &[]).shell("atomfix test ./app --max-schedules 16 --timeout 10").has(0, &["data race on is_open"]);
+    built("backlog.c", &[]).shell("atomfix test ./app --timeout 10").has(0, &["data race on is_open"]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! `check`, `test` and `fix` give one ruling on each program of `tests/verdicts` and each bug pattern.
 //!
-//! The sources are emptied after the build. So `fix` searches and reports as always, but has no patches to verify.
+//! After the build the sources are cut to two bytes, which one program reads. So `fix` searches and reports as always, but has no patches to verify.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -38,7 +38,7 @@ fn built(folder: &str, words: &str) -> Sandbox {
         Some((library, test)) => format!("{compile} -c {library} -o app.o; ar rc app.a app.o; {compile} {test} app.a"),
         None => format!("{compile} {words}"),
     };
-    sandbox.shell(&format!("cp '{folder}'/*.c* .; {build} -o app; truncate -s 0 *.c*")).has(0, &[]);
+    sandbox.shell(&format!("cp '{folder}'/*.c* .; {build} -o app; truncate -s 2 *.c*")).has(0, &[]);
     sandbox
 }
 

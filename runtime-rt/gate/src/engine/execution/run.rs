@@ -151,13 +151,18 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     }
     let at = recorder.steps.len();
     let mut timely = model.is_timely().then(|| model.timely_enabled());
-    if let Some(&(_, start)) = timely.as_ref().filter(|(_, start)| *start > model.now() && matches!(model.pace, Pace::Real { .. }))
-        && outside::comes_within(&model, Nanoseconds(start.0 - model.now().0)).ok_or_else(|| Box::new(Ended::Abandoned))?
+    let real_wait = match timely {
+        Some((_, start)) if start > model.now() && matches!(model.pace, Pace::Real { .. }) => Some(Nanoseconds(start.0 - model.now().0)),
+        None if stall_limit::holds_timers(engine) => stall_limit::patience_with_child(engine, &model),
+        _ => None,
+    };
+    if let Some(span) = real_wait
+        && outside::comes_within(&model, span).ok_or_else(|| Box::new(Ended::Abandoned))?
     {
         control::note(Note::Outside);
         model.open_to_outside();
         model.find_enabled();
-        timely = Some(model.timely_enabled());
+        timely = model.is_timely().then(|| model.timely_enabled());
     }
     if stall_limit::holds_timers(engine) && !model.is_timely() {
         timely = stall_limit::allowed(engine, &mut model, &recorder, limit).map(|allowed| (allowed, model.now()));

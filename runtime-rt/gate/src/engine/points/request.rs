@@ -152,7 +152,7 @@ impl Engine {
             if alone
                 && may_be_silent(&model.threads[me.index()].request.ask)
                 && model.enabled().contains(me)
-                && !waits_for_child(&model, me)
+                && !waits_for_child(self, &model, me)
             {
                 // Nobody else lives, or could have come later: no choice, nothing for a schedule to say.
                 let event = model.event(me);
@@ -197,13 +197,13 @@ impl Engine {
     }
 }
 
-/// Whether the thread's timeout has to give a child process real time, which only a step does.
-fn waits_for_child(model: &Model, me: ThreadId) -> bool {
+/// Whether the thread's timeout may have to give a child process real time, which only a step does.
+fn waits_for_child(engine: &Engine, model: &Model, me: ThreadId) -> bool {
     if model.due(me).is_none() || !control::has_noted(Note::Forks) {
         return false;
     }
     control::note_bit(TIMEOUT_BESIDE_CHILD);
-    matches!(model.pace, Pace::Real { .. })
+    matches!(model.pace, Pace::Real { .. }) || engine.points.habits.is_current()
 }
 
 /// Whether the request of the only thread needs no step of its own. Creation, ends and joins always have one, as strategies

@@ -7,7 +7,7 @@ use alloc::string::ToString;
 
 use explorer::target::detail::Remark;
 use explorer::target::machine::Machine;
-use explorer::target::page::{LIMITED_STALLS, LISTS_TIMERS};
+use explorer::target::page::{LIMITED_STALLS, LISTS_TIMERS, Note};
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 use model::report::FailureKind;
@@ -16,7 +16,7 @@ use crate::engine::host::control;
 use crate::engine::record::recorder::Recorder;
 use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::Engine;
-use crate::gate::ask::Nanoseconds;
+use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::model::Model;
 
 /// The limit at this step, if any. Threads that have used half of an execution's steps are not stalled but busy, as in a stress test that
@@ -29,6 +29,23 @@ fn at(engine: &Engine, step: u64, most_steps: u64) -> Option<Nanoseconds> {
 
 fn habit_of(thread: ThreadId) -> Habit {
     if thread == ThreadId(0) { Habit::HoldsInitialTimers } else { Habit::HoldsOtherTimers }
+}
+
+/// For how long a child process has been stalled, if this thread's system call times out now.
+fn stall_of_child(model: &Model, thread: ThreadId) -> Nanoseconds {
+    let may_await_it = control::has_noted(Note::Forks) && matches!(model.threads[thread.index()].request.ask, Ask::Call { .. });
+    model.span_of_timer(thread).filter(|_| may_await_it).unwrap_or_default()
+}
+
+/// The same for any other thread or process.
+fn stall(model: &Model, thread: ThreadId) -> Nanoseconds {
+    model.stall_of(thread).max(stall_of_child(model, thread))
+}
+
+/// The real time that child processes get when all enabled threads are held back.
+pub(crate) fn patience_with_child(engine: &Engine, model: &Model) -> Option<Nanoseconds> {
+    let (limit, enabled) = (at(engine, 0, u64::MAX)?, || model.found_enabled().iter());
+    (enabled().all(|own| stall(model, own) > limit) && enabled().any(|own| stall_of_child(model, own) > limit)).then_some(limit)
 }
 
 /// Whether any timers are held back.
@@ -45,7 +62,7 @@ pub(crate) fn allowed(engine: &Engine, model: &mut Model, recorder: &Recorder, m
     let is_replayed = |thread: ThreadId| recorder.points.is_some() && !recorder.is_done_with(thread);
     control::note_bit(LIMITED_STALLS);
     let allowed = |model: &Model| {
-        let is_held = |thread: ThreadId| engine.points.habits.has(habit_of(thread)) && model.stall_of(thread) > limit;
+        let is_held = |thread: ThreadId| engine.points.habits.has(habit_of(thread)) && stall(model, thread) > limit;
         Some(model.found_enabled().iter().filter(|&thread| !is_held(thread)).collect()).filter(|set: &ThreadSet| !set.is_empty())
     };
     let allowed = allowed(model).or_else(|| {
@@ -63,7 +80,7 @@ pub(crate) fn note_timer(engine: &Engine, model: &mut Model, thread: ThreadId, s
     {
         control::remark(&Remark::Timer(timer).to_string());
     }
-    if !model.is_timely() && at(engine, step - 1, most_steps).is_some_and(|limit| model.stall_of(thread) > limit) {
+    if !model.is_timely() && at(engine, step - 1, most_steps).is_some_and(|limit| stall(model, thread) > limit) {
         model.too_early.insert(thread);
     }
     model.elapse(thread);

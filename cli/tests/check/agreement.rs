@@ -160,8 +160,7 @@ programs! {
         promise_reused_address: "promise_reused_address.cpp", 100, Correct "";
         pump: "pump.c + pump_test.c", 300, Bug "";
         racy: "racy.c", 100, Correct "plain attempt ordered benign ignored exempt unsanitized";
-        // `peer` should pass, since its timeout is beyond `--max-stall`. But the gate lets that overtake the child process.
-        real_time: "real_time.c", 10, Correct "tcp ticks naps reconnects", Timing "system popen reaps peer";
+        real_time: "real_time.c", 10, Correct "tcp ticks naps reconnects peer", Timing "system popen reaps";
         refused: "refused.c", 30, Correct "";
         replaces_files: "replaces_files.c", 5, Bug "copy";
         ring_count: "ring_count.c", 300, Bug "";
@@ -170,7 +169,7 @@ programs! {
         suite: "suite.c", 100, Correct "joins churns forks", Unexplored "alone", Timing "sleeps", Bug "loses loses-late misses";
         suppressed: "suppressed.c", 100, Correct "nothing adds unlocks many";
         timers: "timers.c", 300, Correct "mended", Timing "long polls", Bug "brief abandons lossy idles parks";
-        timestamp_order: "timestamp_order.c", 100, Correct "";
+        timestamp_order: "timestamp_order.c", 100, Bug "";
         undelivered: "undelivered.c", 100, Doubtful "timer signalfd";
         undone: "undone.c", 30, Correct "pipe event file asks policy fault closed batch";
         wild: "wild.c", 100, Bug "call,57d7d0 return,57d7d0 lock,57d7d0 free,deadbeefdeadbee0";

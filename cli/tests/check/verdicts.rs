@@ -141,7 +141,8 @@ int main(void) {
 #[test]
 fn what_hides_schedules_is_named() {
     let hidden = |sandbox: Sandbox, note: &str| drop(sandbox.shell("atomfix check ./app --require-complete").has(4, &[note]));
-    hidden(built("timestamp_order.c", &[]), "the order of their time stamps is not explored");
+    hidden(built("timestamp_order.c", &["-DNDEBUG"]), "the order of their time stamps is not explored");
+    built("timestamp_order.c", &[]).shell("atomfix check ./app").has(1, &["now >= last"]);
     for call in ["-DSTRSEP", "-DSTRTOK_R", "-DRAND_R"] {
         hidden(built("libc_update.c", &[call]), "lost updates are not explored");
     }

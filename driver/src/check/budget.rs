@@ -34,8 +34,8 @@ pub(crate) enum Share {
     Guided,
     /// Prediction, when executions are long.
     Prediction,
-    /// The C11 model. It comes on top of the executions, and may overrun the time by a tenth. The sequential search has used this much.
-    WeakMemory { used: Duration },
+    /// The C11 model, or another machine. It comes on top of the executions, and may overrun the time by a tenth. The sequential search has used this much.
+    OnTop { used: Duration },
     /// A sequential search for a failure that the C11 model has found within so many schedules.
     Recheck { schedules: u64 },
 }
@@ -121,8 +121,8 @@ impl Budget {
             Share::Aim { races, execution } => self.part(|most| most, |time| (time / races).max(execution * 3).min(time)).at_most(AIMED),
             Share::Guided => self.part(|most| most.div_ceil(2), |time| time / 2),
             Share::Prediction => self.part(|most| most / 4 * 3, |time| time / 4 * 3),
-            Share::WeakMemory { .. } if is_unlimited => DEFAULT,
-            Share::WeakMemory { used } => {
+            Share::OnTop { .. } if is_unlimited => DEFAULT,
+            Share::OnTop { used } => {
                 let share = |time: Duration| {
                     let left = time.saturating_sub(used).saturating_add(time / 10);
                     if self.executions.is_some() { left } else { left.min(time / 4) }
@@ -180,7 +180,7 @@ mod tests {
         Share::Opening,
         Share::Guided,
         Share::Prediction,
-        Share::WeakMemory { used: Duration::from_secs(20) },
+        Share::OnTop { used: Duration::from_secs(20) },
         Share::Recheck { schedules: 300 },
     ];
 

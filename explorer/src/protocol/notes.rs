@@ -14,6 +14,7 @@ pub struct Notes(u64);
 pub enum Sign {
     AwaitsTimer = page::AWAITS_TIMER,
     BlockEvents = page::BLOCK_EVENTS,
+    ClockReads = page::CLOCK_READS,
     EndedAtLong = page::ENDED_AT_LONG,
     EndedAtWeak = page::ENDED_AT_WEAK,
     Hung = page::HUNG,

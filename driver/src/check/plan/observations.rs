@@ -20,9 +20,9 @@ use crate::check::sequence::followed_by;
 pub(crate) enum Goal {
     /// The setup's strategy. The portfolio gives the C11 model a share if the program uses weaker orders.
     Strategy,
-    /// Only that share, after a search that ran by other means.
-    WeakMemory,
-    /// `check` and `fix`: the strategy, and samples if the program has too many threads for the portfolio.
+    /// Only that share and the samples with a running clock, after a search that ran by other means.
+    Supplements,
+    /// `check` and `fix`: the strategy, and samples if the program has too many threads for the portfolio or depends on clocks.
     Portfolio,
     /// `test`, by the length of the executions. Timers end at any step.
     Test,
@@ -120,9 +120,9 @@ impl Observations {
         Self { goal, setup, model, length, steps, result: None, used, is_postponed: false, has_timed_out: false }
     }
 
-    /// Those for [`Goal::WeakMemory`].
+    /// Those for [`Goal::Supplements`].
     pub(crate) fn after(done: Explored, setup: Setup, model: MemoryModel) -> Self {
-        Self { used: done.time, has_timed_out: done.timed_out, result: Some(done), ..Self::new(Goal::WeakMemory, setup, model) }
+        Self { used: done.time, has_timed_out: done.timed_out, result: Some(done), ..Self::new(Goal::Supplements, setup, model) }
     }
 
     /// Takes in a stage that has taken this long.
@@ -155,9 +155,9 @@ impl Observations {
         });
     }
 
-    /// Whether the result depends on the machine's speed, although the note on the C11 model does not show that.
+    /// Whether the result depends on the machine's speed, through a stage whose counts it does not show.
     pub(crate) fn has_run_out(&self, whole: &Budget) -> bool {
-        self.has_timed_out && whole.has_safety_limit() && self.steps.contains(&Step::WeakMemory)
+        self.has_timed_out && whole.has_safety_limit() && self.steps.iter().any(|step| matches!(step, Step::WeakMemory | Step::Alternative))
     }
 
     /// Whether there is a result, and this holds of it.

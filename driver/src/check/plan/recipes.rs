@@ -1,6 +1,7 @@
 //! Which stage comes next, for each goal.
 
 use explorer::strategy::config::Name;
+use explorer::strategy::iterative::Preemptions;
 use explorer::target::habits::{Feature, Request};
 use explorer::target::machine::Pace;
 use explorer::target::notes::Sign;
@@ -17,8 +18,8 @@ use crate::check::exploration::{MOST_STEPS, endless_after, fails, is_failure, mi
 const MANY: u32 = 50;
 /// The executions of each sampler of a test.
 const SAMPLES: u64 = 5_000;
-/// Those of a program with too many threads.
-const REUSING: u64 = 1000;
+/// Those that follow the portfolio, for what it cannot explore.
+const SUPPLEMENT: u64 = 1000;
 
 /// Strategies with their executions. Each runs if those before it were not enough.
 type Ladder = &'static [(Name, u64)];
@@ -33,8 +34,8 @@ const NEIGHBOR: Ladder = &[(Name::Pairs, 1), (Name::Pos, u64::MAX)];
 pub(crate) fn next(seen: &Observations, whole: &Budget) -> Option<Stage> {
     let stage = match seen.goal {
         Goal::Strategy => portfolio(seen, whole),
-        Goal::WeakMemory if seen.steps.is_empty() => weak_memory(seen, whole),
-        Goal::Portfolio => program(seen, whole),
+        Goal::Supplements => weak_memory(seen, whole).filter(|_| seen.steps.is_empty()).or_else(|| running_clock(seen, whole)),
+        Goal::Portfolio => program(seen, whole).or_else(|| running_clock(seen, whole)),
         Goal::Test => test(seen, whole),
         Goal::BusyTest => busy_test(seen, whole),
         Goal::PastFailures { is_timed: false } if seen.length.is_short() && !reuses_threads(seen) => portfolio(seen, whole),
@@ -79,7 +80,7 @@ fn weak_memory(seen: &Observations, whole: &Budget) -> Option<Stage> {
         Some(done) if !done.shows(Sign::WeakOrders) || done.has(Feature::C11) => None,
         _ if seen.model == MemoryModel::C11 => stage(Step::Instead, setup, *whole),
         _ if seen.is(fails) || !has_share(seen) => None,
-        _ => stage(Step::WeakMemory, setup, whole.share(Share::WeakMemory { used: seen.used })),
+        _ => stage(Step::WeakMemory, setup, whole.share(Share::OnTop { used: seen.used })),
     }
 }
 
@@ -93,10 +94,20 @@ fn program(seen: &Observations, whole: &Budget) -> Option<Stage> {
     match seen.steps[..] {
         [] => stage(Step::Portfolio, setup, *whole),
         [_] if is_cut && setup.strategy.name == Name::Portfolio => {
-            stage(Step::Reusing, setup.by(Name::Pos).with(Feature::ReusesThreads), whole.after(seen.used).at_most(REUSING))
+            stage(Step::Reusing, setup.by(Name::Pos).with(Feature::ReusesThreads), whole.after(seen.used).at_most(SUPPLEMENT))
         }
         _ => None,
     }
+}
+
+/// Time stands still between the steps of the default machine. What that hides shows on the busy one, where `test` looks too.
+fn running_clock(seen: &Observations, whole: &Budget) -> Option<Stage> {
+    let Setup { strategy, reads_from, .. } = &seen.setup;
+    let is_default = strategy.name == Name::Portfolio && strategy.preemptions == Preemptions::Unlimited && !reads_from;
+    let is_hidden = seen.is(|done| (done.shows(Note::LateTime) || done.shows(Sign::ClockReads)) && !fails(done) && !done.has_hung());
+    let share = whole.share(Share::OnTop { used: seen.used }).at_most(SUPPLEMENT);
+    stage(Step::Alternative, seen.setup.clone().by(Name::Pos).with(Request::StopsAtOnce).at(Pace::Busy), share)
+        .filter(|_| is_default && is_hidden && !seen.steps.contains(&Step::Alternative))
 }
 
 /// A small test is often done after a few schedules of DPOR, which the portfolio would reach only after its samplers. A stress test is
@@ -135,7 +146,7 @@ fn busy_test(seen: &Observations, whole: &Budget) -> Option<Stage> {
     // The first sampler shows whether the C11 model is due its share.
     let is_first = done == 1 && seen.steps.ends_with(&[Step::Named]);
     if is_first && seen.model == MemoryModel::Auto && seen.is(|done| done.shows(Sign::WeakOrders) && !fails(done)) {
-        let share = whole.share(Share::WeakMemory { used: seen.used });
+        let share = whole.share(Share::OnTop { used: seen.used });
         return stage(Step::Alternative, by(Name::Pos).in_model(MemoryModel::C11), share.at_most(SAMPLES));
     }
     let name = *samplers.get(done)?;

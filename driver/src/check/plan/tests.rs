@@ -58,6 +58,13 @@ fn a_program_with_too_many_threads_is_sampled() {
 }
 
 #[test]
+fn a_program_that_depends_on_clocks_is_sampled_too() {
+    let polling = |_: &Setup, explored: &mut Explored| explored.note(Note::LateTime);
+    assert_eq!(plan(Goal::Portfolio, Length::Short, None, polling), ["portfolio 0 100", "pos 1000 25"]);
+    assert_eq!(plan(Goal::Portfolio, Length::Short, None, plain), ["portfolio 0 100"]);
+}
+
+#[test]
 fn a_test_is_searched_by_the_length_of_its_executions() {
     assert_eq!(plan(Goal::Test, Length::Short, None, small), ["dpor 100 50"]);
     assert_eq!(plan(Goal::Test, Length::Short, None, plain), ["dpor 100 50", "portfolio 0 99"]);

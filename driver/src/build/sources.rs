@@ -55,6 +55,7 @@ struct Site {
     gives_back: Option<String>,
     in_library: bool,
     in_workspace: bool,
+    is_atomic: bool,
     function: FunctionId,
     /// The function that it calls by name.
     called: Option<FunctionId>,
@@ -154,6 +155,11 @@ impl<'a> Sources<'a> {
     /// Whether a site is in the Rust of the workspace.
     pub(crate) fn is_in_workspace(&self, site: SiteKey) -> bool {
         self.site(site).is_some_and(|site| site.in_workspace)
+    }
+
+    /// The atomic accesses among those sites.
+    pub(crate) fn atomics_of_workspace(&self) -> Vec<SiteKey> {
+        self.sites().by_key.iter().filter(|(_, site)| site.in_workspace && site.is_atomic).map(|(&key, _)| key).collect()
     }
 
     /// Whether a site is in a crate that the workspace depends on.
@@ -274,6 +280,7 @@ fn sites_of(program: &Program) -> Sites {
                 gives_back: gives_back(node),
                 in_library: is_standard_library(&function.name),
                 in_workspace: node.source.0.first().is_some_and(|position| model::rust::is_in_workspace(&position.file)),
+                is_atomic: node.accesses().iter().any(|access| access.atomic),
                 function: id,
                 called: called(node),
                 callee: callee(node),

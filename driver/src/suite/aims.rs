@@ -17,7 +17,7 @@ use crate::check::runner::Runner;
 
 #[derive(Default)]
 pub(super) struct Aims {
-    races: Vec<[SiteKey; 2]>,
+    races: Vec<Vec<SiteKey>>,
     /// How long one execution took under the detector.
     pub(super) execution: Duration,
 }
@@ -25,11 +25,16 @@ pub(super) struct Aims {
 impl Aims {
     pub(super) fn of(detected: &Explored) -> Self {
         let mut races = Vec::new();
-        for mut sites in detected.found.failures.iter().filter_map(races::sites) {
+        for mut sites in detected.found.failures.iter().filter_map(races::sites).map(Vec::from) {
             sites.sort_unstable();
             races.extend((!races.contains(&sites)).then_some(sites));
         }
         Self { races, execution: detected.time / u32::try_from(detected.counts.schedules.max(1)).unwrap_or(u32::MAX) }
+    }
+
+    /// Also aims at these sites, as if they were of one race.
+    pub(super) fn add(&mut self, sites: Vec<SiteKey>) {
+        self.races.extend((!sites.is_empty()).then_some(sites));
     }
 
     /// Divides the time of a runner among the races. Returns the first search that fails.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use explorer::target::habits::Feature;
 use explorer::target::notes::Notes;
 use explorer::target::watch::Explored;
 
@@ -41,6 +42,10 @@ impl Detection {
         self.warnings.add(runner, explored, &self.suppressions, sources)?;
         self.notes = self.notes.with(explored.notes());
         (self.aims, self.has_run) = (Aims::of(explored), true);
+        // Nearly all steps of an async test are its runtime's, so a sampler seldom lets the test's own atomics meet.
+        if explored.has(Feature::Tasks) && explored.threads > 1 {
+            self.aims.add(sources.atomics_of_workspace());
+        }
         Ok(())
     }
 

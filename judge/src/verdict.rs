@@ -104,7 +104,9 @@ impl Refusal {
         if is_certain { Finding::Fault(self) } else { Finding::Suspicion(self) }
     }
 
-    pub(crate) fn at(self, lines: Vec<Line>) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn at(self, lines: Vec<Line>) -> Self {
         Self { lines, ..self }
     }
 }

@@ -70,9 +70,9 @@ pub(super) fn test<'s, 'u>(
     best.map(|(source, entries, _)| (source, entries))
 }
 
-/// The types of a test's entries, or else their module. Files that they need go to `folder`.
-pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Vec<(Target, Declared)>, Failure> {
-    let Some((dialect, mut outline)) = test.outline(&[]) else { return Ok(Vec::new()) };
+/// The types of a test's entries, or else their module; `None` if its source cannot be read. Files that they need go to `folder`.
+pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Option<Vec<(Target, Declared)>>, Failure> {
+    let Some((dialect, mut outline)) = test.outline(&[]) else { return Ok(None) };
     let (header, source) = (folder.join("test.h"), includes(std::slice::from_ref(&dialect.home)));
     input::write(
         &header,
@@ -138,7 +138,7 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
         target.name = files.iter().filter_map(|file| file.file_name()?.to_str()).collect::<Vec<_>>().join(" and ");
         found.extend((!files.is_empty()).then_some((target, declared)));
     }
-    Ok(found)
+    Ok(Some(found))
 }
 
 /// The program's libraries, and its objects but that of the test. If a framework has a `main`, the interpreter's comes first.

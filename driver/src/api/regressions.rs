@@ -29,7 +29,7 @@ use crate::base::input;
 use crate::base::parallel::in_parallel;
 use crate::build::gated::Subject;
 use crate::project::settings::Settings;
-use crate::suite::Atomics;
+use crate::suite::SpinLocks;
 
 /// The work of one type's comparison, at fixed prices.
 const WORK: Duration = Duration::from_secs(3);
@@ -65,6 +65,7 @@ pub(crate) trait Traces {
 }
 
 /// What the scenarios of one type have shown.
+#[derive(Default)]
 pub(crate) struct Compared {
     /// How many ran on one thread, and how many on several.
     pub(crate) scenarios: [u64; 2],
@@ -76,6 +77,8 @@ pub(crate) struct Compared {
     pub(crate) other_bug: Option<Told>,
     /// What [`Traces::racing`] has refused.
     pub(crate) race: Option<(Refusal, Told)>,
+    /// Why they can run only without the patch.
+    pub(crate) unexplored: Option<String>,
     /// Whether the time ran out first.
     pub(crate) is_cut_short: bool,
 }
@@ -105,7 +108,10 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<
     };
     let compiler = patched::compiler(options.atomfix.clone(), program, test, folder.path())?;
     let usage = Usage::of(patch.test.0, &test.path, patch.test.1);
-    for (target, declared) in patched::types(test, &entries, folder.path())? {
+    let Some(types) = patched::types(test, &entries, folder.path())? else {
+        return Ok(vec![(test.path.display().to_string(), Err("libclang cannot read it".to_owned()))]);
+    };
+    for (target, declared) in types {
         let result = match () {
             () if rules.marks(&target.name, Mark::Skip) => Err("atomfix.toml skips it".to_owned()),
             () => prepare_declared(&target, &declared, Purpose::Comparison, &compiler, &rules, folder.path())
@@ -142,14 +148,17 @@ fn of_type(
     let (api, work) = (&api, &Cell::default());
     let side = |at: usize| Worker::new(api, &built[at].0, &options.suite).map(|worker| Side { worker, work });
     let (mut before, mut after) = (side(0)?, side(1)?);
-    (before.worker.is_thorough, after.worker.atomics) = (true, Atomics::of(&programs[1]));
+    (before.worker.is_thorough, after.worker.spin_locks) = (true, SpinLocks::of(&programs[1], &patch.concerned.changed));
     let (begin, is_late) = (Instant::now(), Cell::new(false));
     let spent = || {
         is_late.set(begin.elapsed() > MOST_TIME || (patch.stop)());
         if is_late.get() { f64::INFINITY } else { work.get().div_duration_f64(WORK) }
     };
     let found = scenarios::search::compare(api, &aim, patch.seed, [&mut before, &mut after], &spent);
-    before.worker.failure.take().or(after.worker.failure.take()).map_or(Ok(()), Err)?;
+    before.worker.failure.take().map_or(Ok(()), Err)?;
+    if let Some(failure) = after.worker.failure.take() {
+        return Ok(Compared { unexplored: Some(failure.what), ..Compared::default() });
+    }
     let found = found.ok_or_else(|| unconstructible(api, ""))?;
     if found.regression.is_none() {
         let kinds = found.samples.iter().zip([Mode::Ordered(&[], Pace::Settled), Mode::Concurrent]);
@@ -169,7 +178,7 @@ fn of_type(
         Some((tracer.racing(&programs[1], &mut traces)?, told(api, race)))
     });
     let scenarios = [found.sequential, found.concurrent];
-    Ok(Compared { scenarios, is_cut_short: is_late.get(), regression, doubtful, same_bug, other_bug, race })
+    Ok(Compared { scenarios, is_cut_short: is_late.get(), regression, doubtful, same_bug, other_bug, race, unexplored: None })
 }
 
 /// Also adds to each operation what it may do with the patch.

@@ -77,8 +77,8 @@ pub(super) struct Worker<'a> {
     pub(super) schedules: u64,
     /// Whether a data race is a failure.
     pub(super) races: bool,
-    /// One with these accesses is not.
-    pub(super) atomics: suite::Atomics,
+    /// One within these is not.
+    pub(super) spin_locks: suite::SpinLocks,
     /// Whether a pass must be surer than usual, since it shows that a failure of another version is new.
     pub(super) is_thorough: bool,
     /// What its searches have cost, at fixed prices.
@@ -111,7 +111,7 @@ impl<'a> Worker<'a> {
             incomplete: 0,
             schedules: 0,
             races: options.races,
-            atomics: suite::Atomics::default(),
+            spin_locks: suite::SpinLocks::default(),
             is_thorough: false,
             work: Duration::ZERO,
             has_early_thread: false,
@@ -226,7 +226,7 @@ impl<'a> Worker<'a> {
             Mode::Ordered(..) => self.search(slot, ordered.by(Name::DepthFirst).times(1)),
         }?;
         // Such a race has ended the search.
-        if self.atomics.excuse(&mut explored) && explored.found.failures.is_empty() && std::mem::take(&mut self.races) {
+        if self.spin_locks.excuse(&mut explored) && explored.found.failures.is_empty() && std::mem::take(&mut self.races) {
             let run = self.try_run(plan, mode);
             self.races = true;
             return run;

@@ -112,6 +112,14 @@ pub(crate) fn fails(explored: &Explored) -> bool {
     explored.found.failures.iter().any(is_failure)
 }
 
+/// A search without its executions that hit a limit, unless they are its result: it has hung, or no execution has ended.
+pub(crate) fn without_cuts(mut explored: Explored) -> Explored {
+    if fails(&explored) || (has_ended(&explored) && !explored.has_hung()) {
+        explored.found.failures.retain(is_failure);
+    }
+    explored
+}
+
 /// A search once for each of its failures, with only that one.
 pub(crate) fn each_failure(mut explored: Explored) -> impl Iterator<Item = Explored> {
     std::mem::take(&mut explored.found.failures).into_iter().map(move |found| {

@@ -128,8 +128,7 @@ fn most_reliable(
 }
 
 fn hangs(kind: FailureKind) -> bool {
-    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp, StepLimit};
-    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp | StepLimit)
+    kind.is_hang() || kind == FailureKind::StepLimit
 }
 
 /// Counts the failures of the new test. One of the schedule itself would prove nothing.

@@ -57,13 +57,16 @@ pub(super) fn check(
     let types = api::compare(&patch, &mut Reading { judge, lines })?;
     shown.left_out.extend(types.is_empty().then(|| "generated scenarios, since the test reaches the patch through no header".to_owned()));
     for (name, compared) in types {
-        let Compared { scenarios, regression, doubtful, same_bug, other_bug, race, is_cut_short } = match compared {
+        let Compared { scenarios, regression, doubtful, same_bug, other_bug, race, unexplored, is_cut_short } = match compared {
             Ok(compared) => compared,
             Err(why) => {
                 shown.left_out.push(format!("the scenarios of {name}, since {why}"));
                 continue;
             }
         };
+        if let Some(why) = unexplored {
+            return Ok(Some(Refusal::new(Rule::NotJudged, format!("keeps the generated scenarios from running: {why}"))));
+        }
         shown.clients.extend(
             [ClientKind::Sequential, ClientKind::Concurrent].into_iter().zip(scenarios).map(|(kind, runs)| Client::new(kind, &name, runs)),
         );

@@ -14,9 +14,10 @@ use super::workspace::Overlay;
 use super::{generated, harm, others, races};
 use crate::base::error::Failure;
 use crate::base::event::Event;
-use crate::base::wording::readable;
+use crate::base::wording::{counted, readable};
 use crate::check::budget::Budget;
 use crate::check::explanation::Explanation;
+use crate::check::exploration::{cut, fails};
 use crate::check::runner::Runner;
 use crate::fix::searches::{Goal, sample};
 
@@ -64,6 +65,9 @@ impl<'a> Verifier<'a> {
         if fault.is_some() {
             return Ok(fault);
         }
+        if let Some(refusal) = self.endless([earlier, version], shown)? {
+            return Ok(Some(refusal));
+        }
         let explored = self.seek_races(runner, conditions.rounds.quarter_round())?;
         if let Some(refusal) = self.race(judge, [earlier, version], &explored)? {
             return Ok(Some(refusal));
@@ -76,7 +80,7 @@ impl<'a> Verifier<'a> {
         let mut traces = seeds.filter_map(|number| sample(runner, &explored, conditions.rounds.seed.wrapping_add(number)).ok()?);
         let first: Vec<_> = traces.by_ref().take(FIRST_TRACED).collect();
         lines.add(&runner.subject, first.iter().cloned())?;
-        if let Some(refusal) = others::check(basis, (runner, overlay), conditions, (shown, lines))? {
+        if let Some(refusal) = others::check((basis, &judge.concerned().changed), (runner, overlay), conditions, (shown, lines))? {
             return Ok(Some(refusal));
         }
         (conditions.observer)(Event::Judging);
@@ -94,12 +98,26 @@ impl<'a> Verifier<'a> {
                 .find_map(|own| lines.untested(own))
                 .zip(Some("may be wrong in code that no client ran; reach it from a test")),
         };
-        let blind = blind.map(|(line, why)| {
-            let mut refusal = Refusal::new(Rule::NotJudged, why);
-            refusal.lines.push(line.clone());
-            refusal
-        });
+        let blind = blind.map(|(line, why)| Refusal::new(Rule::NotJudged, why).at(vec![line.clone()]));
         Ok(findings.unresolved.into_iter().next().or(blind))
+    }
+
+    /// An unfair schedule keeps any loop of retries going. So executions that hit the step limit only get a warning if the earlier version
+    /// has some too, beside the failure that the patch is for.
+    fn endless(&self, [earlier, version]: [&Version<'a>; 2], shown: &mut Shown) -> Result<Option<Refusal>, Failure> {
+        let count = cut(version.searched());
+        if count == 0 {
+            return Ok(None);
+        }
+        let message = format!("leaves {} that hit the step limit", counted(count, "execution"));
+        if !fails(&earlier.explored) {
+            return Ok(Some(Refusal::new(Rule::Failure, message)));
+        }
+        if cut(&earlier.explored) == 0 && cut(self.whole(earlier, self.conditions.rounds.round())?) == 0 {
+            return Ok(Some(Refusal::new(Rule::NotJudged, format!("{message}, which none does without it; it may add an endless loop"))));
+        }
+        shown.warnings.push(Refusal::new(Rule::Failure, message));
+        Ok(None)
     }
 
     /// A data race of the test that is new, or is on the data that the patch protects.
@@ -114,7 +132,13 @@ impl<'a> Verifier<'a> {
             return Ok(Some(left));
         }
         let versions = [earlier, version].map(|own| (&own.runner, &own.overlay));
-        races::added(versions, explored, |last| self.conditions.outlasting(last), |budget| self.seek_races(&earlier.runner, budget))
+        races::added(
+            versions,
+            &judge.concerned().changed,
+            explored,
+            |last| self.conditions.outlasting(last),
+            |budget| self.seek_races(&earlier.runner, budget),
+        )
     }
 
     fn seek_races(&self, runner: &Runner<'_>, budget: Budget) -> Result<Explored, Failure> {

@@ -3,7 +3,7 @@
 //! They are the other cases of the test program, and the tests of the build directory that it lies in. Each runs once, and those with
 //! threads get a short search. A failure or a race counts if a longer search without the patch finds none.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +14,7 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Limits};
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
+use model::prediction::direction::LONG_STEPS;
 use model::report::Build;
 use proposer::change::decode;
 use report::bugs::{Client, ClientKind, Shown};
@@ -49,6 +50,9 @@ const EFFORT: u32 = 5;
 /// A test program without and with the patch.
 type Builds<'a> = [Runner<'a>; 2];
 
+/// The original, with the functions that the patch changes in it.
+type Changed<'a> = (&'a Basis, &'a BTreeSet<String>);
+
 /// The patched builds of other programs, which are of no further use.
 #[derive(Default)]
 struct Made(Vec<Arc<Gated>>);
@@ -61,12 +65,12 @@ impl Drop for Made {
 
 /// Returns why a test refuses the patch, and adds all else to what was `shown`.
 pub(super) fn check(
-    basis: &Basis,
+    basis: Changed<'_>,
     patched: Edited<'_, '_>,
     conditions: Conditions<'_>,
     results: (&mut Shown, &mut Lines),
 ) -> Result<Option<Refusal>, Failure> {
-    let suite = Suite::around(&basis.subject.program, conditions.arguments, conditions.limits.stop);
+    let suite = Suite::around(&basis.0.subject.program, conditions.arguments, conditions.limits.stop);
     let mut fixtures = suite.fixtures();
     let refusal = run_all((&suite, &mut fixtures), basis, patched, conditions, results);
     fixtures.clean_up(&suite.helpers, conditions.observer);
@@ -75,7 +79,7 @@ pub(super) fn check(
 
 fn run_all<'s>(
     (suite, fixtures): (&'s Suite, &mut Prepared<'s>),
-    basis: &Basis,
+    (basis, changed): Changed<'_>,
     (patched, overlay): Edited<'_, '_>,
     conditions: Conditions<'_>,
     (shown, lines): (&mut Shown, &mut Lines),
@@ -114,25 +118,35 @@ fn run_all<'s>(
             Setup { outcomes: true, ..Setup::new(Name::Pos, seed, Machine::from(Pace::Timely)).until(End::FirstFailure).unsimplified() };
         let mut seen = Observations::new(Goal::Neighbor, setup.clone(), MemoryModel::Sequential);
         let explored = case.surroundings.enter(|| search::resume(&running(after, case, &setup, budget), &mut seen));
-        // A test that the gate cannot run says nothing.
-        let Ok(Joined { explored, .. }) = explored else {
-            left += 1;
-            continue;
-        };
         searched += usize::from(seen.steps.len() > 1);
         let longer = Budget::new(SCHEDULES * u64::from(EFFORT), TIME * EFFORT);
         let [before, after] = [running(before, case, &setup, longer), running(after, case, &setup, budget)];
         let versions = [(&before, if is_own { &basis.overlay } else { unedited }), (&after, overlay)];
-        if let Some(refusal) = case.surroundings.enter(|| difference(case, versions, &explored)) {
-            return Ok(Some(refusal));
-        }
+        let compared = explored.and_then(|Joined { explored, .. }| {
+            Ok((case.surroundings.enter(|| difference(case, versions, changed, &explored))?, explored))
+        });
+        let explored = match compared {
+            Ok((None, explored)) => explored,
+            Ok((refusal, _)) => return Ok(refusal),
+            // A test that the gate cannot run in either version says nothing.
+            Err(_) if case.surroundings.enter(|| before.run()).is_err() => {
+                left += 1;
+                continue;
+            }
+            Err(failure) => {
+                return Ok(Some(Refusal::new(Rule::NotJudged, format!("cannot be compared in the test {}: {}", case.name, failure.what))));
+            }
+        };
         if passes(&explored) {
             shown.clients.push(Client::new(ClientKind::OtherTest, &case.name, explored.counts.schedules));
             let trace = || case.surroundings.enter(|| after.trace(&setup.times(1))).map(|(_, trace)| trace).unwrap_or_default();
             lines.add(&after.subject, std::iter::once_with(trace))?;
+        } else {
+            left += 1;
         }
     }
     shown.left_out.extend((left > 0).then(|| counted(left, "other test")));
+    shown.left_out.extend((!sandbox::is_on() && !cases.is_empty()).then(|| "the comparison of output, which needs the sandbox".to_owned()));
     Ok(None)
 }
 
@@ -141,17 +155,33 @@ fn passes(explored: &Explored) -> bool {
 }
 
 /// What a test does only with the patch, with which it was `explored`.
-fn difference(case: &Case, versions @ [(before, _), (after, overlay)]: [Edited<'_, '_>; 2], explored: &Explored) -> Option<Refusal> {
+fn difference(
+    case: &Case,
+    versions @ [(before, _), (after, overlay)]: [Edited<'_, '_>; 2],
+    changed: &BTreeSet<String>,
+    explored: &Explored,
+) -> Result<Option<Refusal>, Failure> {
     if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found)) {
         let message = format!("makes the test {} fail ({}: {}), which passes without it", case.name, found.kind, found.message);
-        return passes(&before.run().ok()?).then(|| Refusal::new(Rule::OtherClients, message));
+        return Ok(passes(&before.run()?).then(|| Refusal::new(Rule::OtherClients, message)));
     }
-    if explored.threads > 1 {
-        let seek = |runner: &Runner<'_>| runner.search(&Setup { races: true, ..runner.setup().until(End::Strategy) });
-        let mut refusal = races::added(versions, &seek(after).ok()?, |_| before.budget(), |budget| seek(&before.within(budget))).ok()??;
-        (refusal.rule, refusal.message) = (Rule::OtherClients, format!("breaks the test {}, to which it {}", case.name, refusal.message));
-        return Some(refusal);
+    if !passes(explored) {
+        // A test that is merely slow does not end in a part of that time.
+        let brief = || before.within(Budget::new(1, TIME / EFFORT)).search(&before.setup().times(1).cut_at(LONG_STEPS as u64));
+        let message = format!("may add an endless loop: the test {} ends only without it", case.name);
+        return Ok(passes(&brief()?).then(|| Refusal::new(Rule::NotJudged, message)));
     }
+    if explored.threads <= 1 {
+        return Ok(other_output(case, before, overlay, explored));
+    }
+    let seek = |runner: &Runner<'_>| runner.search(&Setup { races: true, ..runner.setup().until(End::Strategy) });
+    let race = races::added(versions, changed, &seek(after)?, |_| before.budget(), |budget| seek(&before.within(budget)))?;
+    let message = |race: &Refusal| format!("breaks the test {}, to which it {}", case.name, race.message);
+    Ok(race.map(|race| Refusal::new(Rule::OtherClients, message(&race)).at(race.lines)))
+}
+
+/// Refuses a patch with which a test of one thread prints something else, if the original's output is shown to be stable.
+fn other_output(case: &Case, before: &Runner<'_>, overlay: &Overlay, explored: &Explored) -> Option<Refusal> {
     let printed = |runner: &Runner<'_>| Some(runner.search(&runner.setup().times(1)).ok()?.found.outcomes.first()?.identity);
     let original = printed(before).filter(|own| explored.found.outcomes.first().is_some_and(|new| new.identity != *own))?;
     // Times and addresses differ between plain runs, and numbers of lines once a file begins with one more.

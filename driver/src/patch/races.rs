@@ -3,6 +3,8 @@
 //! Lines move, and the detector names only the latest of the conflicting accesses. So a race is old if its variable raced before, or if
 //! each of its accesses did.
 
+use std::collections::BTreeSet;
+
 use explorer::target::watch::Explored;
 use judge::{Line, Refusal, Rule};
 use model::report::FailureKind;
@@ -12,7 +14,7 @@ use crate::base::error::Failure;
 use crate::check::budget::Budget;
 use crate::check::runner::Runner;
 use crate::fix::repair::EFFORT;
-use crate::suite::{Access, Atomics, Race, add_races};
+use crate::suite::{Access, Race, SpinLocks, add_races};
 
 /// A build with its edits.
 pub(super) type Edited<'e, 'a> = (&'e Runner<'a>, &'e Overlay);
@@ -21,13 +23,14 @@ pub(super) type Edited<'e, 'a> = (&'e Runner<'a>, &'e Overlay);
 /// of one that is sure to find what took so many executions.
 pub(super) fn added(
     versions @ [before, after]: [Edited<'_, '_>; 2],
+    changed: &BTreeSet<String>,
     explored: &Explored,
     outlasting: impl FnOnce(u64) -> Budget,
     search: impl Fn(Budget) -> Result<Explored, Failure>,
 ) -> Result<Option<Refusal>, Failure> {
     let mut explored = explored.clone();
     if !explored.found.failures.is_empty() {
-        Atomics::of(&after.0.subject.extracted(&|_| ())?).excuse(&mut explored);
+        SpinLocks::of(&after.0.subject.extracted(&|_| ())?, changed).excuse(&mut explored);
     }
     let races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
     let Some(last) = races.map(|found| found.first).max() else { return Ok(None) };
@@ -56,9 +59,7 @@ fn first_new([before, after]: [Edited<'_, '_>; 2], old: &[Race], new: &[Race]) -
     new.iter().find(|race| !is_old(race)).map(|Race { variable, accesses: [first, second] }| {
         let (on, other) = (variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default(), line(first));
         let message = format!("adds a data race{on}: one thread {} at {other}, and another {}", first.operation, second.operation);
-        let mut refusal = Refusal::new(Rule::Failure, message);
-        refusal.lines.push(line(second));
-        refusal
+        Refusal::new(Rule::Failure, message).at(vec![line(second)])
     })
 }
 

@@ -60,7 +60,7 @@ impl Basis {
             subject,
             overlay: overlay.clone(),
             is_timely: !timing::needs_early_timer(runner, explored, &explanation.found)?,
-            hangs: is_stuck(explanation.found.kind),
+            hangs: explanation.found.kind.is_hang(),
             witness,
         })
     }
@@ -178,6 +178,5 @@ fn linked(outlines: &Outlines) -> Vec<Linked<'_>> {
 }
 
 pub(super) fn is_stuck(kind: FailureKind) -> bool {
-    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp, Misuse, StepLimit};
-    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp | Misuse | StepLimit)
+    kind.is_hang() || matches!(kind, FailureKind::Misuse | FailureKind::StepLimit)
 }

@@ -26,6 +26,7 @@ use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
 use crate::build::units::own_version;
 use crate::check::explanation::Explanation;
+use crate::check::exploration::{fails, without_cuts};
 use crate::check::runner::Runner;
 use crate::check::{CheckedBuild, summary};
 use crate::fix::parts::for_library;
@@ -297,15 +298,19 @@ pub(super) fn first_failure<'a>(
     if failures == Failures::Unknown {
         rounds.conclude(&runner, explored.clone())?;
     }
+    // A given patch may be meant for an endless loop.
+    if verifier.author == Author::Atomfix || fails(&explored) {
+        explored = without_cuts(explored);
+    }
     // A test's limit on time fails with any patch, and may hide the bug behind the same assertion.
     if is_impatient(&runner, &explored)? {
-        let timely = rounds.seek(&runner, Goal::TimelyFailures, End::FirstFailure, rounds.round())?;
+        let timely = without_cuts(rounds.seek(&runner, Goal::TimelyFailures, End::FirstFailure, rounds.round())?);
         if !timely.found.failures.is_empty() {
             return Ok(Version::new(runner, Overlay::new(), Goal::TimelyFailures, timely));
         }
     }
     if explored.found.failures.is_empty() && otherwise != Goal::Failures {
-        (verifier.goal, explored) = (otherwise, rounds.seek(&runner, otherwise, End::FirstFailure, rounds.round())?);
+        (verifier.goal, explored) = (otherwise, without_cuts(rounds.seek(&runner, otherwise, End::FirstFailure, rounds.round())?));
     }
     Ok(Version::new(runner, Overlay::new(), verifier.goal, explored))
 }

@@ -22,7 +22,6 @@ use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::settings::SearchSettings;
-use crate::base::wording::counted;
 use crate::build::units::order_sites;
 use crate::check::causes::Classes;
 use crate::check::conclusion;
@@ -120,9 +119,6 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
         Ok(version) => version,
         Err(refusals) => return Ok(Judged { refusals, ..judged }),
     };
-    // As in `check`, an execution that is cut is no failure: an unfair schedule keeps any loop of retries going.
-    let cut = version.explored.counts.cut;
-    version.explored.found.failures.retain(|own| is_failure(own) || !is_failure(found));
     let sequential = version.explored.clone();
     search_weak(rounds, &mut version, model)?;
     excuse_older_races(rounds, original, &mut version, sequential)?;
@@ -139,8 +135,6 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
         true => verifier.objection(&basis, &version, original)?,
         false => Some(too_brief()),
     };
-    let endless = (cut > 0).then(|| Refusal::new(Rule::Failure, format!("leaves {} that hit the step limit", counted(cut, "execution"))));
-    version.shown.get_mut().warnings.extend(endless);
     Ok(Judged {
         verification: refusal.is_none().then(|| verification(&version)),
         shown: Some(version.shown.take()),

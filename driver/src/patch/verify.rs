@@ -15,6 +15,7 @@ use super::workspace::{Overlay, Warnings, Workspace, unlinked};
 use crate::base::error::Failure;
 use crate::check::budget::Budget;
 use crate::check::causes::Classes;
+use crate::check::exploration::without_cuts;
 use crate::check::runner::Runner;
 use crate::check::verdict::timing;
 use crate::fix::repair::{EFFORT, Failing};
@@ -114,29 +115,29 @@ impl<'a> Verifier<'a> {
     }
 
     fn search(&self, runner: &Runner<'a>, goal: Goal, first: u64) -> Result<Explored, Failure> {
-        let explored = self.conditions.rounds.seek(runner, goal, End::FirstFailure, self.conditions.outlasting(first))?;
+        let explored = self.seek(runner, goal, End::FirstFailure, self.conditions.outlasting(first))?;
         if !explored.found.failures.is_empty() || self.is_thorough(&explored, first) || self.conditions.is_over() {
             return Ok(explored);
         }
         // The next candidate is a worse one and would need as long, so this one gets the time that is left.
-        self.conditions.rounds.seek(
-            runner,
-            goal,
-            End::FirstFailure,
-            self.conditions.rounds.until_deadline(first.saturating_mul(EFFORT).max(1)),
-        )
+        self.seek(runner, goal, End::FirstFailure, self.conditions.rounds.until_deadline(first.saturating_mul(EFFORT).max(1)))
+    }
+
+    /// As in `check`, an execution that is cut is no failure. Their counts are compared later.
+    fn seek(&self, runner: &Runner<'a>, goal: Goal, end: End, budget: Budget) -> Result<Explored, Failure> {
+        self.conditions.rounds.seek(runner, goal, end, budget).map(without_cuts)
     }
 
     /// Whether a version fails, but only by the test's own checks and only if a timer fires early. A crash or a hang counts in any case.
     fn is_only_impatient(&self, runner: &Runner<'a>, explored: &Explored, first: u64) -> Result<bool, Failure> {
         Ok(is_impatient(runner, explored)?
-            && is_impatient(runner, &self.conditions.rounds.seek(runner, self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
+            && is_impatient(runner, &self.seek(runner, self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
     }
 
     /// An exploration that goes on after a failure.
     pub(super) fn whole<'v>(&self, version: &'v Version<'a>, bound: Budget) -> Result<&'v Explored, Failure> {
         if version.whole.get().is_none() && !version.explored.found.failures.is_empty() {
-            let _ = version.whole.set(self.conditions.rounds.seek(&version.runner, version.goal, End::Strategy, bound)?);
+            let _ = version.whole.set(self.seek(&version.runner, version.goal, End::Strategy, bound)?);
         }
         Ok(version.searched())
     }

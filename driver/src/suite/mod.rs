@@ -37,7 +37,7 @@ pub use crate::check::explanation::frames::Frame;
 pub(crate) use discovery::{Case, LISTING};
 pub use findings::inversions::{Inversion, NestedLock};
 pub use findings::races::{Access, Race};
-pub(crate) use findings::races::{Atomics, add as add_races};
+pub(crate) use findings::races::{SpinLocks, add as add_races};
 pub use findings::warnings::{Warning, WarningKind};
 pub(crate) use fixtures::{Prepared, Suite, with_fixtures};
 pub use options::Options;

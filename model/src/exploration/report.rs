@@ -222,6 +222,14 @@ impl FailureKind {
     pub fn from_word(word: &str) -> Option<Self> {
         FAILURE_WORDS.iter().find(|(_, w)| *w == word).map(|&(kind, _)| kind)
     }
+
+    /// Whether threads wait or go round for ever.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_hang(self) -> bool {
+        use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp};
+        matches!(self, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp)
+    }
 }
 
 impl fmt::Display for FailureKind {

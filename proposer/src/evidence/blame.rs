@@ -13,8 +13,7 @@ impl Observed {
     /// The function in which the failing execution is stuck at or under a lock that `original` lacks, or in which `thread` fails at one.
     #[must_use]
     pub fn blamed_edit(&self, code: &Code<'_>, original: &Sources, kind: FailureKind, thread: Option<ThreadId>) -> Option<String> {
-        use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp};
-        let is_stuck = matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp);
+        let is_stuck = kind.is_hang();
         let is_at_lock = |end: &&End| matches!(end.does, EventKind::Lock | EventKind::ReadLock | EventKind::Unlock);
         let ends = || self.ends.iter().filter(|end| is_stuck || Some(end.thread) == thread);
         let held = ends().filter(|_| is_stuck).flat_map(|end| &end.held).map(|&n| &self.acquisitions[n].stack);

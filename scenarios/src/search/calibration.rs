@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::report::FailureKind;
 
 use super::alone::{alone, returns, uniform};
-use super::engine::{Engine, Run, is_hang};
+use super::engine::{Engine, Run};
 use super::makers::{Makers, makers};
 use crate::calls::{Api, Domain, LeftOut, OperationId, Role};
 use crate::scenario::Call;
@@ -69,7 +69,7 @@ pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool)
             found.calls.push(id);
             first.insert(id, once.clone());
             returning.extend(returns(&once).then_some(id));
-            found.blocking.extend((once.is_stuck || once.fault.is_some_and(|fault| is_hang(fault.kind))).then_some(id));
+            found.blocking.extend((once.is_stuck || once.fault.is_some_and(|fault| fault.kind.is_hang())).then_some(id));
             continue;
         };
         found.left_out.push(LeftOut { name: operation.name.clone(), why: why.to_owned() });

@@ -8,7 +8,7 @@ use super::aim::{Aim, pairs};
 use super::alone::{returns, uniform};
 use super::calibration::{Calibrated, calibrate};
 use super::difference::{Compared, Difference, Pair, Version, plan};
-use super::engine::{Mode, Pace, is_hang};
+use super::engine::{Mode, Pace};
 use super::generator::Generator;
 use crate::calls::{Api, Domain, OperationId};
 use crate::rules::Mark;
@@ -121,7 +121,7 @@ impl Comparing<'_> {
             }
             let at = earlier.iter().filter(|step| step.lane == Lane::Observer).count();
             let key = (step.call.operation, scenario.make.clone());
-            if is_hang(fault.kind) && self.blocked.get(&key).is_none_or(|known| at < known.observers.len()) {
+            if fault.kind.is_hang() && self.blocked.get(&key).is_none_or(|known| at < known.observers.len()) {
                 self.blocked.insert(key, Scenario { observers: scenario.observers[..=at].to_vec(), ..scenario.clone() });
             }
             scenario.observers.remove(at);

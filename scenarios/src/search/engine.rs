@@ -91,9 +91,3 @@ impl Run {
         self.fault.is_none() && !self.is_stuck
     }
 }
-
-/// Whether a failure of this kind is a hang.
-pub(super) fn is_hang(kind: FailureKind) -> bool {
-    use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp};
-    matches!(kind, DeadlockCondition | DeadlockJoin | DeadlockLock | DeadlockSelf | Livelock | LostWakeUp)
-}

@@ -4,7 +4,7 @@
 //! them if its object answers differently.
 
 use super::alone::{alone, returns, uniform};
-use super::engine::{Engine, is_hang};
+use super::engine::Engine;
 use crate::calls::{Api, Callee, Domain, OperationId, Role};
 use crate::declarations::Language;
 use crate::scenario::Call;
@@ -110,7 +110,7 @@ fn unequal(api: &Api, maker: OperationId) -> Vec<Call> {
 fn answers(api: &Api, make: &Call, operations: &[OperationId], engine: &mut dyn Engine) -> Answers {
     let runs: Vec<_> = operations.iter().map(|id| alone(api, make, vec![uniform(api, *id, 1)], engine)).collect();
     Answers {
-        crashes: runs.iter().filter(|run| run.fault.as_ref().is_some_and(|fault| !is_hang(fault.kind))).count(),
+        crashes: runs.iter().filter(|run| run.fault.as_ref().is_some_and(|fault| !fault.kind.is_hang())).count(),
         results: runs.iter().map(|run| run.outcomes.first().and_then(|outcome| outcome.results.last().cloned())).collect(),
     }
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
-use super::engine::{Engine, Mode, Outcome, Pace, is_hang};
+use super::engine::{Engine, Mode, Outcome, Pace};
 use crate::calls::Api;
 use crate::rules::Mark;
 use crate::scenario::{Lane, Plan, Scenario};
@@ -35,7 +35,7 @@ impl Symptom {
     /// Whether it is a hang.
     #[must_use]
     pub fn is_hang(&self) -> bool {
-        matches!(self, Self::Fault { kind, .. } if is_hang(*kind))
+        matches!(self, Self::Fault { kind, .. } if kind.is_hang())
     }
 }
 

@@ -70,6 +70,8 @@ fn a_test_without_threads_prints_the_same_but_for_numbers_of_lines() {
     let build = format!("{BUILD} tray_test.c -o app; {BUILD} dumps.c -o dumps");
     sandbox.shell(&build).has(0, &[]);
     refuses(&sandbox, &[WAKES, ("tray.c", "dump(1)", "dump(2)")], &["behavior: the patch changes what the test dumps prints"]);
+    let endless = ("tray.c", "dump(1)", "for (long turn = 0; turn >= 0; turn++) sched_yield()");
+    refuses(&sandbox, &[WAKES, endless], &["not-judged: ", "the test dumps ends only without it"]);
     sandbox.shell(&format!("sed -i 's/dump(1)/dump(__LINE__)/' tray.c; {build}")).has(0, &[]);
     tried(&sandbox, &[WAKES]).has(0, &["It also passes 1 other test."]);
 }
@@ -78,6 +80,16 @@ fn a_test_without_threads_prints_the_same_but_for_numbers_of_lines() {
 fn the_projects_own_spin_lock_adds_no_race() {
     let (sandbox, add) = (built("atomfix cc -g -pthread spinning.c -o app"), "  count = count + 1;\n");
     accepts(&sandbox, &[("spinning.c", add, &format!("  lock();\n{add}  unlock();\n"))]);
+    let peeking = format!("  if (is_taken) sched_yield();\n  lock();\n{add}  unlock();\n");
+    refuses(&sandbox, &[("spinning.c", add, &peeking)], &["data race", "is_taken"]);
+}
+
+#[test]
+fn a_new_endless_loop_is_not_verified() {
+    let (sandbox, add) = (built("atomfix cc -g -pthread spinning.c -o app"), "  count = count + 1;\n");
+    let waits_if_late = "  static _Atomic long inside, turns;\n  if (inside++) for (;;) turns++;\n";
+    let endless = format!("{waits_if_late}  lock();\n{add}  unlock();\n  inside--;\n");
+    refuses(&sandbox, &[("spinning.c", add, &endless)], &["not-judged: ", "it may add an endless loop"]);
 }
 
 #[test]

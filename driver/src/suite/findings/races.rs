@@ -211,19 +211,27 @@ fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
     Some(Race { variable: variable.map(str::to_owned), accesses: parties.map(access) })
 }
 
-/// The sites of a program's atomic accesses. Spin locks often poll plainly what they set atomically, and so race wherever they are taken.
+/// Spin locks often poll plainly what they set atomically, and so race wherever a patch takes them.
 #[derive(Default)]
-pub(crate) struct Atomics(BTreeSet<SiteKey>);
+pub(crate) struct SpinLocks {
+    atomic: BTreeSet<SiteKey>,
+    /// The sites of the functions that the patch changes. Their races are its own.
+    changed: BTreeSet<SiteKey>,
+}
 
-impl Atomics {
-    pub(crate) fn of(program: &Program) -> Self {
+impl SpinLocks {
+    pub(crate) fn of(program: &Program, changed: &BTreeSet<String>) -> Self {
         let nodes = program.functions.iter().flat_map(|function| &function.nodes);
-        Self(nodes.filter(|node| node.accesses().iter().any(|access| access.atomic)).filter_map(|node| node.site).collect())
+        let changed = program.functions.iter().filter(|own| changed.iter().any(|name| name.split('@').next() == Some(&own.name)));
+        Self {
+            atomic: nodes.filter(|node| node.accesses().iter().any(|access| access.atomic)).filter_map(|node| node.site).collect(),
+            changed: changed.flat_map(|function| &function.nodes).filter_map(|node| node.site).collect(),
+        }
     }
 
-    /// Takes the races with one of them out of a search. Returns whether there were any.
+    /// Takes their races out of a search. Returns whether there were any.
     pub(crate) fn excuse(&self, explored: &mut Explored) -> bool {
-        let has_one = |found: &mut FoundFailure| sites(found).is_some_and(|sites| sites.iter().any(|site| self.0.contains(site)));
-        explored.found.failures.extract_if(.., has_one).count() > 0
+        let has = |found: &FoundFailure, set: &BTreeSet<SiteKey>| sites(found).iter().flatten().any(|site| set.contains(site));
+        explored.found.failures.extract_if(.., |found| has(found, &self.atomic) && !has(found, &self.changed)).count() > 0
     }
 }

@@ -4,6 +4,9 @@
 pub use crate::parts::pool;
 pub use crate::protocol::{detail, found, page, setup, warning};
 #[doc(hidden)]
-pub use crate::protocol::{habits, machine, notes};
+pub use crate::protocol::{habits, machine, notes, sites};
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub use crate::runner::watched_sites::Sites;
 #[cfg(feature = "host")]
 pub use crate::runner::{process, surroundings, watch};

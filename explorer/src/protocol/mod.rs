@@ -11,5 +11,7 @@ pub mod machine;
 pub mod notes;
 pub mod page;
 pub mod setup;
+#[doc(hidden)]
+pub mod sites;
 mod variants;
 pub mod warning;

@@ -19,6 +19,7 @@ use std::vec::Vec;
 use model::abi::ENV_CHECK;
 
 use super::surroundings::{Prepared, Surroundings};
+use super::watched_sites::Lent;
 use crate::guided::Guidance;
 use crate::protocol::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, EarlyEnd, FOUND, KEEPER, OF_A_PART, Phase, SETUP, Word};
 use crate::protocol::setup::Setup;
@@ -46,6 +47,7 @@ pub struct Target {
     /// Our end of the line by which it is given further parts, if it may be.
     line: Option<UnixStream>,
     sandbox: Prepared,
+    _sites: Option<Lent>,
 }
 
 /// What a target is to do.
@@ -106,8 +108,9 @@ pub(super) fn start_tracing(
     // Ctrl-C is for who watches, and ends what is explored in good order.
     command.process_group(0);
     let sandbox = surroundings.enclose(&mut command, keepers.map(OwnedFd::from))?;
+    let sites = surroundings.sites.as_ref().map(|sites| sites.lend(&page)).transpose()?;
     let child = command.spawn()?;
-    Ok(Target { end: end_of(child.id()), child, page, line, sandbox })
+    Ok(Target { end: end_of(child.id()), child, page, line, sandbox, _sites: sites })
 }
 
 /// What targets read as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for each

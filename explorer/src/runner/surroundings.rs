@@ -13,6 +13,8 @@ use std::vec::Vec;
 
 use sandbox::{Enclosed, Findings, Sandbox};
 
+use super::watched_sites::Sites;
+
 /// How a program's start differs from that of this process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -23,11 +25,14 @@ pub struct Surroundings {
     pub variables: Vec<(OsString, OsString)>,
     /// Its sandbox, where the machine allows one. `None` makes it a real run, which changes the user's files.
     pub sandbox: Option<Sandbox>,
+    /// The sites whose coverage the engine measures.
+    #[doc(hidden)]
+    pub sites: Option<Sites>,
 }
 
 impl Default for Surroundings {
     fn default() -> Self {
-        Self { folder: None, variables: Vec::new(), sandbox: Some(Sandbox::default()) }
+        Self { folder: None, variables: Vec::new(), sandbox: Some(Sandbox::default()), sites: None }
     }
 }
 

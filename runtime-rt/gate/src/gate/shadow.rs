@@ -22,7 +22,7 @@ use super::owners::Owners;
 
 /// Of larger blocks that are given back, only what is known already is noted.
 const SMALL: u32 = 4096;
-const BLOCK_BYTES: u64 = 64;
+pub(crate) const BLOCK_BYTES: u64 = 64;
 const PAGE_BYTES: u64 = 4096;
 /// Pages that are found without a search.
 const RECENT: usize = 512;
@@ -370,7 +370,7 @@ fn within(page: &Page, address: u64) -> &Block {
 
 /// The part of a range in each block: its address, and its bytes as a mask.
 #[inline]
-fn parts(range: Range) -> impl Iterator<Item = (u64, u64)> {
+pub(crate) fn parts(range: Range) -> impl Iterator<Item = (u64, u64)> {
     let (mut at, mut left) = (range.address, u64::from(range.length));
     core::iter::from_fn(move || {
         let (address, first) = (at, at % BLOCK_BYTES);

@@ -88,6 +88,7 @@ enum Checks {
 #[inline(always)]
 fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Place, frame: usize, ask: impl FnOnce()) -> bool {
     let Party { thread: me, site, rw, atomic } = party;
+    engine.coverage.pass(site);
     if engine.liveness.hangs.get() {
         signals::end_hanging(engine);
     }
@@ -147,6 +148,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     }
     if !stops {
         engine.trace(me, || trace::Kind::Done(EventKind::Access { rw, atomic }.code()), Some(site), Some(range));
+    }
+    if engine.coverage.is_on() && (shared || atomic) {
+        engine.coverage.access(me, site, range, rw);
     }
     // Nobody runs between here and the instruction.
     if place.checks != Checks::None {
@@ -222,6 +226,7 @@ fn whole(address: u64, length: u64) -> Option<Range> {
 
 extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame: usize) {
     let Some(engine) = running().filter(|engine| !engine.annotate(kind, address, length)) else { return };
+    engine.coverage.pass(SiteKey(site));
     if let Some(range) = whole(address, length) {
         if kind & (KIND_ATOMIC | KIND_UNCHECKED) != 0 || !quick::at_once(engine, (range, rw(kind), SiteKey(site)), frame) {
             access(engine, range, kind, SiteKey(site), frame);
@@ -281,6 +286,9 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
             signals::end_full(engine, site);
         }
         engine.catch_up();
+        if engine.coverage.is_on() {
+            engine.coverage.call(engine.current(), site);
+        }
         if engine.points.wants_calls.get() {
             engine.note_call(site);
         }
@@ -336,6 +344,9 @@ extern "C" fn scope_lock(lock: u64, address: u64, bits: u32, _: u64, frame: usiz
 
 export! {
     fn __atomfix_gate_enter(site: u64) {
+        if let Some(engine) = running().filter(|engine| engine.coverage.is_on()) {
+            engine.coverage.call(engine.current(), SiteKey(site));
+        }
         if let Some(engine) = running().filter(|engine| engine.points.wants_calls.get()) {
             engine.note_call(SiteKey(site));
             engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);

@@ -9,6 +9,7 @@ use explorer::guided::Guidance;
 use explorer::target::found::{Unable, escape};
 use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
 use explorer::target::setup::Setup;
+use explorer::target::sites::{MOST_SLOTS, SLOTS, TABLE};
 
 use crate::sys::call;
 use crate::sys::memory::map_file;
@@ -42,6 +43,13 @@ fn word_at(offset: usize) -> Option<&'static AtomicU64> {
     let address: *const AtomicU64 = core::ptr::with_exposed_provenance(page + offset);
     // SAFETY: the page is mapped, never unmapped, and words are accessed as atomics only.
     Some(unsafe { &*address })
+}
+
+/// The table of sites; empty unless coverage is measured.
+pub(crate) fn sites() -> &'static [AtomicU64] {
+    let Some(Ok(slots @ 1..=MOST_SLOTS)) = word_at(SLOTS).map(|word| usize::try_from(word.load(Relaxed))) else { return &[] };
+    // SAFETY: within the page, which is never unmapped, and accessed as atomics only.
+    unsafe { core::slice::from_raw_parts(core::ptr::with_exposed_provenance(PAGE.load(Relaxed) + TABLE), slots) }
 }
 
 /// Sets a word.
@@ -134,7 +142,7 @@ pub(crate) fn is_told() -> bool {
 pub(crate) fn report(text: &str) {
     let used = usize::try_from(get(Word::FoundBytes)).unwrap_or(BYTES);
     let page = PAGE.load(Relaxed);
-    if page == 0 || used + text.len() > BYTES - FOUND {
+    if page == 0 || used + text.len() > TABLE - FOUND {
         return;
     }
     let target: *mut u8 = core::ptr::with_exposed_provenance_mut(page + FOUND + used);

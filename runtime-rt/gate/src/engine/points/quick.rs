@@ -63,7 +63,7 @@ pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey), 
     engine.with_current(
         #[inline(always)]
         |fiber| {
-            if !is_open(fiber, frame) {
+            if !is_open(fiber, frame) || !engine.coverage.knows(site) {
                 return false;
             }
             // SAFETY: nothing is borrowed while this is used, since the shadow knows no engine.

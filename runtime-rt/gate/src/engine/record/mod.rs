@@ -2,6 +2,7 @@
 
 mod call_stack;
 pub(crate) mod channels;
+pub(crate) mod coverage;
 pub(crate) mod follower;
 pub(crate) mod guide;
 pub(crate) mod lock_order;

@@ -17,6 +17,7 @@ use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::kernel::timers::Timers;
 use crate::engine::liveness::monitor::Monitor;
+use crate::engine::record::coverage::Coverage;
 use crate::engine::record::recorder::Recorder;
 use crate::engine::undo::restorer::Restorer;
 use crate::engine::unmodeled::unseen::Unseen;
@@ -87,6 +88,8 @@ pub(crate) struct Engine {
     pub(crate) shadow: RefCell<Shadow>,
     /// What happened so far in it.
     pub(crate) recorder: RefCell<Recorder>,
+    /// Which sites have run.
+    pub(crate) coverage: Coverage,
     /// Whether it gets on.
     pub(crate) liveness: Monitor,
     /// What the restore driver puts back.
@@ -144,6 +147,7 @@ impl Engine {
             model: RefCell::default(),
             shadow: RefCell::default(),
             recorder: RefCell::default(),
+            coverage: Coverage::default(),
             restorer: Restorer::default(),
             stop: RefCell::default(),
             reply: Cell::new(0),

@@ -27,6 +27,9 @@ impl Engine {
     #[inline]
     pub(crate) fn note_result(&self, thread: ThreadId, event: &Event, result: i32) {
         self.trace(thread, || model::trace::Kind::Done(event.kind.code()), event.site, event.range);
+        if self.coverage.is_on() {
+            self.coverage.step(thread, event);
+        }
         if self.memory.is_on.get() {
             let is_attempt = matches!(event.kind, EventKind::TryLock | EventKind::TryReadLock | EventKind::SemTryWait);
             let has_failed = (is_attempt && matches!(result, libc::EBUSY | libc::EAGAIN))
@@ -149,6 +152,7 @@ impl Engine {
 
     /// An execution begins.
     pub(crate) fn note_beginning(&self) {
+        self.coverage.begin();
         self.races.is_on.set(false);
         self.races.is_coarse.set(self.points.habits.has(Habit::Coarse) && self.recorder.borrow().points.is_none());
         self.races.found.borrow_mut().clear();
@@ -169,6 +173,9 @@ impl Engine {
 
     /// A thread is created.
     pub(crate) fn note_thread(&self, thread: ThreadId) {
+        if self.coverage.is_on() && thread != ThreadId(0) {
+            self.coverage.start(thread);
+        }
         if thread != ThreadId(0) {
             self.races.is_on.set(self.races.clocks.borrow().is_some());
         }
@@ -218,6 +225,9 @@ impl Engine {
 
     /// In a fiber: memory was allocated, which has no past.
     pub(crate) fn note_allocation(&self, range: Range) {
+        if self.coverage.is_on() {
+            self.coverage.renew(range);
+        }
         if self.memory.is_on.get() {
             self.model.borrow_mut().atomics.memory.renew(range);
         }

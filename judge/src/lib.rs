@@ -45,6 +45,9 @@ mod rules;
 
 mod uses;
 
+#[doc(hidden)]
+pub mod survey;
+
 pub use code::Linked;
 pub use compared::Edit;
 #[doc(hidden)]

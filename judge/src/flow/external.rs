@@ -7,8 +7,8 @@ use model::external::{self, Blocking, SyncOp};
 use super::library::is_of_recursive_mutex;
 use super::pointer::{Origin, Pointer, Root, Value};
 use super::run::Run;
-use super::site::{Act, Hold, Imbalance};
-use super::state::State;
+use super::site::{Act, Hold, Imbalance, Release};
+use super::state::{State, find};
 use crate::code::is_allocator;
 
 /// What an attempt to lock returns when it fails. C11's functions return another number, which is no more zero than this.
@@ -35,6 +35,8 @@ impl Run<'_, '_> {
                 return [(state, Value::Number(0))].into_iter().chain(failed).collect();
             }
             (_, Some(SyncOp::Unlock)) => {
+                let held = find(state.held.iter().map(|hold| &hold.mutex), &object(0)).map(|n| state.held[n].mutex.clone());
+                self.facts.releases.insert(Release { place: self.place, frame: self.frames[0], mutex: held.unwrap_or_else(|| object(0)) });
                 self.facts.is_wrapper |= !state.release(&object(0));
                 return vec![(state, Value::Number(0))];
             }

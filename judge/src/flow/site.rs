@@ -102,10 +102,19 @@ pub(crate) struct Imbalance {
     pub(crate) line: u32,
 }
 
+/// An unlock, at the function's own operation that leads to it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Release {
+    pub(crate) place: (BlockId, usize),
+    pub(crate) frame: Frame,
+    pub(crate) mutex: Pointer,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Facts {
     pub(crate) sites: BTreeSet<Site>,
     pub(crate) imbalances: BTreeSet<Imbalance>,
+    pub(crate) releases: BTreeSet<Release>,
     /// The project's functions that it calls, followed or not.
     pub(crate) callees: BTreeSet<FunctionId>,
     /// Those of them that get a local or new object as their first pointer.

@@ -4,6 +4,8 @@
 //! may be updated. Members of archives count only if the link pulled them in, which shows in the program's own
 //! bitcode section: linkers join it from the objects that they take. What a hardened program was linked from its record says.
 
+mod archive;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Read};

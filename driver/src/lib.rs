@@ -36,6 +36,8 @@ pub mod check;
 
 pub mod replay;
 
+pub mod coverage;
+
 pub mod suite;
 
 pub mod cargo;

@@ -5,6 +5,8 @@ mod input;
 
 pub mod bugs;
 
+pub mod coverage;
+
 mod template;
 
 mod html;
@@ -20,7 +22,7 @@ pub mod suite;
 mod compat;
 
 pub use compat::{Patch, SourceFile, is_system_header, patch};
-pub use html::{html, html_with};
+pub use html::{html, html_with, html_with_coverage};
 pub use input::{Finding, Search, Step, Subject, line_of};
 pub use junit::junit;
 pub use sarif::{sarif, sarif_with};

@@ -8,7 +8,7 @@ use clap::parser::ValueSource;
 use driver::Failure;
 
 /// The options that name a file to be replaced by a result.
-const RESULTS: [&str; 6] = ["json", "junit", "sarif", "html", "patch", "save_trace"];
+const RESULTS: [&str; 7] = ["json", "junit", "sarif", "html", "lcov", "patch", "save_trace"];
 /// The options that only inference reads.
 const INFERENCE: [&str; 11] = [
     "profile",

@@ -101,11 +101,18 @@ pub(super) struct Reports {
     /// Also write the bugs as an HTML page
     #[arg(help_heading = "Report", long, value_name = "FILE")]
     html: Option<PathBuf>,
+    /// Show which locks, atomics and shared writes ran concurrently, and rank suspects
+    #[arg(help_heading = "Report", long)]
+    coverage: bool,
+    /// Also write the coverage as an LCOV tracefile; implies --coverage
+    #[arg(help_heading = "Report", long, value_name = "FILE")]
+    lcov: Option<PathBuf>,
 }
 
 impl Reports {
     pub(super) fn set(&self, options: &mut Options) {
         [options.json, options.junit, options.sarif, options.html] = [&self.json, &self.junit, &self.sarif, &self.html].map(Clone::clone);
+        (options.coverage, options.lcov) = (self.coverage, self.lcov.clone());
     }
 }
 

@@ -3,6 +3,7 @@
 pub(crate) mod api;
 pub(crate) mod bugs;
 pub(crate) mod check;
+pub(crate) mod coverage;
 pub(crate) mod enforce;
 mod excerpt;
 mod failure;

@@ -61,6 +61,7 @@ pub(crate) fn show_patches(patches: &[(&Outcome, Option<PathBuf>)]) {
 
 /// Prints what follows the lines.
 pub(crate) fn show(tested: &Tested, detail: Detail) {
+    tested.coverage.iter().for_each(|coverage| super::coverage::show(coverage, detail));
     for outcome in tested.outcomes.iter().filter(|outcome| detail == Detail::Full && outcome.status != Status::Failed) {
         if let Some(checked) = &outcome.checked {
             println!("\n{}", outcome.name);

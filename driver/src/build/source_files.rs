@@ -29,6 +29,12 @@ impl SourceFiles {
         Self { folders, renamed, linked: libraries.chain([program]).filter_map(modified).max() }
     }
 
+    /// The sources of one unit, however new they are.
+    pub(crate) fn of_unit(unit: &capture::Unit) -> Self {
+        let renamed = unit.prefix_maps().map(|(old, new)| [old.into(), new.into()]).collect();
+        Self { folders: unit.source_folder().into_iter().map(Path::to_owned).collect(), renamed, linked: Some(SystemTime::now()) }
+    }
+
     /// The text of a file. `None` if it is missing, ambiguous or newer than the program: a wrong excerpt is worse than none.
     pub fn read(&self, file: &str) -> Option<String> {
         input::read_text(&self.find(file)?, MOST_MEBIBYTES).ok()

@@ -54,6 +54,10 @@ pub struct Options {
     pub sarif: Option<PathBuf>,
     /// A file for the bugs as an HTML page.
     pub html: Option<PathBuf>,
+    /// Whether to measure concurrency coverage, and list suspects.
+    pub coverage: bool,
+    /// A file for the coverage as an LCOV tracefile. It implies `coverage`.
+    pub lcov: Option<PathBuf>,
     /// Polled throughout; `true` ends the run and keeps the results so far.
     pub stop: fn() -> bool,
 }
@@ -83,6 +87,8 @@ impl Options {
             junit: None,
             sarif: None,
             html: None,
+            coverage: false,
+            lcov: None,
             stop: || false,
         }
     }
@@ -91,6 +97,10 @@ impl Options {
     #[must_use]
     pub fn is_job(&self) -> bool {
         self.job().is_some()
+    }
+
+    pub(crate) fn measures_coverage(&self) -> bool {
+        self.coverage || self.lcov.is_some()
     }
 
     pub(super) fn job(&self) -> Option<Job> {

@@ -19,6 +19,7 @@ use crate::base::wording::pasted;
 use crate::check::CheckedBuild;
 use crate::check::causes::{Identity, grouped};
 use crate::check::explanation::backtraces::{Backtrace, CallStacks};
+use crate::coverage::Coverage;
 
 /// The verdict on one test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -140,6 +141,8 @@ pub struct Tested {
     pub outcomes: Vec<Outcome>,
     /// The distinct failures of the failed tests.
     pub bugs: Vec<Bug>,
+    /// What they ran, if the options ask for it.
+    pub coverage: Option<Coverage>,
     /// The time that the tests took, without building.
     pub time: Duration,
     /// An error of the cluster or in writing the reports, which must not cost the results.

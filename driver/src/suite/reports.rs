@@ -12,6 +12,8 @@ use crate::base::error::Failure;
 use crate::base::input;
 use crate::base::wording::counted;
 use crate::build::source_files::SourceFiles;
+use crate::coverage::Coverage;
+use crate::project::captured::refuse_unwritable;
 
 /// The version of the JSON form. Fields may be added, never changed.
 const SCHEMA: u32 = 1;
@@ -24,6 +26,21 @@ pub(crate) trait Results {
     fn cases(&self) -> Vec<Case>;
     /// All tests as one search of this program, and for each of its failures the files that it may name.
     fn as_search(&self, name: &str) -> (Search, Vec<Option<&SourceFiles>>);
+    /// If it was measured.
+    fn coverage(&self) -> Option<&Coverage> {
+        None
+    }
+}
+
+/// Refuses, before any work, the reports that could not be made.
+pub(crate) fn refuse_unfit(options: &Options) -> Result<(), Failure> {
+    if options.measures_coverage() && options.cluster.is_some() {
+        return Err(Failure::usage("coverage is not gathered from the jobs of --slurm", "measure it in a run on one machine, with -j"));
+    }
+    [&options.json, &options.junit, &options.sarif, &options.html, &options.lcov]
+        .into_iter()
+        .flatten()
+        .try_for_each(|path| refuse_unwritable(path))
 }
 
 /// Writes the files that the options name. One that cannot be written does not cost the others.
@@ -31,13 +48,18 @@ pub(crate) fn write(options: &Options, results: &impl Results) -> Result<(), Fai
     let name = options.target.display().to_string();
     let json = || {
         let (seconds, tests, bugs) = results.as_json();
-        json!({ "schema": SCHEMA, "target": name, "seconds": seconds, "tests": tests, "bugs": bugs })
+        let mut all = json!({ "schema": SCHEMA, "target": name, "seconds": seconds, "tests": tests, "bugs": bugs });
+        results.coverage().into_iter().for_each(|coverage| all["coverage"] = json!(coverage));
+        all
     };
-    let formats: [(_, &dyn Fn() -> String); 4] = [
+    let html =
+        |subject| results.coverage().map_or_else(|| report::html(&subject), |coverage| report::html_with_coverage(&subject, coverage));
+    let formats: [(_, &dyn Fn() -> String); 5] = [
         (&options.json, &|| format!("{:#}\n", json())),
         (&options.junit, &|| report::suite::junit(&name, &results.cases())),
         (&options.sarif, &|| report::sarif(&subject(&name, results))),
-        (&options.html, &|| report::html(&subject(&name, results))),
+        (&options.html, &|| html(subject(&name, results))),
+        (&options.lcov.clone().filter(|_| results.coverage().is_some()), &|| results.coverage().map(Coverage::lcov).unwrap_or_default()),
     ];
     formats.iter().filter_map(|(path, text)| Some(input::write(path.as_ref()?, text().as_bytes()))).fold(Ok(()), Result::and)
 }
@@ -87,6 +109,10 @@ fn names<'a>(tested: &'a Tested, bug: &Bug) -> Vec<&'a str> {
 }
 
 impl Results for Tested {
+    fn coverage(&self) -> Option<&Coverage> {
+        self.coverage.as_ref()
+    }
+
     fn as_json(&self) -> (f64, Value, Value) {
         let test = |outcome: &Outcome| {
             let Outcome { name, status, summary, time, checked, races, inversions, warnings, .. } = outcome;

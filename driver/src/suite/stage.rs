@@ -5,7 +5,7 @@
 //! chance that a further schedule is a new one. A test with long executions takes both its shares in the second round.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -26,8 +26,8 @@ use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
 use crate::check::budget::{Part, with_overtime};
+use crate::coverage::Meter;
 use crate::project::Project;
-use crate::project::captured::refuse_unwritable;
 
 /// A run that gets less time may be over before its process has started.
 const LEAST_SEARCH: Duration = Duration::from_millis(200);
@@ -41,31 +41,33 @@ type Opened = (Subject, Option<Framework>);
 
 /// Explores the tests of a build directory, or the cases of one test program. `ended` gets each test's result as soon as it is final.
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
-    refuse_unwritable_reports(options)?;
+    reports::refuse_unfit(options)?;
     let known = Known::of(options)?;
     let mut commands = discovery::commands(options, observer)?;
     let mut helpers = fixtures::take_helpers(&mut commands);
     helpers.retain(|helper| !options.excluded.iter().any(|text| helper.name.contains(text)));
     let (mut cases, subjects) = find(options, commands, observer)?;
     exclude(options, &mut cases, observer);
-    let (programs, mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
+    let ((programs, meter), mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
     for case in cases.iter().filter(|case| case.excluded.is_none() && !options.is_job()) {
         prepared.prepare(case, &helpers, options.stop);
     }
-    let tested = run(options, &cases, (&programs, &prepared, &known), observer, ended);
+    let tested = run(options, &cases, (&programs, &prepared, &known), (meter, &options.target), observer, ended);
     prepared.clean_up(&helpers, observer);
     tested
 }
 
 /// The same for tests that the caller has found, whose programs have no units in common.
 pub(crate) fn test_cases(options: &Options, cases: &[Case], observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
-    refuse_unwritable_reports(options)?;
+    reports::refuse_unfit(options)?;
     let (known, mut subjects, cases) = (Known::of(options)?, Programs::new(), &mut cases.to_vec());
     exclude(options, cases, observer);
     for case in cases.iter().filter(|case| case.excluded.is_none()).take_while(|_| !(options.stop)()) {
         subjects.entry(case.program.clone()).or_insert_with(|| Ok((open(case, None, observer)?, None)));
     }
-    run(options, cases, (&build(options, cases, subjects, observer), &Prepared::default(), &known), observer, ended)
+    let (programs, meter) = build(options, cases, subjects, observer);
+    // The target only names these tests, and is no folder of theirs.
+    run(options, cases, (&programs, &Prepared::default(), &known), (meter, Path::new("")), observer, ended)
 }
 
 fn exclude(options: &Options, cases: &mut [Case], observer: Observer<'_>) {
@@ -77,10 +79,6 @@ fn exclude(options: &Options, cases: &mut [Case], observer: Observer<'_>) {
     }
 }
 
-fn refuse_unwritable_reports(options: &Options) -> Result<(), Failure> {
-    [&options.json, &options.junit, &options.sarif, &options.html].into_iter().flatten().try_for_each(|path| refuse_unwritable(path))
-}
-
 fn open(case: &Case, shared: Option<&Cache>, observer: Observer<'_>) -> Result<Subject, Failure> {
     let mut subject = Subject::open(&case.program, &case.arguments, observer)?;
     subject.project.shared = shared.cloned();
@@ -88,18 +86,19 @@ fn open(case: &Case, shared: Option<&Cache>, observer: Observer<'_>) -> Result<S
 }
 
 /// Builds the programs that have a test to run with the gate, `jobs` at a time.
-fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, observer: Observer<'_>) -> Programs<Program> {
+fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, observer: Observer<'_>) -> (Programs<Program>, Option<Meter>) {
     let needed = cases.iter().filter(|case| case.excluded.is_none()).filter_map(|case| subjects.remove_entry(&case.program));
     let mut jobs: Vec<_> = needed.map(|item| Job { item, weight: 1.0, is_serial: false }).collect();
     // The first leaves what they share in the cache.
     let is_shared = jobs.iter().any(|job| job.item.1.as_ref().is_ok_and(|(subject, _)| subject.project.shared.is_some()));
     let later = jobs.split_off(is_shared.into());
-    let last_read = Arc::default();
+    let (last_read, meter) = (Arc::default(), options.measures_coverage().then(Meter::default));
     let gated = |(subject, _): Opened| {
         let gated = subject.gated(subject.named(), &|_| ())?;
         // In a build directory, the first race or failure would else pay for this with the time of all tests. It also reports any error.
         let _ = subject.project.shared.is_some().then(|| subject.extracted(&|_| ()));
-        Ok(Program { gated: gated.into(), subject: subject.into(), last_read: Arc::clone(&last_read) })
+        let sites = meter.as_ref().map(|meter| meter.watch(&subject)).transpose()?;
+        Ok(Program { sites, gated: gated.into(), subject: subject.into(), last_read: Arc::clone(&last_read) })
     };
     let work = |(path, opened): (PathBuf, Result<Opened, Failure>), _| (!(options.stop)()).then(|| (path, opened.and_then(gated)));
     let mut programs = Programs::new();
@@ -107,13 +106,14 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
     for jobs in [jobs, later] {
         pool::run(jobs, options.jobs, || Duration::ZERO, work, |program| programs.extend(program));
     }
-    programs
+    (programs, meter)
 }
 
 fn run(
     options: &Options,
     cases: &[Case],
     (programs, prepared, known): (&Programs<Program>, &Prepared<'_>, &Known),
+    (meter, tree): (Option<Meter>, &Path),
     observer: Observer<'_>,
     ended: &dyn Fn(&Outcome),
 ) -> Result<Tested, Failure> {
@@ -164,7 +164,8 @@ fn run(
         observer(Event::Warning(&format!("{}: {warning}", cases[index].name)));
     }
     let outcomes: Vec<Outcome> = outcomes.into_values().collect();
-    let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, time: begin.elapsed(), finished: Ok(()) };
+    let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, coverage: None, time: begin.elapsed(), finished: Ok(()) };
+    let explored = explored.and(meter.map(|meter| meter.finish(tree)).transpose().map(|coverage| tested.coverage = coverage));
     tested.finished = if job.is_some() { explored } else { explored.and(reports::write(options, &tested)) };
     if let Some(path) = options.known_failures.as_ref().filter(|_| options.records_failures && job.is_none()) {
         tested.finished = tested.finished.and(known.record(path, tested.outcomes.iter().flat_map(|outcome| &outcome.entries)));

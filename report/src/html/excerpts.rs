@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::input::{Subject, line_of};
 
 /// Lines shown around a marked one.
-const CONTEXT: usize = 3;
+pub(super) const CONTEXT: usize = 3;
 /// The page has at most so many lines of source, of so many characters.
 const MOST_LINES: usize = 20_000;
 const MOST_COLUMNS: usize = 200;

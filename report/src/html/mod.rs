@@ -1,5 +1,6 @@
 //! One self-contained page, without scripts.
 
+mod covered;
 mod excerpts;
 mod graph;
 
@@ -10,6 +11,7 @@ use model::repair::{Key, Lock, Share, Tier};
 use serde_json::{Value, json};
 
 use crate::bugs::{Bug, Diagnosed};
+use crate::coverage::Coverage;
 use crate::input::{Search, Step, Subject};
 use crate::template::render;
 
@@ -27,6 +29,16 @@ pub fn html(subject: &Subject) -> String {
 /// The page, led by the cause and the patch of each bug.
 #[must_use]
 pub fn html_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
+    page(subject, diagnosed, None)
+}
+
+/// The page of a suite, with its concurrency coverage in place of the sections on hardening.
+#[must_use]
+pub fn html_with_coverage(subject: &Subject, coverage: &Coverage) -> String {
+    page(subject, &Diagnosed::default(), Some(coverage))
+}
+
+fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -> String {
     let plan = &subject.plan;
     let mut locks: Vec<&Lock> = subject.locks().collect();
     locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
@@ -56,6 +68,7 @@ pub fn html_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
         "files": excerpts::files(subject),
         "unprotected": unprotected(subject),
         "graph": graph::graph(&subject.lock_order),
+        "covered": coverage.map(covered::section),
         "style": include_str!("../../templates/page.css"),
     });
     render(include_str!("../../templates/page.html"), &values)

@@ -17,7 +17,8 @@ impl Trial<'_> {
         let (neighborhood, place) = self.home;
         let outcome = loop {
             let turn = (self.ports == Ports::InTurn).then(|| neighborhood.turn());
-            let surroundings = self.case.surroundings.clone();
+            let mut surroundings = self.case.surroundings.clone();
+            surroundings.sites.clone_from(&self.program.sites);
             let surroundings = if self.ports == Ports::Own { with_own_network(surroundings) } else { surroundings };
             let (outcome, found) = observe(|| {
                 let failed = |trial: &Self, what: String| Some(trial.outcome(Status::Inconclusive, what, None));

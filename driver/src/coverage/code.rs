@@ -1,0 +1,81 @@
+//! The project's code among some units, with one path for each source file, as the judge's survey reads it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use capture::Unit;
+use capture::cache::Cache;
+use judge::Linked;
+use judge::survey::{Survey, Suspect};
+use model::rust;
+use outline::Linkage;
+
+use crate::base::error::Failure;
+use crate::base::wording::readable;
+use crate::build::outlined::outlines;
+use crate::build::source_files::SourceFiles;
+
+/// Outlines, each with whether it is part of a library.
+#[derive(Default)]
+pub(super) struct Code {
+    units: Vec<(outline::Unit, bool)>,
+    /// The project's files.
+    paths: BTreeSet<String>,
+    /// The file that defines each external function.
+    defined: BTreeMap<String, String>,
+}
+
+/// The suspects in a library's units, the best first.
+#[expect(dead_code, reason = "for `api`")]
+pub(crate) fn suspects(units: &[&Unit], cache: &Cache) -> Result<Vec<Suspect>, Failure> {
+    let mut code = Code::default();
+    code.add(&units.iter().map(|&unit| (unit, true)).collect::<Vec<_>>(), cache)?;
+    Ok(code.survey().suspects(&|_, _, _| None))
+}
+
+impl Code {
+    pub(super) fn add(&mut self, units: &[(&Unit, bool)], cache: &Cache) -> Result<(), Failure> {
+        for (mut outline, &(unit, is_library)) in outlines(&Vec::from_iter(units.iter().map(|own| own.0)), cache)?.into_iter().zip(units) {
+            let mut path = paths(unit);
+            for function in &mut outline.functions {
+                let Some(path) = path(&function.file) else { continue };
+                let symbol = &mut outline.symbols[function.symbol as usize];
+                // Each program has a `main` of its own.
+                if symbol.definition.as_ref().is_some_and(|own| own.linkage == Linkage::External)
+                    && *self.defined.entry(symbol.name.clone()).or_insert_with(|| path.clone()) != path
+                {
+                    symbol.name = format!("{}@{path}", symbol.name);
+                }
+                if rust::is_source(&path) {
+                    function.base = readable(&function.base);
+                }
+                function.file.clone_from(&path);
+                self.paths.insert(path);
+            }
+            self.units.push((outline, is_library));
+        }
+        Ok(())
+    }
+
+    pub(super) fn survey(&self) -> Survey<'_> {
+        let units: Vec<_> = self.units.iter().map(|(unit, is_library)| Linked { unit, is_shared: *is_library }).collect();
+        Survey::new(&units, &|file| self.paths.contains(file) || is_project(file))
+    }
+}
+
+/// Gives the path of a file that a unit names, if it is the project's. One that is not found keeps its name.
+pub(super) fn paths(unit: &Unit) -> impl FnMut(&str) -> Option<String> + use<> {
+    let (files, mut known) = (SourceFiles::of_unit(unit), BTreeMap::<String, Option<String>>::new());
+    move |name| {
+        if !known.contains_key(name) {
+            let path = || files.find(name).map_or_else(|| name.to_owned(), |path| path.display().to_string());
+            known.insert(name.to_owned(), is_project(name).then(path));
+        }
+        known[name].clone()
+    }
+}
+
+/// What atomfix generates or supplies is not.
+fn is_project(file: &str) -> bool {
+    let is_ours = file.contains(".atomfix/") || file.ends_with("atomfix/test.h");
+    !(file.is_empty() || is_ours || report::is_system_header(file) || rust::is_library_file(file) || rust::is_in_dependency(file))
+}

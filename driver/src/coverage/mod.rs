@@ -1,0 +1,16 @@
+//! Concurrency coverage: which critical sections, atomic operations and shared writes the tests ran beside a conflict, and what looks wrong.
+//!
+//! The gate marks sites in every schedule. The judge's survey says which of them count, and finds the suspects.
+
+mod code;
+
+mod unlinked;
+
+mod meter;
+
+#[expect(unused_imports, reason = "for `api`")]
+pub(crate) use code::suspects;
+pub(crate) use explorer::target::Sites;
+pub use judge::survey::{Place, Point, PointKind, State, Suspect, SuspectKind};
+pub(crate) use meter::Meter;
+pub use report::coverage::{Counts, Coverage, CoveredFile};

@@ -82,7 +82,7 @@ bench-soak: build
 bench-suites: build
 	"$(RELEASE)/atomfix-bench" explore-suites $(PROGRAMS)
 
-# Planted bugs, beside ThreadSanitizer.
+# Planted bugs, beside ThreadSanitizer. PROGRAMS=--suspects ranks them among the suspects.
 bench-planted: build
 	"$(RELEASE)/atomfix-bench" planted $(PROGRAMS)
 

@@ -98,6 +98,20 @@ pub(super) fn is_restored(source: &str, mutation: &Mutation, patched: &str) -> b
     })
 }
 
+/// The line in which a section ends: that of its last unlock, or the end of its guard's block.
+pub(super) fn last_line(source: &str, mutation: &Mutation) -> usize {
+    let (code, mut depth) = (code_lines(source), 0);
+    let closes = |&line: &usize| {
+        depth += balance(&code[line], '{', '}');
+        depth < 0 || (depth == 0 && code[line].starts_with('}') && code[line].ends_with('{'))
+    };
+    match &mutation.operator {
+        Operator::Remove { unlocks } if Guard::of(&code[mutation.section]).is_none() => unlocks.last().copied(),
+        _ => (mutation.section..code.len()).find(closes),
+    }
+    .unwrap_or(mutation.section)
+}
+
 /// The lines up to the brace that closes the first one.
 fn block(code: &[String]) -> &[String] {
     let mut depth = 0;

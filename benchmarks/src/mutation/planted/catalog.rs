@@ -13,9 +13,9 @@ pub(super) struct Package {
 pub(super) const PRELUDE: &str = r#"export CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-2}
 clang-22 -O1 -fPIC -c "$SELECTOR" -o selector.o
 export CFLAGS="-g -w $FLAGS" CXXFLAGS="-g -w $FLAGS" LDFLAGS="$PWD/selector.o $FLAGS"
-configure() { cmake -G Ninja -B out -DCMAKE_BUILD_TYPE=Debug "$@"; }
+configure() { test -e out/build.ninja || cmake -G Ninja -B out -DCMAKE_BUILD_TYPE=Debug "$@"; }
 build() { cmake --build out --target "$@"; }
-mkdir listed
+mkdir -p listed; : >listed/CTestTestfile.cmake
 list() { echo "add_test($1 $PWD/${*:2})" >>listed/CTestTestfile.cmake; }"#;
 
 pub(super) const PACKAGES: [Package; 5] = [

@@ -1,8 +1,10 @@
 //! Plants bugs in Debian's source packages, and gives ThreadSanitizer and `atomfix test` the same processor time on the packages' own tests.
 //!
-//! `catalog` lists the packages, and `tools` builds and runs them. Each result is kept in a file, so a run goes on where the last one stopped.
+//! `catalog` lists the packages, and `tools` builds and runs them. `ranks` looks for the same bugs among the suspects.
+//! Each result is kept in a file, so a run goes on where the last one stopped.
 
 mod catalog;
+mod ranks;
 mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +31,9 @@ pub struct Options {
     /// Plant at most so many bugs in a package
     #[arg(long, default_value_t = 14)]
     most: usize,
+    /// Rank each bug among the suspects of --coverage, in place of the comparison
+    #[arg(long)]
+    suspects: bool,
     /// Packages to take: nng, libuv, zstd, leveldb, zeromq; all if none is named
     names: Vec<String>,
 }
@@ -46,9 +51,15 @@ pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)
     if let Some(unknown) = options.names.iter().find(|name| PACKAGES.iter().all(|package| package.name != **name)) {
         bail!("there is no package '{unknown}'");
     }
+    let packages = PACKAGES.iter().filter(|package| options.names.is_empty() || options.names.iter().any(|name| name == package.name));
+    if options.suspects {
+        let ranked =
+            |own: &Package| Ok((own.name, ranks::measure(environment, own, options.seconds, options.most, progress).context(own.name)?));
+        return Ok(ranks::table(&packages.map(ranked).collect::<Result<Vec<_>>>()?));
+    }
     let mut table = Table::new(["package", "planted", "ThreadSanitizer", "atomfix test", "as a failure", "only ThreadSanitizer"]);
     let mut all = Vec::new();
-    for package in PACKAGES.iter().filter(|package| options.names.is_empty() || options.names.iter().any(|name| name == package.name)) {
+    for package in packages {
         let compared = compare(environment, package, options, progress).with_context(|| package.name)?;
         table.push(row(package.name, &compared));
         all.extend(compared);
@@ -68,7 +79,8 @@ fn compare(environment: &Environment, package: &Package, options: &Options, prog
     let (candidates, folder) = (candidates_in(package.mutated, &read, 1, 1)?, environment.work.join("planted").join(package.name));
     let results = folder.join(format!("results-{}", options.seconds));
     fs::create_dir_all(&results)?;
-    let builds = Builds::open(environment, package, &source, &folder, &candidates)?;
+    let builds = Builds::at(environment, package, &source, &folder);
+    builds.plant_in_both(&candidates)?;
     let executed = kept(&folder.join("executed.json"), || builds.executed())?;
     let known: [Reports; 2] = kept(&results.join("unmutated.json"), || {
         // The first search also makes the gated builds, which is not search time.

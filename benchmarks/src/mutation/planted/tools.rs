@@ -53,32 +53,50 @@ impl Reports {
     }
 }
 
-/// The two builds of a package. Each has all mutants, and the variable `MUTANT` selects one.
+/// The two builds of a package.
 pub(super) struct Builds<'a> {
     environment: &'a Environment,
+    package: &'a Package,
+    source: &'a Path,
     explored: PathBuf,
     sanitized: PathBuf,
 }
 
 impl<'a> Builds<'a> {
-    /// Builds them below `folder`, unless an earlier run did.
-    pub(super) fn open(environment: &'a Environment, package: &Package, source: &Path, folder: &Path, all: &[Candidate]) -> Result<Self> {
-        let builds = Self { environment, explored: folder.join("atomfix"), sanitized: folder.join("tsan") };
-        let selector = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/mutation/selector.c");
-        let ours = r#"CC="$ATOMFIX cc" CXX="$ATOMFIX c++" FLAGS="#;
-        for (tree, tools) in [(&builds.explored, ours), (&builds.sanitized, "CC=clang-22 CXX=clang++-22 FLAGS=-fsanitize=thread")] {
-            if tree.join("built").exists() {
-                continue;
-            }
-            source::copy(source, tree)?;
-            for file in package.mutated.split_whitespace() {
-                let text = fs::read_to_string(tree.join(file)).with_context(|| file.to_owned())?;
-                fs::write(tree.join(file), with_candidates(file, &text, all))?;
-            }
-            let script = format!("export {tools}\n{PRELUDE}\n{}\ntouch built", package.build);
-            shell(environment, tree, &script).env("SELECTOR", &selector).run()?.succeeded()?;
+    /// Those below `folder`, which need not exist yet.
+    pub(super) fn at(environment: &'a Environment, package: &'a Package, source: &'a Path, folder: &Path) -> Self {
+        Self { environment, package, source, explored: folder.join("atomfix"), sanitized: folder.join("tsan") }
+    }
+
+    /// Gives both builds all mutants, of which the variable `MUTANT` selects one.
+    pub(super) fn plant_in_both(&self, all: &[Candidate]) -> Result<()> {
+        self.plant_all(all)?;
+        self.build(&self.sanitized, "CC=clang-22 CXX=clang++-22 FLAGS=-fsanitize=thread", &|file, text| with_candidates(file, text, all))
+    }
+
+    /// The same for atomfix's build alone.
+    pub(super) fn plant_all(&self, all: &[Candidate]) -> Result<()> {
+        self.plant(&|file, text| with_candidates(file, text, all))
+    }
+
+    /// Makes atomfix's build with what `edit` makes of each mutated file.
+    pub(super) fn plant(&self, edit: &dyn Fn(&str, &str) -> String) -> Result<()> {
+        self.build(&self.explored, r#"CC="$ATOMFIX cc" CXX="$ATOMFIX c++" FLAGS="#, edit)
+    }
+
+    fn build(&self, tree: &Path, tools: &str, edit: &dyn Fn(&str, &str) -> String) -> Result<()> {
+        if !tree.join("built").exists() {
+            source::copy(self.source, tree)?;
         }
-        Ok(builds)
+        for file in self.package.mutated.split_whitespace() {
+            let text = edit(file, &fs::read_to_string(self.source.join(file)).with_context(|| file.to_owned())?);
+            if fs::read_to_string(tree.join(file))? != text {
+                fs::write(tree.join(file), text)?;
+            }
+        }
+        let selector = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/mutation/selector.c");
+        let script = format!("export {tools}\n{PRELUDE}\n{}\ntouch built", self.package.build);
+        shell(self.environment, tree, &script).env("SELECTOR", &selector).run()?.succeeded().map(drop)
     }
 
     /// The mutants that a test executes after it has started a thread.
@@ -90,10 +108,19 @@ impl<'a> Builds<'a> {
 
     /// One `atomfix test`, without the schedules that earlier ones stored.
     pub(super) fn explore(&self, mutant: Option<usize>, seconds: u32, seed: u32) -> Result<Reports> {
+        Ok(self.test(mutant, &format!("--timeout {seconds} --seed {seed}"))?.0)
+    }
+
+    /// The same with `--coverage`, and its suspects.
+    pub(super) fn cover(&self, seconds: u32, seed: u32) -> Result<(Reports, Vec<Value>)> {
+        self.test(None, &format!("--timeout {seconds} --seed {seed} --coverage"))
+    }
+
+    fn test(&self, mutant: Option<usize>, flags: &str) -> Result<(Reports, Vec<Value>)> {
         let (name, json) = (selection(mutant), self.explored.join("test.json"));
         let script = format!(
             "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +; export TEST_TMPDIR=$(mktemp -d -p /dev/shm) UV_RUN_AS_ROOT=1
-             \"$ATOMFIX\" test listed --timeout {seconds} --seed {seed} --json test.json >mutant{name}.log 2>&1; rm -r $TEST_TMPDIR"
+             \"$ATOMFIX\" test listed {flags} --json test.json >mutant{name}.log 2>&1; rm -r $TEST_TMPDIR"
         );
         let end = isolated(self.environment, &self.explored, &script).env("MUTANT", &name).run()?;
         let report: Value = serde_json::from_slice(&fs::read(&json).with_context(|| format!("no report; see mutant{name}.log"))?)?;
@@ -114,11 +141,12 @@ impl<'a> Builds<'a> {
                 bug["tests"][0].as_str().unwrap_or("?")
             )
         };
-        Ok(Reports {
+        let reports = Reports {
             races: races.iter().flat_map(lines).chain(locks).collect(),
             failures: list(&report["bugs"]).iter().map(failure).collect(),
             cpu: end.cpu,
-        })
+        };
+        Ok((reports, list(&report["coverage"]["suspects"])))
     }
 
     /// Runs the tests under ThreadSanitizer until they have used this processor time, or until `is_enough`.

@@ -39,7 +39,10 @@ impl Survey<'_> {
         let Act::Access { at, writes, is_atomic } = &site.act else { return None };
         let (function, data) = (site.stack[0].function, self.data(at));
         let (state, library) = (self.state(runs, site.stack[0])?, self.callee(function, site.place));
-        let may_lack_hook = self.given_locals.contains(&function) && !matches!(at.root, Root::Global(_)) && site.held.is_empty();
+        let may_lack_hook = self.given_locals.contains(&function)
+            && !matches!(at.root, Root::Global(_))
+            && site.held.is_empty()
+            && (!is_atomic || (at.hops.len() == 1 && self.version.code.is_local(function)));
         if (state == State::Never && may_lack_hook) || !(self.may_be_shared(at) || (at.is_private() && state == State::Concurrent)) {
             return None;
         }

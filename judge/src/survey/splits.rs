@@ -42,6 +42,10 @@ impl Survey<'_> {
                 let (mutex, last) = (self.guards.name(&end.mutex), same.iter().find(|begin| begin.frame > next.frame));
                 let before = self.inside(end, &|at| first.is_none_or(|first| first.frame < at) && at <= end.frame);
                 let behind = self.inside(next, &|at| next.frame < at && last.is_none_or(|last| at < last.frame));
+                // A call that also writes has claimed something, such as a reference, and is no mere check.
+                if end.callee.is_some() && before.iter().any(|touch| touch.writes) {
+                    continue;
+                }
                 let (mut score, mut data) = stale(&before, &behind);
                 let is_work = |&(block, index): &Place| {
                     let (operation, at) = &self.version.code.functions[function].outline.blocks[block as usize].operations[index];

@@ -78,7 +78,8 @@ impl Survey<'_> {
         Suspect { kind: lead.kind, message, score: (lead.score * 100.0).round() / 100.0, data, records, mutex, place, conflict, state }
     }
 
-    /// A function is public if a client calls it, or nobody does.
+    /// A function is public if a client calls it or nobody does, or if it is visible while others are hidden. Rust's bitcode does not
+    /// tell, so there all count.
     fn place(&self, frames: &[Frame], mains: &BTreeSet<&str>) -> Place {
         let (version, code, function) = (&self.version, &self.version.code, frames[0].function);
         let (definition, file) =
@@ -94,11 +95,19 @@ impl Survey<'_> {
             reaching.extend(version.callers[callee].iter().filter(|&&caller| !is_client(caller, callee) && seen.insert(caller)));
             next += 1;
         }
+        // A thunk stands for a virtual function that is listed itself.
+        reaching.retain(|&id| !code.functions[id].symbol.starts_with("_ZT"));
+        let is_hidden = |id: FunctionId| definition(id).is_some_and(|(own, _)| own.is_hidden);
+        let hides = reaching.iter().any(|&id| is_hidden(id));
+        let is_exported = |id: FunctionId| (hides && !is_hidden(id) && !code.is_local(id)) || model::rust::is_source(file(id));
         let is_public = |&id: &FunctionId| {
-            version.is_taken(id) || version.callers[id].is_empty() || version.callers[id].iter().any(|&caller| is_client(caller, id))
+            is_exported(id)
+                || version.is_taken(id)
+                || version.callers[id].is_empty()
+                || version.callers[id].iter().any(|&caller| is_client(caller, id))
         };
         let mut public: Vec<FunctionId> = reaching.iter().copied().filter(is_public).collect();
-        public.sort_by_key(|&id| (code.is_local(id), definition(id).is_some_and(|(own, _)| own.is_hidden)));
+        public.sort_by_key(|&id| (!is_exported(id), !is_exported(id) && code.is_local(id)));
         let names = |all: Vec<FunctionId>| distinct(all.into_iter().map(|id| code.functions[id].name()));
         Place {
             function: code.functions[function].name(),

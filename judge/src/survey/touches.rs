@@ -4,11 +4,12 @@
 //! does to it what the callee does to its parameter without a mutex.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
-use outline::{Linkage, Operation};
+use outline::{Linkage, Operand, Operation};
 
 use super::findings::{Runs, State, SuspectKind};
-use crate::code::{FunctionId, Linked};
+use crate::code::{Field, FunctionId, Linked};
 use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::{Act, Frame, Site};
 use crate::mutexes::Guards;
@@ -24,6 +25,10 @@ pub struct Survey<'u> {
     pub(super) inherited: Vec<BTreeSet<Name>>,
     /// The functions that may work on a caller's local variable, where the compiler sees that. Such accesses have no hooks.
     pub(super) given_locals: BTreeSet<FunctionId>,
+    /// The globals that the project's code names, unless each thread has its own.
+    globals: BTreeSet<Rc<str>>,
+    /// The records that several others contain, such as a list.
+    containers: BTreeSet<Rc<str>>,
 }
 
 /// An access to named data, or a call that makes one.
@@ -50,13 +55,18 @@ pub(super) struct Lead {
     pub(super) conflict: Option<Frame>,
 }
 
+/// By function and parameter: whether the function writes the object, if it uses it without a mutex.
+type Effects = BTreeMap<(FunctionId, u32), bool>;
+
 impl<'u> Survey<'u> {
     /// Analyzes the functions in the files for which `is_project` holds.
     #[must_use]
     pub fn new(units: &[Linked<'u>], is_project: &dyn Fn(&str) -> bool) -> Self {
         let version = Version::new(units, is_project);
         let (guards, count) = (Guards::of(&[&version]), version.facts.len());
-        let mut survey = Self { version, guards, touches: vec![Vec::new(); count], inherited: Vec::new(), given_locals: BTreeSet::new() };
+        let (touches, (inherited, given_locals)) = (vec![Vec::new(); count], Default::default());
+        let mut survey =
+            Self { globals: globals(&version), containers: containers(&version), version, guards, touches, inherited, given_locals };
         let effects = survey.effects();
         for function in Vec::from_iter(survey.functions()) {
             survey.touches[function] = survey.touches_of(function, &effects);
@@ -65,9 +75,11 @@ impl<'u> Survey<'u> {
         survey
     }
 
-    /// The project's functions that have lines.
+    /// The project's functions that have lines, without the initializers of globals.
     pub(super) fn functions(&self) -> impl Iterator<Item = FunctionId> {
-        self.version.project().filter(|&id| !self.version.code.functions[id].outline.file.is_empty())
+        let code = &self.version.code;
+        let is_initializer = |symbol: &str| code.symbols[symbol].definition.is_some_and(|(own, _)| own.section == ".text.startup");
+        self.version.project().filter(move |&id| !code.functions[id].outline.file.is_empty() && !is_initializer(&code.functions[id].symbol))
     }
 
     /// Whether a function only locks or only unlocks, for its callers.
@@ -84,11 +96,16 @@ impl<'u> Survey<'u> {
             facts.sites.iter().filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { Some((site, &hold.mutex)) } else { None });
         all.filter(move |(site, mutex)| {
             site.stack[1..].iter().all(|frame| self.is_wrapper(frame.function))
-                && self
-                    .callee(function, site.place)
-                    .is_none_or(|callee| self.version.facts[callee].imbalances.iter().any(|own| own.is_held))
+                && !self.is_foreign(mutex)
+                && self.callee(function, site.place).is_none_or(|callee| self.keeps_locked(callee))
                 && facts.releases.iter().all(|release| release.place != site.place || release.mutex != **mutex)
         })
+    }
+
+    /// Whether a function returns with a mutex. The standard library does so only with one that it is given.
+    fn keeps_locked(&self, function: FunctionId) -> bool {
+        let mut held = self.version.facts[function].imbalances.iter().filter(|own| own.is_held);
+        held.any(|own| self.version.code.functions[function].is_project || matches!(own.mutex.root, Root::Parameter(_)))
     }
 
     pub(super) fn operation(&self, function: FunctionId, (block, index): (outline::BlockId, usize)) -> &'u Operation {
@@ -102,19 +119,24 @@ impl<'u> Survey<'u> {
     }
 
     pub(super) fn held(&self, site: &Site) -> impl Iterator<Item = Name> {
-        site.held.iter().filter_map(|hold| self.guards.name(&hold.mutex))
+        site.held.iter().filter(|hold| !self.is_foreign(&hold.mutex)).filter_map(|hold| self.guards.name(&hold.mutex))
     }
 
-    /// Whether other threads may have some memory.
+    /// Whether other threads may have some memory of the project's.
     pub(super) fn may_be_shared(&self, at: &Pointer) -> bool {
-        let is_own = |global: &str| self.version.code.variable(global).is_none_or(|own| own.is_thread_local) || global.starts_with("_ZGV");
-        !at.is_private() && !matches!(&at.root, Root::Global(global) if at.hops.len() == 1 && is_own(global))
+        !at.is_private() && !self.is_foreign(at)
+    }
+
+    /// Whether memory is the standard library's, or one thread's.
+    fn is_foreign(&self, at: &Pointer) -> bool {
+        matches!(&at.root, Root::Global(global) if !self.globals.contains(global) && at.hops[1..].iter().all(|hop| hop.fields.is_empty()))
     }
 
     /// The name of some memory.
     pub(super) fn data(&self, at: &Pointer) -> Option<Name> {
-        let field = at.hops.iter().rev().find_map(|hop| hop.fields.first()).cloned().map(Name::Field);
-        field.or_else(|| at.names().next()).filter(|_| self.may_be_shared(at))
+        let is_global = matches!(at.root, Root::Global(_)) && at.hops.len() == 1;
+        let field = member(at).filter(|field| !is_global || !self.containers.contains(&field.record));
+        field.cloned().map(Name::Field).or_else(|| at.names().next()).filter(|_| self.may_be_shared(at))
     }
 
     pub(super) fn state(&self, runs: Runs<'_>, frame: Frame) -> Option<State> {
@@ -168,7 +190,9 @@ impl<'u> Survey<'u> {
         let mut found = BTreeMap::<Touch, BTreeSet<Name>>::new();
         for site in self.plain_sites(function) {
             for (at, writes, is_atomic) in self.accesses(site, effects) {
-                let Some(data) = self.data(&at) else { continue };
+                // The nodes that a container's functions reach would have one name in all containers.
+                let is_node = |data: &Name| site.stack.len() > 1 && data.record().is_some_and(|record| self.containers.contains(record));
+                let Some(data) = self.data(&at).filter(|data| !is_node(data)) else { continue };
                 let touch = Touch { frame: site.stack[0], place: site.place, data, at, writes, is_atomic, held: BTreeSet::new() };
                 found.entry(touch).or_default().extend(self.held(site));
             }
@@ -208,14 +232,42 @@ impl<'u> Survey<'u> {
         let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(self.functions()));
         while let Some(caller) = open.pop() {
             let is_given = found.contains(&caller);
-            let is_local = |at: &Pointer| matches!(at.root, Root::Local(_)) || (is_given && matches!(at.root, Root::Parameter(_)));
+            let is_local = |at: &Pointer| {
+                (matches!(at.root, Root::Local(_)) && at.hops.len() == 1) || (is_given && matches!(at.root, Root::Parameter(_)))
+            };
             let sites = facts[caller].sites.iter().filter(|site| site.act.pointers().any(is_local));
-            let callees = sites.flat_map(Self::entered).chain(facts[caller].given_own_object.iter().copied());
+            // A followed callee leaves no site for a local without fields.
+            let is_followed = |&callee: &FunctionId| {
+                !facts[caller].sites.iter().any(|site| matches!(site.act, Act::Call { function, .. } if function == callee))
+            };
+            let callees = sites.flat_map(Self::entered).chain(facts[caller].given_own_object.iter().copied().filter(is_followed));
             open.extend(callees.filter(|&callee| is_visible(caller, callee) && found.insert(callee)));
         }
         found
     }
 }
 
-/// By function and parameter: whether the function writes the object, if it uses it without a mutex.
-type Effects = BTreeMap<(FunctionId, u32), bool>;
+/// The outermost member in the last object that has one.
+fn member(at: &Pointer) -> Option<&Field> {
+    at.hops.iter().rev().find_map(|hop| hop.fields.first())
+}
+
+fn globals(version: &Version<'_>) -> BTreeSet<Rc<str>> {
+    let code = &version.code;
+    let named = |id: FunctionId| {
+        let inputs = code.functions[id].operations().flat_map(Operation::inputs);
+        inputs.filter_map(move |input| if let Operand::Symbol(symbol, _) = input { Some(code.symbol_in(id, symbol)) } else { None })
+    };
+    // The compiler guards a local static with such a variable.
+    let is_shared = |global: &&Rc<str>| code.variable(global).is_some_and(|own| !own.is_thread_local) && !global.starts_with("_ZGV");
+    version.project().flat_map(named).filter(is_shared).cloned().collect()
+}
+
+fn containers(version: &Version<'_>) -> BTreeSet<Rc<str>> {
+    let mut owners = BTreeMap::<&Rc<str>, BTreeSet<&Field>>::new();
+    let pointers = version.facts.iter().flat_map(|facts| &facts.sites).flat_map(|site| site.act.pointers());
+    for pair in pointers.flat_map(|at| &at.hops).flat_map(|hop| hop.fields.windows(2)) {
+        owners.entry(&pair[1].record).or_default().insert(&pair[0]);
+    }
+    owners.into_iter().filter(|(_, owners)| owners.len() > 1).map(|(record, _)| record.clone()).collect()
+}

@@ -123,7 +123,7 @@ impl Survey<'_> {
         uses
     }
 
-    /// The functions that make or end an object or direct threads, and those that only they call. No other thread need have their data.
+    /// The functions that make or end an object or direct threads, and their own helpers. No other thread need have their data.
     fn builders(&self) -> BTreeSet<FunctionId> {
         let version = &self.version;
         let manages = |site: &Site| match &site.act {
@@ -148,7 +148,10 @@ impl Survey<'_> {
             self.functions().filter(|&id| builds(id) || version.facts[id].sites.iter().any(is_given_part)).collect();
         let mut open = Vec::from_iter(found.iter().copied());
         while let Some(builder) = open.pop() {
-            for &callee in version.facts[builder].callees.iter().filter(|&callee| !version.entries.contains(callee)) {
+            let file = |id: FunctionId| &version.code.functions[id].outline.file;
+            for &callee in
+                version.facts[builder].callees.iter().filter(|&&own| !version.entries.contains(&own) && file(own) == file(builder))
+            {
                 open.extend(
                     (version.callers[callee].iter().all(|caller| found.contains(caller)) && found.insert(callee)).then_some(callee),
                 );

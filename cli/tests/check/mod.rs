@@ -19,6 +19,7 @@ mod cluster;
 mod compare;
 mod corners;
 mod coroutines;
+mod coverage;
 mod detector;
 mod ends;
 mod enforce;

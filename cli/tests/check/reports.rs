@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::check::sandbox::Sandbox;
+use crate::check::sandbox::{Said, Sandbox};
 
 /// Has markup in its code, message and output; a lock inside a mutex; and a pair that cannot be locked.
 const SOURCE: &str = r#"#include <assert.h>
@@ -38,22 +38,29 @@ fn fixed(source: &str) -> Sandbox {
 fn the_page_is_accessible_in_both_themes_and_shows_markup_as_text() {
     let sandbox = fixed(SOURCE);
     sandbox.shell("atomfix report ./app -o app.patch; atomfix report ./app -o page.html").has(0, &["wrote page.html"]);
+    for said in browse(&sandbox, "'arcs=' + document.querySelectorAll('.arc').length") {
+        let said = said.has(0, &["arcs=1", "Gone", "Thread t1", "critical step", ": 1 pair"]);
+        said.has(0, &["img src=x", "img src=y", "img src=z", "Cause and patch", "writes n", "Patch: Make n atomic", "Repairs: "]);
+    }
+}
+
+/// The value of a script and the text of `page.html`, in the light theme and the dark one. It must be accessible, and have no image.
+pub(crate) fn browse(sandbox: &Sandbox, script: &str) -> [Said; 2] {
     let axe = std::fs::read(concat!(env!("CARGO_TARGET_TMPDIR"), "/node_modules/axe-core/axe.min.js"));
     sandbox.write("axe.js", axe.expect("`scripts/setup.sh --tests` installs axe-core"));
     let probe = "<script src=axe.js></script><script>
         document.querySelectorAll('details').forEach(part => part.open = true);
         axe.run().then(({violations}) => document.documentElement.textContent = [
-            'violations=' + JSON.stringify(violations), 'images=' + document.images.length, 'arcs=' + document.querySelectorAll('.arc').length,
+            'violations=' + JSON.stringify(violations), 'images=' + document.images.length, SCRIPT,
             getComputedStyle(document.body).backgroundColor, document.body.innerText].join(' '))</script>";
-    sandbox.write("probed.html", sandbox.read("page.html").replace("default-src 'none'; ", "") + probe);
-    for (scheme, background) in [(1, "rgb(255, 255, 255)"), (0, "rgb(18, 21, 26)")] {
+    sandbox.write("probed.html", sandbox.read("page.html").replace("default-src 'none'; ", "") + &probe.replace("SCRIPT", script));
+    [(1, "rgb(255, 255, 255)"), (0, "rgb(18, 21, 26)")].map(|(scheme, background)| {
         let said = sandbox.shell(&format!(
             "chromium --headless --no-sandbox --user-data-dir=browser --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \
              --blink-settings=preferredColorScheme={scheme} --virtual-time-budget=60000 --dump-dom \"file://$PWD/probed.html\""
         ));
-        let said = said.has(0, &["violations=[] images=0 arcs=1", background, "Gone", "Thread t1", "critical step", ": 1 pair"]);
-        said.has(0, &["img src=x", "img src=y", "img src=z", "Cause and patch", "writes n", "Patch: Make n atomic", "Repairs: "]);
-    }
+        said.has(0, &["violations=[] images=0 ", background])
+    })
 }
 
 /// A log, which must fit the schema: nothing is lost on its way through the standard's types.

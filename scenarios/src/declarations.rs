@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub const MODULE: &str = "struct atomfix_module";
 
+/// The definition of [`MODULE`].
+#[doc(hidden)]
+pub const MODULE_DEFINITION: &str = "struct atomfix_module { char unused; };\n";
+
 /// The language in which a header is read, and tests are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Language {

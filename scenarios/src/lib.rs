@@ -10,6 +10,9 @@
 // The layers, from the bottom up. Each imports only those listed before it.
 pub mod declarations;
 
+#[doc(hidden)]
+pub mod details;
+
 pub mod rules;
 
 pub mod reach;

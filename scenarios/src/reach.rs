@@ -26,6 +26,12 @@ const HAZARDS: [(&str, &[&str]); 3] = [
         "_ZNSt10filesystem11resize_file*",
     ]),
 ];
+/// The hazards that any version of Landlock keeps inside the working folder, or refuses.
+#[rustfmt::skip]
+const CONFINED: &[&str] = &[
+    "system", "popen", "unlink", "unlinkat", "remove", "rmdir", "rename", "renameat", "renameat2", "_ZNSt10filesystem6remove*",
+    "_ZNSt10filesystem6rename*",
+];
 #[rustfmt::skip]
 const OPENS: &[&str] = &[
     "open", "open64", "openat", "openat64", "creat", "creat64", "fopen", "fopen64", "freopen", "mkdir", "mkdirat", "mkstemp*", "mkfifo",
@@ -68,6 +74,7 @@ pub struct Reach {
 pub struct CallGraph<'a> {
     by_name: BTreeMap<String, &'a Function>,
     taken: BTreeMap<&'a str, Vec<&'a Function>>,
+    is_confined: bool,
 }
 
 impl<'a> CallGraph<'a> {
@@ -81,7 +88,15 @@ impl<'a> CallGraph<'a> {
         {
             taken.entry(function.signature.as_str()).or_default().push(*function);
         }
-        Self { by_name, taken }
+        Self { by_name, taken, is_confined: false }
+    }
+
+    /// For a program that the kernel confines. What a function does to files by way of another unit then does not count: mostly that is a
+    /// logger, which every function may call on an error.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn confined(self) -> Self {
+        Self { is_confined: true, ..self }
     }
 
     /// Whether a function with this linkage name has bitcode.
@@ -100,7 +115,7 @@ impl<'a> CallGraph<'a> {
         let mut tries = false;
         for function in self.closure(names, |_| &[], |_| Vec::new()) {
             reach.callees.insert(function.name.clone());
-            let counts_references = ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part));
+            let counts_references = counts_references(function);
             for node in &function.nodes {
                 reach.synchronizes |= !counts_references && node.accesses().iter().any(|access| access.atomic);
                 let NodeKind::Call(call) = &node.kind else { continue };
@@ -114,9 +129,12 @@ impl<'a> CallGraph<'a> {
         }
         reach.only_tries = tries && !reach.locks;
         let all = self.closure(names, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice), |function| self.routines(function));
-        for callee in all.iter().flat_map(|function| callees(function)) {
+        let homes = Vec::from_iter(names.iter().filter_map(|name| Some(&self.by_name.get(*name)?.module)));
+        for (function, callee) in all.iter().flat_map(|function| callees(function).map(move |callee| (function, callee))) {
             let Callee::Direct(callee) = callee else { continue };
-            if !self.by_name.contains_key(callee) {
+            let is_excused =
+                || self.is_confined && !homes.contains(&&function.module) && (is_among(CONFINED, callee) || is_among(OPENS, callee));
+            if !self.by_name.contains_key(callee) && !is_excused() {
                 reach.opens_files |= is_among(OPENS, callee);
                 let hazard = HAZARDS.iter().find(|(_, names)| is_among(names, callee));
                 reach.hazard = reach.hazard.or_else(|| hazard.map(|(what, _)| (*what, callee.clone())));
@@ -221,6 +239,13 @@ fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, own:
         }
     }
     dead
+}
+
+/// Whether its atomics are the reference counts of the C++ library.
+#[doc(hidden)]
+#[must_use]
+pub fn counts_references(function: &Function) -> bool {
+    ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part))
 }
 
 fn callees(function: &Function) -> impl Iterator<Item = &Callee> {

@@ -83,7 +83,7 @@ impl Scenario {
         self.threads.iter().flatten()
     }
 
-    /// `None` if it is not well formed: a handle is missing or shared by threads, or a rule forbids it.
+    /// `None` if it is not well formed: a handle is missing, threads share one that they may change, or a rule forbids it.
     #[must_use]
     pub fn plan(&self, api: &Api) -> Option<Plan> {
         let threads =
@@ -105,7 +105,7 @@ impl Scenario {
                 objects.clone().map(|object| Step { lane: Lane::Destroy, call: Call { operation, object, values: values.clone() } }),
             );
         }
-        let (mut items, mut holders) = (0, Vec::new());
+        let (mut items, mut holders, mut owned) = (0, Vec::new(), Vec::new());
         for at in 0..steps.len() {
             let Step { lane, call: Call { operation, object, .. } } = steps[at];
             for (index, argument) in api[operation].arguments.iter().enumerate() {
@@ -121,13 +121,17 @@ impl Scenario {
                     Domain::Callback => value.rem_euclid(REENTERS),
                     Domain::Handle(of) => {
                         let giver = giver(api, &steps[..at], (lane, object), of, value)?;
-                        holders.extend(matches!(lane, Lane::Thread(_)).then_some((giver, lane)));
+                        if matches!(lane, Lane::Thread(_)) {
+                            holders.push((giver, lane));
+                            owned.extend((!api[operation].shares(argument)).then_some(giver));
+                        }
                         i64::try_from(giver).ok()?
                     }
                     _ => value,
                 };
             }
         }
+        holders.retain(|(giver, _)| owned.contains(giver));
         let bound = steps.iter().filter(|step| matches!(step.lane, Lane::Thread(_)));
         let bound: Vec<_> = bound.filter_map(|step| Some(((api.thread(step.call.operation)?, step.call.object), step.lane))).collect();
         let fits = steps.len() <= MOST_CALLS && items <= i64::try_from(MOST_CALLS).ok()?;

@@ -20,7 +20,8 @@ use crate::terminal::{interruption, progress};
 const EXAMPLES: &str = "Examples:
   atomfix api queue.h -- -Iinclude queue.c     Test the types of a header, with their sources
   atomfix api map.hpp --class 'Map<int, int>'  Test one class
-  atomfix api build -j 4                       Test the public types of a build";
+  atomfix api build -j 4                       Test the public types of a build
+  atomfix api build --scenario close.c         Judge a scenario that you wrote";
 
 /// The command line of `api`.
 #[derive(clap::Args)]
@@ -32,10 +33,13 @@ pub(crate) struct Arguments {
     /// The library's flags, sources and libraries
     #[arg(last = true, value_name = "COMPILER_ARGS")]
     arguments: Vec<OsString>,
-    /// Test this class or structure; repeatable [default: those with a mutex or an atomic]
+    /// Test this class, structure or header; repeatable [default: those with a mutex or an atomic]
     #[arg(long, value_name = "TYPE")]
     class: Vec<String>,
-    /// Spend this time on all types together, after building
+    /// Judge the scenario in this C or C++ file, and generate none; repeatable
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["class", "slurm"])]
+    scenario: Vec<PathBuf>,
+    /// Search all types together for this time
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
     timeout: Duration,
     /// Stop after N scenarios of each type
@@ -71,6 +75,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let mut options = Options::new(arguments.target);
     (options.types, options.max_scenarios, options.config) = (arguments.class, arguments.max_scenarios, arguments.config);
+    options.scenarios = arguments.scenario;
     options.atomfix = std::env::current_exe().context("cannot find atomfix")?;
     let suite = &mut options.suite;
     (suite.arguments, suite.timeout, suite.jobs) = (arguments.arguments, arguments.timeout, arguments.jobs.into());

@@ -31,12 +31,18 @@ pub(crate) fn line(tested: &TestedType) -> String {
 
 /// Prints what follows the lines.
 pub(crate) fn show(tested: &Tested, detail: Detail) {
+    tested.coverage.iter().for_each(|coverage| super::coverage::show(coverage, detail));
     let bugs = || tested.types.iter().flat_map(|tested| &tested.bugs);
     bugs().for_each(|bug| show_bug(bug, detail));
-    for tested in tested.types.iter().filter(|tested| !tested.left_out.is_empty() || !tested.notes.is_empty()) {
+    for tested in tested.types.iter().filter(|tested| !tested.left_out.is_empty() || !tested.notes.is_empty() || !tested.drafts.is_empty())
+    {
         println!("\n{}", plain(&tested.name));
         show_left_out(tested, detail);
         tested.notes.iter().for_each(|note| println!("  note: {}", relative(note)));
+        tested
+            .drafts
+            .iter()
+            .for_each(|draft| println!("  a suspect was not reached; complete this scenario: {}", relative(&pasted(draft))));
     }
     let scenarios: u64 = tested.types.iter().map(|tested| tested.scenarios).sum();
     let (types, scenarios, bugs) =

@@ -4,18 +4,18 @@ use serde_json::Value;
 
 use crate::check::sandbox::{Said, Sandbox};
 
-fn libraries() -> Sandbox {
+pub(super) fn libraries() -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.shell(concat!("cp '", env!("CARGO_MANIFEST_DIR"), "'/tests/libraries/* .")).has(0, &[]);
     sandbox
 }
 
-fn api(sandbox: &Sandbox, scenarios: u32, rest: &str) -> Said {
+pub(super) fn api(sandbox: &Sandbox, scenarios: u32, rest: &str) -> Said {
     sandbox.shell(&format!("atomfix api --timeout 250 --max-scenarios {scenarios} --json out.json {rest}"))
 }
 
 /// One field of each bug in the last report.
-fn bugs(sandbox: &Sandbox, field: &str) -> Vec<String> {
+pub(super) fn bugs(sandbox: &Sandbox, field: &str) -> Vec<String> {
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     report["bugs"].as_array().expect("a list").iter().map(|bug| bug[field].as_str().expect("a text").to_owned()).collect()
 }
@@ -246,4 +246,45 @@ fn the_scenarios_are_a_workload_that_hardens_a_library_without_tests() {
     sandbox
         .shell(&format!("atomfix profile libnames.so --seed 1 --no-experiments -- {workload}; atomfix infer libnames.so -v"))
         .has(0, &["name_table_drop"]);
+}
+
+#[test]
+fn mocks_identities_references_and_shared_handles_each_show_a_bug() {
+    let sandbox = libraries();
+    let said = api(&sandbox, 500, "depot.hpp --class Depot").has(1, &["x.claim() -> pointer #1 | x.claim() -> pointer #1"]);
+    let mut functions = bugs(&sandbox, "function");
+    functions.sort();
+    assert_eq!(functions, ["Depot::claim", "Depot::deliver", "Depot::label", "Depot::redeem"], "{}", said.out);
+    api(&sandbox, 500, "depot.hpp --class Depot -- -DFIXED").has(0, &["PASS"]);
+}
+
+#[test]
+fn a_header_without_a_type_is_a_module() {
+    api(&libraries(), 1, "ids.h -- ids.c").has(1, &["ids.h: 1 bug", "| colour_"]);
+}
+
+#[test]
+fn strings_come_from_comments_and_tests_but_no_path_if_files_are_opened() {
+    let sandbox = libraries();
+    api(&sandbox, 30, "routes.h -- routes.c").has(1, &[r#"routes_add(x, "/index") -> 1"#]);
+    sandbox.write("test.c", "#include \"routes.h\"\nint main(void) { return routes_add(routes_new(), \"/tested\"); }");
+    sandbox
+        .shell("mkdir build; atomfix cc -g -shared -fPIC routes.c -o build/libr.so; atomfix cc test.c build/libr.so -o build/test")
+        .has(0, &[]);
+    api(&sandbox, 30, "build").has(1, &[r#"routes_add(x, "/tested") -> 1"#]);
+    sandbox.shell(r#"sed -i 's/int is_new = 1;/int open(const char *, int), is_new = open(route, 0) < 0;/' routes.c"#).has(0, &[]);
+    api(&sandbox, 5, "routes.h -- routes.c").has(4, &["INCONCLUSIVE"]);
+}
+
+#[test]
+fn a_build_directory_is_searched_by_its_suspects_with_the_includes_of_its_units() {
+    let sandbox = libraries();
+    sandbox.shell("sh -e kit.sh").has(0, &[]);
+    let said = api(&sandbox, 40, "build --coverage");
+    let said = said.has(1, &["ids.h: 40 scenarios", "left out ring_init: it constructs the object", "(--class reports them): tally_note"]);
+    assert_eq!(bugs(&sandbox, "function"), ["tally_next"], "{}", said.out);
+    let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
+    assert_eq!(report["tests"][0]["name"], "struct tally");
+    assert!(report["coverage"]["files"].to_string().contains("kit.c"), "{report}");
+    assert_eq!(sandbox.shell("atomfix api build --timeout 0.001").out.matches("there was no room for it").count(), 2);
 }

@@ -67,3 +67,4 @@ mod test_schedules;
 mod trust;
 mod ui;
 mod verdicts;
+mod written;

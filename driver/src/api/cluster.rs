@@ -14,7 +14,7 @@ use crate::check::job::JobResult;
 use crate::check::{Cluster, Job};
 use crate::suite;
 
-/// The search of each type, by its spelling.
+/// The search of each type, by its title.
 pub(super) type Results = BTreeMap<String, Searched>;
 
 pub(super) fn store(job: &Job, results: &Results) -> Result<(), Failure> {
@@ -46,5 +46,8 @@ fn add(known: &mut Searched, more: Searched) {
     known.schedules += more.schedules;
     known.time = known.time.max(more.time);
     known.left_out.retain(|one| more.left_out.iter().any(|other| other.name == one.name));
+    known.idle.retain(|name| more.idle.contains(name));
+    known.is_vacuous &= more.is_vacuous;
+    known.reached.extend(more.reached);
     known.findings.extend(more.findings);
 }

@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 
 use capture::toolchain::{self, Tool};
 use scenarios::declarations::Language;
@@ -59,6 +60,11 @@ pub(super) fn flags_for(language: Language, flags: &[String]) -> Vec<String> {
 
 /// The flags by which libclang finds the headers that the compiler finds.
 pub(super) fn flags_of_libclang() -> Result<Vec<String>, Failure> {
+    static FLAGS: OnceLock<Result<Vec<String>, Failure>> = OnceLock::new();
+    FLAGS.get_or_init(ask_for_flags).clone()
+}
+
+fn ask_for_flags() -> Result<Vec<String>, Failure> {
     let output = Command::new(toolchain::find(Tool::Clang)?).arg("-print-resource-dir").output();
     let output =
         output.map_err(|error| Failure::toolchain(format!("clang cannot start: {error}"), "`atomfix doctor` checks the toolchain"))?;

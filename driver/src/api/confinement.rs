@@ -1,6 +1,8 @@
 //! What keeps generated calls from changing anything outside: the sandbox, and code that is linked into each generated program.
 
 use std::path::Path;
+use std::process::Command;
+use std::sync::LazyLock;
 
 use explorer::target::surroundings::Surroundings;
 use scenarios::calls::Api;
@@ -8,10 +10,23 @@ use scenarios::code::protocol::{CONFINE_VARIABLE, CONFINEMENT};
 use scenarios::rules::Mark;
 
 use crate::base::error::Failure;
+use crate::base::input;
 
 /// A program is confined unless a rule allows a call to reach further.
 pub(super) fn is_confined(api: &Api) -> bool {
     !api.numbered().any(|(id, _)| api.is(id, Mark::Allow))
+}
+
+/// Whether searches run in the sandbox, and the kernel confines every other run.
+pub(super) fn is_enforced(api: &Api) -> bool {
+    static HAS_LANDLOCK: LazyLock<bool> = LazyLock::new(|| {
+        let Ok(folder) = input::scratch() else { return false };
+        let asks_for_version =
+            format!("long syscall(long, ...); int main(void) {{ return syscall({}, 0L, 0L, 1L) < 1; }}", libc::SYS_landlock_create_ruleset);
+        let probe = folder.path().join("probe");
+        capture::compile_c(&asks_for_version, &[], &probe).is_ok() && Command::new(probe).status().is_ok_and(|status| status.success())
+    });
+    is_confined(api) && sandbox::is_on() && *HAS_LANDLOCK
 }
 
 /// Those of a search in a scratch folder.

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use scenarios::code::interpreter::includes;
 use scenarios::declarations::{Language, Outlined, Topic};
+use scenarios::details::Details;
 
 use super::compiler::{Arguments, Compiler, language_of};
 use super::options::Options;
@@ -12,7 +13,6 @@ use super::target::{Dialect, Library, Target, choices, is_likely};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 
-/// Compiles the library's sources into `folder`.
 pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failure> {
     let named = options.suite.target.display();
     let header = options
@@ -20,10 +20,7 @@ pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failu
         .target
         .canonicalize()
         .map_err(|error| Failure::usage(format!("{named}: {error}"), "name a header or a build directory"))?;
-    let mut arguments = Arguments::split(options.suite.arguments.iter().map(|word| word.to_string_lossy().into_owned()));
-    force_as_text(&mut arguments.flags);
-    let has_cxx = arguments.sources.iter().any(|source| language_of(source.as_ref()) == Some(Language::Cxx));
-    let (dialect, outline) = outline(&header, &arguments, has_cxx)?;
+    let (dialect, outline, details) = outline(&header, &arguments(options))?;
     let path = header.display().to_string();
     let target = |outlined: &Outlined| Target::of(outlined, vec![path.clone()], dialect.clone());
     // A header that declares no type of its own stands for those that it includes.
@@ -33,12 +30,16 @@ pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failu
     if chosen.iter().any(|outlined| !outlined.is_base) {
         chosen.retain(|outlined| !outlined.is_base);
     }
-    let all: Vec<Target> = outline.iter().map(target).collect();
+    let module = details.modules.contains_key(&path).then(|| Target::of_module(&path, dialect.clone()));
+    let all: Vec<Target> = outline.iter().map(target).chain(module.clone()).collect();
     let wished = |wish: &String| {
         all.iter().find_map(|target| target.named(wish)).unwrap_or_else(|| Target::of_alias(wish, vec![path.clone()], dialect.clone()))
     };
-    let targets: Vec<Target> =
-        if options.types.is_empty() { chosen.into_iter().map(target).collect() } else { options.types.iter().map(wished).collect() };
+    let targets: Vec<Target> = if options.types.is_empty() {
+        chosen.into_iter().map(target).chain(module.filter(|_| is_umbrella)).collect()
+    } else {
+        options.types.iter().map(wished).collect()
+    };
     if targets.is_empty() {
         return Err(Failure::usage(format!("{named}: no type in it has a mutex or an atomic"), choices(&all)));
     }
@@ -47,7 +48,24 @@ pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failu
             return Err(Failure::usage(format!("{named}: it declares no class or structure `{}`", target.spellings[0]), choices(&all)));
         }
     }
-    let has_cxx = has_cxx || arguments.inputs.iter().any(|input| !input.starts_with('-'));
+    Ok(Library { targets, compiler: compiler(options, folder)?, suspects: Vec::new() })
+}
+
+/// Those after `--`.
+pub(super) fn arguments(options: &Options) -> Arguments {
+    let mut arguments = Arguments::split(options.suite.arguments.iter().map(|word| word.to_string_lossy().into_owned()));
+    force_as_text(&mut arguments.flags);
+    arguments
+}
+
+fn has_cxx(arguments: &Arguments) -> bool {
+    arguments.sources.iter().any(|source| language_of(source.as_ref()) == Some(Language::Cxx))
+}
+
+/// Compiles the library's sources into `folder`.
+pub(super) fn compiler(options: &Options, folder: &Path) -> Result<Compiler, Failure> {
+    let arguments = arguments(options);
+    let has_cxx = has_cxx(&arguments) || arguments.inputs.iter().any(|input| !input.starts_with('-'));
     let mut compiler = Compiler { atomfix: options.atomfix.clone(), inputs: Vec::new(), has_cxx };
     let sources: Vec<_> = arguments.sources.iter().enumerate().collect();
     let objects = in_parallel(&sources, options.suite.jobs, |(number, source)| {
@@ -57,7 +75,7 @@ pub(super) fn library(options: &Options, folder: &Path) -> Result<Library, Failu
     });
     compiler.inputs = objects.into_iter().collect::<Result<_, _>>()?;
     compiler.inputs.extend(arguments.inputs.iter().flat_map(|input| with_run_path(input)));
-    Ok(Library { targets, compiler })
+    Ok(compiler)
 }
 
 /// Tests run in another folder, and must find shared libraries from there.
@@ -71,8 +89,8 @@ pub(super) fn with_run_path(input: &str) -> Vec<String> {
 }
 
 /// A header with the extension `.h` is read as C unless the arguments or its errors say otherwise.
-fn outline(header: &Path, arguments: &Arguments, has_cxx: bool) -> Result<(Dialect, Vec<Outlined>), Failure> {
-    let is_cxx = has_cxx
+fn outline(header: &Path, arguments: &Arguments) -> Result<(Dialect, Vec<Outlined>, Details), Failure> {
+    let is_cxx = has_cxx(arguments)
         || header.extension().is_none_or(|extension| extension != "h")
         || arguments.flags.iter().any(|flag| flag.starts_with("-std=") && flag.contains("++"));
     let languages: &[Language] = if is_cxx { &[Language::Cxx] } else { &[Language::C, Language::Cxx] };
@@ -81,9 +99,9 @@ fn outline(header: &Path, arguments: &Arguments, has_cxx: bool) -> Result<(Diale
     let mut errors = Vec::new();
     for &language in languages {
         let dialect = Dialect { language, flags: arguments.flags.clone(), home: home.clone() };
-        let answer = dialect.ask(includes(&[header.display().to_string()]), Topic::Outline)?;
+        let (answer, details) = dialect.ask_in_detail(includes(&[header.display().to_string()]), Topic::Outline)?;
         if answer.errors.is_empty() {
-            return Ok((dialect, answer.outline));
+            return Ok((dialect, answer.outline, details));
         }
         errors.push(answer.errors);
     }

@@ -6,6 +6,9 @@ mod options;
 
 mod outcome;
 
+mod clock;
+mod functions;
+
 mod compiler;
 mod confinement;
 
@@ -15,17 +18,22 @@ mod source;
 
 mod header;
 
-mod clients;
+mod prepare;
 
 mod tree;
 
-mod prepare;
-
 mod worker;
+
+mod reached;
 
 mod search;
 
 mod plain;
+
+mod conclusion;
+
+mod drafts;
+mod written;
 
 mod patched;
 

@@ -14,6 +14,8 @@ pub struct Options {
     pub types: Vec<String>,
     /// The most scenarios of each type.
     pub max_scenarios: Option<u64>,
+    /// Source files with scenarios to judge, in place of generated ones.
+    pub scenarios: Vec<PathBuf>,
     /// The settings, in place of the nearest `atomfix.toml`.
     pub config: Option<PathBuf>,
     /// The command `atomfix`, which compiles the tests.
@@ -24,6 +26,6 @@ impl Options {
     /// The defaults of `atomfix api TARGET`.
     pub fn new(target: impl Into<PathBuf>) -> Self {
         let atomfix = crate::build::units::passes().with_file_name("atomfix");
-        Self { suite: suite::Options::new(target), types: Vec::new(), max_scenarios: None, config: None, atomfix }
+        Self { suite: suite::Options::new(target), types: Vec::new(), max_scenarios: None, scenarios: Vec::new(), config: None, atomfix }
     }
 }

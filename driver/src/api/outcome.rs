@@ -10,6 +10,7 @@ pub use scenarios::calls::LeftOut;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
 use crate::check::CheckedBuild;
+use crate::coverage::Coverage;
 use crate::suite::Status;
 
 /// The result of [`api()`](super::api).
@@ -20,6 +21,8 @@ pub struct Tested {
     pub types: Vec<TestedType>,
     /// The time of the searches, without building.
     pub time: Duration,
+    /// What the scenarios have run, if the options ask for it.
+    pub coverage: Option<Coverage>,
     /// An error of the cluster or in writing the reports, which must not cost the results.
     pub finished: Result<(), Failure>,
 }
@@ -48,11 +51,13 @@ pub struct TestedType {
     pub bugs: Vec<Bug>,
     /// The command that runs scenarios that passed with real threads, for `profile`.
     pub workload: Option<[PathBuf; 2]>,
+    /// Drafts of scenarios for the suspects that no generated one has reached.
+    pub drafts: Vec<PathBuf>,
 }
 
 impl TestedType {
     pub(super) fn untested(name: &str, status: Status, why: &str) -> Self {
-        let (left_out, notes, bugs, workload) = Default::default();
+        let (left_out, notes, bugs, workload, drafts) = Default::default();
         Self {
             name: name.to_owned(),
             status,
@@ -64,6 +69,7 @@ impl TestedType {
             notes,
             bugs,
             workload,
+            drafts,
         }
     }
 }

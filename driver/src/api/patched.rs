@@ -4,21 +4,19 @@
 //! An interpreter includes the test's source, so it sees the same headers, macros and arguments of templates.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use capture::InputKind;
-use model::pointer::Flow;
-use model::program::{Call, Callee, Function, NodeKind, Place, Program};
+use model::program::{Function, Program};
 use scenarios::code::interpreter::includes;
-use scenarios::declarations::{self, Declared, Form, MODULE, Outlined, Shape, Topic};
+use scenarios::declarations::{self, Form, MODULE, Outlined, Shape};
 
 use super::compiler::{Compiler, language_of};
+use super::functions::{by_name, file, leading_to, named, scope, source_name, writes_global};
 use super::header::with_run_path;
-use super::prepare::{declared, declaring};
 use super::source::Source;
-use super::target::Target;
+use super::target::{Read, Target, Test, declaring};
 use super::tree::uses;
 use crate::base::error::Failure;
 use crate::base::input;
@@ -45,14 +43,9 @@ pub(super) fn test<'s, 'u>(
     program: &Program,
     changed: &BTreeSet<String>,
 ) -> Option<(&'s Source<'u>, Vec<Entry>)> {
-    let by_name: BTreeMap<String, &Function> = program.functions.iter().map(|function| (function.call_name(), function)).collect();
+    let by_name = by_name(program);
     let patched = leading_to(&by_name, changed);
-    let writes_global = |function: &&Function| {
-        let mut accesses = function.nodes.iter().flat_map(|node| node.accesses());
-        accesses.any(|access| access.rw.writes() && matches!(access.place, Place::Global { .. } | Place::GlobalElement { .. }))
-    };
-    let writers = changed.iter().filter(|name| by_name.get(*name).is_some_and(writes_global)).cloned().collect();
-    let global = leading_to(&by_name, &writers);
+    let global = leading_to(&by_name, changed.iter().filter(|name| by_name.get(*name).copied().is_some_and(writes_global)));
     let described = |source: &'s Source<'u>| {
         let is_own = |file: &str| Path::new(file).file_name() == source.path.file_name();
         let is_written_here = |function: &Function| is_own(file(function));
@@ -61,7 +54,11 @@ pub(super) fn test<'s, 'u>(
         let own = program.functions.iter().filter(|function| (has_main || registers) && is_written_here(function));
         let entry = |name: &str| {
             let function = by_name.get(name).filter(|called| !is_written_here(called) && !report::is_system_header(file(called)))?;
-            Some(Entry { name: source_name(&function.name), is_patched: patched.contains(name), has_global_state: global.contains(name) })
+            Some(Entry {
+                name: source_name(&function.name),
+                is_patched: patched.contains_key(name),
+                has_global_state: global.contains_key(name),
+            })
         };
         (source, own.flat_map(named).collect::<BTreeSet<_>>().into_iter().filter_map(entry).collect::<Vec<_>>(), has_main)
     };
@@ -71,15 +68,12 @@ pub(super) fn test<'s, 'u>(
 }
 
 /// The types of a test's entries, or else their module; `None` if its source cannot be read. Files that they need go to `folder`.
-pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Option<Vec<(Target, Declared)>>, Failure> {
-    let Some((dialect, mut outline)) = test.outline(&[]) else { return Ok(None) };
+pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Option<Vec<Read>>, Failure> {
+    let Some((dialect, mut outline, _)) = test.outline(&[]) else { return Ok(None) };
     let (header, source) = (folder.join("test.h"), includes(std::slice::from_ref(&dialect.home)));
-    input::write(
-        &header,
-        format!("#define API_SHOWS_ADDRESSES\n#define main atomfix_test_main\n{source}#undef main\n{MODULE} {{ char unused; }};\n")
-            .as_bytes(),
-    )?;
-    let (headers, client) = (vec![header.display().to_string()], Arc::new(dialect.ask(source, Topic::Client)?.client));
+    input::write(&header, format!("#define main atomfix_test_main\n{source}#undef main\n").as_bytes())?;
+    let (headers, test) = (vec![header.display().to_string()], Test::new(dialect.clone()));
+    let Some(client) = test.client() else { return Ok(None) };
     let used: BTreeSet<&String> = client.statements.iter().flat_map(|statement| &statement.headers).collect();
     let any_is_patched = entries.iter().any(|entry| entry.is_patched);
     let mut wanted: Vec<&str> = entries.iter().filter(|entry| entry.is_patched || !any_is_patched).map(|entry| &*entry.name).collect();
@@ -89,12 +83,12 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
     let names: Vec<String> = entries.iter().map(|entry| entry.name.clone()).collect();
     let read = |mut target: Target| {
         target.spellings.splice(..0, uses(&target.name, &names));
-        target.clients.push(Arc::clone(&client));
-        let mut declared = declared(&target).ok()?;
-        for functions in [&mut declared.functions, &mut declared.suppliers] {
+        target.tests.push(test.clone());
+        let mut read = target.read().ok()?;
+        for functions in [&mut read.declared.functions, &mut read.declared.suppliers] {
             functions.retain(|function| declaring(function).is_some_and(|file| language_of(&file).is_none()));
         }
-        Some((target, declared))
+        Some(read)
     };
     let rank = |own: &Outlined| {
         let has_method = [wanted.iter().any(|name| is_member(name, &own.name)), names.iter().any(|name| is_member(name, &own.name))];
@@ -109,7 +103,8 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
         if wanted.is_empty() {
             break;
         }
-        let Some((target, declared)) = read(Target::of(outlined, headers.clone(), dialect.clone())) else { continue };
+        let Some(own) = read(Target::of(outlined, headers.clone(), dialect.clone())) else { continue };
+        let Read { target, declared, .. } = &own;
         // Such a structure is a value that the module takes.
         let is_value = declared.subject.is_plain() && declared.functions.iter().all(|own| own.form == Form::Free);
         if is_value && entries.iter().any(|entry| entry.has_global_state) {
@@ -123,20 +118,20 @@ pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Resu
         of_module.retain(|name| !has(name, takes_object));
         // A method of a base, or a function of several structures, may belong to another type too.
         wanted.retain(|name| outlined.is_base || !has(name, takes_only_object));
-        found.extend((count > 0).then_some((count, (target, declared))));
+        found.extend((count > 0).then_some((count, own)));
     }
     found.sort_by_key(|(count, _)| Reverse(*count));
     let (mut found, wanted) = (Vec::from_iter(found.into_iter().map(|(_, own)| own).take(MOST_TYPES)), of_module);
     if !wanted.is_empty()
         && found.len() < MOST_TYPES
-        && let Some((mut target, mut declared)) = read(Target::of_alias(MODULE, headers.clone(), dialect.clone()))
+        && let Some(Read { mut target, mut declared, details }) = read(Target::of_alias(MODULE, headers.clone(), dialect.clone()))
     {
         let called = declared.functions.iter().filter(|own| wanted.iter().any(|name| declares(own, name)));
         let files: BTreeSet<PathBuf> = called.filter_map(declaring).collect();
         declared.functions.retain(|function| declaring(function).is_some_and(|file| files.contains(&file)));
         declared.functions.retain(|function| wanted.iter().any(|name| name.split('<').next().and_then(scope) == scope(&function.name)));
         target.name = files.iter().filter_map(|file| file.file_name()?.to_str()).collect::<Vec<_>>().join(" and ");
-        found.extend((!files.is_empty()).then_some((target, declared)));
+        found.extend((!files.is_empty()).then_some(Read { target, declared, details }));
     }
     Ok(Some(found))
 }
@@ -166,41 +161,6 @@ pub(super) fn compiler(atomfix: PathBuf, program: &Subject, test: &Source<'_>, f
     Ok(Compiler { atomfix, inputs, has_cxx: capture.record.language == capture::Language::Cxx })
 }
 
-/// These functions, and those that call or name one of them, at any depth.
-fn leading_to<'p>(functions: &'p BTreeMap<String, &Function>, ends: &'p BTreeSet<String>) -> BTreeSet<&'p str> {
-    let mut callers = BTreeMap::<&str, Vec<&str>>::new();
-    for (caller, function) in functions {
-        named(function).for_each(|name| callers.entry(name).or_default().push(caller));
-    }
-    let (mut found, mut waiting) = (BTreeSet::new(), Vec::from_iter(ends.iter().map(String::as_str)));
-    while let Some(name) = waiting.pop() {
-        found.insert(name);
-        waiting.extend(callers.remove(name).unwrap_or_default());
-    }
-    found
-}
-
-fn named(function: &Function) -> impl Iterator<Item = &str> {
-    let called = function
-        .nodes
-        .iter()
-        .filter_map(|node| if let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind { Some(name) } else { None });
-    let taken = function.pointers.flows.iter().filter_map(|flow| if let Flow::Symbol { name, .. } = flow { Some(name) } else { None });
-    called.chain(taken).map(String::as_str)
-}
-
-/// The file that defines a function. An alias has no lines.
-pub(super) fn file(function: &Function) -> &str {
-    let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
-    files.find(|file| !file.is_empty()).unwrap_or(&function.module)
-}
-
-pub(super) fn source_name(symbol: &str) -> String {
-    let options = cpp_demangle::DemangleOptions::new().no_params().no_return_type();
-    let demangled = cpp_demangle::Symbol::new(symbol).ok().filter(|_| symbol.starts_with("_Z"));
-    demangled.and_then(|symbol| symbol.demangle_with_options(&options).ok()).unwrap_or_else(|| symbol.to_owned())
-}
-
 fn is_member(function: &str, class: &str) -> bool {
     function.strip_prefix(class).is_some_and(|rest| rest.starts_with("::") || rest.starts_with('<'))
 }
@@ -212,11 +172,6 @@ fn takes_object(function: &declarations::Function) -> bool {
 fn takes_only_object(function: &declarations::Function) -> bool {
     let mut others = function.parameters.iter().filter_map(|own| own.of.target()).filter(|_| function.form == Form::Free);
     takes_object(function) && !others.any(|of| matches!(of.shape, Shape::Record { .. }) && !of.is_plain())
-}
-
-/// The namespace of a free function.
-fn scope(function: &str) -> Option<&str> {
-    function.rsplit_once("::").map(|(scope, _)| scope)
 }
 
 fn declares(declared: &declarations::Function, function: &str) -> bool {

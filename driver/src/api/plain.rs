@@ -7,8 +7,6 @@ use explorer::target::watch::Limits;
 use model::report::{Build, FailureKind};
 use scenarios::calls::Api;
 use scenarios::code::table::table;
-use scenarios::code::test::plain_test;
-use scenarios::code::{SUPPORT_NAME, support};
 use scenarios::search::{Cause, Finding, Symptom};
 
 use super::compiler::Compiler;
@@ -35,15 +33,23 @@ pub(super) struct Test {
     subject: Subject,
 }
 
-pub(super) fn build(compiler: &Compiler, prepared: &Prepared, (number, finding): (u32, &Finding), root: &Path) -> Result<Test, Failure> {
+/// Gives the source of a finding's test, with this title.
+pub(super) type Writer<'a> = &'a (dyn Fn(&Finding, &str) -> Option<String> + Sync);
+
+pub(super) fn build(
+    compiler: &Compiler,
+    prepared: &Prepared,
+    (number, finding): (u32, &Finding),
+    write: Writer<'_>,
+    root: &Path,
+) -> Result<Test, Failure> {
     let (api, suspect) = (&prepared.api, &prepared.api[finding.suspect]);
     let (title, _) = title(api, finding);
     let stem: String = suspect.short_name().chars().filter(|letter| letter.is_alphanumeric() || *letter == '_').collect();
     let program = prepared.folder.join(format!("test_{number}_{stem}").trim_end_matches('_'));
     let (source, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
-    let text = plain_test(api, finding, &title).ok_or_else(|| Failure::internal("a finding is not well formed"))?;
+    let text = write(finding, &title).ok_or_else(|| Failure::internal("a finding is not well formed"))?;
     input::write(&source, text.as_bytes())?;
-    input::write(&prepared.folder.join(SUPPORT_NAME), support(api).as_bytes())?;
     let confining = program.with_extension("confine.o");
     confinement::compile(api, "", &confining)?;
     let built = compiler.compile(&source, &prepared.flags, &object)?;

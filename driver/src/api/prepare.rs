@@ -1,20 +1,22 @@
-//! From a type to its interpreter: reads its API, drops the calls that do not compile or link, and builds the rest with the gate.
+//! From a type to its interpreter: drops the calls that do not compile or link, and builds the rest with the gate.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
+use capture::cache::Cache;
+use model::program::Program;
 use model::report::Build;
-use scenarios::calls::{Api, Callee, Candidates, LeftOut, Operation, OperationId, Purpose, Role, candidates_for};
-use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, includes, interpreter, probe};
-use scenarios::declarations::{Answer, Declared, Function, Language, MODULE, Shape, Topic};
+use scenarios::calls::{Api, Callee, Candidates, Examples, LeftOut, Operation, OperationId, Purpose, Role, candidates_for};
+use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, interpreter, probe};
+use scenarios::declarations::{Answer, Language, MODULE, Shape, Topic};
 use scenarios::reach::CallGraph;
 use scenarios::rules::Rules;
 use scenarios::set_up::{SetUp, of_module, set_ups};
 
 use super::compiler::{Compiler, folder};
 use super::confinement;
-use super::target::{Dialect, Target};
+use super::target::{Dialect, Read, Test, declaring};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::{Gated, Subject};
@@ -32,6 +34,8 @@ pub(super) struct Prepared {
     /// Where its files are.
     pub(super) folder: PathBuf,
     pub(super) subject: Subject,
+    /// The interpreter's functions, and those of its libraries.
+    pub(super) program: Program,
     pub(super) left_out: Vec<LeftOut>,
 }
 
@@ -42,29 +46,9 @@ impl Prepared {
 }
 
 /// The type gets a folder in `root`.
-pub(super) fn prepare(target: &Target, compiler: &Compiler, rules: &Rules, root: &Path) -> Result<Prepared, Failure> {
-    prepare_declared(target, &declared(target)?, Purpose::Search, compiler, rules, root)
-}
-
-pub(super) fn declared(target: &Target) -> Result<Declared, Failure> {
-    let (dialect, name) = (&target.dialect, &target.name);
-    let answer = dialect.ask(includes(&target.headers), Topic::Api(target.spellings.clone()))?;
-    answer.api.ok_or_else(|| {
-        let why = answer.errors.first().map_or("it is no class or structure", |error| &error.message);
-        let next = format!("name it with its template arguments, as in --class '{name}<int>'");
-        Failure::usage(format!("{}: it cannot be used: {why}", target.spellings[0]), next)
-    })
-}
-
-pub(super) fn prepare_declared(
-    target: &Target,
-    declared: &Declared,
-    purpose: Purpose,
-    compiler: &Compiler,
-    rules: &Rules,
-    root: &Path,
-) -> Result<Prepared, Failure> {
-    let clients: Vec<_> = target.clients.iter().map(|client| &**client).collect();
+pub(super) fn prepare(read: &Read, purpose: Purpose, compiler: &Compiler, rules: &Rules, root: &Path) -> Result<Prepared, Failure> {
+    let Read { target, declared, details } = read;
+    let clients: Vec<_> = target.tests.iter().filter_map(Test::client).collect();
     let mut set_ups = match (&*declared.spelling, purpose) {
         (MODULE, _) => clients.iter().filter_map(|client| of_module(client, target.dialect.language)).collect(),
         (_, Purpose::Search) => set_ups(&clients, &declared.subject, &target.headers, target.dialect.language),
@@ -76,25 +60,20 @@ pub(super) fn prepare_declared(
     // A comparison includes the test, with all its headers.
     set_ups.iter_mut().filter(|_| purpose == Purpose::Comparison).for_each(|set_up| set_up.headers.clear());
     // A set-up may need a header that conflicts with the type's, or a helper that only its test is linked with.
-    let built = build(target, (declared, &set_ups), purpose, compiler, rules, root);
-    built.or_else(|failure| if set_ups.is_empty() { Err(failure) } else { build(target, (declared, &[]), purpose, compiler, rules, root) })
-}
-
-/// The file that declares a function.
-pub(super) fn declaring(function: &Function) -> Option<PathBuf> {
-    Path::new(function.place.rsplit_once(':')?.0).canonicalize().ok()
+    let with = |set_ups: &[SetUp]| build(read, (set_ups, Examples::of(&clients, details)), purpose, compiler, rules, root);
+    with(&set_ups).or_else(|failure| if set_ups.is_empty() { Err(failure) } else { with(&[]) })
 }
 
 fn build(
-    target: &Target,
-    (declared, set_ups): (&Declared, &[SetUp]),
+    Read { target, declared, details }: &Read,
+    (set_ups, mut examples): (&[SetUp], Examples),
     purpose: Purpose,
     compiler: &Compiler,
     rules: &Rules,
     root: &Path,
 ) -> Result<Prepared, Failure> {
     let (dialect, name) = (&target.dialect, &target.name);
-    let mut all = candidates_for(purpose, name, declared, dialect.language, rules, set_ups);
+    let mut all = candidates_for(purpose, name, (declared, details), dialect.language, rules, set_ups);
     let (spelling, mut headers) = (declared.spelling.clone(), target.headers.clone());
     for header in set_ups.iter().flat_map(|set_up| &set_up.headers) {
         headers.extend((!headers.contains(header)).then(|| header.clone()));
@@ -104,7 +83,7 @@ fn build(
     let flags = [&dialect.flags[..], &["-fno-access-control".to_owned()][..usize::from(api.language == Language::Cxx)]].concat();
     let checking = Dialect { flags: flags.clone(), ..dialect.clone() };
     resolve(&mut all, &api, &checking)?;
-    let own = folder(&root.join(api.spelling.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-')))?;
+    let own = folder_of(api.title(), root)?;
     let (program, runtime) = (own.join("interpreter"), own.join("runtime.o"));
     let (file, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
     let (mut last, mut is_confined) = (String::new(), None);
@@ -114,6 +93,10 @@ fn build(
             resolved.result = resolved.result.clone().by_contents();
         }
         refuse_without_maker(&api, &all)?;
+        // An example may be an address or a command.
+        if confinement::is_confined(&api) {
+            examples.give(&mut api.operations);
+        }
         let source = interpreter(&api);
         input::write(&file, source.text.as_bytes())?;
         if let Err(said) = compiler.compile(&file, &flags, &object)? {
@@ -142,7 +125,7 @@ fn build(
         }
         let subject = open(&program, root)?;
         let extracted = subject.extracted(&|_| ())?;
-        let graph = CallGraph::of(&extracted, PREFIX);
+        let mut graph = CallGraph::of(&extracted, PREFIX);
         let symbol = |id: OperationId| api[id].resolved.as_ref().filter(|resolved| !resolved.is_virtual)?.symbol.as_ref();
         let unseen = |id: OperationId| {
             let mut suppliers = api[id].arguments.iter().filter_map(|argument| argument.supplier.as_ref()).filter(|_| linked.is_err());
@@ -155,11 +138,20 @@ fn build(
             (false, Err(said)) => return Err(unlinked(said)),
             (false, Ok(())) => {}
         }
-        for (number, operation) in api.operations.iter_mut().enumerate() {
-            operation.reach = graph.of_operation(&function_name(OperationId(number)), operation.resolved.as_ref());
+        add_reach(&mut api, &graph);
+        if api.operations.iter().any(|own| own.reach.opens_files || own.reach.hazard.is_some()) {
+            if examples.forget_paths(&api.operations) {
+                continue;
+            } else if confinement::is_enforced(&api) {
+                graph = graph.confined();
+                add_reach(&mut api, &graph);
+            }
         }
-        let left_out = left_out(&all);
-        return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, left_out });
+        let mut left_out = left_out(&all);
+        if api.is_module() && purpose == Purpose::Search {
+            left_out.extend(set_life_cycle_apart(&mut api, &graph));
+        }
+        return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, program: extracted, left_out });
     }
     Err(Failure::usage(
         format!("{name}: its generated calls do not compile{last}"),
@@ -167,10 +159,41 @@ fn build(
     ))
 }
 
+fn add_reach(api: &mut Api, graph: &CallGraph<'_>) {
+    for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
+        operation.reach = graph.of_operation(&function_name(id), operation.resolved.as_ref());
+    }
+}
+
+/// A function that initializes or destroys a lock starts or ends its module, unless the lock may be that of a handle. Returns those that end it.
+fn set_life_cycle_apart(api: &mut Api, graph: &CallGraph<'_>) -> Vec<LeftOut> {
+    let with_handles = api.operations.iter().filter(|own| own.gives().is_some() || own.needs().next().is_some());
+    let (with_handles, mut ending) = (Vec::from_iter(with_handles.map(|own| own.name.clone())), Vec::new());
+    for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
+        if with_handles.contains(&operation.name) {
+            operation.reach.initializes = false;
+        } else if operation.role == Role::Call && !operation.reach.initializes && graph.destroys(&function_name(id)) {
+            operation.role = Role::Delete;
+            ending.push(LeftOut { name: operation.name.clone(), why: "it ends the module".to_owned() });
+        }
+    }
+    ending
+}
+
+/// Makes the folder of a type.
+pub(super) fn folder_of(title: &str, root: &Path) -> Result<PathBuf, Failure> {
+    folder(&root.join(title.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-')))
+}
+
+/// Where all programs below `root` keep their units.
+pub(super) fn shared_cache(root: &Path) -> Cache {
+    Project::of(&root.join("shared")).cache()
+}
+
 /// All programs below `root` share their instrumented units.
 pub(super) fn open(program: &Path, root: &Path) -> Result<Subject, Failure> {
     let mut subject = Subject::open(program, &[], &|_| ())?;
-    subject.project.shared = Some(Project::of(&root.join("shared")).cache());
+    subject.project.shared = Some(shared_cache(root));
     Ok(subject)
 }
 

@@ -11,16 +11,16 @@ use model::trace::Record;
 use scenarios::calls::{Api, OperationId, Purpose, Role};
 use scenarios::code::interpreter::{PREFIX, function_name};
 use scenarios::code::table;
-use scenarios::declarations::MODULE;
 use scenarios::reach::CallGraph;
 use scenarios::rules::Mark;
 use scenarios::scenario::Plan;
 use scenarios::search::{Aim, Difference, Engine, Mode, Pace, Run, Symptom, Version};
 
+use super::confinement::is_enforced;
 use super::options::Options;
 use super::patched;
 use super::plain::title;
-use super::prepare::{Prepared, prepare_declared, unconstructible};
+use super::prepare::{Prepared, prepare, unconstructible};
 use super::source::Source;
 use super::usage::Usage;
 use super::worker::Worker;
@@ -111,15 +111,16 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<
     let Some(types) = patched::types(test, &entries, folder.path())? else {
         return Ok(vec![(test.path.display().to_string(), Err("libclang cannot read it".to_owned()))]);
     };
-    for (target, declared) in types {
+    for read in types {
+        let target = &read.target;
         let result = match () {
             () if rules.marks(&target.name, Mark::Skip) => Err("atomfix.toml skips it".to_owned()),
-            () => prepare_declared(&target, &declared, Purpose::Comparison, &compiler, &rules, folder.path())
+            () => prepare(&read, Purpose::Comparison, &compiler, &rules, folder.path())
                 .and_then(|prepared| of_type(&options, prepared, &usage, patch, tracer))
                 .map_err(|failure| failure.what.trim_start_matches(&format!("{}: ", target.name)).to_owned()),
         };
         let is_broken = result.as_ref().is_ok_and(|own| own.regression.is_some() || own.same_bug.is_some() || own.race.is_some());
-        compared.push((target.name, result));
+        compared.push((read.target.name, result));
         if is_broken {
             break;
         }
@@ -129,7 +130,7 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<
 
 fn of_type(
     options: &Options,
-    Prepared { mut api, mut subject, .. }: Prepared,
+    Prepared { mut api, mut subject, program, .. }: Prepared,
     usage: &Usage,
     patch: &Patch<'_>,
     tracer: &mut dyn Traces,
@@ -143,7 +144,7 @@ fn of_type(
         Ok((own.process(&own.gated(Build::Original, &|_| ())?, &[]), own))
     });
     let built: Vec<_> = built.into_iter().collect::<Result<_, Failure>>()?;
-    let mut programs = [subject.extracted(&|_| ())?, built[1].1.extracted(&|_| ())?];
+    let mut programs = [program, built[1].1.extracted(&|_| ())?];
     let aim = Aim { set_up: usage.set_up(&api), threads: usage.threads(&api), ..aim(&mut api, &programs, patch) };
     let (api, work) = (&api, &Cell::default());
     let side = |at: usize| Worker::new(api, &built[at].0, &options.suite).map(|worker| Side { worker, work });
@@ -184,6 +185,8 @@ fn of_type(
 /// Also adds to each operation what it may do with the patch.
 fn aim(api: &mut Api, programs: &[Program; 2], patch: &Patch<'_>) -> Aim {
     let [before, after] = programs.each_ref().map(|program| CallGraph::of(program, PREFIX));
+    let after = if is_enforced(api) { after.confined() } else { after };
+    let is_module = api.is_module();
     let mut aim = Aim { hangs: patch.hangs, suspects_callbacks: patch.suspects_callbacks, ..Aim::default() };
     for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
         let name = function_name(id);
@@ -194,7 +197,7 @@ fn aim(api: &mut Api, programs: &[Program; 2], patch: &Patch<'_>) -> Aim {
         aim.changed.extend(reaches(&patch.concerned.changed).then_some(id));
         aim.users.extend(reaches(&patch.concerned.users).then_some(id));
         // One that also locks may initialize on first use, as any function of a module may.
-        let (sets_up, is_module) = (new.initializes && !new.locks, api.spelling == MODULE);
+        let sets_up = new.initializes && !new.locks;
         let is_of_life_cycle = (sets_up && (is_module || !old.initializes)) || (after.destroys(&name) && !before.destroys(&name));
         aim.life_cycle.extend((is_of_life_cycle && operation.role == Role::Call).then_some(id));
         old.initializes = sets_up || (old.initializes && !is_module);

@@ -7,18 +7,25 @@ use serde_json::{Value, json};
 use super::outcome::{Bug, Tested, TestedType};
 use crate::base::wording::counted;
 use crate::build::source_files::SourceFiles;
+use crate::coverage::Coverage;
 use crate::suite::Status;
 use crate::suite::reports::{Results, case};
 
 impl Results for Tested {
+    fn coverage(&self) -> Option<&Coverage> {
+        self.coverage.as_ref()
+    }
+
     fn as_json(&self) -> (f64, Value, Value) {
-        let test = |TestedType { name, status, summary, time, scenarios, schedules, left_out, notes, workload, .. }: &TestedType| {
-            json!({
-                "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": null,
-                "scenarios": scenarios, "schedules": schedules, "left_out": left_out, "notes": notes,
-                "workload": workload.as_ref().map(|words| words.each_ref().map(|word| word.to_string_lossy())),
-            })
-        };
+        let test =
+            |TestedType { name, status, summary, time, scenarios, schedules, left_out, notes, workload, drafts, .. }: &TestedType| {
+                json!({
+                    "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": null,
+                    "scenarios": scenarios, "schedules": schedules, "left_out": left_out, "notes": notes,
+                    "workload": workload.as_ref().map(|words| words.each_ref().map(|word| word.to_string_lossy())),
+                    "drafts": drafts.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>(),
+                })
+            };
         let bug = |(of, bug): (&TestedType, &Bug)| {
             let Finding { kind, message, location, replay, .. } = finding(bug)?;
             Some(json!({

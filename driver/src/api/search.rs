@@ -1,18 +1,26 @@
 //! The search of one type, on several workers.
 
+use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use scenarios::calls::LeftOut;
+use model::event::EventKind;
+use model::trace::Record;
+use scenarios::calls::{LeftOut, Role};
 use scenarios::scenario::Scenario;
-use scenarios::search::{Campaign, Finding, Mode, calibrate, judge, minimize};
+use scenarios::search::{Campaign, Finding, Mode, Pace, Verdict, calibrate, judge, minimize};
 use serde::{Deserialize, Serialize};
 
 use super::options::Options;
 use super::prepare::{Prepared, unconstructible};
+use super::reached;
 use super::worker::Worker;
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
+use crate::coverage::{Sites, Suspect};
+
+/// Calibrating and minimizing may go on for so long after a search's time.
+const GRACE: Duration = Duration::from_secs(5);
 
 /// What a search has done.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -27,12 +35,29 @@ pub(super) struct Searched {
     pub(super) passed: Vec<Scenario>,
     pub(super) left_out: Vec<LeftOut>,
     pub(super) notes: Vec<String>,
+    /// As [`reached::idle`].
+    pub(super) idle: BTreeSet<String>,
+    pub(super) is_vacuous: bool,
+    /// The positions of the suspects that threads have run, with their conflicts.
+    pub(super) reached: BTreeSet<usize>,
 }
 
-pub(super) fn search(options: &Options, prepared: &Prepared, seed: u64, time: Duration) -> Result<Searched, Failure> {
+pub(super) fn search(
+    options: &Options,
+    prepared: &Prepared,
+    (suspects, sites): (&[Suspect], &Sites),
+    seed: u64,
+    time: Duration,
+) -> Result<Searched, Failure> {
     let (api, suite) = (&prepared.api, &options.suite);
     let program = prepared.subject.process(&prepared.gated()?, &[]);
-    let (begin, mut first) = (Instant::now(), Worker::new(api, &program, suite)?);
+    let begin = Instant::now();
+    let worker = || {
+        let mut worker = Worker::new(api, &program, suite)?;
+        (worker.sites, worker.deadline) = (Some(sites.clone()), begin.checked_add(time.saturating_add(GRACE)));
+        Ok::<_, Failure>(worker)
+    };
+    let mut first = worker()?;
     let calibrated = calibrate(api, &mut first, &|| begin.elapsed() > time / 4);
     first.failure.take().map_or(Ok(()), Err)?;
     if calibrated.makers.is_empty() && !(suite.stop)() {
@@ -41,33 +66,58 @@ pub(super) fn search(options: &Options, prepared: &Prepared, seed: u64, time: Du
     }
     let mut notes = Vec::from_iter(first.has_early_thread.then(|| "a thread that starts before main is not controlled".to_owned()));
     drop(first);
-    let campaign = Mutex::new((Campaign::new(api, calibrated, seed), 0));
+    let (mut campaign, aims) =
+        (Campaign::new(api, calibrated, seed), Vec::from_iter(suspects.iter().map(|own| reached::operations(api, own))));
+    aims.iter().for_each(|aim| campaign.aim_at(aim));
+    let campaign = Mutex::new((campaign, 0, BTreeSet::new()));
+    let is_chosen_by_user = !suite.target.is_dir() || !options.types.is_empty();
     let locked = || campaign.lock().unwrap_or_else(PoisonError::into_inner);
     let concurrent = locked().0.concurrent.clone();
     let draw = || {
-        let (campaign, count) = &mut *locked();
+        let (campaign, count, _) = &mut *locked();
         *count += 1;
         let has_room = options.max_scenarios.is_none_or(|most| *count <= most);
         (has_room && begin.elapsed() < time && !(suite.stop)()).then(|| campaign.draw())?
     };
     let ended = in_parallel(&vec![(); suite.jobs.max(1)], suite.jobs, |()| {
-        let mut worker = Worker::new(api, &program, suite)?;
+        let mut worker = worker()?;
         while let Some(scenario) = worker.failure.is_none().then(draw).flatten() {
             let verdict = judge(api, &scenario, Mode::Concurrent, &mut worker);
             locked().0.count(&scenario, &verdict);
-            if let Some(finding) = minimize(api, &concurrent, scenario, verdict, &mut worker) {
+            // A failure that does not count must not become a finding, which would keep its calls from meeting others.
+            let counts = |scenario: &Scenario, worker: &Worker<'_>| {
+                let counts = is_chosen_by_user || is_meant_for_threads(prepared, scenario, worker);
+                locked().2.extend(scenario.concurrent().filter(|_| !counts).map(|call| api[call.operation].short_name()));
+                counts
+            };
+            if matches!(verdict, Verdict::Failed { .. })
+                && counts(&scenario, &worker)
+                && let Some(finding) = minimize(api, &concurrent, scenario, verdict, &mut worker)
+                && counts(&finding.scenario, &worker)
+            {
                 locked().0.add(finding);
             }
         }
         Ok((worker.schedules, worker.failure))
     });
     let (schedules, failures): (Vec<u64>, Vec<_>) = ended.into_iter().collect::<Result<Vec<_>, Failure>>()?.into_iter().unzip();
-    let (campaign, _) = campaign.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let (campaign, _, unsynchronized) = campaign.into_inner().unwrap_or_else(PoisonError::into_inner);
     match failures.into_iter().flatten().next() {
         Some(failure) if campaign.findings.is_empty() => return Err(failure),
         failure => notes.extend(failure.map(|failure| format!("the search ended early: {}", failure.what))),
     }
-
+    notes.extend((!unsynchronized.is_empty()).then(|| {
+        let names = Vec::from_iter(unsynchronized).join(", ");
+        format!("scenarios of these fail, but nothing shows that they are meant for threads (--class reports them): {names}")
+    }));
+    let called = &campaign.counts.covered;
+    let (idle, is_vacuous) = reached::idle(prepared, sites, called);
+    let is_reached = |at: &usize| {
+        // A side that no operation leads to may run on a thread of the object.
+        aims[*at].iter().all(|side| side.is_empty() || !side.is_disjoint(called))
+            && [&suspects[*at].place, &suspects[*at].conflict].into_iter().all(|place| reached::has_run(prepared, sites, place))
+    };
+    let reached = (0..suspects.len()).filter(is_reached).collect();
     let (scenarios, illegal, left_out) = (campaign.counts.explored, campaign.counts.illegal, campaign.left_out());
     Ok(Searched {
         scenarios,
@@ -78,5 +128,30 @@ pub(super) fn search(options: &Options, prepared: &Prepared, seed: u64, time: Du
         passed: campaign.passed,
         left_out,
         notes,
+        idle,
+        is_vacuous,
+        reached,
     })
+}
+
+/// Whether a thread takes a lock or shares an atomic, and none may begin or end the life of the object.
+fn is_meant_for_threads(prepared: &Prepared, scenario: &Scenario, worker: &Worker<'_>) -> bool {
+    use EventKind::{Access, CompareAndSwap, Lock, ReadLock, TimedLock, TryLock, TryReadLock};
+    let (api, maker) = (&prepared.api, scenario.make.operation);
+    let is_doubtful = (api.is_guess(maker) || api[maker].role == Role::Initialize)
+        && scenario.concurrent().any(|call| reached::may_be_life_cycle(prepared, &api[call.operation]));
+    let (Some(plan), orders) = (scenario.plan(api), scenario.orders()) else { return false };
+    let synchronizes = |order: &Vec<u8>| {
+        let trace = worker.trace(&plan, Mode::Ordered(order, Pace::Settled), 0).unwrap_or_default();
+        let mut done = trace.iter().filter_map(|record| if let Record::Done(done) = record { Some(done) } else { None });
+        let Some(main) = done.next().map(|first| first.thread) else { return true };
+        // An allocator may set the count of references of a new block.
+        done.clone().filter(|own| own.thread != main).any(|own| match own.kind.kind() {
+            CompareAndSwap { .. } | Access { atomic: true, .. } => {
+                done.clone().any(|other| other.thread != own.thread && other.range == own.range)
+            }
+            kind => matches!(kind, Lock | TryLock | TimedLock | ReadLock | TryReadLock),
+        })
+    };
+    !is_doubtful && orders.first().into_iter().chain(orders.last()).any(synchronizes)
 }

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use capture::Unit;
 use capture::cache::Cache;
-use scenarios::code::interpreter::includes;
-use scenarios::declarations::{Language, Outlined, Topic};
+use scenarios::declarations::{Answer, Language, Outlined, Topic};
+use scenarios::details::Details;
 
 use super::compiler::language_of;
 use super::target::Dialect;
@@ -22,12 +22,13 @@ pub(super) struct Source<'a> {
 
 impl<'a> Source<'a> {
     pub(super) fn of(all: &[&'a Unit], cache: &Cache) -> Result<Vec<Self>, Failure> {
-        let source = |(unit, module): (&&'a Unit, model::program::Module)| {
-            let path = unit.folder().map_or_else(|| module.name.clone().into(), |folder| folder.join(&module.name));
-            let functions = module.functions.into_iter().map(|function| function.name).collect();
-            Self { unit, path: path.canonicalize().unwrap_or(path), functions }
-        };
-        Ok(all.iter().zip(units::extract(all, cache)?).map(source).collect())
+        Ok(all.iter().zip(units::extract(all, cache)?).map(|(unit, module)| Self::new(unit, &module)).collect())
+    }
+
+    pub(super) fn new(unit: &'a Unit, module: &model::program::Module) -> Self {
+        let path = unit.folder().map_or_else(|| module.name.clone().into(), |folder| folder.join(&module.name));
+        let functions = module.functions.iter().map(|function| function.name.clone()).collect();
+        Self { unit, path: path.canonicalize().unwrap_or(path), functions }
     }
 
     /// Its flags that decide how headers read, for any working folder.
@@ -61,12 +62,13 @@ impl<'a> Source<'a> {
     }
 
     /// The types that it sees, each with the headers that declare it.
-    pub(super) fn outline(&self, more: &[String]) -> Option<(Dialect, Vec<Outlined>)> {
+    pub(super) fn outline(&self, more: &[String]) -> Option<(Dialect, Vec<Outlined>, Details)> {
         let dialect = self.dialect(more);
-        let mut outline = dialect.ask(includes(&[self.path.display().to_string()]), Topic::Outline).ok()?.outline;
+        let (Answer { mut outline, .. }, mut details) = dialect.ask_of_home(Topic::Outline).ok()?;
+        details.modules.retain(|file, _| language_of(file.as_ref()).is_none());
         outline.iter_mut().for_each(|outlined| outlined.files.retain(|file| language_of(file.as_ref()).is_none()));
         outline.retain(|outlined| !outlined.files.is_empty());
-        Some((dialect, outline))
+        Some((dialect, outline, details))
     }
 }
 

@@ -9,7 +9,7 @@ use model::program::{Call, Callee, NodeKind, Program};
 use model::trace::Record;
 use scenarios::calls::{Api, OperationId};
 
-use super::patched::{file, source_name};
+use super::functions::{file, names_of, plain_name};
 
 /// The functions that the test's own code calls, without the arguments of templates.
 #[derive(Default)]
@@ -27,7 +27,7 @@ impl Usage {
         let own = program.functions.iter().filter(|function| Path::new(file(function)).file_name() == test.file_name());
         let module = own.clone().next().map(|function| function.module.clone()).unwrap_or_default();
         let calls = own.flat_map(|function| &function.nodes).filter_map(|node| match &node.kind {
-            NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => Some((node.site?, plain(&source_name(name.split('@').next()?)))),
+            NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => Some((node.site?, plain_name(name.split('@').next()?))),
             _ => None,
         });
         let (callees, mut usage): (BTreeMap<_, _>, _) = (calls.collect(), Self { module, ..Self::default() });
@@ -58,20 +58,6 @@ impl Usage {
     }
 }
 
-/// An inherited method has the name of its base in the test.
 fn operations(api: &Api, names: &BTreeSet<String>) -> BTreeSet<OperationId> {
-    let resolved = |id: OperationId| Some(plain(&source_name(api[id].resolved.as_ref()?.symbol.as_ref()?)));
-    api.numbered()
-        .filter(|(id, own)| names.contains(&own.name) || resolved(*id).is_some_and(|name| names.contains(&name)))
-        .map(|(id, _)| id)
-        .collect()
-}
-
-fn plain(name: &str) -> String {
-    let mut depth = 0;
-    let is_outside = |letter: &char| {
-        depth += i32::from(*letter == '<') - i32::from(*letter == '>');
-        depth == 0 && *letter != '>'
-    };
-    name.chars().filter(is_outside).collect()
+    api.numbered().filter(|(_, own)| names_of(own).any(|name| names.contains(&name))).map(|(id, _)| id).collect()
 }

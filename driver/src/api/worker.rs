@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
 use explorer::target::machine::{self, Machine};
@@ -27,6 +27,7 @@ use crate::check::budget::Budget;
 use crate::check::exploration::{self, is_failure};
 use crate::check::plan::{Goal, Observations};
 use crate::check::search;
+use crate::coverage::Sites;
 use crate::suite;
 
 /// After so many systematic searches in a row that were not complete, with threads of the object, only one scenario in so many gets one.
@@ -85,6 +86,12 @@ pub(super) struct Worker<'a> {
     pub(super) work: Duration,
     /// Whether a thread was started before `main`.
     pub(super) has_early_thread: bool,
+    /// Whether the last concurrent scenario was explored completely.
+    pub(super) was_complete: bool,
+    /// Where its processes mark what they run.
+    pub(super) sites: Option<Sites>,
+    /// From then on no run starts.
+    pub(super) deadline: Option<Instant>,
     /// Why no search can run, if so.
     pub(super) failure: Option<Failure>,
 }
@@ -115,6 +122,9 @@ impl<'a> Worker<'a> {
             is_thorough: false,
             work: Duration::ZERO,
             has_early_thread: false,
+            was_complete: false,
+            sites: None,
+            deadline: None,
             failure: None,
         })
     }
@@ -149,6 +159,7 @@ impl<'a> Worker<'a> {
         let page = self.scratch.path().join("page");
         let mut surroundings = surroundings(self.api, &folder).keeping(&page);
         surroundings.variables.push((PAGE_VARIABLE.into(), page.into()));
+        surroundings.sites.clone_from(&self.sites);
         surroundings.enter(start)
     }
 
@@ -198,7 +209,7 @@ impl<'a> Worker<'a> {
             self.schedules += explored.counts.schedules;
             Ok::<_, std::io::Error>(explored)
         })?;
-        self.thoroughly(slot, explored, &self.setup())
+        self.thoroughly(slot, explored, &self.setup()).inspect(|explored| self.was_complete = explored.is_exhaustive())
     }
 
     /// Goes on with a search that has found nothing and is not complete, if the worker is thorough.
@@ -206,6 +217,7 @@ impl<'a> Worker<'a> {
         for name in [Name::Dpor, Name::Pos, Name::Pct { depth: 3 }] {
             if self.is_thorough && !explored.is_exhaustive() && explored.found.failures.is_empty() {
                 explored = self.search(slot, setup.clone().by(name).times(THOROUGH).in_model(self.options.memory_model))?;
+                self.schedules += explored.counts.schedules;
             }
         }
         Ok(explored)
@@ -264,7 +276,7 @@ fn price(explored: &Explored) -> Duration {
 impl Engine for Worker<'_> {
     fn run(&mut self, plan: &Plan, mode: Mode<'_>) -> Run {
         let unfinished = Run { is_stuck: true, ..Run::default() };
-        if self.failure.is_some() || (self.options.stop)() {
+        if self.failure.is_some() || (self.options.stop)() || self.deadline.is_some_and(|deadline| Instant::now() > deadline) {
             return unfinished;
         }
         self.try_run(plan, mode).unwrap_or_else(|error| {

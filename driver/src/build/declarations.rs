@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use capture::{Unit, toolchain};
 use proposer::facts::UnitFacts;
 use scenarios::declarations::{Answer, Question};
+use scenarios::details::Details;
 
 use super::units::{of_another_build, passes};
 use crate::base::error::Failure;
@@ -28,7 +29,7 @@ pub(crate) fn facts(unit: &Unit, source: &str, more: &[OsString]) -> Result<Unit
 }
 
 /// What libclang says of a header, for generated tests.
-pub(crate) fn ask(question: &Question) -> Result<Answer, Failure> {
+pub(crate) fn ask(question: &Question) -> Result<(Answer, Details), Failure> {
     let folder = input::scratch()?;
     let file = folder.path().join("question");
     input::write(&file, &postcard::to_stdvec(question).expect("a question has a binary form"))?;

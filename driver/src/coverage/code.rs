@@ -25,7 +25,6 @@ pub(super) struct Code {
 }
 
 /// The suspects in a library's units, the best first.
-#[expect(dead_code, reason = "for `api`")]
 pub(crate) fn suspects(units: &[&Unit], cache: &Cache) -> Result<Vec<Suspect>, Failure> {
     let mut code = Code::default();
     code.add(&units.iter().map(|&unit| (unit, true)).collect::<Vec<_>>(), cache)?;
@@ -75,7 +74,7 @@ pub(super) fn paths(unit: &Unit) -> impl FnMut(&str) -> Option<String> + use<> {
 }
 
 /// What atomfix generates or supplies is not.
-fn is_project(file: &str) -> bool {
+pub(crate) fn is_project(file: &str) -> bool {
     let is_ours = file.contains(".atomfix/") || file.ends_with("atomfix/test.h");
     !(file.is_empty() || is_ours || report::is_system_header(file) || rust::is_library_file(file) || rust::is_in_dependency(file))
 }

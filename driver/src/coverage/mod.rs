@@ -8,8 +8,7 @@ mod unlinked;
 
 mod meter;
 
-#[expect(unused_imports, reason = "for `api`")]
-pub(crate) use code::suspects;
+pub(crate) use code::{is_project, suspects};
 pub(crate) use explorer::target::Sites;
 pub use judge::survey::{Place, Point, PointKind, State, Suspect, SuspectKind};
 pub(crate) use meter::Meter;

@@ -4,8 +4,8 @@ use std::ops::Index;
 
 use serde::{Deserialize, Serialize};
 
-use super::operation::{Operation, OperationId, Role};
-use crate::declarations::Language;
+use super::operation::{Callee, Operation, OperationId, Role};
+use crate::declarations::{Language, MODULE};
 use crate::rules::{Mark, Rules};
 
 /// A function that no scenario calls.
@@ -48,10 +48,34 @@ impl Api {
         self.operations.iter().enumerate().map(|(number, operation)| (OperationId(number), operation))
     }
 
+    /// Whether it is a module without an object.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_module(&self) -> bool {
+        self.spelling == MODULE
+    }
+
+    /// What reports call it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn title(&self) -> &str {
+        if self.is_module() { &self.name } else { &self.spelling }
+    }
+
     /// Whether a rule gives an operation this mark.
     #[must_use]
     pub fn is(&self, id: OperationId, mark: Mark) -> bool {
         self.rules.marks(&self[id].name, mark)
+    }
+
+    /// Whether a maker gives zeroed memory, which is only a guess at how C makes an object.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_guess(&self, maker: OperationId) -> bool {
+        self.language == Language::C
+            && !self.is_module()
+            && matches!((self[maker].role, &self[maker].callee), (Role::Lend, Callee::Expression(_)))
+            && self.rules.of(&self.name).all(|rule| rule.factory.is_none())
     }
 
     /// Why an operation must never run, if so.

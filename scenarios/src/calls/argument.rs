@@ -1,14 +1,17 @@
 //! The ways to write an argument for a parameter. The compiler decides later which of them it accepts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::declarations::{Function, Language, Parameter, Shape, Type};
+use crate::details::PureMethod;
 
 /// Stands for the value in an argument's code.
 pub const HOLE: &str = "$";
 
 /// In the code of an argument that points to zeroed memory.
 const ZEROED: &str = "calloc(8, ";
+/// The code of a handle that the call cannot change. `support.h` has the macro.
+const SHARED: &str = "API_SHARED($)";
 
 /// What scenarios are generated for.
 #[doc(hidden)]
@@ -69,10 +72,12 @@ pub(super) struct Context<'a> {
     pub(super) handles: &'a BTreeSet<String>,
     /// As [`Declared::suppliers`](crate::declarations::Declared::suppliers).
     pub(super) suppliers: &'a [Function],
+    /// As [`Details::interfaces`](crate::details::Details::interfaces).
+    pub(super) interfaces: &'a BTreeMap<String, Vec<PureMethod>>,
 }
 
 impl Argument {
-    pub(super) fn new(domain: Domain, code: impl Into<String>) -> Self {
+    pub(crate) fn new(domain: Domain, code: impl Into<String>) -> Self {
         Self { domain, code: code.into(), variable: None, output: None, function: None, supplier: None }
     }
 
@@ -85,6 +90,11 @@ impl Argument {
     /// Whether with this value it is a null pointer in place of a structure.
     pub(crate) fn is_null(&self, value: i64) -> bool {
         value == 0 && self.code.trim_end_matches(')').ends_with("*)0")
+    }
+
+    /// Whether it is a handle that the call copies or only reads.
+    pub(super) fn is_shared(&self) -> bool {
+        self.code == SHARED
     }
 
     fn within(self, wrap: impl Fn(&str) -> String) -> Self {
@@ -114,7 +124,11 @@ pub(super) fn ways(context: Context<'_>, parameter: &Parameter) -> Vec<Vec<Argum
             [Argument::new(Domain::Fixed, "0").stored("int", Some(&number))].into_iter().chain(callbacks).collect()
         }
         Shape::Subject => vec![Argument::new(Domain::Other, "*$")],
-        _ if context.handles.contains(&of.spelling) => vec![Argument::new(Domain::Handle(of.spelling.clone()), HOLE)],
+        shape if context.handles.contains(&of.spelling) => {
+            let is_changed = parameter.is_output || matches!(shape, Shape::Pointer { is_const: false, .. });
+            vec![Argument::new(Domain::Handle(of.spelling.clone()), if is_changed { HOLE } else { SHARED })]
+        }
+        _ if let Some(mock) = mock(context, of) => vec![mock.within(|mock| format!("*{mock}"))],
         _ if parameter.is_output => {
             let empty = Argument::new(Domain::Fixed, "{}");
             let initial = if matches!(of.shape, Shape::Record { .. }) { values(context, of) } else { Vec::new() };
@@ -158,6 +172,7 @@ fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
             vec![Argument { function: Some((result.clone(), parameters.clone())), ..Argument::new(Domain::Callback, HOLE) }]
         }
         Shape::Callable(result) => one(Domain::Callback, &format!("api_callback<{result}>{{$}}")),
+        Shape::Owner(inner) if let Some(mock) = mock(context, inner) => vec![mock.within(|mock| format!("{name}({mock})"))],
         Shape::Owner(inner) => inside(inner, &|value| format!("{name}(new {}({value}))", inner.spelling)),
         Shape::Optional(inner) => inside(inner, &|value| format!("{name}({value})")),
         Shape::Sequence(element) => {
@@ -184,6 +199,20 @@ fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
         Shape::Dependent => dependent(),
         _ => Vec::new(),
     }
+}
+
+/// A pointer to a new implementation of an abstract class, whose methods are callbacks. One that would have to make up an object ends the
+/// execution without a verdict.
+fn mock(context: Context<'_>, of: &Type) -> Option<Argument> {
+    let method = |PureMethod { declarator, result, has_plain_result }: &PureMethod| {
+        let body = if *has_plain_result { format!("return api_called(api_number), ({result})0;") } else { "_exit(0);".to_owned() };
+        format!("auto {declarator} noexcept -> {result} override {{ {body} }} ")
+    };
+    let (name, methods): (_, String) = (&of.spelling, context.interfaces.get(&of.spelling)?.iter().map(method).collect());
+    // Only an original shows whether an implementation may call back in.
+    let number = if context.purpose == Purpose::Comparison { "n" } else { "n % 2" };
+    let class = format!("struct mock : {name} {{ int api_number; mock(int n) : api_number({number}) {{}} {methods}}};");
+    Some(Argument::new(Domain::Callback, format!("[](int n) -> {name} * {{ {class} return new mock(n); }}({HOLE})")))
 }
 
 /// A new structure of another type, from the factory with the fewest parameters among those that need only constants.
@@ -216,8 +245,9 @@ fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> V
         }
         Shape::Void | Shape::Byte => cast(if is_const { Domain::Name } else { Domain::Item }),
         Shape::Record { .. } if let Some(handle) = context.handles.iter().find(|handle| name.strip_prefix("const ") == Some(handle)) => {
-            vec![Argument::new(Domain::Handle(handle.clone()), HOLE)]
+            vec![Argument::new(Domain::Handle(handle.clone()), SHARED)]
         }
+        _ if let Some(mock) = mock(context, target) => vec![mock],
         Shape::Record { is_complete: false, .. } if !is_cxx => supplied(context, target).into_iter().collect(),
         Shape::Record { is_complete: false, .. } | Shape::Dependent | Shape::Other | Shape::Iterator => Vec::new(),
         Shape::Record { fields, .. } if target.is_plain() && context.purpose == Purpose::Comparison => {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::argument::{Argument, Context, Domain, HOLE, Purpose, ways};
 use super::operation::{Callee, Operation, Role};
 use crate::declarations::{Declared, Form, Function, Language, MODULE, Parameter, Shape, Type};
+use crate::details::Details;
 use crate::reach::Reach;
 use crate::rules::{Mark, Rules};
 use crate::set_up::SetUp;
@@ -28,7 +29,7 @@ pub struct Candidates {
 /// The candidates for each function of the type with this name.
 #[must_use]
 pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &Rules, set_ups: &[SetUp]) -> Vec<Candidates> {
-    candidates_for(Purpose::Search, name, declared, language, rules, set_ups)
+    candidates_for(Purpose::Search, name, (declared, &Details::default()), language, rules, set_ups)
 }
 
 /// The same for any purpose.
@@ -37,13 +38,13 @@ pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &R
 pub fn candidates_for(
     purpose: Purpose,
     name: &str,
-    declared: &Declared,
+    (declared, details): (&Declared, &Details),
     language: Language,
     rules: &Rules,
     set_ups: &[SetUp],
 ) -> Vec<Candidates> {
     let handles = handles(declared);
-    let context = Context { language, purpose, handles: &handles, suppliers: &declared.suppliers };
+    let context = Context { language, purpose, handles: &handles, suppliers: &declared.suppliers, interfaces: &details.interfaces };
     let single = |way: Operation, is_declared| Candidates { name: way.name.clone(), is_declared, ways: Ok(vec![way]) };
     let own = |role, code: String| single(operation(name, "", role, Callee::Expression(code)), true);
     let factory = rules.of(name).find_map(|rule| rule.factory.clone());
@@ -83,6 +84,17 @@ pub fn candidates_for(
     // Last, since a syntax error may spoil the lines behind it.
     all.extend(set_ups.iter().map(|set_up| single(operation(name, &set_up.place, Role::Lend, Callee::Copied(set_up.clone())), false)));
     all
+}
+
+/// Keeps the functions that a search of a module calls: those that need no structure but one that another of them returns.
+#[doc(hidden)]
+pub fn keep_without_object(declared: &mut Declared) {
+    let handles = handles(declared);
+    let is_object = |of: &Type| {
+        of.target().is_some_and(|target| matches!(target.shape, Shape::Record { .. }))
+            && !handles.contains(of.spelling.trim_start_matches("const "))
+    };
+    declared.functions.retain(|function| !function.parameters.iter().any(|parameter| is_object(&parameter.of)));
 }
 
 /// libclang may not list a default constructor.

@@ -77,6 +77,16 @@ impl Operation {
         self.arguments.iter().any(|argument| argument.domain == *domain)
     }
 
+    /// Whether other threads may use the handle that is this argument meanwhile: the call takes a lock, and cannot change the handle.
+    pub(crate) fn shares(&self, argument: &Argument) -> bool {
+        self.reach.locks && argument.is_shared()
+    }
+
+    /// Whether it returns a reference that it has found under a lock. No caller can read that sooner than at once, so threads do.
+    pub(crate) fn lends_result(&self) -> bool {
+        self.reach.locks && self.resolved.as_ref().is_some_and(|resolved| resolved.is_reference)
+    }
+
     /// The types of the handles that it needs.
     pub fn needs(&self) -> impl Iterator<Item = &str> {
         self.arguments.iter().filter_map(|argument| if let Domain::Handle(of) = &argument.domain { Some(of.as_str()) } else { None })

@@ -1,6 +1,6 @@
 //! The source with one function for each operation, which `runtime.c` calls. Each is on a line of its own, so an error names its operation.
 
-use super::statement::{Written, making, showing, written};
+use super::statement::{Written, making, reading, showing, written};
 use super::support::{SUPPORT_NAME, callbacks, support};
 use crate::calls::{Api, Domain, Operation, OperationId, Role};
 use crate::declarations::Language;
@@ -103,7 +103,9 @@ fn body(api: &Api, operation: &Operation, written: &Written) -> String {
         }
         // What a reference refers to may change as soon as the call has returned.
         (Role::Call, _) if operation.resolved.as_ref().is_some_and(|resolved| resolved.is_reference) => {
-            format!("{variables}if (is_alone) {{ {} }} else {{ {} }}", show(of, expression), show(None, expression))
+            let (read, lends) = (reading(api, of, written, "out"), operation.arguments.len());
+            let [alone, beside] = [of, None].map(|of| show(of, expression));
+            format!("{variables}if (is_alone) {{ {alone} }} else if (a[{lends}]) {{ {read} }} else {{ {beside} }}")
         }
         (Role::Call, _) => format!("{variables}{}", show(of, expression)),
         // The rest of the scenario runs within this call, so the variables of the set-up live on.

@@ -12,4 +12,10 @@ pub mod test;
 
 pub mod table;
 
+#[doc(hidden)]
+pub mod written;
+
+#[doc(hidden)]
+pub mod draft;
+
 pub use support::{SUPPORT_NAME, support};

@@ -7,9 +7,9 @@
 //! | 40 more | the order, ended by -1 |
 //! | 16 for each of 40 steps | operation, lane, object, the set of arguments that are handles, 12 values |
 //!
+//! The value behind the last argument says whether a thread reads the reference that the call returns.
+//!
 //! The reply follows. Each distinct outcome is a line break, each result with a tab behind it, and its first interrupted step.
-
-use std::collections::BTreeMap;
 
 use crate::calls::{Api, Domain};
 use crate::scenario::{Lane, MOST_CALLS, Plan, Scenario};
@@ -71,7 +71,7 @@ pub fn request(api: &Api, plan: &Plan, mode: Mode<'_>) -> Vec<u8> {
         let handles = arguments.filter(|(_, argument)| matches!(argument.domain, Domain::Handle(_))).map(|(at, _)| 1 << at).sum();
         let own =
             [number(step.call.operation.0), lane, step.call.object.into(), handles].into_iter().chain(step.call.values.iter().copied());
-        words.extend(own.chain(std::iter::repeat(0)).take(STEP_WORDS));
+        words.extend(own.chain([api[step.call.operation].lends_result().into()]).chain(std::iter::repeat(0)).take(STEP_WORDS));
     }
     words.into_iter().flat_map(i64::to_ne_bytes).collect()
 }
@@ -101,13 +101,7 @@ pub fn outcomes(plan: &Plan, reply: &[u8]) -> Vec<Outcome> {
     let outcome = |line: &str| {
         let mut results: Vec<String> = line.split('\t').map(str::to_owned).collect();
         let interrupted = results.pop()?.parse().ok();
-        // Addresses depend on the schedule, but not which of them are equal.
-        let mut numbers = BTreeMap::new();
-        let numbered = |address: &str| {
-            let next = numbers.len() + 1;
-            format!(" #{}", numbers.entry(address.to_owned()).or_insert(next))
-        };
-        (results.len() == plan.steps.len()).then(|| Outcome { results, interrupted }.with_pointers(numbered))
+        (results.len() == plan.steps.len()).then(|| Outcome { results, interrupted }.numbered())
     };
     String::from_utf8_lossy(reply).lines().filter_map(outcome).collect()
 }

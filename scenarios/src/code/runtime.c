@@ -41,7 +41,7 @@ static sem_t go[THREADS], done[THREADS];
 
 static void *call(int at, long long object, char *out) {
     const struct step *step = &page->steps[at];
-    long long values[VALUES];
+    long long values[VALUES + 1] = {0};
     for (int n = 0; n < VALUES; n++) values[n] = step->handles >> n & 1 ? (long long)handles[step->values[n]] : step->values[n];
     /* The call that was to give a handle has thrown. */
     for (int n = 0; n < VALUES; n++)
@@ -49,26 +49,41 @@ static void *call(int at, long long object, char *out) {
     return atomfix_api_call((int)step->operation, objects[object], objects[1 - object], values, out, step->lane == OBSERVER);
 }
 
-static void perform(int at) {
-    if (page->open && page->interrupted < 0) page->interrupted = __builtin_ctzll(page->open);
-    page->open |= 1LL << at;
-    handles[at] = call(at, page->steps[at].object, results[at]);
-    page->open &= ~(1LL << at);
-}
-
 /* The object's own threads come to rest. */
 static void settle(void) {
     if (page->mode == SETTLED || page->mode == LATE) usleep(page->mode == LATE ? 7000 : 5000);
 }
 
+static int is_ordered(int lane) { return lane >= THREAD && page->mode != CONCURRENT; }
+
+/* The step that each lane is at. */
+static int current[THREAD + THREADS];
+
+static void begin_step(int lane) {
+    if (is_ordered(lane)) sem_wait(&go[lane - THREAD]);
+    if (page->open && page->interrupted < 0) page->interrupted = __builtin_ctzll(page->open);
+    page->open |= 1LL << current[lane];
+}
+
+static void end_step(int lane) {
+    page->open &= ~(1LL << current[lane]);
+    if (is_ordered(lane)) sem_post(&done[lane - THREAD]);
+    if (lane < THREAD) settle();
+}
+
+/* A written scenario makes all steps of a lane within the first. This goes on to a later one, and gives the place of its result. */
+char *atomfix_api_step(int at) {
+    int lane = (int)page->steps[at].lane;
+    while (current[lane] < at) end_step(lane), current[lane]++, begin_step(lane);
+    return results[at];
+}
+
 static void perform_all(int lane) {
-    for (int at = 0; at < page->count; at++) {
+    for (int at; (at = current[lane]) < page->count; current[lane]++) {
         if (page->steps[at].lane != lane) continue;
-        int is_ordered = lane >= THREAD && page->mode != CONCURRENT;
-        if (is_ordered) sem_wait(&go[lane - THREAD]);
-        perform(at);
-        if (is_ordered) sem_post(&done[lane - THREAD]);
-        if (lane < THREAD) settle();
+        begin_step(lane);
+        handles[at] = call(at, page->steps[at].object, results[at]);
+        end_step(lane);
     }
 }
 

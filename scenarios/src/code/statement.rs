@@ -18,7 +18,8 @@ pub(super) struct Written {
 pub(super) fn written(operation: &Operation, object: &str, suffix: &str, value: impl Fn(usize, &Argument) -> String) -> Written {
     let (mut variables, mut outputs, mut arguments) = (String::new(), Vec::new(), Vec::new());
     for (at, argument) in operation.arguments.iter().enumerate() {
-        let code = argument.code.replace(HOLE, &if argument.domain == Domain::Object { object.to_owned() } else { value(at, argument) });
+        let value = if argument.domain == Domain::Object { object.to_owned() } else { value(at, argument) };
+        let code = if value.starts_with('"') { argument.without_choice() } else { argument.code.clone() }.replace(HOLE, &value);
         let Some(of) = &argument.variable else {
             arguments.push(code);
             continue;
@@ -71,6 +72,18 @@ pub(super) fn showing(api: &Api, of: Option<&Type>, result: &str, outputs: &[(Ty
     text
 }
 
+/// The same for a call whose result is read but not compared.
+pub(super) fn reading(api: &Api, of: Option<&Type>, written: &Written, out: &str) -> String {
+    let read = of.and_then(|of| shown(api, of, "copy", &written.expression)).unwrap_or_else(|| written.expression.clone());
+    format!("{{ char copy[API_TEXT] = \"\"; {} }}", showing(api, None, &read, &written.outputs, out))
+}
+
+/// The string that a value of an argument stands for, with its quotes.
+pub(super) fn string(argument: &Argument, value: i64) -> String {
+    let strings = argument.examples().map_or(NAMES, |[second, third]| [NAMES[0], second, third]);
+    format!("\"{}\"", strings[usize::try_from(value).unwrap_or(0) % strings.len()])
+}
+
 /// The name of an object in a plain test.
 pub(super) fn object_name(object: u8) -> &'static str {
     if object == 0 { "x" } else { "y" }
@@ -80,7 +93,7 @@ pub(super) fn object_name(object: u8) -> &'static str {
 pub(super) fn constant(api: &Api, call: &Call, at: usize, argument: &Argument) -> String {
     let value = call.values[at];
     match &argument.domain {
-        Domain::Name => format!("\"{}\"", NAMES[usize::try_from(value).unwrap_or(0) % NAMES.len()]),
+        Domain::Name => string(argument, value),
         Domain::Item => format!("api_item[{value}]"),
         Domain::Callback => format!("{}{value}", callbacks(api, argument).unwrap_or_default()),
         Domain::Handle(_) => format!("h{value}"),

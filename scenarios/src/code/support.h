@@ -7,6 +7,12 @@
 
 enum { API_TEXT = 400, API_ITEMS = 120 };
 
+/* A handle that other threads may use too. */
+#define API_SHARED(handle) handle
+/* Examples in place of "b" and "c". A call may take any small number for their length. */
+#define API_ZEROS "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+#define API_STRING(name, b, c) (*(name) == 'b' ? b API_ZEROS : *(name) == 'c' ? c API_ZEROS : (name))
+
 /* Blocks of the heap that begin with "a", "b" or "c". The library may keep or free them. */
 static void *api_item[API_ITEMS];
 static int api_item_count;
@@ -25,6 +31,8 @@ static inline void api_text(char *out, const char *text) {
     out[at] = 0;
 }
 
+static inline void api_string(char *out, const char *text) { api_text(out, text ? text : "null"); }
+
 static inline void api_integer(char *out, long long value) {
     char text[32];
     snprintf(text, sizeof text, "%lld", value);
@@ -38,15 +46,13 @@ static inline void api_real(char *out, double value) {
     api_text(out, text);
 }
 
-/* Addresses depend on the schedule, and what they point to may be gone. */
+/* What it points to may be gone, so only its identity counts. */
 static inline void api_pointer(char *out, const volatile void *pointer) {
     int item = 0;
     while (item < api_item_count && api_item[item] != pointer) item++;
     api_text(out, !pointer ? "null" : item < api_item_count ? "item " : "pointer");
     if (pointer && item < api_item_count) api_integer(out, item);
-#ifdef API_SHOWS_ADDRESSES
     else if (pointer) api_text(out, " #"), api_integer(out, (long long)pointer);
-#endif
 }
 
 /* Takes back the field that begins at `start` if its value, which begins at `value`, is zero or empty. */
@@ -68,11 +74,27 @@ static inline void api_called(int callback) {
     api_is_nested = 0;
 }
 
+/* Replaces the addresses in a text by numbers from 1. */
+static inline void api_number_pointers(char *text) {
+    static long long seen[4 * API_TEXT];
+    char number[16], *rest;
+    int count = 0, at, length;
+    while ((text = strstr(text, "pointer #"))) {
+        seen[count] = strtoll(text += strlen("pointer #"), &rest, 10);
+        for (at = 0; seen[at] != seen[count];) at++;
+        count += at == count;
+        length = snprintf(number, sizeof number, "%d", at + 1);
+        memmove(text + length, rest, strlen(rest) + 1);
+        memcpy(text, number, length);
+    }
+}
+
 /* Whether the results, joined by " | ", are one of the strings before the null pointer. Prints them if not. */
 static inline int api_is_one_of(char (*results)[API_TEXT], int count, const char *const *expected) {
     static char all[40 * (API_TEXT + 3)];
     int at;
     for (at = 0; at < count; at++) strcat(strcat(all, at ? " | " : ""), results[at]);
+    api_number_pointers(all);
     for (; *expected; expected++)
         if (!strcmp(all, *expected)) return 1;
     fprintf(stderr, "no sequential order gives: %s\n", all);

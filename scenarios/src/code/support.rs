@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use crate::calls::{Api, Argument};
-use crate::declarations::{Language, Shape, Type};
+use crate::declarations::{Language, MODULE_DEFINITION, Shape, Type};
 
 /// The header's file name.
 pub const SUPPORT_NAME: &str = "api_support.h";
@@ -11,7 +11,7 @@ pub const SUPPORT_NAME: &str = "api_support.h";
 /// The header's text.
 #[must_use]
 pub fn support(api: &Api) -> String {
-    let mut text = include_str!("support.h").to_owned();
+    let mut text = ["#ifndef API_SUPPORT\n#define API_SUPPORT\n", include_str!("support.h"), MODULE_DEFINITION].concat();
     // Writing to a string cannot fail.
     for (number, (result, parameters)) in signatures(api).into_iter().enumerate() {
         let list: Vec<_> = parameters.iter().enumerate().map(|(at, of)| format!("__typeof__({of}) a{at}")).collect();
@@ -29,7 +29,7 @@ pub fn support(api: &Api) -> String {
         };
         let _ = writeln!(text, "{head} {{ {} }}", body(api, of));
     }
-    text
+    text + "#endif\n"
 }
 
 /// The start of the names of the callbacks for an argument that is a function pointer. Their number follows.

@@ -1,9 +1,8 @@
 //! A finding for people: a column of calls for each thread, with their results.
 
-use super::statement::object_name;
+use super::statement::{object_name, string};
 use crate::calls::{Api, Callee, Domain, Role};
-use crate::declarations::MODULE;
-use crate::scenario::{Lane, NAMES, Plan, REENTERS, Step};
+use crate::scenario::{Lane, Plan, REENTERS, Step};
 use crate::search::{Difference, Finding, Symptom};
 
 /// So many sequential outcomes are listed.
@@ -29,7 +28,7 @@ fn lines(api: &Api, finding: &Finding, plan: &Plan, [nested, gives]: [&str; 2]) 
         let steps = plan.steps.iter().enumerate().filter(|(_, step)| step.lane == lane);
         steps.map(|(at, step)| format!("{}{}", call(api, plan, at, step), ending(&finding.symptom, at))).collect()
     };
-    let is_module = api.spelling == MODULE;
+    let is_module = api.is_module();
     let made = if is_module && api[finding.scenario.make.operation].role == Role::Lend { Vec::new() } else { cells(Lane::Make) };
     let set_up = api[finding.scenario.make.operation].set_up().into_iter().flat_map(|set_up| {
         let statements = set_up.statements.iter().map(|statement| format!("  {statement}"));
@@ -83,7 +82,7 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         Domain::Fixed if argument.supplier.is_some() => argument.code.clone(),
         Domain::Choice(_) if let Some(supplier) = argument.supplier.as_ref().filter(|_| *value == 1) => format!("{supplier}(...)"),
         Domain::Fixed => "{}".to_owned(),
-        Domain::Name => format!("\"{}\"", NAMES[usize::try_from(*value).unwrap_or(0) % NAMES.len()]),
+        Domain::Name => string(argument, *value),
         Domain::Item => format!("item {value}"),
         Domain::Callback => if *value >= REENTERS {
             "nested"
@@ -107,7 +106,7 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         (Callee::Function(name), _) => format!("{name}({arguments})"),
     };
     match lane {
-        Lane::Make if !operation.takes(&Domain::Object) && api.spelling != MODULE => format!("{object} = {text}"),
+        Lane::Make if !operation.takes(&Domain::Object) && !api.is_module() => format!("{object} = {text}"),
         _ if plan.is_handle(api, at) => format!("h{at} = {text}"),
         _ => text,
     }

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::interpreter::includes;
-use super::statement::{constant, making, object_name, showing, written};
+use super::statement::{constant, making, object_name, reading, showing, written};
 use super::support::SUPPORT_NAME;
 use crate::calls::{Api, Domain};
 use crate::declarations::Language;
 use crate::scenario::{Call, Lane, Plan, Step};
-use crate::search::{Finding, Symptom};
+use crate::search::{Finding, Outcome, Symptom};
 
 /// The source of the test. It includes the header [`SUPPORT_NAME`] from its own folder.
 #[must_use]
@@ -16,9 +16,8 @@ pub fn plain_test(api: &Api, finding: &Finding, title: &str) -> Option<String> {
     let plan = finding.scenario.plan(api)?;
     let seen = if let Symptom::Results(results) = &finding.symptom { Some(results) } else { None };
     let all = || finding.expected.iter().chain(seen);
-    let shown: Vec<usize> = (0..plan.steps.len()).filter(|&at| seen.is_some() && all().any(|results| !results[at].is_empty())).collect();
     let throwing = (0..plan.steps.len()).filter(|&at| all().any(|results| results[at].ends_with("throws"))).collect();
-    let test = Test { api, plan: &plan, shown, throwing };
+    let test = Test { api, plan: &plan, shown: compared(finding), throwing };
     let mut text = format!(
         "/* {title} */\n{}#include \"{SUPPORT_NAME}\"\n\n{}\nint main({}) {{\n",
         includes(&api.headers),
@@ -38,10 +37,7 @@ pub fn plain_test(api: &Api, finding: &Finding, title: &str) -> Option<String> {
     lines.extend(threads.map(join));
     lines.extend([Lane::Observer, Lane::Destroy].into_iter().flat_map(|lane| test.lane(lane)));
     if seen.is_some() {
-        let joined = |results: &Vec<String>| format!("{:?}", test.shown.iter().map(|at| &*results[*at]).collect::<Vec<_>>().join(" | "));
-        let expected: Vec<_> = finding.expected.iter().map(joined).collect::<BTreeSet<_>>().into_iter().collect();
-        lines.push(format!("const char *sequential[] = {{{}, NULL}};", expected.join(", ")));
-        lines.push(format!("assert(api_is_one_of(result, {}, sequential));", test.shown.len()));
+        lines.extend(assertion(finding, "result"));
         text = text.replacen(&format!("#include \"{SUPPORT_NAME}\""), &format!("#undef NDEBUG\n#include \"{SUPPORT_NAME}\""), 1);
     }
     if finding.scenario.destroy.is_none() && plan.steps.iter().any(|step| api[step.call.operation].reach.starts_threads) {
@@ -52,6 +48,23 @@ pub fn plain_test(api: &Api, finding: &Finding, title: &str) -> Option<String> {
     lines.push(if is_copied { "exit(0);" } else { "return 0;" }.to_owned());
     lines.extend((is_copied && test.steps(Lane::Make).count() > 1).then(|| "}".to_owned()));
     Some(lines.iter().fold(text, |text, line| format!("{text}    {line}\n")) + "}\n")
+}
+
+/// The steps whose results a plain test compares.
+pub(super) fn compared(finding: &Finding) -> Vec<usize> {
+    let Symptom::Results(seen) = &finding.symptom else { return Vec::new() };
+    (0..seen.len()).filter(|&at| finding.expected.iter().chain([seen]).any(|results| !results[at].is_empty())).collect()
+}
+
+/// The statements that hold those results, which are in `array`, to the sequential orders.
+pub(super) fn assertion(finding: &Finding, array: &str) -> [String; 2] {
+    let steps = compared(finding);
+    let joined = |results: &Vec<String>| {
+        let outcome = Outcome { results: steps.iter().map(|at| results[*at].clone()).collect(), interrupted: None };
+        format!("{:?}", outcome.numbered().results.join(" | "))
+    };
+    let expected = Vec::from_iter(finding.expected.iter().map(joined).collect::<BTreeSet<_>>()).join(", ");
+    [format!("const char *sequential[] = {{{expected}, NULL}};"), format!("assert(api_is_one_of({array}, {}, sequential));", steps.len())]
 }
 
 struct Test<'a> {
@@ -132,6 +145,9 @@ impl Test<'_> {
         let out = self.shown.iter().position(|own| *own == at).map(|index| format!("result[{index}]"));
         let resolved = operation.resolved.as_ref().filter(|resolved| !resolved.is_reference || *lane == Lane::Observer);
         let mut rest = match &out {
+            _ if operation.lends_result() && resolved.is_none() => {
+                reading(api, operation.resolved.as_ref().map(|resolved| &resolved.result), &written, out.as_deref().unwrap_or("copy"))
+            }
             Some(out) => showing(api, resolved.map(|resolved| &resolved.result), &result, &written.outputs, out),
             None if is_kept => String::new(),
             None => format!("{result};"),

@@ -53,8 +53,10 @@ pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool)
         let (operation, once) = (&api[id], run(&[id]));
 
         let again = returns(&once).then(|| run(&[id, id]).fault).flatten().map(|fault| fault.kind);
-        let constructs = |maker: &OperationId| api.involves(*maker, id);
-        let why = if operation.reach.initializes && constructors.iter().any(constructs) {
+        let constructs = |maker: &OperationId| {
+            (operation.reach.initializes && api.involves(*maker, id)) || (api[*maker].role == Role::Initialize && api.involves(id, *maker))
+        };
+        let why = if constructors.iter().any(constructs) {
             "it constructs the object"
         } else if set_up.iter().any(|name| name == operation.short_name()) {
             "the project's tests set up the object with it"

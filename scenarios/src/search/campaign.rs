@@ -1,4 +1,5 @@
-//! The search of one type: rounds in which each pair of functions gets one new scenario, with any of their overloads.
+//! The search of one type: rounds in which each pair of functions gets one new scenario, with any of their overloads. Every other scenario
+//! goes to a suspect, if there are any.
 //!
 //! No later scenario has all the operations of a finding in its threads, so a bug that is easy to hit does not take the time of others.
 
@@ -7,6 +8,7 @@ use std::collections::BTreeSet;
 use fastrand::Rng;
 use serde::{Deserialize, Serialize};
 
+use super::aim::pairs;
 use super::calibration::Calibrated;
 use super::finding::Finding;
 use super::generator::Generator;
@@ -44,6 +46,9 @@ pub struct Campaign<'a> {
     /// What is left of this round.
     pairs: Vec<[OperationId; 2]>,
     rounds: u64,
+    /// For each suspect, the pairs that may show it.
+    aims: Vec<Vec<[OperationId; 2]>>,
+    draws: usize,
     seen: BTreeSet<Scenario>,
     /// What it has done.
     pub counts: Counts,
@@ -57,7 +62,7 @@ impl<'a> Campaign<'a> {
     /// `calibrated` must have a maker.
     #[must_use]
     pub fn new(api: &'a Api, calibrated: Calibrated, seed: u64) -> Self {
-        let concurrent = calibrated.calls.iter().copied().filter(|id| !api.is(*id, Mark::NotConcurrent)).collect();
+        let concurrent = calibrated.calls.iter().copied().filter(|id| why_not_concurrent(api, *id).is_none()).collect();
         let (pairs, seen, passed, findings) = Default::default();
         Self {
             api,
@@ -66,6 +71,8 @@ impl<'a> Campaign<'a> {
             concurrent,
             pairs,
             rounds: 0,
+            aims: Vec::new(),
+            draws: 0,
             seen,
             counts: Counts::default(),
             passed,
@@ -73,24 +80,43 @@ impl<'a> Campaign<'a> {
         }
     }
 
+    /// Aims at a suspect, given the operations that reach it and those that reach its conflict.
+    #[doc(hidden)]
+    pub fn aim_at(&mut self, [some, others]: &[BTreeSet<OperationId>; 2]) {
+        let usable = Vec::from_iter(pairs(some, others).into_iter().filter(|pair| pair.iter().all(|id| self.concurrent.contains(id))));
+        self.aims.extend((!usable.is_empty()).then_some(usable));
+    }
+
+    /// A pair of the next suspect with its round, if it is a suspect's turn.
+    fn aimed_pair(&mut self) -> Option<([OperationId; 2], u64)> {
+        self.draws += 1;
+        let turn = (self.draws % 2 == 1).then_some(self.draws / 2)?;
+        let pair = *self.random.choice(&self.aims[turn.checked_rem(self.aims.len())?])?;
+        pair.iter().all(|id| self.concurrent.contains(id)).then(|| (pair, (turn / self.aims.len()) as u64))
+    }
+
+    fn next_pair(&mut self) -> Option<([OperationId; 2], u64)> {
+        if self.pairs.is_empty() {
+            let mut names = BTreeSet::new();
+            let all: Vec<_> = self.concurrent.iter().copied().filter(|id| names.insert(&self.api[*id].name)).collect();
+            self.pairs = all.iter().enumerate().flat_map(|(at, a)| all[at..].iter().map(move |b| [*a, *b])).collect();
+            self.random.shuffle(&mut self.pairs);
+            self.rounds += 1;
+        }
+        let pair = self.pairs.pop()?.map(|id| {
+            let overloads: Vec<_> = self.concurrent.iter().copied().filter(|other| self.api[*other].name == self.api[id].name).collect();
+            self.random.choice(overloads).unwrap_or(id)
+        });
+        Some((pair, self.rounds - 1))
+    }
+
     /// A scenario that was not drawn before.
     pub fn draw(&mut self) -> Option<Scenario> {
         for _ in 0..MOST_REPEATS {
-            if self.pairs.is_empty() {
-                let mut names = BTreeSet::new();
-                let all: Vec<_> = self.concurrent.iter().copied().filter(|id| names.insert(&self.api[*id].name)).collect();
-                self.pairs = all.iter().enumerate().flat_map(|(at, a)| all[at..].iter().map(move |b| [*a, *b])).collect();
-                self.random.shuffle(&mut self.pairs);
-                self.rounds += 1;
-            }
-            let pair = self.pairs.pop()?.map(|id| {
-                let overloads: Vec<_> =
-                    self.concurrent.iter().copied().filter(|other| self.api[*other].name == self.api[id].name).collect();
-                self.random.choice(overloads).unwrap_or(id)
-            });
+            let (pair, round) = self.aimed_pair().or_else(|| self.next_pair())?;
             let mut generator =
                 Generator { api: self.api, calibrated: &self.calibrated, concurrent: &self.concurrent, random: &mut self.random };
-            let scenario = generator.scenario(pair, self.rounds - 1);
+            let scenario = generator.scenario(pair, round);
             let operations = scenario.concurrent().map(|call| call.operation).collect();
             let is_known = self.findings.iter().any(|finding| finding.is_within(self.api, &operations));
             if !is_known && scenario.plan(self.api).is_some() && self.seen.insert(scenario.clone()) {
@@ -145,7 +171,7 @@ impl<'a> Campaign<'a> {
         let api = self.api;
         let is_covered = |id: &OperationId| self.counts.covered.iter().any(|other| api[*other].name == api[*id].name);
         let why = |id: OperationId| match () {
-            () if api.is(id, Mark::NotConcurrent) => "atomfix.toml says that it is not concurrent",
+            () if let Some(why) = why_not_concurrent(api, id) => why,
             () if self.rounds < 2 => "the search ended before its turn",
             () if api[id].arguments.iter().any(|argument| argument.domain == Domain::Number) => {
                 "it failed or blocked in a sequential order of every scenario; it may need other `values`"
@@ -160,4 +186,10 @@ impl<'a> Campaign<'a> {
             .map(|id| LeftOut { name: api[*id].name.clone(), why: why(*id).to_owned() });
         self.calibrated.left_out.iter().cloned().chain(idle).collect()
     }
+}
+
+/// A header need not be one abstraction, so a function of a module is meant for threads only if it synchronizes.
+fn why_not_concurrent(api: &Api, id: OperationId) -> Option<&'static str> {
+    let by_rule = api.is(id, Mark::NotConcurrent).then_some("atomfix.toml says that it is not concurrent");
+    by_rule.or((api.is_module() && !api[id].reach.synchronizes).then_some("it has no object, and uses no lock and no atomic"))
 }

@@ -9,8 +9,7 @@ use model::report::FailureKind;
 use super::engine::{Engine, Mode, Pace, Run};
 use super::finding::{Finding, smaller, suspect};
 use super::oracle::{Symptom, Verdict, judge};
-use crate::calls::{Api, Callee, Domain, Role};
-use crate::declarations::{Language, MODULE};
+use crate::calls::{Api, Domain};
 use crate::scenario::{Lane, NAMES, Plan, REENTERS, Scenario};
 
 /// The result of a call that throws, as `support.h` writes it.
@@ -63,13 +62,9 @@ impl Difference {
     /// the original throws. A limit proves nothing either.
     pub(super) fn is_doubtful(&self, api: &Api) -> bool {
         let mut arguments = self.plan.steps.iter().flat_map(|step| api[step.call.operation].arguments.iter().zip(&step.call.values));
-        let (maker, mut used) = (&api[self.finding.scenario.make.operation], BTreeSet::new());
-        let is_zeroed = api.language == Language::C
-            && api.spelling != MODULE
-            && matches!((maker.role, &maker.callee), (Role::Lend, Callee::Expression(_)))
-            && api.rules.of(&api.name).all(|rule| rule.factory.is_none());
+        let mut used = BTreeSet::new();
         let crashes = kind(&self.finding.symptom) == Some(FailureKind::Signal);
-        is_zeroed
+        api.is_guess(self.finding.scenario.make.operation)
             || self.hits_limit()
             || arguments.any(|(argument, value)| {
                 argument.is_made_up(*value)
@@ -89,8 +84,7 @@ pub(super) fn plan(api: &Api, scenario: &Scenario) -> Option<Plan> {
             .filter(|(_, argument)| argument.domain == Domain::Callback)
             .for_each(|(value, _)| *value = REENTERS + i64::from(step.call.object));
     }
-    // A module has one state, and is set up once.
-    (api.spelling != MODULE || scenario.concurrent().chain(&scenario.prefix).all(|call| call.object == 0)).then_some(plan)
+    Some(plan)
 }
 
 impl Pair<'_> {

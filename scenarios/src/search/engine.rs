@@ -1,5 +1,7 @@
 //! What the search needs of the controlled scheduler.
 
+use std::collections::BTreeMap;
+
 use model::report::FailureKind;
 
 use crate::scenario::Plan;
@@ -72,7 +74,16 @@ pub struct Run {
 }
 
 impl Outcome {
-    /// Rewrites what tells pointers apart, where the interpreter shows that.
+    /// Numbers its pointers from 1. Addresses depend on the schedule, but not which of them are equal.
+    pub(crate) fn numbered(self) -> Self {
+        let mut numbers = BTreeMap::new();
+        self.with_pointers(|address| {
+            let next = numbers.len() + 1;
+            format!(" #{}", numbers.entry(address.to_owned()).or_insert(next))
+        })
+    }
+
+    /// Rewrites what tells pointers apart.
     pub(crate) fn with_pointers(mut self, mut written: impl FnMut(&str) -> String) -> Self {
         for result in &mut self.results {
             let mut parts = result.split("pointer #");

@@ -25,6 +25,15 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// The finding of a scenario as it is. `None` unless the verdict is a failure.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of(api: &Api, scenario: Scenario, verdict: Verdict) -> Option<Self> {
+        let Verdict::Failed { symptom, interrupted, expected } = verdict else { return None };
+        let suspect = suspect(api, &scenario, &symptom, interrupted)?;
+        Some(Self { scenario, symptom, expected, suspect })
+    }
+
     /// Whether it only shows that a C header, which has nothing private, declares a helper. The library calls the suspect itself, and that
     /// takes no lock against the object's own threads, so no client can ever call it safely.
     #[must_use]
@@ -75,9 +84,7 @@ pub fn minimize(
     }
     // Only a preemption that the failure needs says something about its cause.
     let verdict = try_out(scenario.clone(), Mode::FewestPreemptions).map_or(verdict, |(verdict, _)| verdict);
-    let Verdict::Failed { symptom, interrupted, expected } = verdict else { return None };
-    let suspect = suspect(api, &scenario, &symptom, interrupted)?;
-    Some(Finding { scenario, symptom, expected, suspect })
+    Finding::of(api, scenario, verdict)
 }
 
 /// A call that does not synchronize, beside one that locks; or else the call that another one interrupts; or else one that does not return.

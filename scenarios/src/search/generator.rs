@@ -72,7 +72,9 @@ impl Generator<'_> {
         let takes_other = pair.iter().any(|id| self.api[*id].takes(&Domain::Other));
         let registrar = self.pick_where(&self.calibrated.writers, |api, id| api[id].takes(&Domain::Callback));
         let nests = registrar.filter(|_| round >= SIMPLE_ROUNDS && self.random.u8(..5) == 0);
-        if nests.is_some() || (takes_other && self.random.bool()) || (round >= SIMPLE_ROUNDS && self.random.u8(..16) == 0) {
+        let has_two = nests.is_some() || (takes_other && self.random.bool()) || (round >= SIMPLE_ROUNDS && self.random.u8(..16) == 0);
+        // A module has one state, and is set up once.
+        if has_two && !self.api.is_module() {
             self.use_two_objects(&mut scenario, nests, pair[0]);
         }
         self.give_handles(&mut scenario, key);
@@ -189,7 +191,7 @@ impl Generator<'_> {
         scenario.threads.last_mut().into_iter().flatten().for_each(|call| call.object = 1);
     }
 
-    /// Adds a call to the prefix for each handle that a thread needs and does not get itself.
+    /// Adds a call to the prefix for each handle that a thread needs and neither gets itself nor shares.
     fn give_handles(&mut self, scenario: &mut Scenario, key: Option<i64>) {
         let api = self.api;
         scenario.prefix.retain(|call| api[call.operation].needs().next().is_none());
@@ -203,6 +205,8 @@ impl Generator<'_> {
                     let gives = |call: &&Call| call.object == object && api[call.operation].gives() == Some(of);
                     calls[at].values[index] = if calls[..at].iter().any(|call| gives(&call)) {
                         OWN_HANDLE
+                    } else if api[operation].shares(argument) && scenario.prefix.iter().any(|call| gives(&call)) && self.random.bool() {
+                        0
                     } else {
                         let earlier = scenario.prefix.iter().filter(gives).count();
                         let giver = self

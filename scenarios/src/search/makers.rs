@@ -13,6 +13,8 @@ use crate::set_up::SetUp;
 /// The values that constructors are tried with. A capacity of one or two fills up soon, and zero often selects another mode.
 const SIZES: [i64; 5] = [2, 1, 0, 4, 16];
 const MOST_COMBINATIONS: usize = 64;
+/// So many functions are tried as the initializer of a structure without a lock.
+const MOST_INITIALIZERS: usize = 4;
 
 /// How objects are made.
 pub(super) struct Makers {
@@ -37,6 +39,16 @@ pub(super) fn makers(api: &Api, usable: &[OperationId], engine: &mut dyn Engine,
     let constructors = if initializers.is_empty() { with_role(Role::Make).chain(with_role(Role::Lend)).collect() } else { initializers };
     let operations: Vec<_> = with_role(Role::Call).collect();
     let mut found = Makers { calls: generated(api, &constructors, &operations, engine, is_late), constructors, set_up: Vec::new() };
+    if let Some(zeroed) = found.calls.first().filter(|make| api.is_guess(make.operation)) {
+        // Without a lock, an initializer shows only in that fewer calls crash after it.
+        let mut fewest = answers(api, zeroed, &operations, engine).crashes;
+        for id in with_role(Role::Initialize).take(MOST_INITIALIZERS) {
+            let calls = if fewest == 0 || is_late() { Vec::new() } else { generated(api, &[id], &operations, engine, is_late) };
+            if let Some(crashes) = calls.first().map(|make| answers(api, make, &operations, engine).crashes).filter(|own| *own < fewest) {
+                (found.calls, found.constructors, fewest) = (calls, vec![id], crashes);
+            }
+        }
+    }
     let mut copied: Vec<(Call, &SetUp, Answers)> = Vec::new();
     for (id, set_up) in usable.iter().filter_map(|id| Some((*id, api[*id].set_up()?))) {
         let (make, can_stop) = (uniform(api, id, 0), !found.calls.is_empty() || !copied.is_empty());

@@ -121,12 +121,13 @@ pub fn of_module(client: &Client, language: Language) -> Option<SetUp> {
     let is_parameter = |at: &usize| !read[*at].statement.text.contains(['(', '{']);
     let early = of_main.skip_while(is_parameter).take_while(|at| !read[*at].statement.needs_own_code);
     let chosen: Vec<usize> = early.filter(|at| read[*at].callee().is_some()).take(MOST_LENGTHS).collect();
+    let slice = slice(&read, &chosen, &[])?;
     Some(SetUp {
         namespaces: client.namespaces.iter().filter(|_| language == Language::Cxx).cloned().collect(),
-        statements: written(&read, &slice(&read, &chosen, &[])?, language),
+        statements: written(&read, &slice, language),
         object: format!("({MODULE} *)malloc(1)"),
         place: read[chosen[0]].statement.place.clone(),
-        headers: Vec::new(),
+        headers: slice.iter().flat_map(|at| read[*at].statement.headers.clone()).collect(),
         called_once: Vec::new(),
         begins_use: false,
     })

@@ -4,14 +4,21 @@ use std::collections::BTreeMap;
 
 use clang::{Clang, Entity, EntityKind, Index, TranslationUnit};
 use scenarios::declarations::{Answer, Question, Resolved, Topic};
+use scenarios::details::Details;
 
 use super::library::{declarations, errors, parse};
 use super::types::{Subjects, without_reference};
-use super::{client, members, outline};
+use super::{bodies, client, members, outline};
 use crate::unit::ClangError;
 
 /// Paths are relative to the current folder.
 pub fn answer(question: &Question) -> Result<Answer, ClangError> {
+    answer_in_detail(question).map(|(answer, _)| answer)
+}
+
+/// The same with what only atomfix itself reads.
+#[doc(hidden)]
+pub fn answer_in_detail(question: &Question) -> Result<(Answer, Details), ClangError> {
     let clang = Clang::new().map_err(ClangError::Load)?;
     let index = Index::new(&clang, false, false);
     if let Topic::Api(spellings) = &question.topic {
@@ -19,12 +26,16 @@ pub fn answer(question: &Question) -> Result<Answer, ClangError> {
     }
     let unit = parse(&index, question, "")?;
     let mut answer = Answer { errors: errors(&unit), ..Answer::default() };
+    let mut details = Details::default();
     match question.topic {
-        Topic::Outline => answer.outline = outline::outline(&declarations(&unit, &question.home), question.language),
-        Topic::Client => answer.client = client::client(&unit, &question.home).unwrap_or_default(),
+        Topic::Outline => (answer.outline, details) = outline::outline(&declarations(&unit, &question.home), question.language),
+        Topic::Client => {
+            answer.client = client::client(&unit, &question.home).unwrap_or_default();
+            (details.includes, details.bodies) = (client::includes(&unit, &question.home), bodies::bodies(&unit, &question.home));
+        }
         _ => answer.calls = calls(&unit),
     }
-    Ok(answer)
+    Ok((answer, details))
 }
 
 fn calls(unit: &TranslationUnit<'_>) -> BTreeMap<u32, Resolved> {

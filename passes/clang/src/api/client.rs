@@ -9,7 +9,7 @@ use clang::{Entity, EntityKind, EntityVisitResult, TranslationUnit};
 use proposer::is_system_header;
 use scenarios::declarations::{Client, Effect, Statement};
 
-use super::library::{file, is_class, parameters, place, qualified};
+use super::library::{file, file_of, is_class, parameters, path, place, qualified};
 use super::types::Subjects;
 
 struct Reader<'u> {
@@ -25,6 +25,21 @@ pub(super) fn client(unit: &TranslationUnit<'_>, path: &str) -> Option<Client> {
     reader.client.namespaces.sort();
     reader.client.namespaces.dedup();
     Some(reader.client)
+}
+
+/// As [`Details::includes`](scenarios::details::Details::includes).
+pub(super) fn includes(unit: &TranslationUnit<'_>, home: &str) -> Vec<Vec<String>> {
+    let (home, mut lists) = (unit.get_file(home), Vec::<Vec<String>>::new());
+    for directive in unit.get_entity().get_children().into_iter().filter(|own| own.get_kind() == EntityKind::InclusionDirective) {
+        let Some(included) = directive.get_file().and_then(path) else { continue };
+        if file_of(directive) == home {
+            // `#include_next` works only in a header that was found on the search path.
+            lists.push(directive.get_name().filter(|_| is_system_header(&included)).into_iter().chain([included]).collect());
+        } else if let Some(list) = lists.last_mut() {
+            list.push(included);
+        }
+    }
+    lists
 }
 
 fn is_function(entity: Entity<'_>) -> bool {

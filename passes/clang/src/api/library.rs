@@ -1,7 +1,9 @@
 //! Parses generated source, and finds the declarations of the library in it.
 
+use std::collections::HashMap;
+
 use clang::diagnostic::Severity;
-use clang::source::SourceLocation;
+use clang::source::{File, SourceLocation};
 use clang::{Entity, EntityKind, Index, TranslationUnit, Unsaved};
 use proposer::is_system_header;
 use scenarios::declarations::{CompileError, Language, Question, Topic};
@@ -14,7 +16,7 @@ const SOURCE: &str = "atomfix-api-source";
 /// Parses the question's source with more text behind it.
 pub(super) fn parse<'i>(index: &'i Index<'_>, question: &Question, more: &str) -> Result<TranslationUnit<'i>, ClangError> {
     let language = if question.language == Language::C { "-xc" } else { "-xc++" };
-    let own = [language, "-w", "-ferror-limit=0", "-ftemplate-backtrace-limit=0", "-fno-spell-checking"];
+    let own = [language, "-w", "-ferror-limit=0", "-ftemplate-backtrace-limit=0", "-fno-spell-checking", "-fparse-all-comments"];
     let arguments: Vec<&str> = question.arguments.iter().map(String::as_str).chain(own).collect();
     let mut parser = index.parser(SOURCE);
     parser.arguments(&arguments).unsaved(&[Unsaved::new(SOURCE, format!("{}{more}", question.source))]);
@@ -48,20 +50,28 @@ pub(super) fn place(location: Option<SourceLocation<'_>>) -> String {
 }
 
 pub(super) fn file(entity: Entity<'_>) -> Option<String> {
-    let path = entity.get_location()?.get_expansion_location().file?.get_path();
-    path.canonicalize().ok()?.into_os_string().into_string().ok()
+    path(file_of(entity)?)
+}
+
+pub(super) fn file_of(entity: Entity<'_>) -> Option<File<'_>> {
+    entity.get_location()?.get_expansion_location().file
+}
+
+pub(super) fn path(file: File<'_>) -> Option<String> {
+    file.get_path().canonicalize().ok()?.into_os_string().into_string().ok()
 }
 
 /// The library's declarations in all namespaces.
 pub(super) fn declarations<'u>(unit: &'u TranslationUnit<'_>, home: &str) -> Vec<Entity<'u>> {
-    let (mut found, mut scopes) = (Vec::new(), vec![unit.get_entity()]);
+    let (mut found, mut scopes, mut files) = (Vec::new(), vec![unit.get_entity()], HashMap::new());
+    let mut is_own =
+        |file| *files.entry(file).or_insert_with(|| path(file).is_some_and(|path| path.starts_with(home) || !is_system_header(&path)));
     while let Some(scope) = scopes.pop() {
         for entity in scope.get_children() {
-            let is_own = || file(entity).is_some_and(|file| file.starts_with(home) || !is_system_header(&file));
             match entity.get_kind() {
                 EntityKind::Namespace if entity.get_name().is_none_or(|name| name == "std") => {}
                 EntityKind::Namespace | EntityKind::LinkageSpec | EntityKind::UnexposedDecl => scopes.push(entity),
-                _ => found.extend(is_own().then_some(entity)),
+                _ => found.extend(file_of(entity).is_some_and(&mut is_own).then_some(entity)),
             }
         }
     }

@@ -4,11 +4,13 @@
 //! in a call with a dependent argument, which leaves all its overloads in the syntax tree. Constructors, and members that `using` brings in, come
 //! from `using` in a derived class.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use clang::{Accessibility, Availability, Entity, EntityKind, EntityVisitResult, Index, TranslationUnit, TypeKind};
 use scenarios::declarations::{Answer, Declared, Form, Function, Language, MODULE, Parameter, Question, Shape};
+use scenarios::details::Details;
 
+use super::interfaces::interface;
 use super::library::{base, declarations, definitions, errors, parameters, parse, place, primary, qualified};
 use super::types::{Subjects, without_reference};
 use crate::unit::ClangError;
@@ -17,7 +19,7 @@ use crate::unit::ClangError;
 const OPERATORS: [&str; 8] =
     ["operator()", "operator[]", "operator<<", "operator>>", "operator+=", "operator-=", "operator++", "operator--"];
 
-pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) -> Result<Answer, ClangError> {
+pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) -> Result<(Answer, Details), ClangError> {
     let alias = |(number, spelling): (usize, &String)| {
         let instantiation =
             if spelling.contains('<') { format!("char atomfix_size_{number}[sizeof(atomfix_type_{number})];") } else { String::new() };
@@ -29,7 +31,7 @@ pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) 
     let Some((number, class)) =
         (0..spellings.len()).filter(is_usable).find_map(|number| Some((number, aliased(&first, number)?.get_declaration()?)))
     else {
-        return Ok(Answer { errors, ..Answer::default() });
+        return Ok((Answer { errors, ..Answer::default() }, Details::default()));
     };
     let spelling = &spellings[number];
     let api = if question.language == Language::C || spelling == MODULE {
@@ -49,7 +51,8 @@ pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) 
         );
         declared(&parse(index, question, &more)?, question, (number, spelling))
     };
-    Ok(Answer { api, ..Answer::default() })
+    let (api, details) = api.unzip();
+    Ok((Answer { errors, api, ..Answer::default() }, details.unwrap_or_default()))
 }
 
 fn named<'u>(unit: &'u TranslationUnit<'_>, name: &str) -> Option<Entity<'u>> {
@@ -110,7 +113,7 @@ fn referenced(entity: Option<Entity<'_>>) -> Vec<Entity<'_>> {
     found
 }
 
-fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling): (usize, &String)) -> Option<Declared> {
+fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling): (usize, &String)) -> Option<(Declared, Details)> {
     let (of, all) = (aliased(unit, number)?, declarations(unit, &question.home));
     let class = of.get_declaration()?;
     let lineage = lineage(class, &all);
@@ -128,20 +131,24 @@ fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling):
     }
     let friends = members.iter().filter(|member| member.get_kind() == EntityKind::FriendDecl).flat_map(Entity::get_children);
     let free = all.iter().copied().chain(friends).filter(|function| kind(*function) == EntityKind::FunctionDecl && is_call(*function));
-    let (mut seen, mut functions) = (Vec::new(), Vec::new());
+    let (mut seen, mut functions, mut suppliers, mut details) = (HashSet::new(), Vec::new(), Vec::new(), Details::default());
     for entity in constructors.into_iter().chain(methods).chain(free).map(|function| function.get_canonical_entity()) {
-        if is_public(entity) && !seen.contains(&entity) {
-            seen.push(entity);
-            functions.extend(function(entity, subjects));
+        match (is_public(entity) && seen.insert(entity)).then(|| function(entity, subjects)).flatten() {
+            Some(function) if spelling == MODULE || is_relevant(&function) => {
+                details.interfaces.extend(parameters(entity).into_iter().filter_map(interface));
+                details.comments.extend(entity.get_name().zip(entity.get_comment()));
+                functions.push(function);
+            }
+            other => suppliers.extend(other),
         }
     }
-    let (functions, mut suppliers): (Vec<_>, Vec<_>) = functions.into_iter().partition(|own| spelling == MODULE || is_relevant(own));
     let taken: Vec<_> = functions.iter().flat_map(|function| &function.parameters).filter_map(|parameter| parameter.of.target()).collect();
     suppliers.retain(|supplier| supplier.result.target().is_some_and(|given| taken.iter().any(|of| of.spelling == given.spelling)));
     let is_pointer =
         named(unit, &format!("atomfix_type_{number}"))?.get_typedef_underlying_type()?.get_canonical_type().get_kind() == TypeKind::Pointer;
     let subject = Subjects(&[]).describe(of);
-    Some(Declared { spelling: if is_pointer { subject.spelling.clone() } else { spelling.clone() }, subject, functions, suppliers })
+    let spelling = if is_pointer { subject.spelling.clone() } else { spelling.clone() };
+    Some((Declared { spelling, subject, functions, suppliers }, details))
 }
 
 fn is_relevant(function: &Function) -> bool {

@@ -6,10 +6,13 @@ mod types;
 
 mod outline;
 
+mod interfaces;
+
 mod members;
 
+mod bodies;
 mod client;
 
 mod answer;
 
-pub use answer::answer;
+pub use answer::{answer, answer_in_detail};

@@ -1,10 +1,11 @@
 //! The library's classes and structures that have public functions, and whether each synchronizes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use clang::{Accessibility, Entity, EntityKind, TypeKind};
 use proposer::facts::MUTEXES;
 use scenarios::declarations::{Language, Outlined, Synchronized};
+use scenarios::details::Details;
 
 use super::library::{base, class_behind, definitions, file, is_class, parameters, pointee, primary, qualified};
 
@@ -13,38 +14,53 @@ const DEEPEST: u32 = 5;
 /// Besides the mutexes.
 const SYNCHRONIZERS: [&str; 7] = ["sem_t", "pthread_cond_t", "atomic", "atomic_flag", "condition_variable", "counting_semaphore", "thread"];
 
-pub(super) fn outline(all: &[Entity<'_>], language: Language) -> Vec<Outlined> {
-    let mut classes: Vec<Entity<'_>> = Vec::new();
-    for class in all.iter().filter(|entity| is_class(**entity)).map(|class| primary(*class)) {
+/// The library's classes, with what is known of each at each depth.
+struct Parts<'a, 'u> {
+    all: &'a [Entity<'u>],
+    known: HashMap<(Entity<'u>, u32), Synchronized>,
+}
+
+pub(super) fn outline(declarations: &[Entity<'_>], language: Language) -> (Vec<Outlined>, Details) {
+    let (all, mut classes) = (&Vec::from_iter(declarations.iter().copied().filter(|entity| is_class(*entity))), Vec::new());
+    for class in all.iter().map(|class| primary(*class)) {
         classes.extend((!classes.contains(&class)).then_some(class));
     }
-    let bases: Vec<_> = classes.iter().flat_map(|class| bases(*class, all)).collect();
-    let functions = all.iter().filter(|entity| entity.get_kind() == EntityKind::FunctionDecl);
-    let takers: Vec<_> =
-        functions.filter_map(|function| Some((class_behind(parameters(*function).first()?.get_type()?)?, file(*function)?))).collect();
-    let outlined = |class: Entity<'_>| {
-        let own = definitions(class, all).into_iter().filter(|definition| has_methods(*definition));
-        let mut files: BTreeSet<String> = own.filter_map(file).collect();
-        if files.is_empty() {
-            files.extend(takers.iter().filter(|(taken, _)| *taken == class).map(|(_, file)| file.clone()));
+    let (mut details, mut takers, mut aliases) = (Details::default(), HashMap::<_, Vec<_>>::new(), HashMap::new());
+    for &entity in declarations {
+        if entity.get_kind() == EntityKind::FunctionDecl {
+            let taken: Vec<_> = parameters(entity).iter().filter_map(Entity::get_type).collect();
+            let mut behind = taken.iter().copied().chain(entity.get_result_type()).filter_map(class_behind);
+            if let Some(file) = behind.all(|class| !classes.contains(&class)).then(|| file(entity)).flatten() {
+                details.modules.entry(file).or_default().insert(qualified(entity));
+            } else if let Some(class) = taken.first().and_then(|first| class_behind(*first)) {
+                takers.entry(class).or_default().push(entity);
+            }
+        } else if let Some(of) = entity.get_typedef_underlying_type().filter(|of| of.get_canonical_type().get_kind() == TypeKind::Record) {
+            aliases.entry(class_behind(of)).or_insert(entity);
         }
-        let is_alias = |alias: &&Entity<'_>| {
-            let aliased =
-                alias.get_typedef_underlying_type().map(|of| of.get_canonical_type()).filter(|of| of.get_kind() == TypeKind::Record);
-            language == Language::C && aliased.and_then(class_behind) == Some(class)
+    }
+    let (derived_from, mut parts) =
+        (Vec::from_iter(classes.iter().flat_map(|class| bases(*class, all))), Parts { all, known: HashMap::new() });
+    let mut outline = Vec::new();
+    for class in classes {
+        let own = definitions(class, all).into_iter().filter(|definition| has_methods(*definition));
+        let (mut files, takers) = (own.filter_map(file).collect::<BTreeSet<_>>(), takers.remove(&class).unwrap_or_default());
+        if files.is_empty() {
+            files.extend(takers.iter().copied().filter_map(file));
+        }
+        if files.is_empty() {
+            continue;
+        }
+        let name = match language {
+            Language::C => aliases.get(&Some(class)).and_then(Entity::get_name).unwrap_or_else(|| format!("struct {}", qualified(class))),
+            Language::Cxx => qualified(class),
         };
-        let tagged = || if language == Language::C { format!("struct {}", qualified(class)) } else { qualified(class) };
-        let name = all.iter().find(is_alias).and_then(Entity::get_name).unwrap_or_else(tagged);
-        let (is_template, is_base) = (class.get_kind() == EntityKind::ClassTemplate, bases.contains(&class));
-        (!files.is_empty()).then(|| Outlined {
-            name,
-            files: files.into_iter().collect(),
-            is_template,
-            is_base,
-            synchronized: of_class(class, all, DEEPEST),
-        })
-    };
-    classes.into_iter().filter_map(outlined).collect()
+        details.members.insert(name.clone(), [vec![class], bases(class, all), takers].concat().into_iter().map(qualified).collect());
+        let (is_template, is_base) = (class.get_kind() == EntityKind::ClassTemplate, derived_from.contains(&class));
+        let synchronized = of_class(class, &mut parts, DEEPEST);
+        outline.push(Outlined { name, files: files.into_iter().collect(), is_template, is_base, synchronized });
+    }
+    (outline, details)
 }
 
 fn bases<'u>(class: Entity<'u>, all: &[Entity<'u>]) -> Vec<Entity<'u>> {
@@ -58,8 +74,14 @@ fn has_methods(definition: Entity<'_>) -> bool {
     definition.get_children().iter().any(|member| is_callable(member) && member.get_accessibility() == Some(Accessibility::Public))
 }
 
-fn of_class<'u>(class: Entity<'u>, all: &[Entity<'u>], depth: u32) -> Synchronized {
-    let definitions = definitions(class, all);
+fn of_class<'u>(class: Entity<'u>, all: &mut Parts<'_, 'u>, depth: u32) -> Synchronized {
+    let found = all.known.get(&(class, depth)).copied().unwrap_or_else(|| of_members(class, all, depth));
+    all.known.insert((class, depth), found);
+    found
+}
+
+fn of_members<'u>(class: Entity<'u>, all: &mut Parts<'_, 'u>, depth: u32) -> Synchronized {
+    let definitions = definitions(class, all.all);
     if definitions.is_empty() {
         return Synchronized::Perhaps;
     }
@@ -77,7 +99,7 @@ fn of_class<'u>(class: Entity<'u>, all: &[Entity<'u>], depth: u32) -> Synchroniz
     parts.max().unwrap_or(Synchronized::No)
 }
 
-fn of_type<'u>(of: clang::Type<'u>, all: &[Entity<'u>], depth: u32) -> Synchronized {
+fn of_type<'u>(of: clang::Type<'u>, all: &mut Parts<'_, 'u>, depth: u32) -> Synchronized {
     if let Some(inner) = pointee(of).or_else(|| of.get_element_type()) {
         return of_type(inner, all, depth);
     }

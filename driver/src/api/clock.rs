@@ -1,0 +1,69 @@
+//! Divides the time. Searches get the timeout, and in a build directory reading, building and reporting get as much again.
+
+use std::time::{Duration, Instant};
+
+use super::options::Options;
+
+/// The share of the timeout for reading units, and the least time for it.
+const READING: (u32, Duration) = (8, Duration::from_secs(5));
+/// Ranked types get at least one of so many parts of the time that is left, so the best get the most.
+const MOST_PARTS: u32 = 6;
+
+pub(super) struct Clock {
+    /// When the command is to end.
+    end: Option<Instant>,
+    timeout: Duration,
+    /// What searches may still take.
+    left: Duration,
+    /// When the first search began, with the count and the time of the searches since.
+    first: Option<Instant>,
+    searches: (u32, Duration),
+}
+
+impl Clock {
+    /// What the user names is always tested, and the jobs of a cluster must agree on their types.
+    pub(super) fn start(options: &Options) -> Self {
+        let (suite, timeout) = (&options.suite, options.suite.timeout);
+        let is_limited = suite.target.is_dir() && options.types.is_empty() && suite.cluster.is_none();
+        let end = Instant::now().checked_add(timeout.saturating_mul(2)).filter(|_| is_limited);
+        Self { end, timeout, left: timeout, first: None, searches: Default::default() }
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.end.is_some_and(|end| Instant::now() > end)
+    }
+
+    /// Whether another type can be built and searched in time.
+    pub(super) fn has_room(&self) -> bool {
+        self.end.is_none_or(|end| Instant::now() + self.overhead() < end && !self.left.is_zero())
+    }
+
+    /// The time for the next of so many searches. Those that there is no time to build leave theirs to the others.
+    pub(super) fn share(&mut self, waiting: usize) -> Duration {
+        let (now, waiting) = (Instant::now(), u32::try_from(waiting).unwrap_or(u32::MAX).max(1));
+        if self.first.is_none() {
+            // However long the library took to instrument, the searches keep their time.
+            (self.first, self.end) = (Some(now), self.end.map(|end| end.max(now + self.timeout)));
+        }
+        let Some(rest) = self.end.map(|end| end.saturating_duration_since(now)) else { return self.left / waiting };
+        let time = self.left.min(rest);
+        let fits = |count: &u32| self.overhead() * (count - 1) <= (rest - time).max(rest / 2);
+        let count = (1..=waiting.min(MOST_PARTS)).take_while(fits).last().unwrap_or(1);
+        time.min(rest.saturating_sub(self.overhead() * (count - 1))) / count
+    }
+
+    /// Counts a search that had this share.
+    pub(super) fn searched(&mut self, time: Duration, share: Duration) {
+        (self.left, self.searches) = (self.left.saturating_sub(time.min(share)), (self.searches.0 + 1, self.searches.1 + time.min(share)));
+    }
+
+    /// The mean time of a type besides its share.
+    fn overhead(&self) -> Duration {
+        self.first.and_then(|first| first.elapsed().saturating_sub(self.searches.1).checked_div(self.searches.0)).unwrap_or_default()
+    }
+}
+
+/// How long the units of a build directory are read.
+pub(super) fn reading_time(options: &Options) -> Duration {
+    if options.suite.cluster.is_some() { Duration::MAX } else { (options.suite.timeout / READING.0).max(READING.1) }
+}

@@ -24,6 +24,8 @@ done
 
 manuals=$(mktemp -d)
 trap 'rm -rf "$manuals"' EXIT
+cat "$top/packaging/skill.yaml" "$top/docs/assistants.md" >"$manuals/SKILL.md"
+data -t "$prefix/share/atomfix/skills/atomfix" "$manuals/SKILL.md"
 "$built/atomfix" manuals "$manuals"
 data -t "$prefix/share/man/man1" "$manuals"/*.1
 data "$manuals/atomfix.bash" "$prefix/share/bash-completion/completions/atomfix"

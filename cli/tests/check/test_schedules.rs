@@ -202,6 +202,7 @@ fn an_installed_header_orders_events_in_a_shared_library() {
     let script = format!(
         "mkdir -p built/deps; touch built/atomfix-passes built/deps/libatomfix_passes.so; ln -s \"$(command -v atomfix)\" built
          '{TOP}/packaging/install.sh' built prefix
+         head -n 2 prefix/share/atomfix/skills/atomfix/SKILL.md | grep -x 'name: atomfix'
          cmake -B out -DCMAKE_PREFIX_PATH=\"$PWD/prefix\"; cmake --build out
          flags=$(PKG_CONFIG_PATH=prefix/share/pkgconfig pkg-config --cflags --libs atomfix-test)
          clang-22 -std=c99 {STRICT} -fvisibility=hidden -Wl,--gc-sections main.c -Lout -lpart $flags; LD_LIBRARY_PATH=out ./a.out

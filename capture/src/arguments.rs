@@ -128,6 +128,13 @@ const SOURCES: &[&str] = &[
     "cxxm", "c++m", "ixx",
 ];
 
+/// Whether an option only tunes GCC's `-flto`. A Python that GCC has built passes these to the compiler of each extension.
+pub(super) fn tunes_gcc_lto(argument: &OsStr) -> bool {
+    ["-flto-partition=", "-flto-compression-level=", "-fuse-linker-plugin"]
+        .iter()
+        .any(|option| argument.as_bytes().starts_with(option.as_bytes()))
+}
+
 /// Looks through arguments in which response files are already expanded.
 pub(super) fn additions(arguments: &[OsString]) -> Additions {
     let mut additions = Additions::default();

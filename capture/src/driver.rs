@@ -57,6 +57,7 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
         Language::Cxx => Tool::ClangCxx,
     };
     let compiler = toolchain::find(tool)?;
+    let arguments = &Vec::from_iter(arguments.iter().filter(|argument| !arguments::tunes_gcc_lto(argument)).cloned());
     let expanded = response::expand(arguments);
     let additions = arguments::additions(&expanded);
     if let Some(note) = additions.note {

@@ -14,8 +14,8 @@ use std::process::{Command, ExitStatus};
 
 use super::driver::{CALL_VARIABLE, Call, hide, note_to_user};
 use super::link_arguments::{self, Link, Named};
-use super::record::{Giver, Input, InputKind, Kept, LINK_SECTION, LinkRecord, OBJECTS_SECTION, RECORD_VERSION};
-use super::{CaptureError, bitcode, members, response, section};
+use super::record::{Giver, Input, InputKind, Kept, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
+use super::{CaptureError, bitcode, members, response, section, version_script};
 
 const SEARCH_VARIABLE: &str = "COMPILER_PATH";
 
@@ -107,6 +107,9 @@ fn state(path: &Path) -> Option<(u64, u64, i64, i64)> {
 
 fn inputs(link: &Link, call: &Call, folder: &Path) -> (Vec<Input>, Vec<u8>) {
     let given = Given::of(call);
+    // The tools that build a Python package delete its objects, or its whole build folder.
+    let keeps_all =
+        link.kind == Some(OutputKind::Shared) && link.inputs.iter().any(|input| defines_python_module(&folder.join(&input.path)));
     let mut objects = Vec::new();
     let mut inputs = Vec::new();
     for Named { argument, path } in &link.inputs {
@@ -115,7 +118,8 @@ fn inputs(link: &Link, call: &Call, folder: &Path) -> (Vec<Input>, Vec<u8>) {
         let kind = link_arguments::kind_of(&content);
         let hash = (kind != InputKind::Shared).then(|| members::hash(&folder.join(path), &content));
         let by_user = given.names(&link.arguments[*argument]);
-        let original_name = if by_user == Some(true) { None } else { temporary_of(path) };
+        let original_name =
+            if by_user == Some(true) { (keeps_all && kind == InputKind::Object).then(|| path.clone()) } else { temporary_of(path) };
         let (path, giver, kept) = match original_name {
             Some(name) => {
                 let kept = Kept { offset: objects.len(), length: content.len() };
@@ -128,6 +132,13 @@ fn inputs(link: &Link, call: &Call, folder: &Path) -> (Vec<Input>, Vec<u8>) {
         inputs.push(Input { argument: *argument, path, kind, giver, hash, kept });
     }
     (inputs, objects)
+}
+
+/// Whether a file is an object with the entry point that CPython looks up.
+fn defines_python_module(path: &Path) -> bool {
+    let content = path.extension().filter(|extension| *extension == "o").and_then(|_| fs::read(path).ok()).unwrap_or_default();
+    let is_entry = |name: String| ["PyInit_", "PyModExport_"].iter().any(|start| name.starts_with(start));
+    object::File::parse(&*content).is_ok_and(|file| version_script::defined(&file).into_iter().any(is_entry))
 }
 
 /// Whether a file is an object that carries bitcode: one that `-save-temps` left, if the user did not name it.

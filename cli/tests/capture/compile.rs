@@ -152,7 +152,7 @@ fn link_time_optimization_is_left_out_with_one_line() {
     assert!(ran.stderr.starts_with("atomfix: note: -flto is ignored"), "{}", ran.stderr);
     let object = fs::read(sandbox.path("a.o")).expect("an object");
     assert!(object.starts_with(b"\x7fELF"), "native code");
-    sandbox.cc("-flto a.o b.c plain.s -o app").good();
+    sandbox.cc("-flto -flto-partition=none -fuse-linker-plugin a.o b.c plain.s -o app").good();
     sandbox.check_round_trip("app", &["a.c", "b.c"]);
 }
 

@@ -121,7 +121,7 @@ impl CaptureError {
                 "build it with `CC=\"atomfix cc\" CXX=\"atomfix c++\"`, and link it with them too".to_owned()
             }
             Self::LibtoolScript { program, .. } => format!("name the program itself: {}", program.display()),
-            Self::SharedLibrary { .. } => "name a program that loads it, built with `atomfix cc`".to_owned(),
+            Self::SharedLibrary { .. } => "name a program that loads it, or give its command after `--`".to_owned(),
             Self::DamagedRecord { .. } | Self::Stale { .. } => "link it again: remove the program, and build it as before".to_owned(),
             Self::DamagedInput { .. } => "compile it again, and link the program again".to_owned(),
             Self::ToolMissing { .. } => "`atomfix doctor` says how to install it".to_owned(),

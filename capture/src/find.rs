@@ -14,8 +14,14 @@ use super::section;
 #[must_use]
 pub fn real_file(path: &Path) -> PathBuf {
     let path = behind_libtool(path).filter(|real| real.is_file()).unwrap_or_else(|| path.to_owned());
-    let is_library = || record_of(&path).is_some_and(|record| record.output == OutputKind::Shared);
-    if path.is_symlink() && is_library() { path.canonicalize().unwrap_or(path) } else { path }
+    if path.is_symlink() && is_library(&path) { path.canonicalize().unwrap_or(path) } else { path }
+}
+
+/// Whether a file is a shared library that `atomfix cc` has linked.
+#[doc(hidden)]
+#[must_use]
+pub fn is_library(path: &Path) -> bool {
+    record_of(path).is_some_and(|record| record.output == OutputKind::Shared)
 }
 
 fn behind_libtool(path: &Path) -> Option<PathBuf> {

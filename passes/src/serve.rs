@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use model::external::mutexes::added;
 use model::hardening::Hardening;
 use model::pass::{Answer, FINISHED, GATED, MECHANISMS, Order, PARTS, RUST, SYMBOLS, Work};
 use model::weave;
@@ -30,6 +31,7 @@ fn cancellation(units: &[&Bytes]) -> Cancellation {
 
 /// The answer to an order.
 pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
+    added::read(&std::env::var(added::VARIABLE).unwrap_or_default());
     if let Some(order) = order.strip_prefix(weave::TAG) {
         return postcard::to_stdvec(&woven(postcard::from_bytes(order).map_err(unreadable)?)?).map_err(unwritable);
     }

@@ -60,8 +60,11 @@ impl PlainRun {
     }
 
     fn command(&self) -> Option<Command> {
-        let mut command = Command::new(std::path::absolute(&self.program).ok()?);
-        command.arg0(&self.program).args(&self.arguments).stdin(self.surroundings.enter(stdin::for_run).ok()?);
+        let (mut command, name, arguments) = match self.arguments.split_first().filter(|_| capture::find::is_library(&self.program)) {
+            Some((host, arguments)) => (Command::new(host), host.as_os_str(), arguments),
+            None => (Command::new(std::path::absolute(&self.program).ok()?), self.program.as_os_str(), &self.arguments[..]),
+        };
+        command.arg0(name).args(arguments).stdin(self.surroundings.enter(stdin::for_run).ok()?);
         Some(command)
     }
 

@@ -4,10 +4,12 @@
 //! Gated builds are kept in the project's `build` folder, named by a hash of all that went into them; beside each a list of the functions that
 //! have no hooks.
 
-use std::ffi::OsString;
+use std::env;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 use capture::CaptureError;
+use capture::find::record_of;
 use explorer::target::process::Program as Process;
 use model::hardening::Hardening;
 use model::ids::{LockId, fnv1a, fnv1a_from};
@@ -22,9 +24,9 @@ use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::build::extracted::extracted;
 use crate::build::recorded::outputs;
-use crate::build::reliance;
 use crate::build::runtime::Runtime;
 use crate::build::variant::Instrumented;
+use crate::build::{reliance, support};
 use crate::project::linked::{self, Linked};
 use crate::project::{self, Project};
 
@@ -39,6 +41,8 @@ pub(crate) struct Subject {
     pub(crate) linked: Vec<Linked>,
     /// The plans of those that are hardened, as one.
     pub(crate) plan: Option<Hardening>,
+    /// Whether the user named a library, and its host is the last of `linked`. A library that is the last itself has a prebuilt host.
+    pub(crate) has_own_host: bool,
 }
 
 /// A build with the gate in it.
@@ -66,10 +70,17 @@ impl Gated {
 }
 
 impl Subject {
-    /// Opens a program that was built or hardened by atomfix.
+    /// Opens a program that was built or hardened by atomfix, or such a library whose arguments are the command of its host.
     pub(crate) fn open(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Self, Failure> {
         let subject = Self::open_any(program, arguments, observer)?;
-        if subject.own().is_library() { Err(CaptureError::SharedLibrary { path: program.to_owned() }.into()) } else { Ok(subject) }
+        match arguments.first().filter(|_| subject.own().is_library()) {
+            None if subject.own().is_library() => Err(CaptureError::SharedLibrary { path: program.to_owned() }.into()),
+            Some(host) if !is_command(host) => Err(Failure::usage(
+                format!("{}: there is no such command", host.display()),
+                "give the command that loads the library after `--`",
+            )),
+            _ => Ok(subject),
+        }
     }
 
     /// The file that the user named.
@@ -82,8 +93,12 @@ impl Subject {
         let named = Project::open(program, observer)?;
         let executable = Linked::open(&named.program)?;
         let project = executable.capture.record.hardened.as_ref().map_or(named, |hardened| Project::of(&hardened.original));
-        let mut subject =
-            Self { program: program.to_owned(), project, linked: linked::with_libraries(executable, arguments, observer), plan: None };
+        let host = arguments.first().map(Path::new).filter(|host| executable.is_library() && record_of(host).is_some());
+        let linked = match host {
+            Some(host) => linked::with_libraries(Linked::open(host)?, &[&[executable.path.into()], arguments].concat(), observer),
+            None => linked::with_libraries(executable, arguments, observer),
+        };
+        let mut subject = Self { program: program.to_owned(), project, linked, plan: None, has_own_host: host.is_some() };
         for Linked { path, capture } in subject.linked.iter().rev() {
             if let Some(hardened) = &capture.record.hardened {
                 let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", path.display()), &capture.build)?;
@@ -131,9 +146,11 @@ impl Subject {
         let identity = self.identity(build);
         let outs =
             outputs(&self.project, "gate", &format!("{identity} {} {}", Runtime::Gate.hash(), Runtime::Monitor.hash()), &self.linked)?;
-        let path = outs.last().expect("a subject has a program").clone();
+        let last = outs.last().expect("a subject has a program");
+        let hosted = last.parent().filter(|_| self.own().is_library());
+        let path = hosted.map_or_else(|| last.clone(), |folder| folder.with_extension(""));
         let listing = path.with_extension("unseen");
-        if !outs.iter().chain([&listing]).all(|file| file.is_file()) {
+        if !outs.iter().chain([&listing, &path]).all(|file| file.is_file()) {
             observer(Event::Building);
             let instrumented =
                 Instrumented { linked: &self.linked, outs: &outs, plan: self.plan(build), hooks: Hooks::Gate, in_place: false };
@@ -141,6 +158,7 @@ impl Subject {
                 Some(cache) => instrumented.build_shared(cache)?,
                 None => instrumented.build(&self.project.cache())?,
             };
+            hosted.into_iter().try_for_each(|folder| support::launcher(instrumented.replaced(), folder, &path))?;
             let lines: String = refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();
             wire::write_atomically(&listing, lines.as_bytes()).map_err(|error| unlisted(&listing, &error))?;
         }
@@ -152,8 +170,16 @@ impl Subject {
 
     /// A gated build as a process to start.
     pub(crate) fn process(&self, gated: &Gated, arguments: &[OsString]) -> Process {
-        Process { path: gated.path.clone(), name: self.name(gated.build).as_os_str().to_owned(), arguments: arguments.to_vec() }
+        let host = arguments.split_first().filter(|_| self.has_own_host).map(|(host, arguments)| (host.as_os_str(), arguments));
+        let (name, arguments) = host.unwrap_or((self.name(gated.build).as_os_str(), arguments));
+        Process { path: gated.path.clone(), name: name.to_owned(), arguments: arguments.to_vec() }
     }
+}
+
+/// Whether a shell would find a program of this name.
+fn is_command(name: &OsStr) -> bool {
+    let is_on_path = || env::split_paths(&env::var_os("PATH").unwrap_or_default()).any(|folder| folder.join(name).is_file());
+    if name.as_encoded_bytes().contains(&b'/') { Path::new(name).is_file() } else { is_on_path() }
 }
 
 /// The plans of a program and a library, with one table of locks.

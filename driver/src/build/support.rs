@@ -5,22 +5,62 @@ use std::path::{Path, PathBuf};
 
 use super::runtime::Runtime;
 use crate::base::error::Failure;
+use crate::base::input;
 
-/// Compiles a text, and returns the link arguments that put its `__wrap_` functions in place.
-fn linked(text: &str, object: &Path) -> Result<Vec<String>, Failure> {
+/// The gate as a library to preload.
+const GATE: &str = "libatomfix-gate.so";
+/// The plugin that pytest finds by its variables.
+const PYTEST: &str = "atomfix_pytest";
+
+/// A C array of these strings and a null.
+fn strings<'t>(name: &str, texts: impl Iterator<Item = &'t OsStr>) -> String {
+    let literal = |text: &OsStr| text.as_encoded_bytes().iter().map(|byte| format!("\\{byte:03o}")).collect::<String>();
+    let entries: String = texts.map(|text| format!("\"{}\", ", literal(text))).collect();
+    format!("static const char *const {name}[] = {{{entries}0}};\n")
+}
+
+/// Compiles a text, and returns the link arguments that add it and export these symbols.
+fn linked(text: &str, exported: &[&str], object: &Path) -> Result<Vec<String>, Failure> {
     capture::compile_c(text, &["-c".as_ref()], object)?;
-    let wrapped = text.split("__wrap_").skip(1).filter_map(|rest| rest.split_once('('));
-    Ok(wrapped.map(|(name, _)| format!("--wrap={name}")).chain([object.display().to_string()]).collect())
+    Ok(exported.iter().map(|name| format!("--export-dynamic-symbol={name}")).chain([object.display().to_string()]).collect())
+}
+
+fn redirection<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, visibility: &str) -> String {
+    let table = strings("plugins", replaced.flatten().map(Path::as_os_str));
+    format!("#define VISIBILITY \"{visibility}\"\n{table}{}", include_str!("support/plugins.c"))
 }
 
 /// Link arguments with which `dlopen` of an original opens its replacement.
-pub(super) fn plugins<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, scratch: &Path) -> Result<Vec<String>, Failure> {
-    let literal = |path: &Path| path.as_os_str().as_encoded_bytes().iter().map(|byte| format!("\\{byte:03o}")).collect::<String>();
-    let table: String = replaced.flatten().map(|path| format!("\"{}\", ", literal(path))).collect();
+pub(super) fn plugins<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, is_library: bool, scratch: &Path) -> Result<Vec<String>, Failure> {
+    let (visibility, exported): (_, &[&str]) = if is_library { ("hidden", &[]) } else { ("default", &["dlopen"]) };
+    linked(&redirection(replaced, visibility), exported, &scratch.join("plugins.o"))
+}
+
+/// Those with which OpenMP's runtime tells ours of its events.
+pub(super) fn openmp(scratch: &Path) -> Result<Vec<String>, Failure> {
     linked(
-        &format!("static const char *const plugins[] = {{{table}0}};\n{}", include_str!("support/plugins.c")),
-        &scratch.join("plugins.o"),
+        concat!(include_str!("support/openmp_tasks.c"), include_str!("support/openmp.c")),
+        &["ompt_start_tool", "__atomfix_start_openmp"],
+        &scratch.join("openmp.o"),
     )
+}
+
+/// Makes the program that runs a prebuilt host with the gate and the instrumented libraries of a `folder`.
+pub(super) fn launcher<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, folder: &Path, out: &Path) -> Result<(), Failure> {
+    let scratch = input::scratch()?;
+    preloaded(&redirection(replaced, "default"), &Runtime::Gate.unpack(scratch.path())?, &folder.join(GATE))?;
+    // Not beside the libraries, which Python would take for modules. Writing the file reports any error.
+    let python = folder.join("python");
+    let _ = std::fs::create_dir(&python);
+    input::write(&python.join(PYTEST).with_extension("py"), include_bytes!("support/atomfix_pytest.py"))?;
+    let variables = [
+        ("LD_LIBRARY_PATH", ":", folder.as_os_str()),
+        ("LD_PRELOAD", ":", GATE.as_ref()),
+        ("PYTHONPATH", ":", python.as_os_str()),
+        ("PYTEST_PLUGINS", ",", PYTEST.as_ref()),
+    ];
+    let table = strings("variables", variables.into_iter().flat_map(|(name, separator, entry)| [name.as_ref(), separator.as_ref(), entry]));
+    Ok(capture::compile_c(&(table + include_str!("support/launcher.c")), &[], out)?)
 }
 
 /// A library of hooks that do nothing.
@@ -32,8 +72,11 @@ pub(super) fn no_recorder(folder: &Path) -> Result<PathBuf, Failure> {
 
 /// The recorder as a library to preload into a host that was not built with atomfix.
 pub(crate) fn preloaded_recorder(folder: &Path) -> Result<PathBuf, Failure> {
-    let (archive, library) = (Runtime::Record.unpack(folder)?, folder.join("libatomfix-recorder.so"));
+    let library = folder.join("libatomfix-recorder.so");
+    preloaded("", &Runtime::Record.unpack(folder)?, &library).map(|()| library)
+}
+
+fn preloaded(text: &str, archive: &Path, library: &Path) -> Result<(), Failure> {
     let options = ["-shared", "-Wl,-Bsymbolic,-z,now,--whole-archive"].map(OsStr::new);
-    capture::compile_c("", &[&options[..], &[archive.as_os_str(), "-Wl,--no-whole-archive".as_ref()]].concat(), &library)?;
-    Ok(library)
+    Ok(capture::compile_c(text, &[&options[..], &[archive.as_os_str(), "-Wl,--no-whole-archive".as_ref()]].concat(), library)?)
 }

@@ -9,6 +9,7 @@ use std::process::Stdio;
 
 use capture::Unit;
 use capture::cache::Cache;
+use model::external::mutexes::added;
 use model::hardening::Hardening;
 use model::pass::{Answer, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
 use model::program::Module;
@@ -34,14 +35,14 @@ pub fn passes() -> PathBuf {
     std::env::current_exe().map_or_else(|_| PASSES.into(), |own| own.with_file_name(PASSES))
 }
 
-/// What tells this build of atomfix from others.
+/// What tells this build of atomfix, with the mutexes that the user has added, from others.
 pub(crate) fn own_version() -> String {
     let version = |path: PathBuf| {
         let file = std::fs::metadata(path).ok()?;
         Some(format!("{:?} {}", file.modified().ok(), file.len()))
     };
     let both = [std::env::current_exe().ok(), Some(passes())];
-    both.into_iter().flatten().filter_map(version).collect::<Vec<_>>().join(" ")
+    both.into_iter().flatten().filter_map(version).collect::<Vec<_>>().join(" ") + &added::text()
 }
 
 /// The units of some programs and libraries. One that several of them link comes once.
@@ -144,10 +145,12 @@ pub(super) fn exchange<A: DeserializeOwned>(order: Vec<u8>) -> Result<A, Failure
     drop(order);
     let path = passes();
     let mut command = capture::toolchain::with_llvm_library(&path);
-    let output = command.stdin(file).stdout(Stdio::piped()).stderr(Stdio::inherit()).output().map_err(|error| {
-        let help = "it must be in the same folder as `atomfix`; `make install` installs both";
-        Failure::toolchain(format!("{}: cannot start: {error}", path.display()), help)
-    })?;
+    let output = command.env(added::VARIABLE, added::text()).stdin(file).stdout(Stdio::piped()).stderr(Stdio::inherit()).output().map_err(
+        |error| {
+            let help = "it must be in the same folder as `atomfix`; `make install` installs both";
+            Failure::toolchain(format!("{}: cannot start: {error}", path.display()), help)
+        },
+    )?;
     if output.status.code() == Some(LOADER_FAILED) {
         let what = format!("{}: its shared libraries cannot be loaded", path.display());
         return Err(Failure::toolchain(what, "`atomfix doctor` says how to install LLVM"));

@@ -129,13 +129,18 @@ impl Instrumented<'_> {
         let (transformed, table) = transform(&units::distinct(self.linked))?;
         let scratch = scratch()?;
         let archive = runtime.unpack(scratch.path())?;
+        let uses_openmp = self.linked.iter().any(Linked::uses_openmp);
         for (linked, out) in self.linked.iter().zip(self.outs) {
             let is_program = !linked.is_library();
             let mut request = Relink {
                 bitcode: linked.capture.units.iter().map(|unit| Some(transformed[&*unit.bitcode].bitcode.clone())).collect(),
-                extra_bitcode: table.iter().filter(|_| is_program).map(|table| (TABLE.to_owned(), table.clone())).collect(),
+                extra_bitcode: table
+                    .iter()
+                    .filter(|_| is_program || self.outs.last() == Some(out))
+                    .map(|table| (TABLE.to_owned(), table.clone()))
+                    .collect(),
                 archives: is_program.then(|| archive.clone()).into_iter().collect(),
-                link_args: self.link_args(linked, out, scratch.path())?,
+                link_args: self.link_args(linked, out, uses_openmp, scratch.path())?,
                 hardened: None,
                 out: out.clone(),
             };
@@ -150,12 +155,12 @@ impl Instrumented<'_> {
     }
 
     /// The libraries, each with the file that stands in for it.
-    fn replaced(&self) -> impl Iterator<Item = [&Path; 2]> {
+    pub(super) fn replaced(&self) -> impl Iterator<Item = [&Path; 2]> {
         let libraries = self.linked.iter().zip(self.outs).filter(|(linked, _)| linked.is_library() && !self.in_place);
         libraries.map(|(linked, out)| [&*linked.path, out])
     }
 
-    fn link_args(&self, linked: &Linked, out: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
+    fn link_args(&self, linked: &Linked, out: &Path, uses_openmp: bool, scratch: &Path) -> Result<Vec<String>, Failure> {
         let mut arguments = match (linked.is_library(), self.hooks) {
             // To export everything would keep dead code, whose symbols need not be defined.
             (false, Hooks::Gate) if linked.capture.record.arguments.iter().any(|word| word.ends_with("-gc-sections")) => {
@@ -168,8 +173,12 @@ impl Instrumented<'_> {
             }
             _ => Vec::new(),
         };
-        if self.replaced().next().is_some() && linked.opens_plugins() {
-            arguments.extend(support::plugins(self.replaced(), scratch)?);
+        if self.replaced().next().is_some() && (!linked.is_library() || linked.opens_plugins()) {
+            arguments.extend(support::plugins(self.replaced(), linked.is_library(), scratch)?);
+        }
+        // A library's version script may hide its own copy.
+        if uses_openmp && (!linked.is_library() || linked.uses_openmp()) {
+            arguments.extend(support::openmp(scratch)?);
         }
         Ok(arguments)
     }

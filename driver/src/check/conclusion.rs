@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use explorer::strategy::config::Name;
+use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::notes::Sign;
 use explorer::target::page::EarlyEnd;
@@ -127,9 +128,21 @@ pub(crate) fn is_complete(runner: &Runner<'_>, explored: &Explored) -> bool {
     explored.found.failures.is_empty() && conclude_in(Path::new(""), runner, String::new(), explored, &runner.sources()).result.complete
 }
 
+/// Names the libraries that `atomfix cc` has built, but that were loaded without hooks.
+pub(crate) fn unexplored_plugins(explored: &Explored) -> Option<String> {
+    let loaded =
+        explored.found.remarks.iter().filter_map(|line| if let Remark::Prebuilt(path) = Remark::read(line)? { Some(path) } else { None });
+    let plugins = Vec::from_iter(loaded.filter(|path| capture::find::is_library(path.as_ref())));
+    let first = pasted(Path::new(plugins.first()?));
+    Some(format!("loaded but not instrumented: {}; to explore it, run `atomfix check {first} -- COMMAND`", plugins.join(", ")))
+}
+
 /// Reasons why a search is not complete, besides the notes of `OUT_OF_SIGHT`.
 fn blind_spots(runner: &Runner<'_>, explored: &Explored) -> Vec<String> {
-    let mut notes: Vec<String> = explored.notes().blind_spots().map(str::to_owned).collect();
+    let mut notes = Vec::from_iter(unexplored_plugins(explored).into_iter().chain(explored.notes().blind_spots().map(str::to_owned)));
+    notes.extend(
+        runner.subject.own().is_library().then(|| "the host is not instrumented; interleavings inside it are not explored".to_owned()),
+    );
     notes.extend(crate::base::stdin::unread().map(str::to_owned));
     if explored.threads > 1 && runner.subject.uncovered().next().is_some() {
         notes.push("the program links uninstrumented code; interleavings inside it are not explored".to_owned());
@@ -180,7 +193,8 @@ fn name(violation: &Violation, steps: &[TakenStep], sources: &Sources<'_>) -> St
 const MANY_GIVEN_UP: u64 = 1000;
 
 fn notes(explored: &Explored, runner: &Runner<'_>, sources: &Sources<'_>) -> Vec<String> {
-    let remarks = explored.found.remarks.iter().filter(|remark| !names_driver(remark));
+    let remarks =
+        explored.found.remarks.iter().filter(|remark| !names_driver(remark) && !matches!(Remark::read(remark), Some(Remark::Prebuilt(_))));
     let mut notes: Vec<String> = remarks.map(|remark| sources.resolve(remark)).chain(driver_note(explored).cloned()).collect();
     notes.extend(explored.notes().remarks().map(str::to_owned));
     notes.extend(has_unexplored_tasks(explored).then(unknown_runtime));

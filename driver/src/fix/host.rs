@@ -11,8 +11,12 @@ use crate::project::Project;
 use crate::project::linked::{self, Linked};
 
 impl Options {
-    /// If these options name a library, those that name the program of their command instead. Otherwise they are returned as they are.
+    /// If these options name a library, those that name the program of their command instead. Otherwise they are returned as they are,
+    /// and so they are for a prebuilt host, in which only source patches can be verified.
     pub fn host(&self, observer: Observer<'_>) -> Result<Self, Failure> {
+        if self.arguments.first().is_some_and(|host| capture::find::record_of(&capture::find::real_file(host.as_ref())).is_none()) {
+            return Ok(self.clone());
+        }
         Ok(self.library(observer)?.map_or_else(|| self.clone(), |(_, host)| host))
     }
 
@@ -34,8 +38,14 @@ impl Options {
         };
         let program = Path::new(program);
         let host = open(program).ok().filter(|host| !host.is_library()).ok_or_else(|| {
-            let what = format!("{}: not a program built with `atomfix cc`, so its threads cannot be explored", program.display());
-            Failure::usage(what, format!("name such a program, or run `atomfix profile {name} -- COMMAND` and `atomfix harden {name}`"))
+            let what =
+                format!("{}: not a program built with `atomfix cc`, so no repaired library can be confirmed in it", program.display());
+            Failure::usage(
+                what,
+                format!(
+                    "name such a program, ask only for --patch, or run `atomfix profile {name} -- COMMAND` and `atomfix harden {name}`"
+                ),
+            )
         })?;
         if !linked::with_libraries(host, arguments, &|_| ()).iter().any(|loaded| loaded.path == library.path) {
             let what = format!("{}: it does not load {}", program.display(), self.infer.program.display());

@@ -79,6 +79,10 @@ impl Options {
 /// arguments are those of the last failure that `check` found, or else those of the profile.
 pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
     let named = open(options, observer)?;
+    if named.own().is_library() {
+        let what = format!("{}: a patch is verified by running it, and a library cannot run by itself", options.program.display());
+        return Err(Failure::usage(what, "name a test program that uses it; the patch will lie in the library"));
+    }
     let profiled = || Stored::new(named.project.profiled_arguments().unwrap_or_default(), fix::Options::new("", "").timeout);
     let mut stored = Stored::read(&named).unwrap_or_else(profiled);
     if stored.bugs.is_empty() {
@@ -139,12 +143,7 @@ pub(super) enum Failures {
 
 fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
     refuse_output(&options.program, &options.output)?;
-    let named = Subject::open_any(&options.program, &[], observer)?;
-    if named.own().is_library() {
-        let what = format!("{}: a patch is verified by running it, and a library cannot run by itself", options.program.display());
-        return Err(Failure::usage(what, "name a test program that uses it; the patch will lie in the library"));
-    }
-    Ok(named)
+    Subject::open_any(&options.program, &[], observer)
 }
 
 /// Infers the plans of a program and of its profiled libraries.

@@ -8,6 +8,7 @@ use capture::find::{linked_below, record_of, run_path};
 use capture::{Capture, InputKind, LinkRecord, OutputKind};
 
 use super::captured::captured;
+use super::settings::Settings;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 
@@ -24,6 +25,7 @@ pub(crate) struct Linked {
 
 impl Linked {
     pub(crate) fn open(path: &Path) -> Result<Self, Failure> {
+        Settings::add_mutexes(path)?;
         Ok(Self { capture: captured(path)?, path: path.canonicalize().unwrap_or_else(|_| path.to_owned()) })
     }
 
@@ -47,6 +49,10 @@ impl Linked {
 
     pub(crate) fn opens_plugins(&self) -> bool {
         self.capture.imports_any(&["dlopen", "dlmopen"])
+    }
+
+    pub(crate) fn uses_openmp(&self) -> bool {
+        self.capture.imports_any(&["__kmpc_fork_call", "__kmpc_fork_teams"])
     }
 
     /// The libraries of `atomfix cc` that it was linked with: each input, and the file that the loader would take for it.
@@ -73,13 +79,18 @@ fn search_path() -> Vec<PathBuf> {
 
 /// A program with its libraries and plugins. A library comes before those that need it, and the program last.
 pub(crate) fn with_libraries(program: Linked, arguments: &[OsString], observer: Observer<'_>) -> Vec<Linked> {
-    let (mut found, mut visited) = (Vec::new(), Vec::new());
+    let (mut found, mut visited) = (Vec::new(), vec![program.path.clone()]);
     for (_, path) in program.needed() {
         add(&path, &mut found, &mut visited, observer);
     }
+    let mut plugins = Vec::from_iter(arguments.iter().map(PathBuf::from).filter(|path| capture::find::is_library(path)));
     if found.iter().chain([&program]).any(Linked::opens_plugins) {
-        plugins(&program.path, arguments).iter().for_each(|path| add(path, &mut found, &mut visited, observer));
+        plugins.extend(plugins_near(&program.path));
+    } else if program.is_library() {
+        // A program's prebuilt libraries may open its arguments. A library's arguments are those of its host.
+        plugins.clear();
     }
+    plugins.iter().for_each(|path| add(path, &mut found, &mut visited, observer));
     found.push(program);
     covering_each_other(found)
 }
@@ -99,14 +110,13 @@ fn opened_or_left(path: &Path, observer: Observer<'_>) -> Option<Linked> {
     Linked::open(path).inspect_err(|failure| observer(Event::Warning(&format!("{}; it is used as it is", failure.what)))).ok()
 }
 
-/// What a program may open, the likeliest first: its arguments, the loader's search path, and what lies near it.
-fn plugins(program: &Path, arguments: &[OsString]) -> Vec<PathBuf> {
-    let named = arguments.iter().map(PathBuf::from).filter_map(|path| Some((path.clone(), record_of(&path)?)));
+/// What a program may open, the likeliest first: the loader's search path, and what lies near it.
+fn plugins_near(program: &Path) -> Vec<PathBuf> {
     let searched = search_path().into_iter().flat_map(|folder| linked_below(&folder, 0));
     let mut near = program.parent().map_or_else(Vec::new, |folder| linked_below(folder, PLUGIN_DEPTH));
     near.extend(linked_below(Path::new("."), 0));
     near.sort_by_key(|(path, record)| record.hardened.as_ref().is_some_and(|hardened| hardened.original != *path));
-    named.chain(searched).chain(near).filter(|(_, record)| record.output == OutputKind::Shared).map(|(path, _)| path).collect()
+    searched.chain(near).filter(|(_, record)| record.output == OutputKind::Shared).map(|(path, _)| path).collect()
 }
 
 /// The files of a build tree that can be profiled.

@@ -17,3 +17,4 @@ pub(crate) mod settings;
 pub(crate) mod unrepaired;
 
 pub(crate) use folder::{Project, parse_plan, plan_in, plan_text, read_plan};
+mod mutexes;

@@ -32,6 +32,7 @@ struct File {
     correlated: Vec<Spanned<Vec<String>>>,
     ignore: Vec<Spanned<Patterns>>,
     require: Vec<Spanned<Patterns>>,
+    mutex: Vec<Spanned<super::mutexes::Mutex>>,
     api: BTreeMap<String, Spanned<toml::Value>>,
 }
 
@@ -45,12 +46,21 @@ struct Patterns {
     variable: Option<String>,
 }
 
+fn nearest(program: &Path) -> Option<PathBuf> {
+    let above = |start: &Path| start.canonicalize().ok()?.ancestors().map(|folder| folder.join(NAME)).find(|path| path.exists());
+    above(program).or_else(|| above(Path::new(".")))
+}
+
 impl Settings {
+    /// Adds the mutexes of the nearest file to their table. Mistakes in a file without any are left to the commands that read the rest.
+    pub(crate) fn add_mutexes(program: &Path) -> Result<(), Failure> {
+        let has_some = |path: &PathBuf| input::read_text(path, MOST_MEBIBYTES).is_ok_and(|text| text.contains("mutex"));
+        nearest(program).filter(has_some).map_or(Ok(()), |path| Self::find(Some(&path), program).map(drop))
+    }
+
     /// Reads the `named` file, or else the nearest one above the program or the working folder.
     pub(crate) fn find(named: Option<&Path>, program: &Path) -> Result<Self, Failure> {
-        let above = |start: &Path| start.canonicalize().ok()?.ancestors().map(|folder| folder.join(NAME)).find(|path| path.exists());
-        let path: Option<PathBuf> = named.map(Path::to_owned).or_else(|| above(program)).or_else(|| above(Path::new(".")));
-        let Some(path) = path else { return Ok(Self::default()) };
+        let Some(path) = named.map(Path::to_owned).or_else(|| nearest(program)) else { return Ok(Self::default()) };
         let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("{}: {error}", path.display()), HELP))?;
         Self::parse(&text, &path)
     }
@@ -67,6 +77,10 @@ impl Settings {
         let wrong = |start: usize, what: &str| Failure::usage(format!("{}: {what}", place(start)), HELP);
         if let Some(budget) = file.max_overhead.as_ref().filter(|budget| !(0.0..=1000.0).contains(budget.get_ref())) {
             return Err(wrong(budget.span().start, "max-overhead must be a percentage from 0 to 1000"));
+        }
+        for entry in file.mutex {
+            let start = entry.span().start;
+            entry.into_inner().add().map_err(|what| wrong(start, &what))?;
         }
         let mut rules = Vec::new();
         for (entries, rule) in [(file.ignore, Rule::Ignore as fn(Selector) -> Rule), (file.require, Rule::Require)] {
@@ -105,6 +119,8 @@ mod tests {
             (&"a.".repeat(300_000), "atomfix.toml:1: more than the limit of 200000 dots"),
             ("[api]\npop = 'not-atomar'", "atomfix.toml:2: unknown variant `not-atomar`"),
             ("[api]\npop = { value = [1] }", "atomfix.toml:2: unknown field `value`"),
+            ("\n[[mutex]]\nlock = 'enter'", "atomfix.toml:2: missing field `unlock`"),
+            ("[[mutex]]\nlock = 'enter()'\nunlock = 'leave'", "atomfix.toml:1: \"enter()\" is no name"),
             ("max-overhead = nan", "atomfix.toml:1: max-overhead must be"),
             ("\nblocking = 'f'", "atomfix.toml:2: invalid type"),
             ("\n[[ignore]\n", "atomfix.toml:2: "),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use explorer::target::detail::Remark;
 use explorer::target::habits::Feature;
 use explorer::target::notes::Notes;
 use explorer::target::watch::Explored;
@@ -29,6 +30,8 @@ pub(super) struct Detection {
     pub(super) ended: Option<Explored>,
     /// Those of all its runs.
     pub(super) notes: Notes,
+    /// How many races its last runs have left unconfirmed.
+    unconfirmed: Option<u64>,
     /// Whether it has run at all.
     has_run: bool,
     /// How long one run took.
@@ -40,6 +43,7 @@ impl Detection {
     pub(super) fn add(&mut self, runner: &Runner<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
         races::add(&mut self.races, runner, explored, &self.suppressions, sources)?;
         self.warnings.add(runner, explored, &self.suppressions, sources)?;
+        self.unconfirmed = explored.found.remarks.iter().find_map(|line| unconfirmed(line));
         self.notes = self.notes.with(explored.notes());
         (self.aims, self.has_run) = (Aims::of(explored), true);
         // Nearly all steps of an async test are its runtime's, so a sampler seldom lets the test's own atomics meet.
@@ -61,6 +65,12 @@ impl Detection {
         }
     }
 
+    /// Gives the notes of a result one count of the unconfirmed races.
+    pub(super) fn note_unconfirmed(&self, notes: &mut Vec<String>) {
+        notes.retain(|line| unconfirmed(line).is_none());
+        notes.extend(self.unconfirmed.map(|count| Remark::Unconfirmed(count).to_string()));
+    }
+
     /// Whether it has run, but never to the end of the test.
     pub(super) fn is_partial(&self) -> bool {
         self.has_run && self.execution.is_none()
@@ -75,4 +85,8 @@ impl Detection {
     pub(super) fn fits(&self, time: Duration) -> bool {
         self.execution.is_some_and(|one| one < time)
     }
+}
+
+fn unconfirmed(line: &str) -> Option<u64> {
+    if let Remark::Unconfirmed(count) = Remark::read(line)? { Some(count) } else { None }
 }

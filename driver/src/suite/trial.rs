@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
+use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Feature, Habits, Learned};
 use explorer::target::machine::Machine;
 use explorer::target::notes::Sign;
@@ -388,6 +389,12 @@ impl<'a> Trial<'a> {
         doubts::probe_livelock(&runner, &mut explored)?;
         let (evidence, ruled) = doubts::gather(&runner, &explored, origin, policy, &self.sources())?;
         let ruling = rule(&evidence, policy);
+        let is_race = |found: &FoundFailure| found.kind == FailureKind::DataRace;
+        // With `--races`, the excuse of another failure is none for a race.
+        if self.options.races && ruled.is_some() && Status::of(ruling) != Status::Failed && explored.found.failures.iter().any(is_race) {
+            explored.found.failures.retain(is_race);
+            return self.judge(explored, origin, time);
+        }
         self.never_passes = evidence.baseline == Baseline::AllFail && evidence.plain == Plain::Fail;
         let (checked, stacks) = self.describe(explored, Status::of(ruling), ruled)?;
         let summary = wording::failure(ruling, &evidence, &checked);

@@ -5,6 +5,10 @@
 
 use alloc::boxed::Box;
 use alloc::rc::Rc;
+use core::cell::Cell;
+
+use model::event::{Event, Range};
+use model::ids::SiteKey;
 
 use crate::base::dependence::dependent;
 use crate::base::marks::Locate;
@@ -16,13 +20,30 @@ use crate::interface::strategy::{Choice, Point, Strategy};
 const PATIENCE: u32 = 2000;
 
 struct Aiming {
-    code: Rc<dyn Locate>,
+    is_aimed_at: Box<dyn Fn(&Event) -> bool>,
     /// Steps since a held thread last ran.
     waited: u32,
 }
 
 pub(super) fn aiming(inner: Box<dyn Strategy>, code: Rc<dyn Locate>) -> Box<dyn Strategy> {
-    Box::new(Around::changing(inner, Aiming { code, waited: 0 }))
+    let is_aimed_at = Box::new(move |event: &Event| event.site.is_some_and(|site| code.is_aimed_at(site)));
+    Box::new(Around::changing(inner, Aiming { is_aimed_at, waited: 0 }))
+}
+
+/// The sites of a race with the memory of one occurrence. It may change between executions.
+#[derive(Debug, Default)]
+pub struct Spot(pub Cell<Option<([SiteKey; 2], Range)>>);
+
+impl Spot {
+    /// Aims a sampler at it.
+    #[must_use]
+    pub fn aiming(self: Rc<Self>, inner: Box<dyn Strategy>) -> Box<dyn Strategy> {
+        let is_aimed_at = Box::new(move |event: &Event| {
+            let (Some((sites, memory)), Some(site), Some(range)) = (self.0.get(), event.site, event.range) else { return false };
+            sites.contains(&site) && memory.overlaps(range)
+        });
+        Box::new(Around::changing(inner, Aiming { is_aimed_at, waited: 0 }))
+    }
 }
 
 impl Aiming {
@@ -47,7 +68,7 @@ impl Change for Aiming {
     }
 
     fn choose(&mut self, inner: &mut dyn Strategy, point: &Point<'_>) -> Choice {
-        let is_at_race = |&thread: &_| point.event(thread).and_then(|event| event.site).is_some_and(|site| self.code.is_aimed_at(site));
+        let is_at_race = |&thread: &_| point.event(thread).is_some_and(&self.is_aimed_at);
         let held: ThreadSet = point.enabled.iter().filter(is_at_race).collect();
         if held.is_empty() {
             return inner.choose(point);

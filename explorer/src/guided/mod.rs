@@ -8,6 +8,8 @@ mod stacks;
 mod trust;
 
 pub use crate::base::marks::{Locate, Marks};
+#[doc(hidden)]
+pub use aim::Spot;
 pub use guidance::{Guidance, MOST_SITES};
 pub use ordered::Ordered;
 pub use priority::{Keep, Order, Priority, Reach};

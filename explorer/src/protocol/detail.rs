@@ -144,6 +144,12 @@ pub enum Remark<'a> {
     /// It has given up a future.
     #[doc(hidden)]
     Dropped(Dropped),
+    /// The path of a loaded library that has no hooks.
+    #[doc(hidden)]
+    Prebuilt(&'a str),
+    /// So many data races may be ordered by such code.
+    #[doc(hidden)]
+    Unconfirmed(u64),
 }
 
 /// A future that a `select!` or a `timeout` has polled, and given up before it was ready.
@@ -244,6 +250,8 @@ const DRIVER: &str = "driver ";
 const TIMER: &str = "timer ";
 const TASK: &str = "task ";
 const DROPPED: &str = "dropped ";
+const PREBUILT: &str = "prebuilt ";
+const UNCONFIRMED: &str = "possible data races that prebuilt code may order, and whose accesses no schedule brought together: ";
 const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats what comes after it as sequentially consistent"];
 
 impl<'a> Remark<'a> {
@@ -260,6 +268,8 @@ impl<'a> Remark<'a> {
             .or_else(timer)
             .or_else(task)
             .or_else(dropped)
+            .or_else(|| line.strip_prefix(PREBUILT).map(Self::Prebuilt))
+            .or_else(|| line.strip_prefix(UNCONFIRMED)?.parse().ok().map(Self::Unconfirmed))
     }
 }
 
@@ -267,6 +277,8 @@ impl fmt::Display for Remark<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Driver(which) => write!(f, "{DRIVER}{which}"),
+            Self::Prebuilt(path) => write!(f, "{PREBUILT}{path}"),
+            Self::Unconfirmed(count) => write!(f, "{UNCONFIRMED}{count}"),
             Self::Unfollowed(what) => write!(f, "{}{what}{}", UNFOLLOWED[0], UNFOLLOWED[1]),
             Self::Timer(Timer { step, since, span, stall }) => write!(f, "{TIMER}{step} {since} {span} {stall}"),
             Self::Dropped(Dropped { step, task, is_timeout, poll, by, suspended }) => {

@@ -287,7 +287,7 @@ pub const NOTES: &[(Note, &str)] = &[
     (Note::PlainLocks, "locks with a priority protocol are treated as ordinary ones: priorities are not modelled"),
     (Note::SharedObjects, "locks or semaphores may be shared with other processes, whose operations are not explored"),
     (Note::OtherFutexes, "futex requeue and priority-inheritance operations are not modeled"),
-    (Note::UnseenAtomics, "a library that is not instrumented synchronizes with futexes; its atomic accesses are not explored"),
+    (Note::UnseenAtomics, "a library that is not instrumented synchronizes with futexes or atomics; its atomic accesses are not explored"),
     (Note::Outside, "the program waits for external events; their timing is not explored"),
     (Note::RawThreads, "the program creates threads with raw system calls; they are not controlled"),
     (Note::WrittenAtExit, "a static destructor or exit handler changes shared memory while threads are alive; they are not run beside it"),

@@ -24,27 +24,33 @@ impl Run<'_, '_> {
         let (name, argument) = (external::plain(symbol), |n: usize| arguments.get(n).and_then(Value::pointer).cloned());
         let object = |n: usize| argument(n).unwrap_or_else(|| Pointer::new(Root::Unknown(result))).resolved(self.code);
         let known = external::lookup(name);
+        let row = external::mutexes::find(name);
+        let mutex = || object(row.map_or(0, |row| row.operation().1.into()));
         let act = match (name, known.and_then(|known| known.sync).map(|sync| sync.0)) {
             (_, Some(op @ (SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock | SyncOp::TryReadLock))) => {
                 let (is_shared, waits) =
                     (matches!(op, SyncOp::ReadLock | SyncOp::TryReadLock), matches!(op, SyncOp::Lock | SyncOp::ReadLock));
-                let hold = Hold { mutex: object(0), is_shared, is_recursive: self.library_frames().any(is_of_recursive_mutex) };
+                let is_recursive = row.is_some_and(|row| row.is_recursive) || self.library_frames().any(is_of_recursive_mutex);
+                let (hold, [success, failure]) =
+                    (Hold { mutex: mutex(), is_shared, is_recursive }, if row.is_some() { [1, 0] } else { [0, BUSY] });
                 self.record(&state, Act::Acquire { hold: hold.clone(), waits });
-                let failed = (!waits).then(|| (state.clone(), Value::Number(BUSY)));
+                let failed = (!waits).then(|| (state.clone(), Value::Number(failure)));
                 state.acquire(hold);
-                return [(state, Value::Number(0))].into_iter().chain(failed).collect();
+                let result = if waits && row.is_some() { Value::Unknown } else { Value::Number(success) };
+                return [(state, result)].into_iter().chain(failed).collect();
             }
             (_, Some(SyncOp::Unlock)) => {
-                let held = find(state.held.iter().map(|hold| &hold.mutex), &object(0)).map(|n| state.held[n].mutex.clone());
-                self.facts.releases.insert(Release { place: self.place, frame: self.frames[0], mutex: held.unwrap_or_else(|| object(0)) });
-                self.facts.is_wrapper |= !state.release(&object(0));
+                let held = find(state.held.iter().map(|hold| &hold.mutex), &mutex()).map(|n| state.held[n].mutex.clone());
+                self.facts.releases.insert(Release { place: self.place, frame: self.frames[0], mutex: held.unwrap_or_else(mutex) });
+                self.facts.is_wrapper |= !state.release(&mutex());
                 return vec![(state, Value::Number(0))];
             }
             (_, Some(SyncOp::Wait)) => {
                 let guarded =
                     (name == CONDITION_WAIT).then(|| state.load(self.code, &object(1)).pointer().map(|mutex| mutex.resolved(self.code)));
                 let mut waiting = state.clone();
-                self.facts.is_wrapper |= !waiting.release(&guarded.flatten().unwrap_or_else(|| object(1)));
+                self.facts.is_wrapper |=
+                    !waiting.release(&guarded.flatten().unwrap_or_else(|| if row.is_some() { mutex() } else { object(1) }));
                 self.record(&waiting, Act::Wait(symbol.clone()));
                 return vec![(state, Value::Unknown)];
             }

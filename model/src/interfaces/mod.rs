@@ -3,6 +3,8 @@
 pub mod abi;
 pub mod budget;
 pub mod cause;
+#[doc(hidden)]
+pub mod notice;
 #[cfg(feature = "std")]
 pub mod pass;
 pub mod tasks;

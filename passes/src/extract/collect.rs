@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 pub(crate) use model::external::Length;
 use model::external::formatted::Format;
 use model::external::handed::Object;
+use model::external::mutexes;
 use model::external::{self, External, Range, format, formatted};
 use model::ids::{FunctionKey, NodeId, SiteKey};
 use model::pair::Rw;
@@ -248,12 +249,14 @@ fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<O
             let name = memory_intrinsic(&name).ok_or_else(|| vector::skipped(instruction, &name))?;
             (Target::Intrinsic(name), external::lookup(name.trim_start_matches("llvm.")))
         }
-        Some(function) if function.is_defined() => (Target::Defined(function), None),
+        Some(function) if function.is_defined() => (Target::Defined(function), mutexes::find(&function.name()).map(|row| &row.external)),
         Some(function) => (Target::External(called), external::lookup(&function.name())),
         None if called.assembly().is_some() => (Target::Assembly, None),
         None if is_symbol(called) => (Target::External(called), external::lookup(&called.name())),
         None => (Target::Indirect, None),
     };
+    // Only the outermost function of a library's mutex counts.
+    let external = external.filter(|known| known.sync.is_none() || mutexes::find(&instruction.function().name()).is_none());
     let format = external.and_then(|_| formatted::format(&called.name())).filter(|format| format.object == Object::Formatted);
     let mut reason = None;
     let mut ranges = Vec::new();

@@ -32,8 +32,8 @@ use super::assembly::{self, Purpose};
 use super::handed::{self, Named, Pointer};
 use super::hooks::Declared;
 use super::inline::COUNT;
-use super::memory_orders;
 use super::operation::{self, Operand};
+use super::{libraries, memory_orders};
 use crate::extract::{Act, Body, CallPoint, Lanes, Length, RangePoint, Target, Touch, WIDE};
 use crate::llvm::{Builder, Function, Instruction, Opcode, Signature, Value};
 use crate::{Hooks, PassError};
@@ -90,6 +90,15 @@ pub(crate) fn instrument_nodes<'m>(
         context.count_blocks(body);
     }
     for point in &body.points {
+        let tell = |is_last: bool| -> Result<(), PassError> {
+            let (Act::Call(call), Some(site)) = (&point.act, point.site) else { return Ok(()) };
+            for told in libraries::notices(call, hooks, bare.own).into_iter().filter(|told| told.follows_operands() == is_last) {
+                builder.before(if told.follows_call() { behind(call.instruction)? } else { call.instruction });
+                told.add(site, builder, declared);
+            }
+            Ok(())
+        };
+        tell(false)?;
         match (&point.act, point.site) {
             (Act::Access(touch), _) if bare.private.contains(&touch.address) => {}
             (Act::Access(touch), Some(site)) if hooks == Hooks::Gate && memory_orders::atomic(touch, site, &name, builder, declared) => {}
@@ -98,6 +107,7 @@ pub(crate) fn instrument_nodes<'m>(
             (Act::Call(call), Some(site)) => context.call(call, site)?,
             _ => {}
         }
+        tell(true)?;
     }
     if hooks == Hooks::Gate && body.function.is_coroutine() {
         context.suspensions(body);

@@ -1,6 +1,6 @@
 //! Hooks into bodies, in the order of the work: `escape` finds accesses that need none, `quiet` such functions, `hooks`
 //! declares them, `frame` gives each activation its identity, `cancellation` keeps its cleanups harmless, `access` surrounds accesses and calls, `handed` finds what
-//! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `annotations` those of ThreadSanitizer, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
+//! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `annotations` those of ThreadSanitizer, `libraries` tells of their mutexes, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
 //! for exploration, `several` knows functions that may try for ever, `locals` removes the gate's hooks where inlining shows that they are needless,
 //! `sized` makes the others cheaper, `suspensions` divides a coroutine into activations. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
 
@@ -13,6 +13,7 @@ mod frame;
 mod handed;
 mod hooks;
 mod inline;
+mod libraries;
 mod locals;
 mod memory_orders;
 mod operation;

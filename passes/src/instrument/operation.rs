@@ -32,7 +32,7 @@ pub(super) enum Operand<'m> {
 
 /// The effects of a call beyond the ranges that the table of externals lists.
 pub(super) fn operands<'m>(call: &CallPoint<'m>, own: &BTreeSet<String>, module: Module<'m>) -> Vec<Operand<'m>> {
-    if !matches!(call.target, Target::External(_)) || waits(call) {
+    if !matches!(call.target, Target::External(_)) || waits(call) || call.external.is_some_and(|known| known.sync.is_some()) {
         return Vec::new();
     }
     let result = Value::from(call.instruction);

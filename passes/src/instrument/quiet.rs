@@ -18,7 +18,7 @@ pub(crate) fn quiet_functions<'m>(bodies: &[Body<'m>], private: &HashSet<Value<'
         for point in &body.points {
             match &point.act {
                 Act::Call(call) => match call.target {
-                    Target::Defined(callee) if annotations::meaning(&callee.name()).is_some() => is_loud = true,
+                    Target::Defined(callee) if annotations::meaning(&callee.name()).is_some() || call.external.is_some() => is_loud = true,
                     Target::Defined(callee) => callers.entry(callee).or_default().push(body.function),
                     Target::Assembly => is_loud |= !assembly::is_plain(call.instruction),
                     Target::Intrinsic(_) => is_loud |= call.ranges.iter().any(|range| !private.contains(&range.address)),

@@ -14,7 +14,8 @@ pub(crate) fn outline(bitcode: &[u8]) -> Result<Unit, PassError> {
     with_module(bitcode, |module| {
         module.run_passes("function(sroa)")?;
         let mut declarations = Declarations::of(module);
-        let defined = module.functions().filter(|function| function.is_defined());
+        let defined =
+            module.functions().filter(|function| function.is_defined() && model::external::mutexes::find(&function.name()).is_none());
         let mut functions: Vec<_> = defined.filter_map(|function| Body::of(module, function, &mut declarations).read()).collect();
         functions.extend(module.globals().filter_map(|global| initializer(module, &mut declarations, global)));
         Ok(Unit { functions, ..declarations.unit })

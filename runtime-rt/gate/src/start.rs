@@ -98,6 +98,7 @@ const STACK_ALIGNMENT: usize = 1 << 16;
 
 fn take_over(main: Main) -> ! {
     detect();
+    crate::sys::trap::is_possible();
     // Constructors are no part of an execution.
     SKIPPED.store(0, core::sync::atomic::Ordering::Relaxed);
     load();
@@ -107,7 +108,6 @@ fn take_over(main: Main) -> ! {
     let here = 0_u8;
     // Fibers of the initial thread begin below this frame, which is never left.
     let stack = lenders::free_stack((&raw const here).expose_provenance() - 4096) & !(STACK_ALIGNMENT - 1);
-    grow_stack(stack);
     // SAFETY: asks for the caller's own identity.
     let identity = unsafe { libc::pthread_self() };
     let Ok(own) = map_at(OWN_HOME, OWN_BYTES, Sharing::Private) else { control::broken("no memory for the engine's stack") };
@@ -118,6 +118,7 @@ fn take_over(main: Main) -> ! {
     let job = exec::job();
     // A process that was started by another one of ours has its limits.
     let floor = job.map_or_else(|| lenders::enlarge_initial(stack), |job| job.engine().initial.get().floor);
+    grow_stack(stack, floor);
     let initial = Lender { tls: tls_base(), stack, floor, identity };
     match job {
         Some(job) if job.engine().active_address() == own => job.engine().move_in(main, initial),
@@ -148,11 +149,16 @@ extern "C" fn go_to_engine(_: *mut Place) -> ! {
 static OWN: core::sync::atomic::AtomicUsize = core::sync::atomic::AtomicUsize::new(0);
 
 /// The initial stack grows by faults, which must not happen while it is write-protected: takes what a fiber may need now.
-fn grow_stack(top: usize) {
-    const BYTES: usize = 4 << 20;
-    let lowest: *const u8 = core::ptr::with_exposed_provenance(top - BYTES);
-    // SAFETY: within the limit that the kernel sets for stacks, below anything that is in use.
-    unsafe { lowest.read_volatile() };
+fn grow_stack(top: usize, floor: usize) {
+    const MOST: usize = 256 << 20;
+    // A large environment counts against the limit too.
+    for lowest in (floor.max(top - MOST)..top).step_by(STACK_ALIGNMENT) {
+        // SAFETY: the kernel reads an empty path there, and so grows the stack. Beyond the limit it returns an error.
+        if unsafe { crate::sys::call::system_call(libc::SYS_access, [lowest, 0, 0, 0, 0, 0]) } != Err(crate::sys::call::Errno(libc::EFAULT))
+        {
+            return;
+        }
+    }
 }
 
 extern "C" fn on_own_stack() -> ! {

@@ -19,7 +19,7 @@ use crate::control::pace::{Clock, Pace};
 use crate::control::pauses::First;
 use crate::events::recorder::Recorder;
 use crate::events::thread::Thread;
-use crate::interpose::{block_size, give_all_back};
+use crate::interpose::{block_size, give_all_back, may_have_handed_over, note_access, note_return};
 use crate::memory::change::{self, Before, LONGEST};
 use crate::memory::frame::StackAddress;
 use crate::memory::shadow::Address;
@@ -147,10 +147,11 @@ extern "C" fn count(site: u64) {
 fn attributed(recorder: &Recorder, thread: &mut Thread, site: SiteKey, kind: u32) -> Option<SiteKey> {
     (thread.operation, thread.atomic) = (None, recorder.by_operation && kind & KIND_ATOMIC != 0);
     recorder.pace.meet(site.0);
-    if kind & KIND_IN_LIBRARY == 0 {
+    note_access(recorder, thread);
+    if kind & KIND_IN_LIBRARY == 0 && !thread.is_muted {
         return Some(site);
     }
-    let Some((call, at)) = thread.frames.call_above(0) else {
+    let Some((call, at)) = thread.frames.call_above(0).filter(|_| !thread.is_muted) else {
         recorder.pace.count(&mut thread.quiet, 1);
         return None;
     };
@@ -186,7 +187,10 @@ extern "C" fn leave(frame: usize, stack: usize) {
     let stack = StackAddress(stack);
     let Some((recorder, local)) = current() else { return };
     if recorder.pace.window().is_open() {
-        with_at(recorder, local, stack, |thread| thread.frames.leave(StackAddress(frame), stack));
+        with_at(recorder, local, stack, |thread| {
+            thread.frames.leave(StackAddress(frame), stack);
+            note_return(recorder, thread);
+        });
     }
 }
 
@@ -355,7 +359,9 @@ extern "C" fn range(address: *const u8, length: u64, kind: u32, site: u64, met: 
             LENGTH_BLOCK => return recorder.give_back(thread, public, start, block_size, (rw(kind), site(Effect::Free))),
             // Static state has addresses in the first page, where no memory of the program lies.
             LENGTH_STATE => Some((Address(64 * (1 + (kind >> 16) as usize)), 1)),
-            LENGTH_PASSED if rw(kind).writes() => thread.passed.written(start).map(|length| (start, length)),
+            LENGTH_PASSED if rw(kind).writes() => {
+                thread.passed.written(start).filter(|_| !may_have_handed_over(thread, call)).map(|length| (start, length))
+            }
             LENGTH_PASSED => thread.passed.before(start).then_some((start, 1)),
             _ => Some((start, length)),
         };

@@ -6,3 +6,5 @@ __thread long __atomfix_record_caller;
 #define HOOK(name) \
   __attribute__((preserve_most)) void __atomfix_slow_##name(void) {}
 HOOK(count) HOOK(enter) HOOK(leave) HOOK(call) HOOK(begin) HOOK(end) HOOK(range)
+
+void __atomfix_notice(void) {}

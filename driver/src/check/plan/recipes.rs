@@ -7,6 +7,7 @@ use explorer::target::machine::Pace;
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
 use explorer::target::setup::{End, Setup};
+use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
 use model::prediction::direction::LONG_STEPS;
 
@@ -117,6 +118,9 @@ fn test(seen: &Observations, whole: &Budget) -> Option<Stage> {
     match (&seen.steps[..], seen.length) {
         ([], Length::Short) => stage(Step::Opening, setup.by(Name::Dpor), whole.share(Share::Opening)),
         ([], Length::Unknown) => measure(sampling(seen, Name::Random), whole.share(Share::Measure)),
+        ([Step::Opening], _) if seen.is(|done| ends_too_soon(done) && !fails(done)) => {
+            stage(Step::Named, sampling(seen, Name::Pos), rest.at_most(SAMPLES))
+        }
         ([Step::Opening], _) if seen.is(|done| done.is_exhaustive() && !done.timed_out) => weak_memory(seen, whole),
         (steps, _) if seen.is(fails) || !matches!(steps, [] | [Step::Opening | Step::Measure]) => None,
         (_, Length::Unknown) => None,
@@ -157,6 +161,11 @@ fn busy_test(seen: &Observations, whole: &Budget) -> Option<Stage> {
 fn climb(seen: &Observations, whole: &Budget, ladder: Ladder) -> Option<Stage> {
     let &(name, executions) = ladder.get(seen.steps.len())?;
     stage(Step::Instead, seen.setup.clone().by(name), whole.at_most(executions))
+}
+
+/// Whether a systematic search has taken steps for independent that a prebuilt library orders.
+fn ends_too_soon(done: &Explored) -> bool {
+    done.is_exhaustive() && done.shows(Note::UnseenAtomics)
 }
 
 fn reuses_threads(seen: &Observations) -> bool {

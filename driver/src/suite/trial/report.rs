@@ -43,7 +43,12 @@ impl Trial<'_> {
         concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth, ruled))
     }
 
-    pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, checked: Option<CheckedBuild>) -> Outcome {
+    pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, mut checked: Option<CheckedBuild>) -> Outcome {
+        if let Some(notes) = checked.as_mut().map(|checked| &mut checked.result.notes) {
+            self.detection.note_unconfirmed(notes);
+        }
+        let plugins =
+            checked.as_ref().and_then(|checked| conclusion::unexplored_plugins(&checked.explored)).map(|note| format!("; {note}"));
         let may_hide_races =
             matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.length.is_short());
         let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
@@ -52,6 +57,7 @@ impl Trial<'_> {
             (is_partial, "; races were sought only in its beginning"),
             (status == Status::Passed && self.misses_bound, "; time ended a search before --max-schedules"),
             (is_gone, "; its known failure was not found"),
+            (true, &plugins.unwrap_or_default()),
             (true, &self.remark),
         ];
         let summary = remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark);

@@ -20,6 +20,8 @@ pub use tables::conduct::{
     Unseen, ends_the_process, is_of_libraries, is_quick, may_throw, raw_call_waits, sets_signal_handler, starts_no_thread, unseen,
 };
 pub use tables::effects::{gives_back, lookup};
+#[doc(hidden)]
+pub use tables::mutexes;
 pub use tables::{formatted, handed, kept};
 
 /// The function by which a thread allows its cancellation at any instruction.

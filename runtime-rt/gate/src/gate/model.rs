@@ -87,6 +87,8 @@ pub(crate) struct Model {
     pub(super) for_initial: u64,
     /// How often time was made to pass because nobody could go on.
     pub(super) leaps: u32,
+    /// The number of changes when prebuilt code last polled with nobody else enabled, and how often it has since there was one.
+    pub(super) idle_polls: (u64, u32),
     /// The threads with a timer that has ended after too long a stall of another.
     pub(crate) too_early: ThreadSet,
     /// Whether an async task has had its stall.
@@ -127,13 +129,20 @@ impl Model {
         self.open_to_outside = false;
         (self.leaps, self.too_early, self.has_stalled_task) = (0, ThreadSet::EMPTY, false);
         self.polled.forget();
-        self.revoked = 0;
+        (self.revoked, self.idle_polls) = (0, (0, 0));
         self.vacant = None;
         self.ready = ThreadSet::EMPTY;
         self.alone = None;
         self.dependent = ThreadSet::EMPTY;
         (self.changed, self.watched, self.held_ends) = (true, false, false);
         self.create();
+    }
+
+    /// Takes the state at the end of a prefix, and keeps what the search has set.
+    pub(crate) fn go_on_from(&mut self, prefix: &Self) {
+        let set = (self.pace, self.spurious, self.vacant.take(), self.atomics.is_on, self.atomics.choices);
+        self.clone_from(prefix);
+        (self.pace, self.spurious, self.vacant, self.atomics.is_on, self.atomics.choices) = set;
     }
 
     /// A thread more, with the next number.
@@ -265,6 +274,9 @@ impl Model {
     /// out when 2^50 microseconds have passed, luck never.
     pub(crate) fn let_hope(&mut self) -> bool {
         const LONGEST: u32 = 50;
+        if self.wake_prebuilt() {
+            return true;
+        }
         if matches!(self.pace, Pace::Real { .. }) && self.clock.0 < 1000 << LONGEST {
             return self.wake_pollers(None);
         }

@@ -40,6 +40,15 @@ pub(crate) struct Object {
     is_stale: bool,
 }
 
+/// The length of the lock that stands in for a library's mutex.
+pub(crate) const STAND_IN: u32 = 2;
+
+/// A stand-in has the address of its mutex, where a futex word or a mutex of the C library may be too.
+#[inline]
+fn key(range: Range) -> u64 {
+    range.address | u64::from(range.length == STAND_IN) << 62
+}
+
 /// The objects of one execution.
 #[derive(Clone, Default)]
 pub(crate) struct Objects {
@@ -120,13 +129,13 @@ impl Objects {
     /// The object of this size at this address, if it was used in this execution.
     #[inline]
     pub(crate) fn id(&self, range: Range) -> Option<ObjectId> {
-        self.index.get(range.address).map(ObjectId).filter(|&id| self.get(id).range.length == range.length)
+        self.index.get(key(range)).map(ObjectId).filter(|&id| self.get(id).range.length == range.length)
     }
 
     fn add(&mut self, range: Range, state: State) -> ObjectId {
         let id = ObjectId::new(self.list.len());
         self.list.push(Object { range, state, hash: 0, is_stale: false });
-        self.index.insert(range.address, id.0);
+        self.index.insert(key(range), id.0);
         self.note(id);
         id
     }

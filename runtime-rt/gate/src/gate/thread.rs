@@ -5,7 +5,7 @@
 use alloc::vec::Vec;
 
 use model::event::Range;
-use model::ids::{ObjectId, ThreadId};
+use model::ids::{ObjectId, SiteKey, ThreadId};
 
 use super::ask::{Ask, Nanoseconds, Request};
 use super::ends::{Ends, Free};
@@ -54,6 +54,7 @@ impl Thread {
         Self {
             life: Life::Alive,
             request: Request { ask: Ask::Start, site: None },
+            caller: None,
             asked_at: EPOCH,
             object: None,
             mutex: None,
@@ -74,6 +75,7 @@ impl Thread {
             time_outs: Ends::default(),
             wake_ups: Ends::default(),
             spinning_at: None,
+            woke_at: None,
             hope: Hope::None,
             worked: Nanoseconds(0),
             progress,
@@ -95,6 +97,11 @@ impl Thread {
         self.end = Range { address: identity + 8, length: 4 };
         self.word = Range { address: identity + 16, length: 4 };
         self.called = Range { address: identity + 20, length: 4 };
+    }
+
+    /// Where it stands in the program.
+    pub(crate) fn site(&self) -> Option<SiteKey> {
+        self.request.site.or(self.caller)
     }
 
     /// Whether it may time out where it stands, when others have made so many changes.
@@ -145,6 +152,8 @@ pub(crate) struct Thread {
     pub(crate) life: Life,
     /// What it asks for.
     pub(crate) request: Request,
+    /// For reports: the call of prebuilt code that this seems to lie in.
+    pub(crate) caller: Option<SiteKey>,
     /// The virtual time at which it asked, unless that is for an access.
     pub(super) asked_at: Nanoseconds,
     /// The object that the request is about.
@@ -185,6 +194,8 @@ pub(crate) struct Thread {
     pub(super) wake_ups: Ends,
     /// How many changes others had made when it was found to spin: it has nothing to do until there are more.
     pub(super) spinning_at: Option<u64>,
+    /// The number of changes when it last let the polling loops of prebuilt code look again.
+    pub(super) woke_at: Option<u64>,
     /// What else may end that.
     pub(super) hope: Hope,
     /// How long it has worked, as clocks of that say.
@@ -229,6 +240,8 @@ pub(crate) enum Hope {
     Time,
     /// A random number.
     Luck,
+    /// What prebuilt code does: a write that no hook sees, or the end of its own back-off.
+    Unseen,
 }
 
 /// A thread's entry in a list that grows as threads appear.

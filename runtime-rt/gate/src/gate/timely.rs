@@ -138,6 +138,40 @@ impl Model {
         true
     }
 
+    /// When nobody is enabled and prebuilt code polls: lets all spinning threads look again. Time passes ever faster while nothing comes of it.
+    pub(super) fn wake_prebuilt(&mut self) -> bool {
+        if !self.alive().any(|thread| self.threads[thread.index()].hope == Hope::Unseen && self.is_spinning(thread)) {
+            return false;
+        }
+        let polls = if self.idle_polls.0 == self.changes { self.idle_polls.1.saturating_add(1) } else { 0 };
+        (self.changes, self.changed) = (self.changes + 1, true);
+        self.idle_polls = (self.changes, polls);
+        self.advance(Nanoseconds(1000 << (polls / 16).min(20)));
+        true
+    }
+
+    /// A thread has run prebuilt code, which may have written what such code polls. It counts once for each change, so that loops which
+    /// only read do not keep each other going.
+    pub(crate) fn may_have_written(&mut self, thread: ThreadId) {
+        if self.threads[thread.index()].woke_at == Some(self.changes) {
+            return;
+        }
+        let pollers = self.threads.iter_mut().filter(|other| other.hope == Hope::Unseen);
+        if pollers.filter_map(|other| other.spinning_at.take()).count() > 0 {
+            (self.threads[thread.index()].woke_at, self.changed) = (Some(self.changes), true);
+        }
+    }
+
+    /// Lets spinning threads look again, unless nothing has changed since the `last` time. Whether there was one.
+    pub(crate) fn wake_spinning(&mut self, last: &core::cell::Cell<Option<u64>>) -> bool {
+        let is_due = last.get() != Some(self.changes) && self.alive().any(|thread| self.is_spinning(thread));
+        if is_due {
+            (self.changes, self.changed) = (self.changes + 1, true);
+            last.set(Some(self.changes));
+        }
+        is_due
+    }
+
     /// A thread has left one polling loop for another. Leaps have helped it, so they grow no further than a second, and time does not run out.
     pub(crate) fn polls_anew(&mut self, thread: ThreadId) {
         const SECOND: u64 = 1_000_000_000;

@@ -1,5 +1,6 @@
 //! The hooks that instrumented and hardened code calls. Their signatures are those of `model::abi`.
 
+mod notices;
 mod rust;
 mod sized;
 mod tasks;
@@ -28,7 +29,7 @@ use crate::gate::ask::{Ask, Request};
 use crate::gate::compare::{WORD, word};
 use crate::gate::holds::{Hold, Kind};
 use crate::gate::thread::Hope;
-use crate::sys::frame::framed;
+use crate::sys::frame::{PUSHED, framed};
 
 fn rw(kind: u32) -> Rw {
     match kind & 3 {
@@ -92,6 +93,10 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if engine.liveness.hangs.get() {
         signals::end_hanging(engine);
     }
+    if let muted @ 1.. = fiber.muted.get() {
+        fiber.muted.set(muted - 1);
+        return false;
+    }
     if !place.always && quick::in_full(engine, fiber, (range, rw, site), frame) {
         if place.checks == Checks::All {
             engine.note_quick(range, rw, site);
@@ -105,9 +110,11 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     engine.search.guide.pass(me, site);
     let shared = engine.shadow.borrow_mut().touch(me, range, rw);
     let is_ordered = shared && !place.always && place.checks == Checks::All && coarse::passes(engine, fiber, party, range);
-    let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or((shared && !is_ordered) || place.always)
+    let is_first = fiber.stops_next.take() && engine.points.habits.is_current();
+    let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or((shared && !is_ordered) || place.always || is_first)
         || interrupts::is_due(engine, me)
-        || coarse::is_to_stop(engine);
+        || coarse::is_to_stop(engine)
+        || engine.prebuilt.last_accesses.borrow().contains(&(me, fiber.accesses.get()));
     // Whether a write that others may see changes anything is looked at when it is done, and what stands on the thread's own stack when it
     // comes back; any other one counts as progress.
     let is_word = rw.writes() && range.length <= WORD;
@@ -142,6 +149,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
         locks::end_dead_frames(engine, fiber, frame);
         circle::stand(engine, fiber, place.site, frame);
         engine.points.pieces.note(range, rw, atomic);
+        if engine.races.is_on.get() && place.checks == Checks::All {
+            fiber.pending.set(Some((party, range)));
+        }
         fiber.ask_for(ordinal, ask);
     } else if rw.writes() && !is_local {
         engine.liveness.rounds.disturb();
@@ -166,7 +176,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if in_doubt {
         fiber.circle.borrow_mut().doubt(range, before);
     }
-    if place.checks == Checks::All && (stops || atomic) {
+    if stops && fiber.pending.take().is_some() {
+        engine.note_pending_access(party, range);
+    } else if place.checks == Checks::All && (stops || atomic) {
         engine.note_access(party, range);
     } else if place.checks == Checks::All && !is_ordered {
         quick::tell_detector(engine, fiber, party, range);
@@ -253,6 +265,9 @@ extern "C" fn gate_handed(address: u64, what: u64, callee: u64, site: u64, frame
     let Some(engine) = running() else { return };
     let (handing, site) = (Handing::from_abi(what), SiteKey(site));
     atomics::leaves_program(engine, handing, callee, site);
+    if engine.with_current(|fiber| fiber.mutex_site.get()) == Some(site) {
+        return;
+    }
     let mut is_shared = false;
     let mut number = 0;
     handed::each_access(engine, address, handing, callee, |Touch { range, rw, guarded }| {
@@ -300,6 +315,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
             locks::end_dead_frames(engine, fiber, frame);
             engine.search.guide.pass(engine.current(), site);
             fiber.call_site.set(Some(site));
+            fiber.last_call.set(Some((site, frame + PUSHED)));
             fiber.last_site.set(Some(site));
             circle::pass(engine, fiber, &mut fiber.circle.borrow_mut(), site, frame);
             // The function may be one of ours, which asks without another place.
@@ -397,7 +413,7 @@ export! {
     }
 
     fn __atomfix_gate_unfollowed(what: u32, callee: u64, site: u64) {
-        if let Some((engine, what)) = running().filter(|engine| engine.memory.is_c11.get()).zip(Unfollowed::from_abi(what)) {
+        if let Some((engine, what)) = running().zip(Unfollowed::from_abi(what)) {
             atomics::unfollowed(engine, what, callee, SiteKey(site));
         }
     }

@@ -3,11 +3,13 @@
 use core::ffi::{c_int, c_uint, c_void};
 
 use super::{fail, interpose, set_errno, store};
-use crate::engine::runtime::instance::Engine;
+use crate::engine::points::prebuilt;
+use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::time::clocks::{self, Rest};
 use crate::gate::ask::{Ask, Nanoseconds};
 use crate::gate::thread::Hope;
-use crate::sys::call::{Errno, process};
+use crate::sys::call::{Errno, process, yield_processor};
+use crate::sys::text;
 use crate::sys::time::{Fraction, SECOND};
 
 type Time = libc::timespec;
@@ -19,6 +21,9 @@ fn read(engine: &Engine, clock: libc::clockid_t) -> Option<Time> {
     if engine.timers.borrow_mut().is_alarm_overdue(&engine.model.borrow()) || engine.with_current(|fiber| fiber.circle.borrow().is_found())
     {
         engine.point(Ask::Yield);
+    }
+    if prebuilt::polls_clock(engine) {
+        prebuilt::wait(engine);
     }
     clocks::note_read(engine);
     clocks::read(engine, clock).map(as_time)
@@ -102,8 +107,20 @@ interpose! {
             }
         }
     }
+}
 
-    fn sched_yield() -> c_int = modeled(engine) {
-        engine.point(Ask::Yield)
+/// Passes on where it was called from.
+#[cfg_attr(not(test), unsafe(no_mangle))]
+#[unsafe(naked)]
+extern "C" fn sched_yield() -> c_int {
+    core::arch::naked_asm!("mov rdi, [rsp]", "jmp {to}", to = sym yield_from)
+}
+
+extern "C" fn yield_from(caller: u64) -> c_int {
+    match running() {
+        Some(engine) if engine.points.habits.is_current() && text::is_foreign(caller) => prebuilt::yields(engine),
+        Some(engine) => _ = engine.point(Ask::Yield),
+        None => yield_processor(),
     }
+    0
 }

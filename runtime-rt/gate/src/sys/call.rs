@@ -113,6 +113,12 @@ pub(crate) fn duplicate(descriptor: i32) -> Result<i32, Errno> {
     result.map(|descriptor| i32::try_from(descriptor).unwrap_or(i32::MAX))
 }
 
+/// Makes `number` a second descriptor for what another one names.
+pub(crate) fn duplicate_as(descriptor: i32, number: i32) {
+    // SAFETY: changes a descriptor, nothing in memory.
+    let _ = unsafe { system_call(libc::SYS_dup2, [word(descriptor), word(number), 0, 0, 0, 0]) };
+}
+
 /// Cuts a file to nothing.
 pub(crate) fn truncate(descriptor: i32) {
     // SAFETY: changes a file that the caller owns, nothing in memory.

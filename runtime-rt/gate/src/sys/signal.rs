@@ -80,7 +80,7 @@ pub(crate) fn install(signal: i32, handler: Handler) {
 
 /// The default again, if it is this handler that is installed.
 pub(crate) fn uninstall(signal: i32, handler: Handler) {
-    if of_kernel(word(signal)).is_ok_and(|action| action.handler == handler as usize) {
+    if has(signal, handler) {
         tell_kernel(word(signal), Action::default());
     }
 }
@@ -96,4 +96,16 @@ pub(crate) fn of_kernel(signal: usize) -> Result<Action, Errno> {
 pub(crate) fn tell_kernel(signal: usize, action: Action) {
     // SAFETY: the kernel only reads the action.
     let _ = unsafe { system_call(libc::SYS_rt_sigaction, [signal, (&raw const action).expose_provenance(), 0, 8, 0, 0]) };
+}
+
+/// Whether this handler is installed.
+pub(crate) fn has(signal: i32, handler: Handler) -> bool {
+    of_kernel(word(signal)).is_ok_and(|action| action.handler == handler as usize)
+}
+
+/// Starts or stops `SIGVTALRM` after each millisecond of computing, so never during a system call.
+pub(crate) fn tick(is_on: bool) {
+    let times = [[0_u64, if is_on { 1000 } else { 0 }]; 2];
+    // SAFETY: the kernel only reads the interval and the first time.
+    let _ = unsafe { system_call(libc::SYS_setitimer, [word(libc::ITIMER_VIRTUAL), times.as_ptr().expose_provenance(), 0, 0, 0, 0]) };
 }

@@ -2,11 +2,15 @@
 
 use core::ffi::{CStr, c_int, c_void};
 use core::ptr::{null, null_mut};
-use core::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use core::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use super::given;
 
-/// The first is the program itself. Empty ones begin and end at 0.
+/// Whether code was mapped since the last [`look`], and whether that has found any that [`is_foreign`].
+static IS_STALE: AtomicBool = AtomicBool::new(false);
+static HAS_FOREIGN: AtomicBool = AtomicBool::new(false);
+
+/// The first is the program itself, and empty for a prebuilt host. Empty ones begin and end at 0.
 static KNOWN: [Code; 16] = [const { Code { begin: AtomicU64::new(0), end: AtomicU64::new(0) } }; 16];
 
 /// The code of the program's instrumented libraries.
@@ -51,10 +55,49 @@ const LIBRARIES: [&[u8]; 11] = [
     b"ld-linux",
 ];
 
-/// Before the program begins: looks where code is.
+/// The program has mapped code.
+pub(crate) fn note_mapping() {
+    IS_STALE.store(true, Relaxed);
+}
+
+#[inline]
+pub(crate) fn is_stale() -> bool {
+    IS_STALE.load(Relaxed)
+}
+
+pub(crate) fn has_foreign() -> bool {
+    HAS_FOREIGN.load(Relaxed)
+}
+
+/// Whether the gate was preloaded into a prebuilt program.
+pub(crate) fn is_hosted() -> bool {
+    KNOWN[0].end.load(Relaxed) == 0
+}
+
+/// Whether a host has loaded an instrumented library besides the gate.
+pub(crate) fn has_guest() -> bool {
+    OWN[1].end.load(Relaxed) != 0
+}
+
+/// Whether an object is a library's file, and neither instrumented nor known.
+pub(crate) fn is_prebuilt_library(object: &libc::dl_phdr_info) -> bool {
+    path(object).contains(&b'/') && !is_known(file_name(object)) && !is_instrumented(object)
+}
+
+fn is_instrumented(object: &libc::dl_phdr_info) -> bool {
+    path(object).rsplit(|&byte| byte == b'/').nth(1).is_some_and(|folder| folder.ends_with(model::abi::LIBRARY_FOLDER.as_bytes()))
+}
+
+/// Looks where code is.
 pub(crate) fn look() {
+    IS_STALE.store(false, Relaxed);
+    CONSTANT.iter().for_each(|constant| constant.end.store(0, Relaxed));
     let (mut at, mut constants) = (0, 0);
     each_object(&mut |object| look_at(object, &mut at, &mut constants));
+    if OWN[0].contains(look as *const () as u64) {
+        KNOWN[0].end.store(0, Relaxed);
+        HAS_FOREIGN.store(true, Relaxed);
+    }
 }
 
 /// Shows each loaded object to `look`. The first is the program itself.
@@ -84,8 +127,8 @@ fn look_at(object: &libc::dl_phdr_info, at: &mut usize, constants: &mut usize) {
         }
     }
     let name = file_name(object);
-    let is_own =
-        path(object).rsplit(|&byte| byte == b'/').nth(1).is_some_and(|folder| folder.ends_with(model::abi::LIBRARY_FOLDER.as_bytes()));
+    let is_own = is_instrumented(object);
+    HAS_FOREIGN.fetch_or(is_prebuilt_library(object), Relaxed);
     if *at > 0 && !is_known(name) && !is_own {
         return;
     }
@@ -94,7 +137,8 @@ fn look_at(object: &libc::dl_phdr_info, at: &mut usize, constants: &mut usize) {
         LIBC_BSS.set(object, data, data.p_filesz);
     }
     let code = headers.iter().find(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_X != 0);
-    let vacant = if is_own { OWN.iter().find(|own| own.end.load(Relaxed) == 0) } else { KNOWN.get(*at) };
+    let is_same = |own: &Code| code.is_some_and(|code| own.contains(object.dlpi_addr.wrapping_add(code.p_vaddr)));
+    let vacant = if is_own { OWN.iter().find(|own| own.end.load(Relaxed) == 0 || is_same(own)) } else { KNOWN.get(*at) };
     if let (Some(known), Some(code)) = (vacant, code) {
         known.set(object, code, 0);
         *at += usize::from(!is_own);

@@ -164,6 +164,14 @@ pub(crate) struct Thread {
     pub(crate) counters: Counters,
     /// The object of the last wait, whose end has no event of its own.
     pub(crate) waited: Option<Address>,
+    /// The prebuilt function that it has last called.
+    pub(crate) prebuilt: Option<Address>,
+    /// Whether it runs the code of a library's mutex.
+    pub(crate) is_muted: bool,
+    /// Whether it has made an access since it started, or last went into prebuilt code.
+    pub(crate) is_in_own_code: bool,
+    /// How often threads had come from such code by then.
+    pub(crate) arrivals: u32,
     /// The atomic that it last loaded without being recorded. The hook precedes the load, so the next event learns what was published.
     pub(crate) acquired: Option<Address>,
     /// The lock that it made last.

@@ -8,6 +8,7 @@ mod condition;
 mod heap;
 mod lock;
 mod meeting;
+mod notices;
 mod poll;
 mod rust;
 mod thread;
@@ -45,6 +46,7 @@ macro_rules! weak_before {
 }
 
 pub(crate) use heap::{block_size, give_all_back};
+pub(crate) use notices::{may_have_handed_over, note_access, note_return};
 use {weak, weak_before};
 
 /// The C library's own function behind a wrapper.

@@ -110,6 +110,7 @@ extern "C" fn c11_create(thread: *mut c_void, start: *const c_void, argument: *m
 
 /// Creates a thread by a function that returns 0 on success.
 fn start_thread(start: *const c_void, argument: *mut c_void, create: impl FnOnce(*const c_void, *mut c_void) -> c_int) -> c_int {
+    super::notices::note_routine(start);
     let clock = with(|recorder, thread, _| recorder.departure(thread));
     let departure = clock.and_then(|clock| Some((clock, departure()?)));
     let (start, argument) = match departure {

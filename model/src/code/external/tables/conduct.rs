@@ -3,7 +3,7 @@
 //!
 //! A function that is not known may do any of these, but for throwing and ending the process.
 
-use super::effects::lookup;
+use super::effects::{lookup, standard};
 use crate::code::external::symbol::{plain, row};
 
 /// What is known of a function outside the table of `external`.
@@ -88,7 +88,7 @@ fn conduct(name: &str) -> Conduct {
 /// Whether a function is known as one of the C library's.
 pub(crate) fn is_of_c(name: &str) -> bool {
     const OTHERS: &str = "event_";
-    (conduct(name) != UNKNOWN || lookup(name).is_some()) && !name.starts_with(OTHERS) && !LOOPS.contains(&name)
+    (conduct(name) != UNKNOWN || standard(name).is_some()) && !name.starts_with(OTHERS) && !LOOPS.contains(&name)
 }
 
 /// Whether a function is one of C's for threads, by its name.
@@ -234,7 +234,7 @@ pub fn starts_no_thread(name: &str) -> bool {
 /// an operator of C++ that allocates.
 #[must_use]
 pub fn is_of_libraries(name: &str) -> bool {
-    let listed = lookup(name).is_some() || conduct(name).single;
+    let listed = standard(name).is_some() || conduct(name).single;
     listed || ["_Znw", "_Zna", "_Zdl", "_Zda"].iter().any(|operator| name.starts_with(operator))
 }
 

@@ -316,6 +316,11 @@ impl External {
 /// What we know of the external function of this name.
 #[must_use]
 pub fn lookup(name: &str) -> Option<&'static External> {
+    standard(name).or_else(|| super::mutexes::find(name).map(|row| &row.external))
+}
+
+/// The same without the mutexes of other libraries, whose code runs under the gate too.
+pub(super) fn standard(name: &str) -> Option<&'static External> {
     row(EXTERNALS, name, |external| external.name)
 }
 

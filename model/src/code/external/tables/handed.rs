@@ -3,7 +3,7 @@
 //!
 //! Not told: memory that such a function finds through what it is handed (but the text of a `std::string`), and what it keeps for later.
 
-use super::effects::lookup;
+use super::effects;
 use super::{conduct, formatted};
 use crate::base::pair::Rw;
 use crate::code::external::symbol::{plain, row};
@@ -27,7 +27,7 @@ pub fn handed(name: &str, is_of_c: bool) -> Handed {
     const COMPILERS: [&str; 8] = ["llvm.", "__atomfix", "__cxa_", "__clang_", "__gxx_", "__dynamic_cast", "_Unwind_", "_ZTW"];
     const THREADS_OF_CPP: [&str; 6] = ["thread", "mutex", "condition_variable", "call_once", "__future_base", "__atomic_futex"];
     let is_of_threads = conduct::is_of_threads(name) && !name.contains("attr_") && row(TELLS_OF_THREADS, name, |known| known).is_none();
-    let is_modelled = lookup(name).is_some_and(|known| known.sync.is_some());
+    let is_modelled = effects::standard(name).is_some_and(|known| known.sync.is_some());
     if row(KEEPS, name, |known| known).is_some() || COMPILERS.iter().any(|prefix| name.starts_with(prefix)) || is_of_threads || is_modelled
     {
         return Handed::Nothing;

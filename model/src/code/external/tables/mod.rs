@@ -5,3 +5,4 @@ pub(super) mod effects;
 pub mod formatted;
 pub mod handed;
 pub mod kept;
+pub mod mutexes;

@@ -10,7 +10,7 @@ use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 
-use super::{exec, fork, restore, sandbox};
+use super::{exec, fork, host, restore, sandbox};
 use crate::engine::execution::lenders;
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::host::failure::Failed;
@@ -21,6 +21,7 @@ use crate::engine::runtime::prefix;
 use crate::engine::traps::dispatch;
 use crate::sys::maps::{Mapping, mappings};
 use crate::sys::switch::is_fast;
+use crate::sys::text;
 
 /// A driver in use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,16 +38,30 @@ pub(crate) enum InUse {
 
 /// Begins to use the driver that is wished for, or the best one.
 pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
-    let driver = choose(engine, wish);
+    let driver = match start_once(engine) {
+        _ if !text::is_hosted() => choose(engine, wish),
+        None => begin_fork("from the host's first thread"),
+        Some(why) if exec::is_possible(engine) => begin_exec(why),
+        Some(why) => control::unable(why, "it has to be started for each execution, which needs `ulimit -f unlimited`"),
+    };
     if driver != InUse::Exec {
         descriptors::close_descriptors();
     }
     driver
 }
 
+/// Returns why a host has to be started for each execution, if so.
+fn start_once(engine: &Engine) -> Option<&'static str> {
+    host::start_openmp(engine);
+    text::is_hosted().then(|| needs_fresh_process(engine).or_else(|| host::start(engine, needs_fresh_process)))?
+}
+
 /// Begins the one execution of a debugger's.
 pub(crate) fn begin_debugged(engine: &Engine) -> InUse {
     control::set(Word::Driver, 4);
+    if let Some(why) = start_once(engine).filter(|_| !control::has_noted(Note::EarlyThread)) {
+        control::unable(why, "replay it without a debugger");
+    }
     descriptors::close_descriptors();
     let _ = dispatch::begin(engine);
     InUse::Debugged

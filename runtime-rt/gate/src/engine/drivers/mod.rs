@@ -3,5 +3,6 @@
 pub(crate) mod driver;
 pub(crate) mod exec;
 mod fork;
+mod host;
 mod restore;
 mod sandbox;

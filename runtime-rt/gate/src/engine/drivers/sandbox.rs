@@ -28,7 +28,7 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
     }
     let state = &engine.syscalls.sandboxed;
     state.start.get_or_init(|| {
-        let files = if begin == Request::BeginForks { (3..call::OWN_DESCRIPTORS).filter_map(opened).collect() } else { [].into() };
+        let files = if begin == Request::BeginForks { (1..call::OWN_DESCRIPTORS).filter_map(opened).collect() } else { [].into() };
         let start = Start { folder: named(libc::AT_FDCWD), files };
         state.needs_keeper.set(state.needs_keeper.get() || begin == Request::BeginStarts);
         renew(engine, begin);
@@ -80,7 +80,7 @@ fn opened(descriptor: i32) -> Option<Opened> {
     let path = named(descriptor)?;
     // These are no files of an overlay: the first may be mapped, and the second show the process that has opened them.
     let is_special = path.as_bytes().starts_with(b"/memfd:") || path.as_bytes().starts_with(b"/proc/");
-    (!is_special).then(|| Opened { descriptor, path: (status.st_nlink > 0).then_some(path) })
+    (!is_special).then(|| Opened { descriptor, file: [status.st_dev, status.st_ino], path: (status.st_nlink > 0).then_some(path) })
 }
 
 /// In the execution's process, at its start.
@@ -88,10 +88,16 @@ pub(super) fn enter(engine: &Engine) {
     let Some(Start { folder, files }) = engine.syscalls.sandboxed.start.get() else { return call::lead_group() };
     // What cannot be opened again stays as it is, in an overlay of the sandbox.
     folder.iter().for_each(|folder| _ = file::enter(folder));
-    files.iter().for_each(|opened| _ = reopen(opened));
+    for opened in files {
+        // Descriptors of one unnamed file stay so, as when a test framework captures the output in it.
+        match files.iter().find(|first| first.path.is_none() && first.file == opened.file && first.descriptor < opened.descriptor) {
+            Some(first) => call::duplicate_as(first.descriptor, opened.descriptor),
+            None => _ = reopen(opened),
+        }
+    }
 }
 
-fn reopen(&Opened { descriptor, ref path }: &Opened) -> Result<(), Errno> {
+fn reopen(&Opened { descriptor, ref path, .. }: &Opened) -> Result<(), Errno> {
     let new = match path {
         Some(path) => file::open(path, file::flags(descriptor)?, 0)?,
         None => {

@@ -23,6 +23,7 @@ use crate::sys::unwind;
 
 /// In a fiber that is about to create a thread: ends the prefix, and the execution if that would be one too many.
 pub(crate) fn make_room(engine: &Engine) {
+    engine.look_at_libraries();
     prefix::end(engine, SPELL);
     if engine.model.borrow().expected(engine.current()) >= MAX_THREADS {
         control::note(Note::TooManyThreads);
@@ -42,6 +43,11 @@ pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Optio
     }
     add_fiber(engine, child, lender, Some(routine));
     engine.execution.fibers.borrow()[child.index()].told.name.set(name);
+    if engine.execution.fibers.borrow()[child.index()].stops_next.get() {
+        control::note(Note::UnseenAtomics);
+        engine.prebuilt.has_threads.set(true);
+        engine.with_current(Fiber::stop_next);
+    }
     let mut model = engine.model.borrow_mut();
     model.threads[child.index()].name(lender.identity);
     if engine.points.habits.has(Habit::SignalsForAll) {

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
-use explorer::target::page::{Note, Word, woken};
+use explorer::target::page::{IDLE, Note, Word, woken};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;
@@ -25,7 +25,7 @@ use crate::engine::record::recorder::ends_timer;
 use crate::engine::record::steps::Recorded;
 use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::{Engine, Stop};
-use crate::engine::runtime::prefix;
+use crate::engine::runtime::{prebuilt, prefix};
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::stall_limit;
@@ -72,6 +72,10 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
         last = step(engine, strategy, limit, current).map(Some);
     };
     engine.come_home();
+    if matches!(*ended, Ended::Passed) {
+        engine.look_at_libraries();
+        prebuilt::demand_guest();
+    }
     engine.follow(|follower| follower.end(&engine.model.borrow()));
     control::raise(Word::Threads, engine.model.borrow().threads.len() as u64);
     if matches!(*ended, Ended::Passed | Ended::Failed(_)) {
@@ -85,7 +89,10 @@ fn begin(engine: &Engine) {
     engine.points.wants_each.set(quick::is_each_access_wanted(engine));
     prefix::review(engine);
     engine.model.borrow_mut().begin();
-    engine.model.borrow_mut().pace = Pace::of(engine.points.habits.all());
+    // A host's child processes get real time while it starts.
+    let habits = if engine.prebuilt.is_starting.get() { IDLE } else { engine.points.habits.all() };
+    engine.model.borrow_mut().pace = Pace::of(habits);
+    engine.prebuilt.begin();
     engine.model.borrow_mut().vacant = engine.points.habits.has(Habit::ReusesThreads).then(Default::default);
     engine.search.to_wake.set(woken(engine.search.asked.get()));
     engine.shadow.borrow_mut().begin();
@@ -367,7 +374,7 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
     }
     let kept = model.kept_waiting();
     drop(model);
-    if revoke_for_one(engine, strategy, &kept) {
+    if engine.recheck_spinning() || revoke_for_one(engine, strategy, &kept) {
         return Ok(());
     }
     if engine.timers.borrow_mut().alarm_ends_wait(&engine.model.borrow()) {

@@ -64,6 +64,8 @@ impl Failed {
 /// The failures of an exploration, each class once.
 #[derive(Default)]
 pub(crate) struct Classes {
+    /// How often a class has got the schedule of a new execution.
+    pub(crate) schedules: u64,
     /// In order of discovery.
     pub(crate) list: Vec<FoundFailure>,
     /// Those whose schedule has fewer points than executions have now, by number.
@@ -101,12 +103,14 @@ impl Classes {
         if let Some((index, known)) = known {
             if self.old.remove(&index) {
                 known.steps = steps();
+                self.schedules += 1;
                 control::report(&minimized_text(index, &known.steps));
             }
             known.count += 1;
         } else if self.list.len() < MOST {
             let Failed { kind, thread, site, location, message, mut details } = failed.clone();
             details.extend(output());
+            self.schedules += 1;
             let first = control::get(Word::Executions);
             let found = FoundFailure {
                 kind,

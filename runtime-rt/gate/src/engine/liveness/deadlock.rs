@@ -58,7 +58,7 @@ pub(crate) fn of(model: &Model, waiting: &[ThreadId]) -> Failed {
     } else {
         (FailureKind::DeadlockJoin, waiting.first().copied(), "threads wait for each other's end")
     };
-    let site = thread.and_then(|thread| model.threads[thread.index()].request.site);
+    let site = thread.and_then(|thread| model.threads[thread.index()].site());
     Failed { details, ..Failed::new(kind, thread, site, message) }
 }
 
@@ -115,7 +115,7 @@ pub(super) fn signalled_in_vain(model: &Model, thread: ThreadId) -> bool {
 /// One line on what a thread waits for. The site stands for its source position, which `atomfix` knows.
 pub(super) fn describe(model: &Model, thread: ThreadId) -> String {
     let request = model.threads[thread.index()].request;
-    let at = request.site.map_or_else(String::new, |site| format!(" at {site}"));
+    let at = model.threads[thread.index()].site().map_or_else(String::new, |site| format!(" at {site}"));
     let holders: Vec<String> = model.waits_for(thread).iter().map(ToString::to_string).collect();
     let held = if holders.is_empty() { String::new() } else { format!(", held by {}", holders.join(" and ")) };
     let object = model.pending[thread.index()].and_then(|event| event.object).map_or_else(String::new, |object| format!(" {object}"));

@@ -4,6 +4,7 @@
 //! together (`rounds`, `several`), threads and tasks that wait forever (`deadlock`, `stuck_tasks`), and lost wake-ups (`wake_ups`).
 
 pub(crate) mod deadlock;
+pub(crate) mod lap;
 pub(crate) mod monitor;
 pub(crate) mod rounds;
 pub(crate) mod several;

@@ -33,7 +33,7 @@ pub(crate) fn called(engine: &Engine, author: Author, site: SiteKey) {
 fn resolve(engine: &Engine, kind: Kind, site: SiteKey) -> Option<(Author, SiteKey, Orders)> {
     let (is_on, is_weak) = (engine.memory.is_on.get(), kind.orders.order != Order::SeqCst);
     let mut model = engine.model.borrow_mut();
-    if !(is_on || is_weak) || model.is_last() {
+    if !(is_on || is_weak) || model.is_last() || engine.with_current(|fiber| fiber.muted.get() > 0) {
         return None;
     }
     let caller = if kind.author == Author::Caller { *model.atomics.caller(engine.current()) } else { None };
@@ -82,7 +82,7 @@ pub(crate) fn fence(engine: &Engine, kind: Kind, site: SiteKey) {
     engine.tell_clocks(|races| races.follow(engine.current(), memory.links()));
 }
 
-/// In a fiber, under the C11 model: code is about to run that it may be unable to follow.
+/// In a fiber: code is about to run that the C11 model may be unable to follow.
 pub(crate) fn unfollowed(engine: &Engine, what: Unfollowed, callee: u64, site: SiteKey) {
     let call = |by| {
         let handing = Handing { bytes: 0, rw: Rw::Read, object: Object::Memory, callee: by, argument: 0, certain: false };
@@ -101,7 +101,9 @@ pub(crate) fn unfollowed(engine: &Engine, what: Unfollowed, callee: u64, site: S
 /// In a fiber: a call is about to be made. Code without hooks may synchronize threads by atomics of its own.
 #[inline]
 pub(crate) fn leaves_program(engine: &Engine, handing: Handing, callee: u64, site: SiteKey) {
-    if engine.memory.is_c11.get() && handing.object != Object::Kept && handed_by(engine, handing, callee) == Handed::Anything {
+    engine.look_at_libraries();
+    if handing.object != Object::Kept && handed_by(engine, handing, callee) == Handed::Anything {
+        engine.enter_prebuilt();
         engine.stop_choosing(callee, || format!("the call of uninstrumented code at {site}"));
     }
 }

@@ -20,7 +20,8 @@ pub(crate) static OWN: AtomicBool = AtomicBool::new(false);
 pub(crate) static STATUS: AtomicI32 = AtomicI32::new(0);
 
 /// Libraries whose handlers and destructors nobody misses.
-const SYSTEM: [&[u8]; 10] = [
+const SYSTEM: [&[u8]; 11] = [
+    b"libomp.so.",
     b"libatomic.so.",
     b"libdl.so.",
     b"librt.so.",
@@ -99,7 +100,9 @@ pub(crate) static FLUSH: Real = Real::new(c"fflush");
 pub(crate) fn run_exit_handlers(engine: &Engine, status: i32) {
     set_status(status);
     // Where memory is put back nothing is loaded, and asking would write to a page more.
-    if has_own() || (!engine.restorer.is_protecting() && has_loaded()) {
+    let has_loaded = !engine.restorer.is_protecting() && has_loaded();
+    // Older schedules have the steps of OpenMP's shutdown.
+    if has_own() || has_loaded || (text::has_foreign() && !engine.points.habits.is_current()) {
         real!(FINALIZE, fn(*mut c_void), core::ptr::null_mut());
     }
     stream::empty(|descriptor, address, length| engine.libraries.printed.take(descriptor, address, length));

@@ -10,6 +10,7 @@ pub(crate) mod exit_handlers;
 pub(crate) mod interrupts;
 pub(crate) mod keys;
 pub(crate) mod lifetime;
+pub(crate) mod prebuilt;
 pub(crate) mod quick;
 pub(crate) mod request;
 mod skipped;

@@ -70,6 +70,9 @@ impl Engine {
     #[inline(always)]
     fn put(&self, me: ThreadId, request: Request) {
         self.catch_up();
+        if self.with_current(|fiber| fiber.has_run_prebuilt.get()) {
+            super::prebuilt::before_request(self, request);
+        }
         if self.with_current(|fiber| !fiber.once.borrow().is_empty()) {
             let here = 0_u8;
             leave_abandoned(self, (&raw const here).expose_provenance());
@@ -116,6 +119,9 @@ impl Engine {
         let circle = fiber.circle.borrow_mut().take();
         {
             let mut model = self.model.borrow_mut();
+            if fiber.has_run_prebuilt.get() {
+                model.may_have_written(me);
+            }
             model.publish_access(me, range, rw, atomic, Some(site));
             if let Some((hope, way)) = circle {
                 self.goes_in_circle(&mut model, me, hope, way);
@@ -134,7 +140,11 @@ impl Engine {
     /// In a fiber: asks for what it has said that it wants.
     #[inline(never)]
     fn ask(&self, me: ThreadId) -> i32 {
-        let circle = self.with_current(|fiber| fiber.circle.borrow_mut().take());
+        let polls = |fiber: &Fiber| {
+            fiber.is_polling.get() && self.model.borrow().threads[me.index()].request.ask == Ask::Yield && fiber.is_polling.take()
+        };
+        let circle =
+            self.with_current(|fiber| if polls(fiber) { Some((Hope::Unseen, Way::Idle)) } else { fiber.circle.borrow_mut().take() });
         lifetime::note_object(self, me);
         {
             // The model asks the kernel what calls would wait for.
@@ -192,7 +202,7 @@ impl Engine {
             Hope::Luck => control::note(Note::Luck),
             // Nothing is lost where nobody else could go on.
             Hope::Time if model.found_enabled().iter().any(|other| other != me) => control::note(Note::LateTime),
-            Hope::Time | Hope::None => {}
+            Hope::Time | Hope::None | Hope::Unseen => {}
         }
     }
 }

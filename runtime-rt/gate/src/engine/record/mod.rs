@@ -10,3 +10,4 @@ pub(crate) mod pieces;
 pub(crate) mod race_stacks;
 pub(crate) mod recorder;
 pub(crate) mod steps;
+pub(crate) mod unconfirmed;

@@ -6,6 +6,7 @@ use core::ffi::c_void;
 use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;
 
+use explorer::races::Party;
 use model::event::Range;
 use model::ids::SiteKey;
 
@@ -13,6 +14,7 @@ use super::kept::Kept;
 use crate::engine::liveness::several::TakesSeveral;
 use crate::engine::liveness::spinning::Circle;
 use crate::sys::switch::{StackPointer, TlsBase};
+use crate::sys::text;
 
 /// A thread's routine and its argument.
 #[derive(Clone, Copy)]
@@ -83,11 +85,42 @@ pub(crate) struct Fiber {
     pub(crate) kept: Kept,
     /// Whether it takes several locks at once, and since when.
     pub(crate) takes_several: TakesSeveral,
+    /// Whether it has called prebuilt code, or begun there.
+    pub(crate) has_run_prebuilt: Cell<bool>,
+    /// Whether its next yield is a wait of such code (`points::prebuilt`).
+    pub(crate) is_polling: Cell<bool>,
+    /// How far the execution had come at its last read of a clock, and how many reads found it there.
+    pub(crate) clock_polls: Cell<([u64; 2], u32)>,
+    /// The same at its last yield there, and how many more belong to that wait.
+    pub(crate) free_yields: Cell<([u64; 2], u32)>,
+    /// The access that it waits to make, if that can race; and a conflicting one that another thread has made meanwhile.
+    pub(crate) pending: Cell<Option<(Party, Range)>>,
+    pub(crate) overtaken_by: Cell<Option<Party>>,
+    /// The mutexes of libraries that it holds or is locking (`hooks::notices`), and the call that it has last announced for one.
+    pub(crate) library_holds: RefCell<Vec<LibraryHold>>,
+    pub(crate) mutex_site: Cell<Option<SiteKey>>,
+    /// How many further accesses are taken to be that mutex's own.
+    pub(crate) muted: Cell<u32>,
+    /// Whether its next access is a step, shared or not (`points::prebuilt`).
+    pub(crate) stops_next: Cell<bool>,
+    /// Its last call of another module, with the place of that call's return address.
+    pub(crate) last_call: Cell<Option<(SiteKey, usize)>>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct LibraryHold {
+    pub(crate) lock: Range,
+    pub(crate) is_shared: bool,
+    /// How often the thread has locked the real mutex.
+    pub(crate) count: u32,
+    pub(crate) has_stand_in: bool,
 }
 
 impl Fiber {
     /// A fiber that begins with `routine`, on what a parked thread lends.
     pub(crate) fn new(stack: StackPointer, lender: Lender, routine: Option<Routine>) -> Self {
+        let begins_prebuilt =
+            routine.map_or_else(text::is_hosted, |own| text::has_foreign() && text::is_foreign(own.function as usize as u64));
         Self {
             stack: Cell::new(stack),
             tls: lender.tls,
@@ -111,6 +144,17 @@ impl Fiber {
             destructors: RefCell::default(),
             kept: Kept::default(),
             takes_several: TakesSeveral::default(),
+            has_run_prebuilt: Cell::new(begins_prebuilt),
+            is_polling: Cell::new(false),
+            clock_polls: Cell::default(),
+            free_yields: Cell::default(),
+            pending: Cell::new(None),
+            overtaken_by: Cell::new(None),
+            library_holds: RefCell::default(),
+            mutex_site: Cell::new(None),
+            muted: Cell::new(0),
+            stops_next: Cell::new(begins_prebuilt),
+            last_call: Cell::new(None),
         }
     }
 
@@ -126,9 +170,16 @@ impl Fiber {
 
     /// As `renew`, within one execution. Schedules name accesses by the thread's number, so their count goes on.
     pub(crate) fn reuse(&mut self, stack: StackPointer, lender: Lender, routine: Option<Routine>) {
-        let counted = self.accesses.get() + self.skipped.get();
+        let (counted, has_run_prebuilt) = (self.accesses.get() + self.skipped.get(), self.has_run_prebuilt.get());
         self.renew(stack, lender, routine);
         self.skipped.set(counted);
+        *self.has_run_prebuilt.get_mut() |= has_run_prebuilt;
+    }
+
+    /// Makes its next access a step.
+    pub(crate) fn stop_next(&self) {
+        self.stops_next.set(true);
+        self.quick_until.set(0);
     }
 
     /// Leaves out the number of an access that other executions may have.

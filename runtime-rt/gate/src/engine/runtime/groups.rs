@@ -27,6 +27,7 @@ use crate::engine::record::guide::Guide;
 use crate::engine::record::lock_order::LockOrder;
 use crate::engine::record::pieces::Pieces;
 use crate::engine::record::race_stacks::RaceStacks;
+use crate::engine::record::unconfirmed::Unconfirmed;
 use crate::engine::undo::leftovers::Leftovers;
 use crate::engine::undo::sandboxed::Sandboxed;
 
@@ -132,6 +133,8 @@ pub(crate) struct RaceDetection {
     pub(crate) found: RefCell<Vec<Race>>,
     /// Those of them that are on a descriptor.
     pub(crate) on_descriptors: RefCell<Vec<Race>>,
+    /// The races of all executions that prebuilt code may order.
+    pub(crate) unconfirmed: Unconfirmed,
     /// The virtual table pointer that is about to be stored.
     pub(crate) table: Cell<u64>,
     /// Where the execution's descriptors lead.

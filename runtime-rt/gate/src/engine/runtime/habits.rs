@@ -134,7 +134,7 @@ impl Habits {
 
 /// In a fiber: the program does this. Returns when that was known from the beginning.
 pub(crate) fn show(engine: &Engine, habit: Habit) {
-    if !learn(engine, habit) {
+    if !learn(engine, habit) && !engine.prebuilt.is_starting.get() {
         engine.leave_for_good(Stop::Learnt);
     }
 }

@@ -13,6 +13,7 @@ use model::ids::ThreadId;
 use super::fiber::{Fiber, Lender};
 use super::groups::{Execution, Libraries, Points, RaceDetection, Search, Syscalls, Traps};
 use super::memory::MemoryOrders;
+use super::prebuilt::Prebuilt;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::kernel::timers::Timers;
@@ -107,6 +108,7 @@ pub(crate) struct Engine {
     pub(crate) races: RaceDetection,
     pub(crate) memory: MemoryOrders,
     pub(crate) search: Search,
+    pub(crate) prebuilt: Prebuilt,
 }
 
 static ENGINE: AtomicPtr<Engine> = AtomicPtr::new(core::ptr::null_mut());
@@ -160,6 +162,7 @@ impl Engine {
             races: RaceDetection::default(),
             memory: MemoryOrders::default(),
             search: Search::default(),
+            prebuilt: Prebuilt::default(),
         }));
         ENGINE.store(engine, Relaxed);
         engine

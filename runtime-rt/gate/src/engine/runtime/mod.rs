@@ -13,6 +13,7 @@ mod kept;
 pub(crate) mod lifetimes;
 pub(crate) mod memory;
 mod orders;
+pub(crate) mod prebuilt;
 pub(crate) mod prefix;
 mod rest;
 mod tracing;

@@ -104,6 +104,29 @@ impl Engine {
         }
     }
 
+    /// The same for an access that was a step. It races for certain with a conflicting one that was pending at the same time.
+    #[inline(never)]
+    pub(crate) fn note_pending_access(&self, party: Party, range: Range) {
+        let counts = self.races.clocks.borrow().as_ref().is_some_and(|races| !races.is_exempt(party, range));
+        let first = self.with_current(|fiber| fiber.overtaken_by.take()).filter(|_| counts);
+        for fiber in self.execution.fibers.borrow().iter().filter(|_| counts) {
+            if let Some((other, memory)) = fiber.pending.get()
+                && memory.overlaps(range)
+                && (party.rw.writes() || other.rw.writes())
+                && !(party.atomic && other.atomic)
+            {
+                fiber.overtaken_by.set(Some(party));
+            }
+        }
+        self.detect(party, range);
+        if let Some(race) = first.map(|first| Race { first, second: party }).filter(|_| self.may_be_ordered_unseen()) {
+            self.races.unconfirmed.confirm(&race);
+            if !self.races.found.borrow().iter().any(|known| [known.first.site, known.second.site] == [race.first.site, party.site]) {
+                self.keep_race(party, range, Some(race));
+            }
+        }
+    }
+
     #[inline(always)]
     fn detect(&self, party: Party, range: Range) {
         let race = self.races.clocks.borrow_mut().as_mut().and_then(|races| races.access(party, range));
@@ -138,16 +161,23 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn keep_outcome(&self, party: Party, range: Range, race: Option<Race>) {
+    fn keep_outcome(&self, party: Party, range: Range, mut race: Option<Race>) {
+        self.races.sites.borrow_mut().extend(race.iter().flat_map(|race| [race.first.site, race.second.site]));
+        if let Some(race) = race.take_if(|_| self.may_be_ordered_unseen()) {
+            self.races.unconfirmed.add(&race, range);
+        }
+        if !self.keep_race(party, range, race) {
+            self.races.clocks.borrow_mut().iter_mut().for_each(Races::retract);
+        }
+    }
+
+    /// Returns `false` if it is suppressed.
+    fn keep_race(&self, party: Party, range: Range, race: Option<Race>) -> bool {
         let mut stacks = self.races.stacks.borrow_mut();
         stacks.iter_mut().for_each(|stacks| stacks.access(party, range, race));
-        let Some(race) = race else { return };
-        self.races.sites.borrow_mut().extend([race.first.site, race.second.site]);
-        if stacks.as_mut().is_some_and(|stacks| stacks.suppress(&race)) {
-            self.races.clocks.borrow_mut().iter_mut().for_each(Races::retract);
-        } else {
-            self.races.found.borrow_mut().push(race);
-        }
+        let is_suppressed = race.zip(stacks.as_mut()).is_some_and(|(race, stacks)| stacks.suppress(&race));
+        self.races.found.borrow_mut().extend(race.filter(|_| !is_suppressed));
+        !is_suppressed
     }
 
     /// An execution begins.
@@ -157,6 +187,7 @@ impl Engine {
         self.races.is_coarse.set(self.points.habits.has(Habit::Coarse) && self.recorder.borrow().points.is_none());
         self.races.found.borrow_mut().clear();
         self.races.on_descriptors.borrow_mut().clear();
+        self.races.unconfirmed.begin();
         self.races.channels.take();
         self.races.creations.take();
         self.races.lock_order.take();

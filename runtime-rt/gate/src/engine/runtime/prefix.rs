@@ -3,6 +3,8 @@
 //! The prefix lies within the first step. At its end the driver's snapshot moves to the memory of that moment, and the engine's own state is
 //! copied. Later executions take the first step as always, but their initial thread goes on from there. Strategies see no difference.
 //!
+//! That of a prebuilt host is kept for good, and forked (`drivers::host`).
+//!
 //! Not kept: a short prefix, one with a step in it (a sleep), a descriptor or a random number, and one of which each access is wanted.
 
 use alloc::vec::Vec;
@@ -18,8 +20,9 @@ use crate::gate::model::Model;
 
 /// What one thread can change in the engine without a step, and without a system call that the restore driver cannot undo.
 pub(crate) struct Prefix {
-    /// The habits that it ran with.
-    habits: u64,
+    /// The habits that it ran with; `None` for a host's.
+    habits: Option<u64>,
+    entropy: u64,
     fiber: Fiber,
     model: Model,
     lifetimes: Before,
@@ -36,7 +39,7 @@ pub(crate) struct Prefix {
 /// Returns in each execution that goes on from it.
 #[inline]
 pub(crate) fn end(engine: &Engine, least: u64) {
-    if engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine, least) {
+    if engine.prebuilt.is_starting.get() || (engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine, least)) {
         engine.leave(Stop::Prefix);
         load(engine);
     }
@@ -63,28 +66,34 @@ fn is_to_be_kept(engine: &Engine, least: u64) -> bool {
 /// In the engine, when the fiber has stopped at [`end`]: keeps the prefix, and lets the fiber go on.
 #[cold]
 pub(crate) fn keep(engine: &Engine) -> Stop {
+    let is_of_host = engine.prebuilt.is_starting.get();
+    // Where a host has initialized its plugin says nothing of a later failure.
+    engine.with_current(|fiber| fiber.last_site.set(fiber.last_site.get().filter(|_| !is_of_host)));
     engine.restorer.advance();
     engine.shadow.borrow_mut().keep_prefix();
     *engine.execution.prefix.borrow_mut() = Some(Prefix {
-        habits: engine.points.habits.all(),
+        habits: (!is_of_host).then(|| engine.points.habits.all()),
+        entropy: if is_of_host { engine.syscalls.entropy.get() } else { 0 },
         fiber: engine.with_current(Clone::clone),
         model: engine.model.borrow().clone(),
         lifetimes: engine.points.lifetimes.keep(),
         timers: engine.timers.borrow().clone(),
-        printed: engine.libraries.printed.end_of(usize::MAX),
+        printed: if is_of_host { Vec::new() } else { engine.libraries.printed.end_of(usize::MAX) },
         given: engine.libraries.streams.given.borrow().clone(),
         asked: engine.unseen.own_state.asked.get(),
         clock_reads: engine.unseen.clock_reads.get(),
     });
     engine.libraries.printed.clear();
-    engine.resume(engine.current(), 0)
+    if is_of_host { Stop::Learnt } else { engine.resume(engine.current(), 0) }
 }
 
 /// In the fiber, once the first step has been performed on an empty model.
 #[cold]
 fn load(engine: &Engine) {
     let Some(prefix) = &*engine.execution.prefix.borrow() else { return };
-    engine.model.borrow_mut().clone_from(&prefix.model);
+    engine.model.borrow_mut().go_on_from(&prefix.model);
+    engine.syscalls.entropy.update(|seed| seed.wrapping_add(prefix.entropy));
+    engine.with_current(|fiber| fiber.quick_until.set(0));
     engine.points.lifetimes.go_on_from(&prefix.lifetimes);
     engine.timers.borrow_mut().clone_from(&prefix.timers);
     engine.libraries.printed.add(&prefix.printed);
@@ -96,7 +105,7 @@ fn load(engine: &Engine) {
 /// Before an execution: forgets a prefix that would now run otherwise.
 #[inline]
 pub(crate) fn review(engine: &Engine) {
-    let is_stale = |prefix: &Prefix| prefix.habits != engine.points.habits.all() || is_watched(engine);
+    let is_stale = |prefix: &Prefix| prefix.habits != Some(engine.points.habits.all()) || is_watched(engine);
     if engine.execution.prefix.borrow().as_ref().is_some_and(is_stale) {
         forget(engine);
     }
@@ -115,7 +124,7 @@ pub(crate) fn add_fiber(engine: &Engine) -> bool {
 
 /// Between executions: the next one begins at `main` again.
 pub(crate) fn forget(engine: &Engine) {
-    if engine.execution.prefix.take().is_some() {
+    if engine.execution.prefix.borrow_mut().take_if(|prefix| prefix.habits.is_some()).is_some() {
         engine.restorer.rewind();
         engine.shadow.borrow_mut().forget_prefix();
         engine.points.lifetimes.forget_kept();

@@ -13,6 +13,7 @@ use explorer::strategy::random::RandomWalk;
 use explorer::strategy::replay::What;
 use explorer::strategy::{Ending, Outcome, Strategy};
 use explorer::target::found::{Interleaved, TakenStep, class_text, most_steps_text, range_text};
+use explorer::target::machine::CURRENT;
 use explorer::target::page::{ADDRESS_REUSE, ENDED_AT_LONG, ENDED_AT_WEAK, Phase, STOPS_AT_ONCE, UNTIL_WEAK, WEAK_ORDERS, Word};
 use explorer::target::setup::{End, Sequel, Setup, parked};
 use explorer::violation::{Pairs, Violation, violations};
@@ -22,7 +23,7 @@ use model::report::{Estimate, FailureKind};
 use super::limit::{self, Limit};
 use super::line::{Begun, Line};
 use super::races;
-use super::refine::refine;
+use super::refine::{complete, refine};
 use super::scouts::Scouts;
 use super::simplify::simplify;
 use super::strategies::{build, replays};
@@ -93,6 +94,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     };
     control::set(Word::Nanoseconds, now().saturating_sub(begin));
     conclude(&*strategy, &classes);
+    races::report_unconfirmed(engine);
     engine.write_trace();
     endings.report();
     report_interleaved(&interleaved);
@@ -121,16 +123,18 @@ fn goes_on_with_reuse(engine: &Engine, setup: &Setup, strategy: &dyn Strategy, c
 }
 
 fn begin_driver(engine: &Engine, setup: &Setup) -> InUse {
+    engine.points.habits.adopt(setup.debug.map_or(setup.habits, |debug| debug.habits) & CURRENT);
     let Some(debug) = setup.debug else {
         output::keep();
         lenders::ensure(&mut engine.execution.lenders.borrow_mut(), lenders_for(setup.threads));
         return driver::begin(engine, setup.driver);
     };
     // What is printed goes to the user. Nothing can be begun anew, so all that an execution needs is there from the beginning.
+    lenders::ensure(&mut engine.execution.lenders.borrow_mut(), lenders_for(debug.threads));
+    let driver = driver::begin_debugged(engine);
     engine.points.habits.adopt(debug.habits);
     engine.search.stop_at.set(Some(debug.stop));
-    lenders::ensure(&mut engine.execution.lenders.borrow_mut(), lenders_for(debug.threads));
-    driver::begin_debugged(engine)
+    driver
 }
 
 fn lenders_for(threads: u64) -> usize {
@@ -169,6 +173,7 @@ fn explore_once(
             measure(engine, driver, limit);
             return leave_to_prediction(engine);
         }
+        let schedules = classes.schedules;
         // A directed run that is cut may have been starved, and its schedule is too long to be of use.
         if let Ended::Failed(failed) | Ended::Cut(failed) = &ended
             && (outcome == Outcome::Failed || !(engine.is_directed() || races::are_listed(engine)))
@@ -193,13 +198,19 @@ fn explore_once(
         if strategy.counts().executions().is_multiple_of(ESTIMATED) {
             publish_estimate(strategy);
         }
-        if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && setup.end == End::FirstFailure {
+        if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) {
+            let (is_last, may_repeat) = (setup.end == End::FirstFailure, !replays(setup) && engine.search.trace_file.get().is_none());
             let may_lack_points = engine.shadow.borrow().has_grown() || engine.points.habits.has(Habit::Coarse);
-            if !replays(setup) && engine.search.trace_file.get().is_none() && may_lack_points {
+            if is_last && may_repeat && may_lack_points {
                 engine.points.habits.are_final.set(true);
                 refine(engine, *driver, classes);
             }
-            return true;
+            if may_repeat && classes.schedules != schedules {
+                complete(engine, *driver, classes);
+            }
+            if is_last {
+                return true;
+            }
         }
         if setup.end == End::FirstFailure
             && !races::are_listed(engine)

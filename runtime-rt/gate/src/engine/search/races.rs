@@ -4,10 +4,11 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use explorer::races::Race;
-use explorer::target::detail::{ON_DESCRIPTOR, Stack};
+use explorer::target::detail::{ON_DESCRIPTOR, Remark, Stack};
 use explorer::target::page::{LISTS_RACES, ONLY_NAMES_RACES};
 use model::report::FailureKind;
 
+use crate::engine::host::control;
 use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::runtime::instance::Engine;
@@ -45,6 +46,13 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
         seen.push(failed);
     }
     engine.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::settle);
+}
+
+/// At the end of a search.
+pub(super) fn report_unconfirmed(engine: &Engine) {
+    if let count @ 1.. = engine.races.unconfirmed.end() {
+        control::remark(&Remark::Unconfirmed(count).to_string());
+    }
 }
 
 /// A line for each access, if stacks were asked for.

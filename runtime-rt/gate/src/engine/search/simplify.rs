@@ -11,6 +11,7 @@ use explorer::target::found::{ENDS, FoundFailure, minimized_text};
 use explorer::target::page::Word;
 use model::report::FailureKind;
 
+use super::refine::with_last_accesses;
 use crate::engine::drivers::driver::{self, InUse};
 use crate::engine::execution::run::Ended;
 use crate::engine::host::control;
@@ -57,6 +58,7 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
         // The first replay is of the whole schedule: what it does not reach again is not to be made simpler.
         let whole: Vec<Expected> = class.steps.iter().map(expected).collect();
         let Some(steps) = replay(&whole) else { continue };
+        let has_prebuilt = engine.may_be_ordered_unseen();
         let replays = u32::try_from(STEPS / steps.len().max(1)).map_or(REPLAYS, |replays| replays.min(REPLAYS));
         let choices =
             if engine.memory.is_c11.get() || [Habit::Tasks, Habit::Random].into_iter().any(|habit| engine.points.habits.has(habit)) {
@@ -65,14 +67,23 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
                 0
             };
         let steps = fewest_choices(steps, choices, &mut replay);
-        let minimized = fewest_choices(minimize(steps, replays, &mut replay).steps, choices, replay);
+        let minimized = fewest_choices(minimize(steps, replays, &mut replay).steps, choices, &mut replay);
+        let once_more = has_prebuilt && replay(&Vec::from_iter(minimized.iter().map(|own| own.step.clone()))).is_some();
+        let completed =
+            once_more.then(|| with_last_accesses(engine, driver)).flatten().filter(|(failed, _)| output::shows(engine, failed, class));
         if let Some((_, steps)) = taken.iter().find(|(traced, _)| *traced == minimized) {
-            control::report(&minimized_text(index, steps));
+            let shown = completed.as_ref().map_or(steps, |(_, completed)| completed);
+            control::report(&minimized_text(index, shown));
             if steps.len() > LONG {
                 continue;
             }
+            let as_shown = |length: usize| {
+                let mut rest = shown.iter();
+                steps[..length].iter().for_each(|step| _ = rest.find(|own| *own == step));
+                shown.len() - rest.len()
+            };
             let steps: Vec<Expected> = steps.iter().map(expected).collect();
-            match critical(steps.len(), |length| always_fails(engine, limit, driver, class, &steps[..length])) {
+            match critical(steps.len(), |length| always_fails(engine, limit, driver, class, &steps[..length])).map(as_shown) {
                 Some(critical) => control::report(&alloc::format!("critical {index} {critical}\n")),
                 // Not even its whole schedule leads there for good, unless there was no time to find out.
                 None if control::get(Word::Stop) == 0 => control::report(&alloc::format!("out {index}\n")),

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use explorer::strategy::Strategy;
 use explorer::strategy::budget::Budget;
+use explorer::strategy::config::Name;
 use explorer::strategy::nearby::Nearby;
 use explorer::strategy::pauses::pausing;
 use explorer::strategy::reads_from::ReadsFrom;
@@ -27,6 +28,8 @@ pub(super) fn replays(setup: &Setup) -> bool {
 
 pub(super) fn build(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
     let strategy = engine.directed().unwrap_or_else(|| plain(engine, setup));
+    let samples_races = setup.races && setup.strategy.name == Name::Pos && setup.replay.is_none() && setup.part.is_none();
+    let strategy = if samples_races { engine.races.unconfirmed.aim.clone().aiming(strategy) } else { strategy };
     if setup.reads_from { Box::new(ReadsFrom::new(strategy)) } else { strategy }
 }
 

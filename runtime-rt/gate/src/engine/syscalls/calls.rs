@@ -12,7 +12,7 @@ use super::{entropy, futexes, process_id, thread_names, waits};
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome, in_register};
 use crate::engine::kernel::row::{Caveat, Effect, Order};
-use crate::engine::points::{endings, interrupts, lifetime};
+use crate::engine::points::{endings, interrupts, lifetime, prebuilt};
 use crate::engine::process::printed;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::engine::time::clocks;
@@ -24,6 +24,9 @@ use crate::sys::trap::Saved;
 /// What the landing calls: makes the call that the fiber wanted.
 pub(crate) extern "C" fn on_fiber(saved: &mut Saved) {
     let Some(engine) = running() else { control::broken("a system call of no fiber has landed") };
+    if engine.prebuilt.probe.has_found.take() {
+        return prebuilt::wait(engine);
+    }
     let call = process_id::real(engine, Call { number: saved.number(), arguments: saved.arguments() });
     saved.answer(in_register(perform(engine, &call)));
 }

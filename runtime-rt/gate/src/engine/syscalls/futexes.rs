@@ -12,10 +12,11 @@ use crate::engine::kernel::call::Outcome;
 use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Ask, Until};
 use crate::sys::call::{self, Errno};
-use crate::sys::{guarded, text};
+use crate::sys::{given, guarded, text};
 
 const WAIT: usize = 0;
 const WAKE: usize = 1;
+const WAKE_OP: usize = 5;
 const UNLOCK_PI: usize = 7;
 const WAIT_BITSET: usize = 9;
 const WAKE_BITSET: usize = 10;
@@ -54,10 +55,23 @@ fn wait(engine: &Engine, address: usize, expected: u32, until: Until, bits: u32)
     }
 }
 
+/// What the code of a `FUTEX_WAKE_OP` makes of its second word, and whether that word's waiters are woken too.
+fn updated(code: u32, old: i32) -> Option<(i32, bool)> {
+    let [operand, compared] = [8, 20].map(|above| (code << above).cast_signed() >> 20);
+    let operand = if code >> 31 == 0 { operand } else { 1 << (operand & 31) };
+    let results = [operand, old.wrapping_add(operand), old | operand, old & !operand, old ^ operand];
+    let tests = [old == compared, old != compared, old < compared, old <= compared, old > compared, old >= compared];
+    Some((*results.get((code >> 28 & 7) as usize)?, *tests.get((code >> 24 & 15) as usize)?))
+}
+
 /// A futex operation of a controlled thread, by the arguments of the call; `None` for what is not modelled.
-pub(crate) fn perform(engine: &Engine, [address, operation, value, time, _, bits]: [usize; 6]) -> Option<Outcome> {
+pub(crate) fn perform(engine: &Engine, [address, operation, value, time, second, third]: [usize; 6]) -> Option<Outcome> {
     let operation = operation & 0x7f;
-    let bits = if matches!(operation, WAIT_BITSET | WAKE_BITSET) { number(bits) } else { u32::MAX };
+    let bits = if matches!(operation, WAIT_BITSET | WAKE_BITSET) { number(third) } else { u32::MAX };
+    let wake = |address, count| {
+        let woken = engine.point(Ask::FutexWake { word: word(address), count: number(count), bits });
+        usize::try_from(woken).unwrap_or(0)
+    };
     match operation {
         WAIT_BITSET | WAKE_BITSET if bits == 0 => Some(Err(Errno(libc::EINVAL))),
         WAIT | WAIT_BITSET => {
@@ -69,9 +83,14 @@ pub(crate) fn perform(engine: &Engine, [address, operation, value, time, _, bits
                 error => Some(Err(Errno(error))),
             }
         }
-        WAKE | WAKE_BITSET => {
-            let woken = engine.point(Ask::FutexWake { word: word(address), count: number(value), bits });
-            Some(Ok(usize::try_from(woken).unwrap_or(0)))
+        WAKE | WAKE_BITSET => Some(Ok(wake(address, value))),
+        WAKE_OP if engine.points.habits.is_current() && updated(number(third), 0).is_some() => {
+            control::note(Note::UnseenAtomics);
+            let woken = wake(address, value);
+            let Some(old) = look(second) else { return Some(Err(Errno(libc::EFAULT))) };
+            let (new, wakes_second) = updated(number(third), old.cast_signed())?;
+            given::store(second, new);
+            Some(Ok(woken + if wakes_second { wake(second, time) } else { 0 }))
         }
         // So the C library asks whether the kernel knows such locks.
         UNLOCK_PI if look(address) == Some(0) => Some(Err(Errno(libc::EPERM))),

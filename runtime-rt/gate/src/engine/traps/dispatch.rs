@@ -19,13 +19,16 @@ use crate::engine::syscalls::{answers, calls, fault_actions, process_id, thread_
 use crate::engine::time::clock;
 use crate::sys::call::{system_call, word};
 use crate::sys::signal::restorer_range;
-use crate::sys::{given, trap};
+use crate::sys::{given, signal, text, trap};
 
 /// Asks for the program's system calls while a fiber runs. `false` where the kernel cannot do that.
 pub(crate) fn begin(engine: &Engine) -> bool {
     const SET: usize = 59;
     const ON: usize = 1;
     let (start, length) = restorer_range();
+    if text::has_foreign() {
+        signal::tick(true);
+    }
     // SAFETY: the selector byte is part of the engine, which is never freed.
     unsafe { system_call(libc::SYS_prctl, [SET, ON, start, length, engine.active_address(), 0]) }.is_ok()
 }
@@ -33,6 +36,7 @@ pub(crate) fn begin(engine: &Engine) -> bool {
 /// No longer asks.
 pub(crate) fn end() {
     const SET: usize = 59;
+    signal::tick(false);
     // SAFETY: switches a feature of the kernel off.
     let _ = unsafe { system_call(libc::SYS_prctl, [SET, 0, 0, 0, 0, 0]) };
 }
@@ -70,6 +74,9 @@ pub(crate) fn handle(engine: &Engine, call: Call) -> Verdict {
     }
     if let Some(result) = answers::answer(engine, &call) {
         return Verdict::Done(result);
+    }
+    if number == libc::SYS_mmap && arguments[2] & word(libc::PROT_EXEC) != 0 {
+        text::note_mapping();
     }
     engine.unseen.before(&engine.model, engine.current(), &call);
     let call = process_id::as_caller(engine, call);

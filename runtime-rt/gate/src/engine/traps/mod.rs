@@ -5,3 +5,4 @@ pub(crate) mod child;
 pub(crate) mod dispatch;
 mod landing;
 pub(crate) mod signals;
+mod stepping;

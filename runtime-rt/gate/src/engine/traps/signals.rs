@@ -10,12 +10,12 @@ use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 
 use super::dispatch::{self, Verdict};
-use super::landing;
+use super::{landing, stepping};
 use crate::engine::host::control;
 use crate::engine::host::failure::{DEADLY, Failed, message};
 use crate::engine::kernel::actions;
 use crate::engine::kernel::call::Call;
-use crate::engine::points::endings;
+use crate::engine::points::{endings, prebuilt};
 use crate::engine::runtime::fault::Fault;
 use crate::engine::runtime::instance::{Engine, Stop, installed, running};
 use crate::engine::syscalls::futexes;
@@ -39,6 +39,7 @@ pub(crate) fn install(stack: usize) {
         signal::install(signal, on_signal);
     }
     signal::install(HUNG, on_hang);
+    signal::install(libc::SIGVTALRM, on_tick);
     signal::install(libc::SIGSYS, on_system_call);
 }
 
@@ -48,6 +49,7 @@ pub(crate) fn give_back() {
         signal::uninstall(deadly, on_signal);
     }
     signal::uninstall(HUNG, on_hang);
+    signal::uninstall(libc::SIGVTALRM, on_tick);
     signal::uninstall(libc::SIGSYS, on_system_call);
 }
 
@@ -61,15 +63,28 @@ extern "C" fn on_signal(signal: i32, info: *mut libc::siginfo_t, context: *mut c
         return;
     }
     let ran = engine.suspend();
+    if signal == libc::SIGTRAP && engine.prebuilt.probe.is_on() {
+        stepping::follow(engine, context);
+        return engine.go_on(ran);
+    }
+    if signal == libc::SIGTRAP && stepping::is_at_pause(engine, context) {
+        engine.go_on(ran);
+        return stepping::begin(context, on_signal);
+    }
     let may_be_trap = signal == libc::SIGSEGV && !fault::is_of_fetch(context, address);
     if may_be_trap && engine.restorer.touch(address) {
         engine.go_on(ran);
         return;
     }
     if may_be_trap && ran && clock::answer(engine, context) {
+        if prebuilt::polls_clock(engine) {
+            stepping::wait(engine, context);
+        }
         engine.go_on(ran);
         return;
     }
+    engine.prebuilt.probe.end();
+    trap::step_singly(context, false);
     if !ran {
         control::broken(&alloc::format!(
             "signal {signal} inside the engine, at address {address:#x}; a stray write of the program can cause that"
@@ -118,6 +133,10 @@ fn deadly(engine: &Engine, site: Option<SiteKey>, fault: Fault) -> Failed {
         Fault::Stack => String::from("SIGSEGV: the thread's stack has no room left"),
     };
     Failed::new(FailureKind::Signal, Some(engine.current()), site, &message)
+}
+
+extern "C" fn on_tick(_: i32, _: *mut libc::siginfo_t, context: *mut c_void) {
+    stepping::begin(context, on_signal);
 }
 
 /// `atomfix` has seen no step for too long.

@@ -70,6 +70,8 @@ pub(crate) struct Start {
 /// An open file or folder.
 pub(crate) struct Opened {
     pub(crate) descriptor: i32,
+    /// Its device and inode.
+    pub(crate) file: [u64; 2],
     /// `None` if it has been removed.
     pub(crate) path: Option<CString>,
 }

@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-judge bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -24,6 +24,8 @@ test: setup
 	cargo fmt --all --check
 	cargo fmt --manifest-path fuzz/Cargo.toml --check
 	shellcheck .ci/run scripts/*.sh packaging/*.sh fuzz/*.sh
+	flake8 --max-line-length 140 driver/src benchmarks/libraries cli/tests/prebuilt
+	mypy --strict --cache-dir target/tmp/mypy driver/src/build/support/*.py
 	cargo clippy --profile verify --workspace --all-targets -- -D warnings
 	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
 	$(NEXTEST)
@@ -89,6 +91,13 @@ bench-planted: build
 # Planted bugs under load, in files that were hardened by their packages' own tests. PROGRAMS="libuv memcached" selects among them.
 bench-shipped: build
 	"$(RELEASE)/atomfix-bench" shipped --held-out $(PROGRAMS)
+
+# Bugs in programs on prebuilt libraries. Without PYTHON, a free-threaded one with pytest, it needs micromamba to install one.
+PYTHON ?= target/tmp/python/bin/python
+bench-libraries: build
+	@scripts/setup.sh --libraries
+	test -x "$(PYTHON)" || micromamba create -y -p "$(CURDIR)/target/tmp/python" -c conda-forge python-freethreading pytest
+	"$(RELEASE)/atomfix-bench" libraries --python "$(PYTHON)" $(PROGRAMS)
 
 # `fix --try` on right and damaged patches. PROGRAMS="quota channel" selects among the libraries.
 bench-judge: build

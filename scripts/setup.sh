@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs what building, testing and the programs of the benchmarks need, on Debian 12 or newer. As root it installs;
-# otherwise it prints the command and stops. Does nothing where nothing is missing. `--tests` adds what only `make test` needs.
+# otherwise it prints the command and stops. Does nothing where nothing is missing. `--tests` adds what only `make test` needs,
+# and `--libraries` what `make bench-libraries` does.
 set -eu
 
 # The compiler and the libraries that atomfix itself is built with; kernels and tests.
@@ -20,7 +21,10 @@ packages="$packages z3 git"
 if [ "${1:-}" = --tests ]; then
     packages="$packages slurmctld slurmd slurm-client"
     packages="$packages shellcheck procps chromium python3-jsonschema"
+    packages="$packages libglib2.0-dev libtbb-dev python3-pytest flake8 mypy"
     command -v npm >/dev/null || packages="$packages npm"
+elif [ "${1:-}" = --libraries ]; then
+    packages="$packages libglib2.0-dev libtbb-dev libabsl-dev qt6-base-dev"
 fi
 
 installed() {

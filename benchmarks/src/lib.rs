@@ -17,6 +17,7 @@ pub mod enforcement;
 pub mod expect;
 pub mod gate;
 pub mod kernel;
+pub mod libraries;
 pub mod locks;
 pub mod machine;
 pub mod measure;

@@ -118,6 +118,8 @@ enum Command {
     Shipped(benchmarks::shipped::Options),
     /// Damage right patches, and count the wrong ones that `fix --try` refuses
     DamagedPatches(benchmarks::damaged::Options),
+    /// Find bugs in programs on prebuilt libraries, beside ThreadSanitizer
+    Libraries(benchmarks::libraries::Options),
     /// Build pbzip2 with atomfix from Debian's source package, make data for it, and print the folder
     PreparePbzip2,
     /// Measure what injected locks cost beside others
@@ -321,6 +323,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             Ok(problems)
         }
         Command::DamagedPatches(options) => benchmarks::damaged::run(&atomfix, &work, options, &|line| println!("{line}")),
+        Command::Libraries(options) => benchmarks::libraries::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::PreparePbzip2 => {
             let environment = Environment { atomfix, work, length: Length::Short, rounds: 1 };
             println!("{}", real::pbzip2::prepare(&environment)?.display());

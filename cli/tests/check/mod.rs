@@ -43,6 +43,7 @@ mod migrate;
 mod parts;
 mod patch_sources;
 mod patches;
+mod prebuilt;
 mod prediction;
 mod primitives;
 mod projects;

@@ -1,0 +1,21 @@
+// Loads the plugin of its last argument or of PLUGIN, and logs its start. With WITH_PIPE, each run takes the one byte of a pipe.
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+void *load(const char *, const char *);
+static int (*next_id)(void);
+static void *call(void *unused) { return (void *)(long)next_id(); }
+
+int main(int argc, char **argv) {
+  FILE *log = fopen("starts", "a");
+  fputs("start\n", log), fclose(log);
+  next_id = load(argc > 1 ? argv[argc - 1] : getenv("PLUGIN"), "next_id");
+  int ends[2], has_pipe = getenv("WITH_PIPE") && !pipe(ends) && write(ends[1], "", 1);
+  pthread_t threads[2];
+  void *ids[2];
+  for (int i = 0; i < 2; i++) pthread_create(&threads[i], 0, call, 0);
+  for (int i = 0; i < 2; i++) pthread_join(threads[i], &ids[i]);
+  return ids[0] == ids[1] || (has_pipe && read(ends[0], ends, 1) != 1);
+}

@@ -1,0 +1,22 @@
+// The failure needs a call that the other thread makes after its last step and an unshared access.
+#include <assert.h>
+#include <pthread.h>
+
+int tickets(int taken);
+int own;
+_Atomic int stage;
+
+static void *take(void *unused) {
+  stage = 1;
+  own = 1;
+  tickets(1);
+  stage = 2;
+  return unused;
+}
+
+int main(void) {
+  pthread_t other;
+  pthread_create(&other, 0, take, 0);
+  assert(stage != 1 || !tickets(0));
+  pthread_join(other, 0);
+}

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{SyncOp, plain};
+use model::ids::PointerId;
 use model::pointer::{Flow, Pointers};
 use model::program::{Callee, Function, Node, NodeKind, Program};
 
@@ -74,6 +75,7 @@ pub struct Reach {
 pub struct CallGraph<'a> {
     by_name: BTreeMap<String, &'a Function>,
     taken: BTreeMap<&'a str, Vec<&'a Function>>,
+    held: Held<'a>,
     is_confined: bool,
 }
 
@@ -82,13 +84,14 @@ impl<'a> CallGraph<'a> {
     #[must_use]
     pub fn of(program: &'a Program, own: &str) -> Self {
         let by_name: BTreeMap<_, _> = program.functions.iter().map(|function| (function.call_name(), function)).collect();
-        let (mut taken, dead) = (BTreeMap::<_, Vec<_>>::new(), dead(program, &by_name, own));
+        let held = held(program);
+        let (mut taken, dead) = (BTreeMap::<_, Vec<_>>::new(), dead(program, &by_name, &held, own));
         for function in
             program.taken.iter().filter(|name| !name.starts_with(own) && !dead.contains(name.as_str())).filter_map(|name| by_name.get(name))
         {
             taken.entry(function.signature.as_str()).or_default().push(*function);
         }
-        Self { by_name, taken, is_confined: false }
+        Self { by_name, taken, held, is_confined: false }
     }
 
     /// For a program that the kernel confines. What a function does to files by way of another unit then does not count: mostly that is a
@@ -108,12 +111,12 @@ impl<'a> CallGraph<'a> {
             .any(|(_, function)| function.name == symbol)
     }
 
-    /// What the functions with these names may do. Indirect calls and threads count only for containment, where no path may be missed.
+    /// What the functions with these names may do. Other indirect calls than those of hooks, and threads, count only for containment, where no path may be missed.
     #[must_use]
     pub fn reach(&self, names: &[&str]) -> Reach {
         let mut reach = Reach::default();
         let mut tries = false;
-        for function in self.closure(names, |_| &[], |_| Vec::new()) {
+        for function in self.closure(names, |_| &[], |function| self.hooks(function)) {
             reach.callees.insert(function.name.clone());
             let counts_references = counts_references(function);
             for node in &function.nodes {
@@ -158,6 +161,14 @@ impl<'a> CallGraph<'a> {
         called.any(|callee| matches!(callee, Callee::Direct(callee) if is_among(DESTROYS, callee)))
     }
 
+    /// What a function may call through a global that it names, as long as that has its initial value. Portable code often locks so.
+    fn hooks(&self, function: &'a Function) -> Vec<&'a Function> {
+        let is_vtable = |name: &str| name.starts_with("_ZTV");
+        let held = symbols(&function.pointers).filter(|(_, name)| !is_vtable(name)).filter_map(|(_, name)| self.held.get(&Some(name)));
+        let fits = |hook: &&Function| callees(function).any(|callee| matches!(callee, Callee::Indirect(own) if *own == hook.signature));
+        held.flatten().filter_map(|name| self.by_name.get(*name).copied()).filter(fits).collect()
+    }
+
     /// If a function starts a thread, the functions whose address it takes.
     fn routines(&self, function: &Function) -> Vec<&'a Function> {
         let starts = |node: &Node| matches!(&node.kind, NodeKind::Call(call) if matches!(call.sync, Some((SyncOp::Create, _))));
@@ -169,7 +180,7 @@ impl<'a> CallGraph<'a> {
         &'s self,
         names: &[&str],
         targets: impl Fn(&str) -> &'s [&'a Function],
-        started: impl Fn(&Function) -> Vec<&'a Function>,
+        started: impl Fn(&'a Function) -> Vec<&'a Function>,
     ) -> Vec<&'a Function> {
         let mut found: Vec<&Function> = names.iter().filter_map(|name| self.by_name.get(*name).copied()).collect();
         let (mut seen, mut next) = (found.iter().map(|function| function.key).collect::<BTreeSet<_>>(), 0);
@@ -190,21 +201,11 @@ impl<'a> CallGraph<'a> {
     }
 }
 
-/// The symbols that are named, but by nothing that these functions or a static constructor lead to: such as the virtual functions of a class
-/// that is never constructed.
-fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, own: &str) -> BTreeSet<&'a str> {
-    let symbols = |pointers: &'a Pointers| {
-        pointers.flows.iter().filter_map(|flow| if let Flow::Symbol { to, name } = flow { Some((*to, name.as_str())) } else { None })
-    };
-    let all = program.functions.iter().map(|function| &function.pointers).chain(&program.data);
-    let mut dead: BTreeSet<&str> = all.flat_map(symbols).map(|(_, name)| name).collect();
-    // An alias takes its target's address, and is a function that calls it.
-    let called = program.functions.iter().flat_map(callees);
-    dead.extend(called.filter_map(|callee| if let Callee::Direct(name) = callee { Some(name.as_str()) } else { None }));
-    let mut waiting: Vec<&str> =
-        program.functions.iter().map(|function| function.name.as_str()).filter(|name| name.starts_with(own)).collect();
-    waiting.extend(program.constructors.iter().map(String::as_str));
-    let mut held = BTreeMap::<&str, Vec<&str>>::new();
+/// The symbols in the initial value of each global; under `None`, those whose global is not known.
+type Held<'a> = BTreeMap<Option<&'a str>, Vec<&'a str>>;
+
+fn held(program: &Program) -> Held<'_> {
+    let mut held = Held::new();
     for data in &program.data {
         let mut origins: BTreeMap<_, _> = symbols(data).collect();
         let moves = data.flows.iter().filter_map(|flow| match flow {
@@ -216,9 +217,28 @@ fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, own:
         {}
         for flow in &data.flows {
             let Flow::Store { at, value } = flow else { continue };
-            origins.get(at).map_or(&mut waiting, |global| held.entry(global).or_default()).extend(origins.get(value));
+            held.entry(origins.get(at).copied()).or_default().extend(origins.get(value));
         }
     }
+    held
+}
+
+fn symbols(pointers: &Pointers) -> impl Iterator<Item = (PointerId, &str)> {
+    pointers.flows.iter().filter_map(|flow| if let Flow::Symbol { to, name } = flow { Some((*to, name.as_str())) } else { None })
+}
+
+/// The symbols that are named, but by nothing that these functions or a static constructor lead to: such as the virtual functions of a class
+/// that is never constructed.
+fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, held: &Held<'a>, own: &str) -> BTreeSet<&'a str> {
+    let all = program.functions.iter().map(|function| &function.pointers).chain(&program.data);
+    let mut dead: BTreeSet<&str> = all.flat_map(symbols).map(|(_, name)| name).collect();
+    // An alias takes its target's address, and is a function that calls it.
+    let called = program.functions.iter().flat_map(callees);
+    dead.extend(called.filter_map(|callee| if let Callee::Direct(name) = callee { Some(name.as_str()) } else { None }));
+    let mut waiting: Vec<&str> =
+        program.functions.iter().map(|function| function.name.as_str()).filter(|name| name.starts_with(own)).collect();
+    waiting.extend(program.constructors.iter().map(String::as_str));
+    waiting.extend(held.get(&None).into_iter().flatten());
     // What is taken in a way that no flow shows may be called too.
     waiting.extend(program.taken.iter().map(String::as_str).filter(|name| !dead.contains(name)));
     let mut live = BTreeSet::new();
@@ -227,7 +247,7 @@ fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, own:
             continue;
         }
         dead.remove(name);
-        waiting.extend(held.get(name).into_iter().flatten());
+        waiting.extend(held.get(&Some(name)).into_iter().flatten());
         let Some(function) = by_name.get(name).copied() else { continue };
         waiting.extend(symbols(&function.pointers).map(|(_, name)| name));
         for callee in callees(function) {

@@ -288,3 +288,23 @@ fn a_build_directory_is_searched_by_its_suspects_with_the_includes_of_its_units(
     assert!(report["coverage"]["files"].to_string().contains("kit.c"), "{report}");
     assert_eq!(sandbox.shell("atomfix api build --timeout 0.001").out.matches("there was no room for it").count(), 2);
 }
+
+#[test]
+fn a_type_may_lock_through_wrappers_or_a_hook() {
+    for (mutex, lock) in [("void *", "lock_counter(c)"), ("pthread_mutex_t *", "hook(c->mutex)")] {
+        let sandbox = Sandbox::new();
+        let functions = "struct counter *counter_new(void);\nint counter_next(struct counter *c);";
+        sandbox.write("counter.h", format!("#include <pthread.h>\nstruct counter {{ {mutex}mutex; int last; }};\n{functions}\n"));
+        let source = r#"#include <stdlib.h>
+            #include "counter.h"
+            static void lock(void *mutex) { pthread_mutex_lock(mutex); }
+            static void unlock(void *mutex, int unused) { pthread_mutex_unlock(mutex); }
+            static void lock_counter(struct counter *c) { lock(c->mutex); }
+            void (*hook)(void *) = lock, (*unhook)(void *, int) = unlock;
+            struct counter *counter_new(void) { struct counter *c = calloc(1, sizeof *c); c->mutex = calloc(1, 64); return c; }
+            int counter_next(struct counter *c) { LOCK; c->last++; unhook(c->mutex, 0); return c->last; }"#;
+        sandbox.write("counter.c", source.replace("LOCK", lock));
+        sandbox.shell("mkdir build; atomfix cc -g -shared -fPIC counter.c -o build/libcounter.so").has(0, &[]);
+        api(&sandbox, 20, "build").has(1, &["counter_next is not atomic"]);
+    }
+}

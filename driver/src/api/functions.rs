@@ -17,6 +17,14 @@ pub(super) fn by_name(program: &Program) -> Functions<'_> {
 
 /// These functions, and those that call or name one of them at any depth, each with the number of the project's functions below it.
 pub(super) fn leading_to<'p>(functions: &'p Functions<'_>, ends: impl IntoIterator<Item = &'p String>) -> BTreeMap<&'p str, i32> {
+    counting(functions, ends, is_of_project)
+}
+
+fn counting<'p>(
+    functions: &'p Functions<'_>,
+    ends: impl IntoIterator<Item = &'p String>,
+    counts: fn(&Function) -> bool,
+) -> BTreeMap<&'p str, i32> {
     let mut callers = BTreeMap::<&str, Vec<&str>>::new();
     for (caller, function) in functions {
         named(function).for_each(|name| callers.entry(name).or_default().push(caller));
@@ -24,7 +32,7 @@ pub(super) fn leading_to<'p>(functions: &'p Functions<'_>, ends: impl IntoIterat
     let (mut found, mut waiting) = (BTreeMap::new(), VecDeque::from_iter(ends.into_iter().map(|name| (name.as_str(), 0))));
     while let Some((name, distance)) = waiting.pop_front() {
         found.entry(name).or_insert(distance);
-        let is_counted = functions.get(name).is_some_and(|function| is_of_project(function));
+        let is_counted = functions.get(name).is_some_and(|function| counts(function));
         for caller in callers.remove(name).unwrap_or_default() {
             if is_counted { waiting.push_back((caller, distance + 1)) } else { waiting.push_front((caller, distance)) }
         }
@@ -32,10 +40,15 @@ pub(super) fn leading_to<'p>(functions: &'p Functions<'_>, ends: impl IntoIterat
     found
 }
 
-/// The same for the functions that take a lock or use an atomic.
+/// The same for the functions that take a lock or use an atomic. A wrapper, which makes one call and nothing else, does not count.
 pub(super) fn leading_to_locks<'p>(functions: &'p Functions<'_>) -> BTreeMap<&'p str, i32> {
     let locking = functions.iter().filter(|(_, function)| !counts_references(function) && function.nodes.iter().any(is_lock_or_atomic));
-    leading_to(functions, locking.map(|(name, _)| name))
+    counting(functions, locking.map(|(name, _)| name), |function| is_of_project(function) && !is_wrapper(function))
+}
+
+fn is_wrapper(function: &Function) -> bool {
+    let (calls, others): (Vec<_>, Vec<_>) = function.nodes.iter().partition(|node| matches!(node.kind, NodeKind::Call(_)));
+    calls.len() == 1 && !others.into_iter().flat_map(Node::accesses).any(|access| access.rw.writes())
 }
 
 pub(super) fn is_lock_or_atomic(node: &Node) -> bool {

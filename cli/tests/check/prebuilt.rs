@@ -170,6 +170,13 @@ fn a_prebuilt_host_starts_once_unless_its_forks_would_share_a_pipe() {
 }
 
 #[test]
+fn a_schedule_replays_after_another_start_of_its_host() {
+    let sandbox = plugins("clang-22");
+    sandbox.shell(&format!("STARTS_COLD=1 atomfix check ./bug.so {BOUND} -- ./host ./bug.so")).has(1, &["plugin.c:8"]);
+    sandbox.shell("atomfix replay bug.so.atomfix/schedules/*.schedule").has(1, &["the same failure as recorded"]);
+}
+
+#[test]
 fn a_patch_is_judged_in_a_prebuilt_host() {
     let sandbox = plugins("clang-22");
     for (text, status, verdict) in [("++last", 0, "verified"), ("last = 1 + last", 1, "leaves a failure")] {

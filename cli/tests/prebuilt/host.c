@@ -13,9 +13,10 @@ int main(int argc, char **argv) {
   fputs("start\n", log), fclose(log);
   next_id = load(argc > 1 ? argv[argc - 1] : getenv("PLUGIN"), "next_id");
   int ends[2], has_pipe = getenv("WITH_PIPE") && !pipe(ends) && write(ends[1], "", 1);
-  pthread_t threads[2];
-  void *ids[2];
-  for (int i = 0; i < 2; i++) pthread_create(&threads[i], 0, call, 0);
-  for (int i = 0; i < 2; i++) pthread_join(threads[i], &ids[i]);
+  if (getenv("STARTS_COLD")) next_id();
+  pthread_t other;
+  pthread_create(&other, 0, call, 0);
+  void *ids[2] = {call(0)};
+  pthread_join(other, &ids[1]);
   return ids[0] == ids[1] || (has_pipe && read(ends[0], ends, 1) != 1);
 }

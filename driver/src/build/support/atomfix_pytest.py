@@ -1,4 +1,4 @@
-"""Ends an explored execution of pytest as soon as its result is known. The summary and the interpreter's shutdown take longer than a test."""
+"""Ends an explored execution of pytest once its result is known. The summary and the shutdown take longer than a test."""
 
 import os
 import sys

@@ -7,7 +7,7 @@ use explorer::target::page::Note;
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
 
-use super::judge::{Evidence, Replay};
+use super::judge::{Evidence, Replay, is_deadlock, is_fatal};
 use super::timing;
 use crate::base::error::Failure;
 use crate::check::plain::would_show;
@@ -16,7 +16,10 @@ use crate::check::runner::Runner;
 /// The evidence on a failure, with what its search has noted.
 pub(crate) fn added_to(evidence: Evidence, explored: &Explored, found: &FoundFailure) -> Evidence {
     let lacks_signal = explored.shows(Sign::LacksSignal) && timing::is_timed(explored, found);
-    Evidence { lacks_signal, lacks_wake_up: unmodeled_wake_up(explored, found.kind), ..evidence }
+    // A watchdog turns a hang into a failed check.
+    let may_hang =
+        is_deadlock(found.kind) || (!is_fatal(found.kind) && explored.shows(Note::OtherFutexes) && timing::is_timed(explored, found));
+    Evidence { lacks_signal, lacks_wake_up: unmodeled_wake_up(explored, found.kind).filter(|_| may_hang), ..evidence }
 }
 
 /// Whether a failure comes only where the time stamps of files do not follow virtual time.

@@ -218,7 +218,7 @@ pub(crate) fn rule(evidence: &Evidence, policy: Policy) -> Ruling {
         (Baseline::AllFail, Plain::Unknown) => Ruling::Doubtful(Doubt::Unconfirmed),
         (Baseline::Passes, _) if *replay == Replay::Differs => Ruling::Doubtful(Doubt::NotRepeated),
         (Baseline::Passes, _) if *lacks_signal && !is_fatal(*kind) => Ruling::Doubtful(Doubt::LacksSignal),
-        (Baseline::Passes, _) if let Some(way) = lacks_wake_up.filter(|_| is_deadlock(*kind)) => Ruling::Doubtful(Doubt::LacksWakeUp(way)),
+        (Baseline::Passes, _) if let Some(way) = lacks_wake_up => Ruling::Doubtful(Doubt::LacksWakeUp(way)),
         (Baseline::Passes, _) => Ruling::Bug,
     }
 }

@@ -52,7 +52,7 @@ pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
 
 /// Returns why a host has to be started for each execution, if so.
 fn start_once(engine: &Engine) -> Option<&'static str> {
-    host::start_openmp(engine);
+    host::start_libraries(engine);
     text::is_hosted().then(|| needs_fresh_process(engine).or_else(|| host::start(engine, needs_fresh_process)))?
 }
 

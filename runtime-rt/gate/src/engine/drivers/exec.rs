@@ -113,7 +113,7 @@ impl Job {
     pub(crate) fn run(&self, engine: &Engine) -> ! {
         output::keep();
         lenders::ensure(&mut engine.execution.lenders.borrow_mut(), self.lenders);
-        super::host::start_openmp(engine);
+        super::host::start_libraries(engine);
         // SAFETY: the process that asks waits, and uses it no more until this one has ended.
         let strategy = unsafe { &mut *self.strategy };
         fork::run_and_exit(engine, strategy, self.limit, &self.result)

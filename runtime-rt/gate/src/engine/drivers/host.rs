@@ -55,12 +55,19 @@ fn descriptors() -> Vec<(i32, u32)> {
     (3..call::OWN_DESCRIPTORS).filter_map(|own| Some((own, file::status_of(own).ok()?.st_mode & libc::S_IFMT))).collect()
 }
 
-/// Initializes OpenMP's runtime, if the program is linked with it. That times the processor and writes a file, which no execution should.
-pub(super) fn start_openmp(engine: &Engine) {
-    if engine.points.habits.is_current()
-        && text::has_foreign()
-        && let Some(address) = crate::engine::runtime::heap::apart(|| text::address(c"__atomfix_start_openmp"))
-    {
+/// Sets up the libraries that the program is linked with.
+pub(super) fn start_libraries(engine: &Engine) {
+    if !engine.points.habits.is_current() || !text::has_foreign() {
+        return;
+    }
+    let address = |name| crate::engine::runtime::heap::apart(|| text::address(name));
+    // Qt Test would attach gdb to each execution that crashes, or in which its watchdog's timer ends.
+    if address(c"_ZN5QTest5qExecEP7QObjectiPPc").is_some() {
+        // SAFETY: no thread of the program runs yet.
+        unsafe { libc::setenv(c"QTEST_DISABLE_STACK_DUMP".as_ptr(), c"1".as_ptr(), 0) };
+    }
+    // OpenMP's runtime times the processor and writes a file, which no execution should.
+    if let Some(address) = address(c"__atomfix_start_openmp") {
         // SAFETY: `openmp.c` defines it with this type.
         let start = unsafe { core::mem::transmute::<u64, extern "C" fn()>(address) };
         clock::give_back();

@@ -176,6 +176,14 @@ impl Fiber {
         *self.has_run_prebuilt.get_mut() |= has_run_prebuilt;
     }
 
+    /// Of the fiber that ran last: its next access counts as its first.
+    pub(crate) fn forget_accesses(&self) {
+        self.adopt_skipped();
+        self.skipped.set(0);
+        self.accesses.set(0);
+        self.last_site.set(None);
+    }
+
     /// Makes its next access a step.
     pub(crate) fn stop_next(&self) {
         self.stops_next.set(true);

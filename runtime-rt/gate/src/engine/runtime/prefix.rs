@@ -67,8 +67,10 @@ fn is_to_be_kept(engine: &Engine, least: u64) -> bool {
 #[cold]
 pub(crate) fn keep(engine: &Engine) -> Stop {
     let is_of_host = engine.prebuilt.is_starting.get();
-    // Where a host has initialized its plugin says nothing of a later failure.
-    engine.with_current(|fiber| fiber.last_site.set(fiber.last_site.get().filter(|_| !is_of_host)));
+    if is_of_host {
+        // Its start varies with its caches, so it must not show in the numbers of accesses. Nor is it the place of a later failure.
+        engine.with_current(Fiber::forget_accesses);
+    }
     engine.restorer.advance();
     engine.shadow.borrow_mut().keep_prefix();
     *engine.execution.prefix.borrow_mut() = Some(Prefix {

@@ -68,8 +68,8 @@ fn a_back_off_may_end_while_others_only_read() {
 
 #[test]
 fn a_replay_runs_the_prebuilt_code_after_a_threads_last_step() {
-    let sandbox = built(&format!("{LIBRARY}; atomfix cc standing.c {LINKED} -o app"));
-    for flags in ["", "--until-failure"] {
+    for (access, flags) in [("own = 1", ""), ("own = 1", "--until-failure"), ("free(malloc(1))", "")] {
+        let sandbox = built(&format!("{LIBRARY}; atomfix cc standing.c -DUNSHARED='{access}' {LINKED} -o app"));
         sandbox.shell(&format!("atomfix check ./app {flags}")).has(1, &["assert"]);
         sandbox.shell("atomfix replay app.atomfix/schedules/*.schedule").has(1, &["the same failure as recorded"]);
     }

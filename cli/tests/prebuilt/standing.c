@@ -1,6 +1,7 @@
 // The failure needs a call that the other thread makes after its last step and an unshared access.
 #include <assert.h>
 #include <pthread.h>
+#include <stdlib.h>
 
 int tickets(int taken);
 int own;
@@ -8,7 +9,7 @@ _Atomic int stage;
 
 static void *take(void *unused) {
   stage = 1;
-  own = 1;
+  UNSHARED;
   tickets(1);
   stage = 2;
   return unused;

@@ -114,7 +114,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or((shared && !is_ordered) || place.always || is_first)
         || interrupts::is_due(engine, me)
         || coarse::is_to_stop(engine)
-        || engine.prebuilt.last_accesses.borrow().contains(&(me, fiber.accesses.get()));
+        || engine.is_last_access();
     // Whether a write that others may see changes anything is looked at when it is done, and what stands on the thread's own stack when it
     // comes back; any other one counts as progress.
     let is_word = rw.writes() && range.length <= WORD;

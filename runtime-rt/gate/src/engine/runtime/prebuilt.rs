@@ -48,6 +48,12 @@ impl Engine {
         self.with_current(|fiber| fiber.has_run_prebuilt.set(true));
     }
 
+    /// In a fiber: whether the access that it has just counted is one of [`Prebuilt::last_accesses`].
+    #[inline]
+    pub(crate) fn is_last_access(&self) -> bool {
+        self.prebuilt.last_accesses.borrow().contains(&(self.current(), self.with_current(|fiber| fiber.accesses.get())))
+    }
+
     /// Whether prebuilt code may have ordered any threads, which takes two that have run it. Older schedules keep their races.
     pub(crate) fn may_be_ordered_unseen(&self) -> bool {
         self.points.habits.is_current() && self.execution.fibers.borrow().iter().filter(|fiber| fiber.has_run_prebuilt.get()).count() > 1

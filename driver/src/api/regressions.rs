@@ -119,6 +119,10 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<
                 .and_then(|prepared| of_type(&options, prepared, &usage, patch, tracer))
                 .map_err(|failure| failure.what.trim_start_matches(&format!("{}: ", target.name)).to_owned()),
         };
+        if (patch.stop)() {
+            compared.push((read.target.name, Ok(interrupted())));
+            break;
+        }
         let is_broken = result.as_ref().is_ok_and(|own| own.regression.is_some() || own.same_bug.is_some() || own.race.is_some());
         compared.push((read.target.name, result));
         if is_broken {
@@ -128,6 +132,10 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<
     Ok(compared)
 }
 
+fn interrupted() -> Compared {
+    Compared { unexplored: Some("the command was interrupted".to_owned()), ..Compared::default() }
+}
+
 fn of_type(
     options: &Options,
     Prepared { mut api, mut subject, program, .. }: Prepared,
@@ -135,6 +143,9 @@ fn of_type(
     patch: &Patch<'_>,
     tracer: &mut dyn Traces,
 ) -> Result<Compared, Failure> {
+    if (patch.stop)() {
+        return Ok(interrupted());
+    }
     // Most of its units were instrumented for the test already.
     subject.project.shared = Some(patch.program.project.cache());
     let apply = patch.apply;
@@ -159,6 +170,9 @@ fn of_type(
     before.worker.failure.take().map_or(Ok(()), Err)?;
     if let Some(failure) = after.worker.failure.take() {
         return Ok(Compared { unexplored: Some(failure.what), ..Compared::default() });
+    }
+    if (patch.stop)() {
+        return Ok(interrupted());
     }
     let found = found.ok_or_else(|| unconstructible(api, ""))?;
     if found.regression.is_none() {

@@ -360,7 +360,7 @@ extern "C" fn range(address: *const u8, length: u64, kind: u32, site: u64, met: 
             // Static state has addresses in the first page, where no memory of the program lies.
             LENGTH_STATE => Some((Address(64 * (1 + (kind >> 16) as usize)), 1)),
             LENGTH_PASSED if rw(kind).writes() => {
-                thread.passed.written(start).filter(|_| !may_have_handed_over(thread, call)).map(|length| (start, length))
+                thread.passed.written(start).filter(|_| !may_have_handed_over(call)).map(|length| (start, length))
             }
             LENGTH_PASSED => thread.passed.before(start).then_some((start, 1)),
             _ => Some((start, length)),

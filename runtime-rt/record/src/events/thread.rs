@@ -170,8 +170,6 @@ pub(crate) struct Thread {
     pub(crate) is_muted: bool,
     /// Whether it has made an access since it started, or last went into prebuilt code.
     pub(crate) is_in_own_code: bool,
-    /// How often threads had come from such code by then.
-    pub(crate) arrivals: u32,
     /// The atomic that it last loaded without being recorded. The hook precedes the load, so the next event learns what was published.
     pub(crate) acquired: Option<Address>,
     /// The lock that it made last.

@@ -5,8 +5,8 @@
 
 use core::ffi::c_void;
 use core::ptr::null_mut;
+use core::sync::atomic::AtomicBool;
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicBool, AtomicU32};
 
 use model::ids::SiteKey;
 use model::notice::{BEHIND, Notice};
@@ -21,8 +21,6 @@ use crate::process::{perturb, perturb_lock, with};
 use crate::sync::hold::Holding;
 
 static HAS_LIBRARY_THREADS: AtomicBool = AtomicBool::new(false);
-/// How often a thread has come from prebuilt code since then.
-static ARRIVALS: AtomicU32 = AtomicU32::new(0);
 /// By a hash of its site: whether a call is of prebuilt code. A collision can only add order.
 static PREBUILT_CALLS: [AtomicBool; 1 << 16] = [const { AtomicBool::new(false) }; 1 << 16];
 
@@ -58,7 +56,7 @@ fn cross(recorder: &Recorder, thread: &mut Thread) {
     if HAS_LIBRARY_THREADS.load(Relaxed) {
         recorder.order_unrecorded(thread, Address(HAS_LIBRARY_THREADS.as_ptr().addr()), Rw::Update);
     }
-    (thread.is_in_own_code, thread.arrivals) = (false, ARRIVALS.load(Relaxed));
+    thread.is_in_own_code = false;
 }
 
 /// A thread is about to make an access, and may have come from there.
@@ -67,13 +65,12 @@ pub(crate) fn note_access(recorder: &Recorder, thread: &mut Thread) {
     if HAS_LIBRARY_THREADS.load(Relaxed) && !core::mem::replace(&mut thread.is_in_own_code, true) {
         recorder.order_unrecorded(thread, Address(HAS_LIBRARY_THREADS.as_ptr().addr()), Rw::Read);
         recorder.settle_wait(thread);
-        ARRIVALS.fetch_add(1, Relaxed);
     }
 }
 
-/// Whether another thread may have been handed the arguments of the call that this one has come back from, and have changed them.
-pub(crate) fn may_have_handed_over(thread: &Thread, call: SiteKey) -> bool {
-    is_prebuilt_call(call.0).load(Relaxed) && ARRIVALS.load(Relaxed).wrapping_sub(thread.arrivals) > 1
+/// Whether another thread may have been handed the arguments of this call, and have changed them.
+pub(crate) fn may_have_handed_over(call: SiteKey) -> bool {
+    HAS_LIBRARY_THREADS.load(Relaxed) && is_prebuilt_call(call.0).load(Relaxed)
 }
 
 extern "C" fn notice(address: *mut c_void, what: u32, site: u64) {

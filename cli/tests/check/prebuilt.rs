@@ -28,6 +28,7 @@ fn finds(words: &str, cases: [(&str, &str); 4]) {
     let sandbox = built(&format!("atomfix cc -g -O2 {words} -o app; atomfix cc -g -O2 -DFIXED {words} -o fixed"));
     for (case, text) in cases {
         sandbox.shell(&format!("atomfix check ./app --until-failure --max-schedules 2000 -- {case}")).has(1, &[text]);
+        sandbox.shell(&format!("atomfix test ./app --max-schedules 2000 --timeout 250 -- {case}")).has(1, &["FAIL"]);
         sandbox.shell(&format!("atomfix test ./fixed --races {BOUND} -- {case}")).has(0, &["PASS"]);
     }
 }

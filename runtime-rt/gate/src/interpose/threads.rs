@@ -264,8 +264,8 @@ interpose! {
     }
 
     fn pthread_setcanceltype(kind: c_int, before: *mut c_int) -> c_int = wrapped(real) {
-        if running().is_some() && kind != 0 {
-            // Asynchronous cancellation is treated as deferred.
+        if kind != 0 && running().is_some_and(|engine| engine.points.habits.has(Habit::Interrupts)) {
+            // Asynchronous cancellation is treated as deferred. OpenMP's workers all ask for it, and are never canceled.
             control::note(Note::Cancels);
         }
         // The C library keeps it; it is of no consequence.

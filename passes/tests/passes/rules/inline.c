@@ -13,6 +13,7 @@ long count(void) {
 // CHECK:       call void @__atomfix_inline_enter(ptr [[FRAME:%.*]], i64 {{-?[0-9]+}}, ptr @{{[0-9]+}})
 // CHECK-NEXT:  call void @__atomfix_inline_count(i64 {{-?[0-9]+}}, ptr @{{[0-9]+}})
 // CHECK-NEXT:  call void @__atomfix_inline_call(ptr [[FRAME]], i64 {{-?[0-9]+}}, ptr @{{[0-9]+}})
+// CHECK-NEXT:  call void @__atomfix_notice(ptr @other, i32 10,
 // CHECK-NEXT:  call void @other()
 // CHECK-NEXT:  [[T:%.*]] = call ptr @__atomfix_inline_begin(ptr @counter, i32 8, i32 0, i64 {{-?[0-9]+}}, ptr @{{[0-9]+}})
 // CHECK-NEXT:  load i64, ptr @counter

@@ -308,3 +308,13 @@ fn a_type_may_lock_through_wrappers_or_a_hook() {
         api(&sandbox, 20, "build").has(1, &["counter_next is not atomic"]);
     }
 }
+
+#[test]
+fn a_forgotten_lock_is_a_bug_in_a_build_directory() {
+    let sandbox = Sandbox::new();
+    sandbox.write("c.h", "#include <pthread.h>\nclass Counter { pthread_mutex_t mutex{}; int count = 0; public: int up(); int now(); };");
+    let now = "int Counter::now() { pthread_mutex_lock(&mutex); int seen = count; pthread_mutex_unlock(&mutex); return seen; }";
+    sandbox.write("c.cpp", format!("#include \"c.h\"\nint Counter::up() {{ return ++count; }}\n{now}"));
+    sandbox.shell("mkdir build; atomfix c++ -g -shared -fPIC c.cpp -o build/libc1.so").has(0, &[]);
+    api(&sandbox, 25, "build").has(1, &["Counter::up is not atomic"]);
+}

@@ -86,7 +86,8 @@ pub(super) fn search(
             locked().0.count(&scenario, &verdict);
             // A failure that does not count must not become a finding, which would keep its calls from meeting others.
             let counts = |scenario: &Scenario, worker: &Worker<'_>| {
-                let counts = is_chosen_by_user || is_meant_for_threads(prepared, scenario, worker);
+                let is_suspect = scenario.concurrent().any(|call| aims.iter().any(|[leading, _]| leading.contains(&call.operation)));
+                let counts = is_chosen_by_user || is_meant_for_threads(prepared, scenario, is_suspect, worker);
                 locked().2.extend(scenario.concurrent().filter(|_| !counts).map(|call| api[call.operation].short_name()));
                 counts
             };
@@ -134,12 +135,15 @@ pub(super) fn search(
     })
 }
 
-/// Whether a thread takes a lock or shares an atomic, and none may begin or end the life of the object.
-fn is_meant_for_threads(prepared: &Prepared, scenario: &Scenario, worker: &Worker<'_>) -> bool {
+/// Whether a thread takes a lock, shares an atomic or leads to a suspect, such as a forgotten lock, and none may begin or end the life of the object.
+fn is_meant_for_threads(prepared: &Prepared, scenario: &Scenario, is_suspect: bool, worker: &Worker<'_>) -> bool {
     use EventKind::{Access, CompareAndSwap, Lock, ReadLock, TimedLock, TryLock, TryReadLock};
     let (api, maker) = (&prepared.api, scenario.make.operation);
     let is_doubtful = (api.is_guess(maker) || api[maker].role == Role::Initialize)
         && scenario.concurrent().any(|call| reached::may_be_life_cycle(prepared, &api[call.operation]));
+    if is_suspect {
+        return !is_doubtful;
+    }
     let (Some(plan), orders) = (scenario.plan(api), scenario.orders()) else { return false };
     let synchronizes = |order: &Vec<u8>| {
         let trace = worker.trace(&plan, Mode::Ordered(order, Pace::Settled), 0).unwrap_or_default();

@@ -229,14 +229,14 @@ impl Plans {
         }
         let mut left = None;
         while let Some(plan) = first {
-            let more = if is_possible(self, plan) {
+            if is_possible(self, plan) {
                 first = self.links[plan.at()].next.take();
-                Some(plan)
+                left = self.append(left, Some(plan));
             } else {
+                // A sequence may be as long as an execution, which is too deep for recursion.
                 let children = self.take_first(&mut first).and_then(|next| next.children);
-                self.possible(children, enabled)
-            };
-            left = self.append(left, more);
+                first = self.append(children, first);
+            }
         }
         left
     }
@@ -414,5 +414,15 @@ mod tests {
             let next = event(text);
             assert_eq!(is_weak_initial(ThreadId(thread), || Some(&next), &steps), expected, "{thread} {text}");
         }
+    }
+
+    #[test]
+    fn a_long_sequence_of_a_blocked_thread_gives_way_to_what_follows_it() {
+        let (mut plans, [blocked, behind, beside]) = (Plans::default(), [0, 1, 2].map(ThreadId::new));
+        let end = plans.add_alone(None, behind);
+        let chain = (0..200_000).fold(end, |child, _| Some(plans.add(Arc::new(PlannedStep::alone(blocked)), child)));
+        let first = plans.add_alone(chain, beside);
+        let left = plans.possible(first, &[behind, beside].into_iter().collect());
+        assert_eq!(Vec::from_iter(plans.siblings(left).map(|plan| plans.thread(plan))), [behind, beside]);
     }
 }

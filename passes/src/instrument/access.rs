@@ -90,15 +90,17 @@ pub(crate) fn instrument_nodes<'m>(
         context.count_blocks(body);
     }
     for point in &body.points {
-        let tell = |is_last: bool| -> Result<(), PassError> {
+        let notices = if let Act::Call(call) = &point.act { libraries::notices(call, hooks, bare.own) } else { Vec::new() };
+        let (last, first): (Vec<_>, Vec<_>) = notices.into_iter().partition(libraries::Told::follows_operands);
+        let tell = |notices: Vec<libraries::Told<'m>>| -> Result<(), PassError> {
             let (Act::Call(call), Some(site)) = (&point.act, point.site) else { return Ok(()) };
-            for told in libraries::notices(call, hooks, bare.own).into_iter().filter(|told| told.follows_operands() == is_last) {
+            for told in notices {
                 builder.before(if told.follows_call() { behind(call.instruction)? } else { call.instruction });
                 told.add(site, builder, declared);
             }
             Ok(())
         };
-        tell(false)?;
+        tell(first)?;
         match (&point.act, point.site) {
             (Act::Access(touch), _) if bare.private.contains(&touch.address) => {}
             (Act::Access(touch), Some(site)) if hooks == Hooks::Gate && memory_orders::atomic(touch, site, &name, builder, declared) => {}
@@ -107,7 +109,7 @@ pub(crate) fn instrument_nodes<'m>(
             (Act::Call(call), Some(site)) => context.call(call, site)?,
             _ => {}
         }
-        tell(true)?;
+        tell(last)?;
     }
     if hooks == Hooks::Gate && body.function.is_coroutine() {
         context.suspensions(body);

@@ -10,7 +10,7 @@ use outline::Role;
 use super::findings::SuspectKind;
 use super::touches::{Lead, Survey, Touch};
 use crate::code::FunctionId;
-use crate::flow::pointer::{Name, Root};
+use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::{Act, Frame, Site};
 
 /// What is left of a score for each excuse: the access only reads, the mutex is another object's, or the function locks something.
@@ -45,7 +45,9 @@ impl Survey<'_> {
             let Some(mutex) = self.guard(data, &touches) else { continue };
             let Uses { holding, mut bare } = self.uses(&touches, mutex, &calls);
             let Some(&(is_changed, conflict)) = holding.last() else { continue };
-            bare.retain(|(writes, frame)| (*writes || is_changed) && !builders.contains(&frame.function));
+            bare.retain(|(writes, frame)| {
+                (*writes || is_changed) && !builders.contains(&frame.function) && !self.makes(frame.function, mutex)
+            });
             let functions = |uses: &BTreeSet<(bool, Frame)>| BTreeSet::from_iter(uses.iter().map(|(_, frame)| frame.function));
             let (holders, lacking) = (functions(&holding).len(), functions(&bare));
             for &function in lacking.iter().filter(|_| lacking.len() <= 2 * holders) {
@@ -121,6 +123,21 @@ impl Survey<'_> {
             }
         }
         uses
+    }
+
+    /// Whether a function gives a new object its mutex: it initializes that, or stores the pointer or handle that stands for it.
+    fn makes(&self, function: FunctionId, mutex: &Name) -> bool {
+        let facts = &self.version.facts;
+        let initializes = |function: FunctionId| facts[function].sites.iter().any(|site| matches!(site.act, Act::Initialize { .. }));
+        let is_it = |at: &Pointer| self.guards.name(at).as_ref() == Some(mutex);
+        facts[function].sites.iter().any(|site| match &site.act {
+            Act::Initialize { mutex, .. } => is_it(mutex),
+            Act::Call { function, .. } => initializes(*function) && site.act.pointers().any(is_it),
+            Act::Access { at, writes, is_atomic } => {
+                *writes && !is_atomic && site.stack.len() == 1 && at.names().next_back().as_ref() == Some(mutex)
+            }
+            _ => false,
+        })
     }
 
     /// The functions that make or end an object or direct threads, and their own helpers. No other thread need have their data.

@@ -80,7 +80,7 @@ impl<'m> Declarations<'m> {
             let raw = ty.record_name()?;
             let name =
                 record_name(&raw).or_else(|| raw.strip_prefix("struct.").filter(|own| layouts.only(own).is_some()).map(str::to_owned))?;
-            let described = layouts.like(*module, &name, ty).or_else(|| layouts.only(&name));
+            let described = layouts.like(*module, &name, ty).or_else(|| layouts.only(&name)).or_else(|| layouts.nameless_like(*module, ty));
             let members = described.iter().flat_map(|record| &record.members);
             let member = members.filter(|member| member.bytes.contains(&offset)).find_map(|member| member.name.clone());
             let file = described.map(|record| record.file.clone()).unwrap_or_default();

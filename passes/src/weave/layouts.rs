@@ -109,6 +109,14 @@ impl Layouts {
         self.records.get(self.named.get(&plain(name)).filter(|keys| keys.len() == 1)?.first()?)
     }
 
+    /// The one record without a name that is laid out as an LLVM type. Debug information lacks a `typedef` that no variable uses.
+    pub(crate) fn nameless_like<'m>(&self, module: Module<'m>, ty: Type<'m>) -> Option<&Record> {
+        let offsets = (0..ty.field_count()).map(|field| module.field_offset(ty, field).cast_unsigned());
+        let nameless = self.records.values().filter(|record| record.spelled.is_empty() && record.bytes == module.store_size(ty));
+        let mut fitting = nameless.filter(|record| record.members.iter().map(|member| member.bytes.start).eq(offsets.clone()));
+        fitting.next().filter(|_| fitting.next().is_none())
+    }
+
     /// The record of this name that is laid out most like an LLVM type.
     pub(crate) fn like<'m>(&self, module: Module<'m>, name: &str, ty: Type<'m>) -> Option<&Record> {
         let offsets: Vec<u64> = (0..ty.field_count()).map(|field| module.field_offset(ty, field).cast_unsigned()).collect();
